@@ -85,8 +85,11 @@ void restore_entry(const Record& record, Core::Entry& entry) {
 }
 
 Instance restored(const App& app, Instance instance) {
-  // Whether a task ran there, only the leader before knew.
-  instance.home_is_new = instance.home_is_new && instance.task_id.empty();
+  // Whether a task ran there, only the leader before knew. But the launch that was to make its
+  // persistent volumes may have been lost with that leader.
+  if (!instance.task_id.empty()) {
+    instance.home_is_new = !app.volumes.empty() && (instance.home_is_new || instance.home.empty());
+  }
   if (instance.eviction == Eviction::storing) {
     instance.eviction = Eviction::stored;
   }

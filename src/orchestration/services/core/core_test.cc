@@ -193,6 +193,13 @@ class CoreScript : public script::Handler {
     if (verb == "leave") {
       return Leave{now_, 13, c.word(0)};
     }
+    if (verb == "suspend" || verb == "resume") {  // suspend db instance=2 half_done=true
+      const Suspension one{{static_cast<std::uint32_t>(std::stoul(c.text("instance", "1")))},
+                           "move",
+                           c.has("half_done")};
+      return Suspend{now_, 14, c.word(0), "op",
+                     verb == "suspend" ? std::optional(one) : std::nullopt};
+    }
     if (verb == "wipe") {
       return Wipe{now_, 14, c.word(0), {1}, c.number("at_ms", 5)};
     }

@@ -215,6 +215,7 @@ void Core::surely_ended(const Update& event) {
     return;
   }
   instance.lost_task.clear();
+  instance.home_is_new &= event.unknown;
   mark(entry, instance.index);
   lost_.erase(lost);
   offers_.want_again();  // it may have waited for this alone
@@ -283,6 +284,7 @@ bool Core::takes_back(const Update& event, Effects& effects) {
   if (instance.started_ms == 0 && event.state == TaskState::running) {
     instance.started_ms = instance.staged_ms;  // records do not have it
   }
+  instance.home_is_new = false;
   take_task(entry, instance);
   mark(entry, instance.index);
   set_phase(entry, instance, event.state == TaskState::running ? Phase::running : Phase::launching,

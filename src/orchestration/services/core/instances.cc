@@ -55,6 +55,22 @@ bool restarts_elsewhere(const App& app, const Update& event) {
              : event.drained && event.state != TaskState::finished && survives_eviction(app);
 }
 
+// Its task has ended. `token` is in the ids of the tasks that this leader has launched.
+void review_home(const App& app, const Update& event, const std::string& token,
+                 Instance* instance) {
+  if (!std::exchange(instance->home_is_new, false)) {
+    return;
+  }
+  if (!app.volumes.empty()) {
+    // What was reserved for it there would be forgotten: it stays, and what is not there is made.
+    // If its agent is lost, surely_ended() decides.
+    const bool is_own = event.task_id.find("." + token + "-") != std::string::npos;
+    instance->home_is_new = event.agent_gone ? !instance->ends_for_good : is_own || event.unknown;
+  } else if (!event.agent_gone) {
+    instance->home.clear();  // it never ran there, and may try elsewhere
+  }
+}
+
 // Its result is that of an older version, and the current one may run now.
 bool has_outdated_result(const Core::Entry& entry, const Instance& instance) {
   return is_over(instance.phase) && instance.version != entry.app.version && !entry.waits() &&
@@ -447,7 +463,10 @@ void Core::on(const Update& event, Effects& effects) {
   }
   if (instance != nullptr && event.state == TaskState::running) {
     instance->may_have_volumes = event.may_have_volumes;
-    instance->home_is_new = false;  // also if it is to end by now: it may have written
+    if (std::exchange(instance->home_is_new, false)) {  // also if it is to end: it may have written
+      mark(*entry, instance->index);
+      entry->tracking.is_dirty |= !entry->app.volumes.empty();
+    }
     machines_.began(instance->agent_id, entry->app.name);
     // A single run that was late has been, after all.
     instance->ends_for_good |= instance->is_late && runs_once(entry->app);
@@ -570,12 +589,7 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   const bool drained = event.drained || (is_evicted(instance) && instance.must_move);
   drop_task(entry, instance);
   instance.is_late = false;
-  const bool never_ran = std::exchange(instance.home_is_new, false) && !event.agent_gone;
-  // What was reserved for it there would be forgotten: it stays, and what is not there is made.
-  instance.home_is_new = never_ran && !entry.app.volumes.empty();
-  if (never_ran && !instance.home_is_new) {
-    instance.home.clear();  // it never ran there, and may try elsewhere
-  }
+  review_home(entry.app, event, token_, &instance);
   if (instance.next_generation != 0) {
     abandon_volumes(entry, instance);
   }

@@ -184,7 +184,8 @@ void Core::add_unneeded(const Offer& offer, Accept* accept) {
     if (!kept.has_volumes) {
       // At home a task may hold the volumes. If none has ever run, a launch has failed to create
       // them, and the next one reserves again.
-      const bool has_failed = is_home && instance.home_is_new && instance.task_id.empty();
+      const bool has_failed =
+          is_home && instance.home_is_new && instance.task_id.empty() && instance.lost_task.empty();
       if (has_failed || (!is_home && !(is_current && instance.phase == Phase::storing))) {
         accept->released.push_back(kept);
       }

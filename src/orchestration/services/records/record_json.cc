@@ -136,8 +136,9 @@ Json instance_to_json(const core::Instance& instance) {
     if (!instance.lost_task.empty()) {
       json.set("lost_task", instance.lost_task);
     }
-    if (instance.home_is_new && instance.task_id.empty()) {
-      json.set("home_new", true);
+    if (instance.home_is_new) {  // 0.6.0 knows the first, and takes it for certain
+      const bool is_certain = instance.task_id.empty() && instance.lost_task.empty();
+      json.set(is_certain ? "home_new" : "home_unconfirmed", true);
     }
   }
   if (instance.generation != 0 || instance.next_generation != 0) {
@@ -184,7 +185,7 @@ core::Instance instance_from_json(const Json& json) {
     instance.home = std::string(home[0].as_string());
     instance.home_name = std::string(home[1].as_string());
     instance.lost_task = std::string(json["lost_task"].as_string());
-    instance.home_is_new = json["home_new"].as_bool();
+    instance.home_is_new = json["home_new"].as_bool() || json["home_unconfirmed"].as_bool();
   }
   instance.generation = json["wipe"]["generation"].as_int();
   instance.next_generation = json["wipe"]["next"].as_int();
