@@ -50,7 +50,7 @@ void Checker::look() {
   }
   if (const znode::Node* node = changed("/mesos.rights/nodes")) {
     changes_.of_nodes = true;
-    nodes_ = nodes::decode_nodes(std::string(node->data())).value_or({}).records;
+    take(nodes::decode_nodes(std::string(node->data())).value_or({}).records);
     if (cluster_.find(leading_candidate(cluster_, master_epoch)) == nullptr &&
         node->mzxid > cluster_.find("/mesos")->pzxid()) {
       find("C4: a deposed master has written the node records");
@@ -69,14 +69,25 @@ void Checker::look() {
   check_exclusion();
 }
 
+// A drain that becomes a removal is past its first step before it has a lock.
+void Checker::take(nodes::Records records) {
+  std::erase_if(being_removed_, [&](const auto& one) { return !records.operations.contains(one); });
+  for (const auto& [agent, now] : records.operations) {
+    const auto before = nodes_.operations.find(agent);
+    if (before != nodes_.operations.end() && before->second.removes &&
+        now.step > before->second.step) {
+      being_removed_.insert(agent);
+    }
+  }
+  nodes_ = std::move(records);
+}
+
 void Checker::check_exclusion() {
-  for (const auto& [agent, removal] : nodes_.operations) {
-    for (const auto& [id, operation] : volumes_.operations) {
-      const bool is_there =
-          std::ranges::count(operation.parts, agent, &volume_ops::Part::to_agent) != 0;
-      if (is_there && touches_data(operation) && removal.removes &&
-          removal.step > nodes::Operation::Step::stop_tasks) {
-        find("C1: " + removal.name + " is removed while it receives a volume of " + operation.app);
+  for (const auto& [id, operation] : volumes_.operations) {
+    for (const volume_ops::Part& part : operation.parts) {
+      if (touches_data(operation) &&
+          (being_removed_.contains(part.to_agent) || being_removed_.contains(part.from_agent))) {
+        find("C1: a node is being removed during a transfer of the volume of " + operation.app);
       }
     }
   }
@@ -105,6 +116,7 @@ void Checker::check_voters(const coordinator::Node& newest) {
       find(fmt::format("C5: a living voter is removed while voter {} is down", id));
     }
   }
+  voter_changes_ += !voters_.empty() && now != voters_ ? 1 : 0;
   voters_ = std::move(now);
 }
 

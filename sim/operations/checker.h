@@ -46,11 +46,13 @@ class Checker {
   const services::volume_ops::Records& volume_records() const { return volumes_; }
   const std::vector<operations::Grant>& grants() const { return grants_; }
   const std::set<std::uint32_t>& voters() const { return voters_; }
+  int voter_changes() const { return voter_changes_; }
   const std::vector<std::string>& findings() const { return findings_; }
 
  private:
   // nullptr unless it has changed.
   const znode::Node* changed(const std::string& path);
+  void take(nodes::Records records);
   void check_exclusion();
   void check_voters(const coordinator::Node& newest);
 
@@ -60,9 +62,11 @@ class Checker {
   std::map<std::string, std::int64_t> zxids_;  // by path
   Changes changes_;
   nodes::Records nodes_;
+  std::set<std::string> being_removed_;  // agents whose removal has completed a step
   services::volume_ops::Records volumes_;
   std::vector<operations::Grant> grants_;
   std::set<std::uint32_t> voters_;
+  int voter_changes_ = 0;
   std::map<std::uint32_t, Instant> lived_;  // last, by coordinator
   std::vector<std::string> findings_;
 };

@@ -33,13 +33,16 @@ Program start_own_coordinator(SimProcess& self, const Cluster::Node& node) {
 Cluster::Cluster(World& world, PlantedBug planted) : world_(world), planted_(planted) {
   register_programs(world);
   std::string founders;
+  // Apps prefer the first machines, and a node with data is not removed.
+  const std::uint64_t shift = world.prng().below(machine_count);
   for (std::uint32_t i = 1; i <= machine_count + 1; ++i) {
     MachineOptions options;
     options.name = i <= machine_count ? "m" + std::to_string(i) : "clients";
     options.address = "10.0.0." + std::to_string(i);
     options.login_address = "10.0.0." + std::to_string(machine_count + 1);
-    founders += i <= founder_count ? server_line(i, options.address, true) : "";
-    nodes_.push_back({&world.add_machine(options), i <= founder_count ? i : 0});
+    const bool founds = i <= machine_count && (i + shift) % machine_count < founder_count;
+    founders += founds ? server_line(i, options.address, true) : "";
+    nodes_.push_back({&world.add_machine(options), founds ? i : 0});
   }
   clients_ = nodes_.back().machine;
   nodes_.pop_back();

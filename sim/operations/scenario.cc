@@ -286,8 +286,9 @@ class Run {
 
   std::string outcomes() {
     std::string text =
-        fmt::format("{} writes, {} nodes removed,", volumes_.writes(),
-                    std::ranges::count(cluster_.nodes(), true, &Cluster::Node::is_removed));
+        fmt::format("{} writes, {} nodes removed, {} changes of voters,", volumes_.writes(),
+                    std::ranges::count(cluster_.nodes(), true, &Cluster::Node::is_removed),
+                    checker_.voter_changes());
     for (const auto& [id, one] : checker_.volume_records().operations) {
       text += one.is_half_done ? " half done," : one.failure ? " failed," : " succeeded,";
     }
