@@ -285,6 +285,8 @@ foreach(name user_namespaces app_images image_downloads mistakes restore_during_
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
   set_tests_properties(system_${name} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
+synod_system_test(system_operations_together 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/operations_together.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_operations_resumed 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/operations_resumed.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_team_tokens 120 ${system}
