@@ -6,6 +6,7 @@
 #include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/controllers/volumes/listing.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/explain/idempotency.h"
 #include "orchestration/services/forecast/volume_forecast.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/author.h"
@@ -26,6 +27,12 @@ http::Response failure_response(const Error& error) {
 Status may_change(const access::Pass& pass, const std::string& place) {
   const auto no = pass.judge(access::Right::change, place);
   return no ? Status(Error{ErrorCode::permission_denied, no->text}) : Status();
+}
+
+// Its data is for callers who are trusted as far as the one who has begun it.
+bool may_follow(const access::Pass& pass, const Operation& operation) {
+  return pass.may(access::Right::change, operation.place) &&
+         (operation.is_restricted || pass.may_everywhere(access::Right::own));
 }
 
 // As Docker's.
@@ -240,8 +247,11 @@ void VolumeApi::begin(const http::Request& request, const Reply& to) {
   if (!situation.ok()) {
     return to->respond(failure_response(situation.error()));
   }
-  const auto planning =
-      std::make_shared<Planning>(Planning{*std::move(situation), author_of(request), to});
+  const auto planning = std::make_shared<Planning>(Planning{
+      *std::move(situation), author_of(request), to, id_of_request(request), request.pass});
+  if (answer_repetition(*planning)) {
+    return;
+  }
   agents_.look([this, planning](Result<Facts> facts) {
     if (!facts.ok()) {
       return planning->to->respond(refusal(503, facts.error().message));
@@ -249,6 +259,24 @@ void VolumeApi::begin(const http::Request& request, const Reply& to) {
     planning->situation.facts = *std::move(facts);
     choose_agents(planning);
   });
+}
+
+bool VolumeApi::answer_repetition(const Planning& planning) {
+  const auto& all = controller_.records().operations;
+  const auto earlier = all.find(planning.id);
+  if (earlier == all.end()) {
+    return false;
+  }
+  const Request& request = planning.situation.request;
+  if (!may_follow(planning.pass, earlier->second) || earlier->second.kind != request.kind ||
+      earlier->second.place != request.place) {
+    planning.to->respond(failure_response({ErrorCode::busy, "the idempotency key is in use"}));
+    return true;
+  }
+  controller_.confirm(planning.id, [to = planning.to](const Operation& stored) {
+    to->respond(answer(200, operation_document(stored)));
+  });
+  return true;
 }
 
 void VolumeApi::choose_agents(const std::shared_ptr<Planning>& planning) {
@@ -311,6 +339,9 @@ Status VolumeApi::forecast_sites(const forecast::SnapshotPtr& snapshot, Planning
 }
 
 void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, bool suspends) {
+  if (answer_repetition(*planning)) {
+    return;
+  }
   const StatefulApp& planned = planning->situation.app;
   auto operation = plan(planning->situation, planning->sites);
   // Another operation may have ended while the agents were asked.
@@ -325,6 +356,7 @@ void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, bool susp
     operation = Error{ErrorCode::busy, planned.name + " has just been changed; repeat the command"};
   }
   if (operation.ok()) {
+    operation->id = planning->id;
     operation->by = planning->by;
     operation->suspends = suspends;
   }
@@ -339,12 +371,10 @@ void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, bool susp
   }
 }
 
-// Its data is for callers who are trusted as far as the one who has begun it.
 const Operation* VolumeApi::find(const http::Request& request, const Reply& to) {
   const auto& all = controller_.records().operations;
   const auto found = all.find(request.params.at("id"));
-  if (found == all.end() || !request.pass.may(access::Right::change, found->second.place) ||
-      (!found->second.is_restricted && !request.pass.may_everywhere(access::Right::own))) {
+  if (found == all.end() || !may_follow(request.pass, found->second)) {
     to->respond(failure_response({ErrorCode::not_found, "there is no such volume operation"}));
     return nullptr;
   }

@@ -39,6 +39,8 @@ class VolumeApi {
     Situation situation;
     std::string by;
     Reply to;
+    std::string id;  // from the request's idempotency key; may be empty
+    access::Pass pass;
     std::vector<Site> sites = {};
   };
 
@@ -51,6 +53,8 @@ class VolumeApi {
   void cancel(const http::Request& request, const Reply& to);
 
   Result<Situation> situation_of(const http::Request& request, const json::Value& body) const;
+  // Whether an earlier copy of the request has begun an operation, which is then the answer.
+  bool answer_repetition(const Planning& planning);
   void choose_agents(const std::shared_ptr<Planning>& planning);
   Status forecast_sites(const forecast::SnapshotPtr& snapshot, Planning& planning) const;
   void finish_plan(const std::shared_ptr<Planning>& planning, bool suspends);

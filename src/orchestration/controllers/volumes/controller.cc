@@ -77,14 +77,23 @@ Status Controller::begin(Operation operation, const std::function<void(const Ope
     return Error{ErrorCode::busy, "100 volume operations are under way"};
   }
   forget_old();
-  const std::string id = operation.id = to_string(lane_.entropy().uuid());
+  const std::string id = operation.id =
+      !operation.id.empty() ? operation.id : to_string(lane_.entropy().uuid());
   if (operation.step == Step::done) {
     operation.ended_ms = lane_.wall().millis;
   } else {
     runs_[id] = std::make_unique<Run>(agents_, operation, lane_.now());
   }
-  runner_.store(id, change(operation), [operation, stored] { stored(operation); });
+  records_.operations[id] = std::move(operation);
+  confirm(id, stored);
   return {};
+}
+
+void Controller::confirm(const std::string& id,
+                         const std::function<void(const Operation&)>& stored) {
+  touch(id);
+  runner_.store(id, {std::string(volumes_node), encode(records_)},
+                [operation = records_.operations.at(id), stored] { stored(operation); });
 }
 
 void Controller::forget_old() {

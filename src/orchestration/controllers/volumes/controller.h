@@ -38,6 +38,8 @@ class Controller final : public operations::Controller {
 
   // Calls back once it is stored. busy if another one is under way for that app or volume.
   Status begin(Operation operation, const std::function<void(const Operation&)>& stored);
+  // The same callback for one that exists.
+  void confirm(const std::string& id, const std::function<void(const Operation&)>& stored);
   // Its client is still there.
   void touch(const std::string& id);
   // Piece number `number` of a backup or an upload. Parts follow each other, and an empty piece
