@@ -63,7 +63,8 @@ void Writer::read() {
 
 void Operator::send(const std::string& method, const std::string& path, const std::string& body) {
   process_.world().note("operator: " + method + " " + path + " " + body);
-  request_ = resources::HttpRequest{{}, method, path, {}, body};
+  request_ = resources::HttpRequest{
+      {}, method, path, {{"Idempotency-Key", std::to_string(process_.world().events())}}, body};
   process_.main_lane().post([this] { attempt(); });
 }
 

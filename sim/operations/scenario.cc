@@ -20,9 +20,30 @@ constexpr Duration wait_max = Duration::seconds(240);
 constexpr char ensemble_route[] = "/synod/v1/ensembles/zk";
 constexpr char restored_origin[] = "restored\n";
 
-enum class Command : std::uint8_t { drain, removal, move, restore, backup, restart, scale, stop };
-constexpr std::array<const char*, 8> command_names = {"drain",  "removal", "move",  "restore",
-                                                      "backup", "restart", "scale", "stop"};
+enum class Command : std::uint8_t {
+  drain,
+  removal,
+  move,
+  restore,
+  backup,
+  restart,
+  scale,
+  stop,
+  apply
+};
+constexpr std::array<const char*, 9> command_names = {
+    "drain", "removal", "move", "restore", "backup", "restart", "scale", "stop", "apply"};
+
+std::string definition(const std::string& app, const std::string& more) {
+  const char* volume = R"(,"container":{"type":"MESOS","volumes":[{"containerPath":"data",)"
+                       R"("mode":"RW","persistent":{"size":16}}]})";
+  return fmt::format(R"({{"id":"/{}","args":["/bin/{}"],"cpus":0.1,"mem":32,{}{}}})", app,
+                     writer_program, more, app == "web" ? "" : volume);
+}
+
+std::string update_step(const std::string& app) {
+  return R"({"kind":"app","objects":[)" + definition(app, R"("env":{"UPDATED":"1"})") + "]}";
+}
 
 class Run {
  public:
@@ -115,11 +136,8 @@ class Run {
                  : "the cluster does not start";
     });
     for (const auto& [app, count] : counts_) {
-      const char* volume = R"(,"container":{"type":"MESOS","volumes":[{"containerPath":"data",)"
-                           R"("mode":"RW","persistent":{"size":16}}]})";
       ask(scheduler_port, "POST", "/v2/apps",
-          fmt::format(R"({{"id":"{}","args":["/bin/{}"],"cpus":0.1,"mem":32,"instances":{}{}}})",
-                      app, writer_program, count, app == "web" ? "" : volume));
+          definition(app, fmt::format(R"("instances":{})", count)));
     }
     if (has_ensemble_) {
       ask(scheduler_port, "PUT", ensemble_route, R"({"ensemble":{"members":3}})");
@@ -178,6 +196,10 @@ class Run {
       case Command::restart:
         return user.send("POST", std::string(ensemble_route) + "?restart=true");
       case Command::scale: return scale(user, app, prng().chance(1, 2) ? 1 : 3);
+      case Command::apply:
+        return user.send("POST", "/synod/v1/applies",
+                         fmt::format(R"({{"steps":[{},{},{}]}})", update_step("db"),
+                                     update_step("web"), update_step("kv")));
       case Command::stop: return scale(user, app, 0);
     }
   }
@@ -214,7 +236,8 @@ class Run {
 
   void calm() {
     world_.run_until(faults_.ends_at(), [this] { return !is_good(); });
-    if (!await([this] { return unfinished(); })) {
+    // An update waits for the volumes on a drained node.
+    if (!await([this] { return unfinished("apply"); })) {
       return;
     }
     for (const auto& [name, id] : agents_) {
@@ -227,7 +250,13 @@ class Run {
         ask(scheduler_port, "DELETE", "/v2/queue/" + operation.app + "/delay?exited=true");
       }
     }
-    await([this] { return wrong_counts(); });
+    await([this] { return unfinished() + wrong_counts() + outdated(); });
+    std::set<services::volume_ops::Kind> kinds;
+    for (const auto& [id, operation] : ended) {
+      if (!kinds.insert(operation.kind).second) {
+        checker_.find("a repeated request has begun a second operation");
+      }
+    }
     // Every instance that has ever written shows its data.
     for (const char* app : {"db", "kv"}) {
       scale(new_user(scheduler_port), app, 3);
@@ -246,13 +275,13 @@ class Run {
     }
   }
 
-  std::string unfinished() {
+  std::string unfinished(std::string_view except = "") {
     if (!std::ranges::all_of(users_, &User::is_idle)) {
       return "a user gets no answer; ";
     }
     const json::Value listed = ask(master_port, "GET", "/synod/v1/operations");
     for (const json::Value& one : listed["operations"].items()) {
-      if (one["state"].as_string() == "running") {
+      if (one["state"].as_string() == "running" && one["kind"].as_string() != except) {
         return "an operation does not end: " + json::to_string(one);
       }
     }
@@ -279,6 +308,15 @@ class Run {
       if (running(app) != count) {
         return fmt::format("{} runs {} instances, and its user asked for {}", app, running(app),
                            count);
+      }
+    }
+    return "";
+  }
+
+  std::string outdated() const {
+    for (SimProcess* task : cluster_.processes(writer_program)) {
+      if (commands_.contains(Command::apply) && !task->env.contains("UPDATED")) {
+        return task->env["MESOS_TASK_ID"] + " was not updated";
       }
     }
     return "";
