@@ -47,6 +47,16 @@ TEST_F(Evictions, what_an_app_cannot_spare_is_replaced_first) {
   EXPECT_EQ(fewest_, 3U);
 }
 
+TEST_F(Evictions, a_replacement_on_the_same_node_stays_once_its_predecessor_is_evicted) {
+  agents_ = {{"a1", agents_.at("a1")}};
+  start(app("web"), 3);
+  leave("a1", Leave::Mode::evict);
+  join("a1");
+  pass(1);
+  leave("a1", Leave::Mode::evict);
+  EXPECT_EQ(fewest_, 3U);
+}
+
 TEST_F(Evictions, only_force_goes_below_the_minimum) {
   start(stable(), 3);
   leave("a1", Leave::Mode::move);

@@ -623,7 +623,8 @@ bool Core::stands_in(Entry& entry, Instance& next) {
   const std::uint32_t place = place_of(next.index);
   const auto own = entry.instances.find(place);
   if (!is_next(next.index) || !entry.former || !entry.places.contains(place) ||
-      own == entry.instances.end() || is_good(entry, own->second) || !may_serve(entry, next)) {
+      own == entry.instances.end() || (is_good(entry, own->second) && !is_evicted(own->second)) ||
+      is_evicted(next) || !may_serve(entry, next)) {
     return false;
   }
   if (untold_.contains(next.task_id) || untold_.contains(own->second.task_id)) {
