@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "cli/client/services_client.h"
@@ -90,8 +91,21 @@ Result<bool> plan_loss(const TargetOptions& options, const std::string& lost) {
   for (const json::Value& app : loss["apps"].items()) {
     print_app_loss(app);
   }
-  print_loss_line(is_restored ? "everything would be restored"
-                              : "not everything would be restored");
+  std::string uncertain;
+  for (const json::Value& app : loss["uncertain"].items()) {
+    uncertain += fmt::format("{}{}", uncertain.empty() ? "" : ", ", app.as_string());
+  }
+  if (!uncertain.empty()) {
+    print_loss_line("uncertain, because capacity is tight and timing decides who gets it: " +
+                    uncertain);
+  }
+  const bool is_possible = loss["control_plane_works"].as_bool() &&
+                           std::ranges::all_of(loss["apps"].items(), [](const auto& app) {
+                             return app["restored"].as_bool();
+                           });
+  print_loss_line(is_restored   ? "everything would be restored"
+                  : is_possible ? "it is not certain that everything would be restored"
+                                : "not everything would be restored");
   return is_restored;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -89,10 +90,13 @@ json::Value loss_summary(const forecast::Topology& topology, const forecast::Fai
   }
   const bool apps_are_restored = std::ranges::all_of(
       loss.apps, [&](const auto& one) { return one.second.is_restored() || !sees(one.first); });
+  std::vector<std::string> uncertain;
+  std::ranges::copy_if(loss.uncertain, std::back_inserter(uncertain), sees);
   return json::Value::object({{"lost", domain.name},
                               {"kind", domain.is_zone ? "zone" : "node"},
                               {"agents", static_cast<std::uint64_t>(domain.agents.size())},
-                              {"restored", works && apps_are_restored},
+                              {"restored", works && apps_are_restored && uncertain.empty()},
+                              {"uncertain", name_list(uncertain)},
                               {"control_plane_works", works},
                               {"coordinators", std::move(coordinators)},
                               {"masters", count_row(topology.up.masters, left.masters)},

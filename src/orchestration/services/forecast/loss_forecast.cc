@@ -78,7 +78,15 @@ bool LossForecast::step() {
   } else if (std::exchange(needs_round_, false)) {
     begin_round();
   } else if (!queues_.empty()) {
+    if (lost_.size() == 1) {
+      doubts_.emplace(core_, *snapshot_, lost(), losses_.back(), victim_sites_.size());
+    }
     undo();
+  } else if (doubts_) {
+    if (!doubts_->step()) {
+      losses_.back().uncertain = doubts_->uncertain();
+      doubts_.reset();
+    }
   } else if (losses_.size() < lost_.size()) {
     begin_loss();
   } else {
@@ -414,6 +422,7 @@ void LossForecast::evict(std::size_t node, const placement::Candidate& victim,
   occupancy_.remove(victim.task, agent.id, agent.host);
   if (const auto placed = std::ranges::find(placed_, victim.task, &Placed::task);
       placed != placed_.end()) {
+    victim_sites_.emplace(placed->who.position.app, node);
     take_back(*placed);
     return;
   }
@@ -424,6 +433,7 @@ void LossForecast::evict(std::size_t node, const placement::Candidate& victim,
   ended_.push_back({victim.task, agent.id, agent.host, instance->ports,
                     core::host_ports_of(core::Core::ran(*entry, *instance))});
   const std::string& app = entry->app.name;
+  victim_sites_.emplace(app, node);
   if (!queues_.contains(app)) {
     displace(*entry);
   }
@@ -462,7 +472,8 @@ LossForecast::Verdict LossForecast::why_unplaced(const placement::Query& query,
   for (const placement::Node& node : nodes_.nodes()) {
     auto rejection = avoidance.avoids(node) ? std::nullopt : placement::check(query, node);
     if (rejection && placement::is_lack_of_capacity(*rejection)) {
-      verdict.fate = Fate::no_capacity;
+      verdict.fate =
+          core_.has(PlantedBug::forecast_too_optimistic) ? Fate::restarted : Fate::no_capacity;
       if (!wants_reason) {
         break;
       }
@@ -498,6 +509,7 @@ void LossForecast::undo() {
     return one.second.instances.empty() && one.second.volumes.empty();
   });
   queues_.clear();
+  victim_sites_.clear();
   group_agents_.clear();
   member_agents_.clear();
   hopeless_.clear();

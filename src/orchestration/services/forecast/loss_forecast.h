@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "orchestration/services/core/eviction/rule.h"
+#include "orchestration/services/forecast/loss_doubts.h"
 #include "orchestration/services/forecast/snapshot.h"
 #include "orchestration/services/placement/preemption.h"
 
@@ -67,6 +68,8 @@ struct EnsembleLoss {
 struct Loss {
   std::map<std::string, AppLoss> apps;  // those that it touches
   std::map<std::string, EnsembleLoss> ensembles;
+  // Apps, touched or not, whose outcome depends on timing; only in a forecast of one loss.
+  std::set<std::string> uncertain;
 
   // Whether all that runs now would run again, with its data.
   bool is_restored() const;
@@ -160,6 +163,8 @@ class LossForecast {
   std::vector<std::vector<placement::Candidate>> candidates_;  // by node, if priorities differ
   // Of the loss under way.
   core::EvictionBudget budget_;
+  std::set<std::pair<std::string, std::size_t>> victim_sites_;  // apps and nodes
+  std::optional<LossDoubts> doubts_;
   bool has_preempted_ = false;
   bool needs_round_ = false;     // for instances that are displaced, or for what a victim has left
   std::set<Waiter> preemptors_;  // that have fitted nowhere in this round
