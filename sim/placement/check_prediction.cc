@@ -89,8 +89,9 @@ bool roles_have_diverted(const History& history, const Prediction& prediction,
   return role_has_waited && has_unexpected && has_missing;
 }
 
-}  // namespace
-
+// False if an instance that was pending already has started since: it takes capacity that the
+// forecast has given to others. False too if several apps or nodes had victims: then the order of
+// their exits decides who gets the capacity.
 bool is_predictable(const History& history, Instant before) {
   std::set<std::pair<std::string, std::string>> preempted;  // apps and nodes
   for (const Run& run : history.runs) {
@@ -105,21 +106,34 @@ bool is_predictable(const History& history, Instant before) {
          });
 }
 
+}  // namespace
+
 Findings check_prediction(const History& history, const Prediction& prediction,
-                          const std::string& node, Instant before, Instant after) {
+                          const std::string& node, Instant before, Instant after, Tally* tally) {
   Findings findings;
+  bool is_excused = false;
   const bool is_exact = is_predictable(history, before) &&
                         !apps_have_traded(history, prediction, node, before, after) &&
                         !roles_have_diverted(history, prediction, node, before, after);
   for (const auto& [name, app] : history.apps) {
     const AppOutcome predicted = predicted_for(prediction, name);
     const AppOutcome observed = observe(history, name, node, before, after);
-    if (is_exact ? counts_of(predicted) != counts_of(observed)
-                 : predicted.lost != observed.lost || predicted.volumes != observed.volumes) {
+    if (counts_of(predicted) == counts_of(observed)) {
+      continue;
+    }
+    if (!is_exact && predicted.is_uncertain && predicted.lost == observed.lost &&
+        predicted.volumes == observed.volumes) {
+      is_excused = true;
+    } else {
       findings.push_back(fmt::format("prediction: without {}, {} was to have {}; it has {}", node,
                                      name, outcome_text(predicted), outcome_text(observed)));
     }
   }
+  ++tally->all;
+  tally->uncertain +=
+      std::ranges::any_of(prediction, [](const auto& one) { return one.second.is_uncertain; }) ? 1
+                                                                                               : 0;
+  tally->excused += is_excused ? 1 : 0;
   return findings;
 }
 

@@ -101,4 +101,27 @@ Findings check_stops(const History& history) {
   return findings;
 }
 
+Findings check_minimums(const History& history) {
+  // One that has only just become ready may have been chosen before the scheduler heard of that.
+  constexpr Duration news_delay_max = Duration::seconds(1);
+  Findings findings;
+  for (const Run& run : history.runs) {
+    if (!run.stopped || !run.ready || *run.stopped < *run.ready + news_delay_max) {
+      continue;
+    }
+    std::set<int> ready;  // one that is moving runs twice
+    for (const Run* peer : history.active(run.app, *run.stopped)) {
+      if (peer->is_ready(*run.stopped)) {
+        ready.insert(peer->instance);
+      }
+    }
+    const int minimum = history.apps.at(run.app).at(*run.stopped).min_available;
+    if (std::ssize(ready) < minimum && !ready.contains(run.instance)) {
+      findings.push_back(fmt::format("minAvailable: {} of {} stay ready without {}", ready.size(),
+                                     minimum, show(run)));
+    }
+  }
+  return findings;
+}
+
 }  // namespace synod::sim::placement

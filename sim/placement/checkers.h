@@ -26,6 +26,9 @@ Findings check_spread(const History& history, Instant now);
 // started that needed the room. No run was killed before its grace period had passed.
 Findings check_stops(const History& history);
 
+// No ready instance was stopped that its app needed for its minAvailable.
+Findings check_minimums(const History& history);
+
 // What the loss of a node does to one app, in instances.
 struct AppOutcome {
   int lost = 0;
@@ -34,16 +37,19 @@ struct AppOutcome {
   int volumes = 0;                          // on that node
   bool goes_down = false;                   // none of its instances survives
   std::multiset<std::string> targets = {};  // the nodes of the restarted ones
+  bool is_uncertain = false;                // as the forecast itself says
 };
 using Prediction = std::map<std::string, AppOutcome>;  // by app; others are not affected
 
-// False if an instance that was pending already has started since: a forecast leaves these out, and
-// they take capacity that it has given to others. False too if several apps or nodes had victims:
-// then the order of their exits decides who gets the capacity.
-bool is_predictable(const History& history, Instant before);
-// The cluster was at rest at both moments, and the node was lost in between. Unless the outcome is
-// predictable, only the lost instances and volumes are compared.
+// Of forecasts.
+struct Tally {
+  int all = 0;
+  int uncertain = 0;  // for some app, by their own word
+  int excused = 0;    // of these, wrong for such an app
+};
+// The cluster was at rest at both moments, and the node was lost in between. An app may fare
+// otherwise than predicted only if the forecast has said so, and the history shows a race.
 Findings check_prediction(const History& history, const Prediction& prediction,
-                          const std::string& node, Instant before, Instant after);
+                          const std::string& node, Instant before, Instant after, Tally* tally);
 
 }  // namespace synod::sim::placement

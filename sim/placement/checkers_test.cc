@@ -46,6 +46,7 @@ class Checkers : public testing::Test {
   }
 
   History history;
+  Tally tally;
 };
 
 TEST_F(Checkers, locations_break_each_rule) {
@@ -125,7 +126,7 @@ TEST_F(Checkers, a_prediction_equals_what_happens) {
   }
   start("web", 1, "a2", 15);
   const auto check = [this](const Prediction& prediction) {
-    return check_prediction(history, prediction, "a1", second(9), second(30));
+    return check_prediction(history, prediction, "a1", second(9), second(30), &tally);
   };
   EXPECT_THAT(check({{"web", {.lost = 2, .restarted = 1, .goes_down = true}}}), IsEmpty());
   EXPECT_THAT(check({{"web", {.lost = 2, .restarted = 2, .goes_down = true}}}),
@@ -133,14 +134,73 @@ TEST_F(Checkers, a_prediction_equals_what_happens) {
   EXPECT_THAT(check({{"web", {.lost = 2, .restarted = 1}}}), finds("prediction"));
   EXPECT_THAT(check({}), finds("prediction"));
 
-  const Prediction elsewhere{
-      {"web", {.lost = 2, .restarted = 2, .goes_down = true, .targets = {"a3", "a3"}}}};
+  const Prediction elsewhere{{"web",
+                              {.lost = 2,
+                               .restarted = 2,
+                               .goes_down = true,
+                               .targets = {"a3", "a3"},
+                               .is_uncertain = true}}};
   EXPECT_THAT(check(elsewhere), finds("prediction"));
   add("edge", 1).uses_reserved = true;
   EXPECT_THAT(check(elsewhere), IsEmpty());
-  EXPECT_THAT(
-      check({{"web", {.lost = 2, .restarted = 2, .goes_down = true, .targets = {"a2", "a2"}}}}),
-      finds("prediction"));
+  EXPECT_THAT(check({{"web",
+                      {.lost = 2,
+                       .restarted = 2,
+                       .goes_down = true,
+                       .targets = {"a2", "a2"},
+                       .is_uncertain = true}}}),
+              finds("prediction"));
+}
+
+TEST_F(Checkers, a_race_excuses_only_the_apps_that_the_forecast_calls_uncertain) {
+  for (const std::string race : {"none", "pending", "victims", "trade", "role"}) {
+    SCOPED_TRACE(race);
+    history.runs.clear();
+    history.apps.clear();
+    crowd();
+    for (auto& run : history.runs) {
+      run.ended = second(10);
+    }
+    start("web", 1, "a2", 15);
+    Prediction prediction{
+        {"web", {.lost = 2, .restarted = 2, .goes_down = true, .targets = {"a3"}}}};
+    add("other", race == "none" ? 0 : 2).uses_reserved = race == "role";
+    if (race == "pending") {
+      start("other", 1, "a2", 15);
+    } else if (race == "victims") {
+      start("other", 1, "a2");
+      start("other", 2, "a3");
+      stop(3, 12);
+      stop(4, 12);
+      prediction["other"] = {.preempted = 2, .goes_down = true};
+    } else if (race == "trade") {
+      start("other", 1, "a1");
+      history.runs.back().ended = second(10);
+      start("other", 1, "a2", 15);
+      prediction["other"] = {.lost = 1, .goes_down = true, .is_uncertain = true};
+    }
+    const auto check = [&] {
+      tally = {};
+      return check_prediction(history, prediction, "a1", second(9), second(30), &tally);
+    };
+    EXPECT_THAT(check(), finds("prediction"));
+    prediction["web"].is_uncertain = true;
+    EXPECT_EQ(check().empty(), race != "none");
+    EXPECT_EQ(tally.excused, race == "none" ? 0 : 1);
+    prediction["web"].lost = 1;
+    EXPECT_THAT(check(), finds("prediction"));
+  }
+}
+
+TEST_F(Checkers, no_stop_takes_an_app_below_its_minimum) {
+  crowd();
+  history.apps.at("web").revisions.back().min_available = 1;
+  stop(0, 20);
+  EXPECT_THAT(check_minimums(history), IsEmpty());
+  stop(1, 30);
+  EXPECT_THAT(check_minimums(history), finds("minAvailable"));
+  start("web", 1, "a2", 25);
+  EXPECT_THAT(check_minimums(history), IsEmpty());
 }
 
 }  // namespace

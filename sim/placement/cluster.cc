@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "orchestration/controllers/nodes/node_routes.h"
 #include "sim/placement/parameters.h"
 #include "sim/processes.h"
 #include "sim/program/parts.h"
@@ -17,7 +18,8 @@ constexpr std::uint16_t scheduler_port = 8080;
 
 }  // namespace
 
-Cluster::Cluster(World& world, History& history) : world_(world), history_(history) {
+Cluster::Cluster(World& world, History& history, PlantedBug planted)
+    : world_(world), history_(history), planted_(planted) {
   register_programs(world);
   world.programs().add("serve", "", [this](SimProcess& self, Launch&) { return serve(self); });
   control_ = {&add_machine("m1"), &add_machine("m2")};
@@ -95,14 +97,22 @@ Program Cluster::start(SimProcess& process) const {
     return start_coordinator(process, plan);
   }
   if (process.name() == "master") {
+    const auto add_controller = [&process](master::Options& options) {
+      options.extensions.emplace_back([&process, copy = options](const auto& master) {
+        return nodes::make_routes(master, process.network(), copy);
+      });
+    };
     return start_master(process, {.name = name,
                                   .coordinators = coordinators,
                                   .listen = {host, 5050},
                                   .agent_patience = agent_patience,
-                                  .failover_patience = Duration::seconds(10)});
+                                  .failover_patience = Duration::seconds(10),
+                                  .customize = add_controller});
   }
   if (process.name() == "services") {
-    return start_scheduler(process, {coordinators, {host, scheduler_port}});
+    return start_scheduler(process, {.coordinators = coordinators,
+                                     .listen = {host, scheduler_port},
+                                     .planted_in_operations = planted_});
   }
   const Node& node = history_.nodes.at(name);
   return start_agent(process, {.name = name,

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "platform/base/planted.h"
 #include "sim/machine.h"
 #include "sim/placement/history.h"
 #include "sim/world.h"
@@ -19,10 +20,12 @@ class Cluster {
   static constexpr Duration agent_patience = Duration::seconds(4);
 
   // Starts the nodes that are up.
-  Cluster(World& world, History& history);
+  Cluster(World& world, History& history, PlantedBug planted);
 
   SimMachine& clients() const { return *clients_; }
   std::vector<ports::Address> schedulers() const;
+  ports::Address master() const { return {control_[0]->address(), 5050}; }
+  SimMachine& master_machine() const { return *control_[0]; }
 
   void start_node(const std::string& name);
   void lose_node(const std::string& name);
@@ -38,6 +41,7 @@ class Cluster {
 
   World& world_;
   History& history_;
+  PlantedBug planted_;
   std::vector<SimMachine*> control_;
   SimMachine* clients_ = nullptr;
 };

@@ -29,6 +29,8 @@ struct Revision {
   Instant asked;
   int instances = 0;
   int priority = default_priority;
+  int min_available = 0;
+  bool has_slack = false;  // an update may stop all instances before it starts any
 };
 
 struct App {

@@ -106,6 +106,13 @@ std::string definition_of(const App& app, const Revision& revision) {
       {"rebalance", app.rebalances},
       {"taskKillGracePeriodSeconds", grace_period.seconds()},
   });
+  if (revision.min_available != 0) {
+    definition.set("minAvailable", revision.min_available);
+  }
+  if (revision.has_slack) {
+    definition.set("upgradeStrategy",
+                   Json::object({{"minimumHealthCapacity", 0}, {"maximumOverCapacity", 0}}));
+  }
   if (app.has_health_check) {
     definition.set("healthChecks", Json::array().push(Json::object({{"protocol", "MESOS_TCP"},
                                                                     {"delaySeconds", 0},

@@ -42,23 +42,27 @@ Prediction read_prediction(const json::Value& answer) {
       }
     }
   }
+  for (const json::Value& app : answer["uncertain"].items()) {
+    prediction["/" + std::string(app.as_string())].is_uncertain = true;
+  }
   return prediction;
 }
 
 class Scenario {
  public:
-  explicit Scenario(const coordination::ScenarioOptions& options)
+  Scenario(const coordination::ScenarioOptions& options, Tally* tally)
       : options_(options),
+        tally_(tally),
         world_(
             WorldOptions{.seed = options.seed,
                          .log_level = options.trace != nullptr ? LogLevel::debug : LogLevel::info,
                          .trace = options.trace}),
         history_(draw_cluster(world_.prng())),
-        cluster_(world_, history_),
+        cluster_(world_, history_, options.planted),
         is_automatic_(world_.prng().chance(1, 2)),
         has_failovers_(world_.prng().chance(1, 2)) {}
 
-  Verdict run() {
+  Verdict run(bool with_evictions) {
     start_operator();
     set_automatic(is_automatic_);
     create_apps();
@@ -70,6 +74,9 @@ class Scenario {
     }
     for (const auto check : {check_locations, check_moves, check_stops}) {
       report(check(history_));
+    }
+    if (with_evictions && findings_.empty()) {
+      evict_at_once();
     }
     return verdict();
   }
@@ -100,16 +107,20 @@ class Scenario {
 
   json::Value ask(const std::string& method, const std::string& path,
                   const std::string& body = "") {
-    if (!operator_->is_idle()) {
+    return ask(*operator_, method, path, body);
+  }
+
+  json::Value ask(ensembles::Operator& user, const std::string& method, const std::string& path,
+                  const std::string& body = "") {
+    if (!user.is_idle()) {
       return {};  // an earlier request was never answered, which is reported
     }
-    operator_->send(method, path, body);
-    world_.run_until(world_.now() + reaction_max, [this] { return operator_->is_idle(); });
-    if (!operator_->is_idle() || operator_->status() / 100 != 2) {
-      report({fmt::format("request: {} {} got {} {}", method, path, operator_->status(),
-                          operator_->body())});
+    user.send(method, path, body);
+    world_.run_until(world_.now() + reaction_max, [&user] { return user.is_idle(); });
+    if (!user.is_idle() || user.status() / 100 != 2) {
+      report({fmt::format("request: {} {} got {} {}", method, path, user.status(), user.body())});
     }
-    return json::parse(operator_->body()).value_or({});
+    return json::parse(user.body()).value_or({});
   }
 
   void set_automatic(bool is_on) {
@@ -211,13 +222,15 @@ class Scenario {
     world_.run_for(look_interval);
     note(fmt::format("lose {}; predicted: {}", name, json::to_string(answer["apps"])));
     cluster_.lose_node(name);
+    if (answer["restored"].as_bool() && !answer["uncertain"].items().empty()) {
+      report({"prediction: an uncertain forecast promises that everything is restored"});
+    }
     // A prediction is about one failure.
     const bool is_only_failure = prng().chance(3, 4);
     settle(short_rest + Cluster::agent_patience, !is_only_failure);
     if (is_only_failure) {
-      ++predictions_;
-      exact_predictions_ += is_predictable(history_, before) ? 1 : 0;
-      report(check_prediction(history_, read_prediction(answer), name, before, world_.now()));
+      report(
+          check_prediction(history_, read_prediction(answer), name, before, world_.now(), tally_));
     }
     set_automatic(is_automatic_);
   }
@@ -273,6 +286,70 @@ class Scenario {
     }
   }
 
+  // ---- evictions
+
+  // Drains, preemptions, rebalancing and failovers overlap. No app is scaled down, no node lost.
+  void evict_at_once() {
+    cluster_.master_machine().start("admin", [this](SimProcess& self) {
+      auto user = std::make_shared<ensembles::Operator>(self, std::vector{cluster_.master()});
+      admin_ = user.get();
+      return user;
+    });
+    for (const auto& [name, app] : history_.apps) {
+      Revision revision = app.revisions.back();
+      revision.min_available = static_cast<int>(prng().between(1, revision.instances));
+      revision.has_slack = prng().chance(1, 2);
+      revise(name, revision);
+    }
+    const json::Value agents = ask(*admin_, "GET", "/synod/v1/cluster?servers_only=true")["agents"];
+    std::set<std::string> drained;
+    for (int left = 14; left > 0 && findings_.empty(); --left) {
+      const std::uint64_t kind = prng().below(10);
+      if (kind < 5) {
+        toggle_drain(agents.items()[prng().below(agents.items().size())], drained);
+      } else if (kind < 8) {
+        raise_demand();
+      } else if (kind == 8) {
+        note("rebalance");
+        ask("POST", rebalance_route);
+      } else {
+        note("kill services");
+        cluster_.kill("services");
+      }
+      world_.run_for(Duration::millis(prng().between(0, prng().chance(1, 2) ? 300 : 8000)));
+    }
+    world_.run_for(short_rest);
+    report(check_minimums(history_));
+  }
+
+  void toggle_drain(const json::Value& agent, std::set<std::string>& drained) {
+    const std::string id(agent["id"].as_string());
+    if (drained.insert(id).second) {
+      const bool is_now = prng().chance(1, 2);
+      note(fmt::format("drain {}{}", agent["name"].as_string(), is_now ? " now" : ""));
+      ask(*admin_, "POST", "/synod/v1/drains",
+          fmt::format(R"({{"agent_id":"{}","now":{}}})", id, is_now));
+      return;
+    }
+    note(fmt::format("uncordon {}", agent["name"].as_string()));
+    ask(*admin_, "DELETE", "/synod/v1/drains/" + id);
+    // The master refuses this while it is stopping the agent's tasks.
+    admin_->send(
+        "POST", "/api/v1",
+        R"({"type":"REACTIVATE_AGENT","reactivate_agent":{"agent_id":{"value":")" + id + "\"}}}");
+    world_.run_until(world_.now() + reaction_max, [this] { return admin_->is_idle(); });
+    drained.erase(id);
+  }
+
+  void raise_demand() {
+    const auto& [name, app] = *std::next(
+        history_.apps.begin(), static_cast<std::ptrdiff_t>(prng().below(history_.apps.size())));
+    Revision revision = app.revisions.back();
+    revision.instances += 2;
+    revision.priority = draw_revision(prng()).priority;
+    revise(name, revision);
+  }
+
   Verdict verdict() {
     Verdict verdict;
     verdict.findings = findings_;
@@ -284,9 +361,10 @@ class Scenario {
       return std::ranges::count_if(history_.runs,
                                    [&](const Run& run) { return is(history_, run); });
     };
-    verdict.summary = fmt::format("{} ran, {} moves, {} preemptions, {} predictions ({} exact)",
-                                  history_.runs.size(), count(is_move), count(is_disruption),
-                                  predictions_, exact_predictions_);
+    verdict.summary =
+        fmt::format("{} ran, {} moves, {} evictions, {} predictions ({} uncertain, {} excused)",
+                    history_.runs.size(), count(is_move), count(is_disruption), tally_->all,
+                    tally_->uncertain, tally_->excused);
     if (!verdict.good() && options_.logs != nullptr) {
       world_.print_logs(*options_.logs);
       *options_.logs << steps_;
@@ -298,14 +376,14 @@ class Scenario {
   }
 
   const coordination::ScenarioOptions& options_;
+  Tally* tally_;
   World world_;
   History history_;
   Cluster cluster_;
   const bool is_automatic_;
   const bool has_failovers_;
   ensembles::Operator* operator_ = nullptr;  // its process owns it
-  int predictions_ = 0;
-  int exact_predictions_ = 0;
+  ensembles::Operator* admin_ = nullptr;     // likewise; it speaks to the master
   Instant last_step_;
   std::string steps_;
   Findings findings_;
@@ -314,7 +392,12 @@ class Scenario {
 }  // namespace
 
 Verdict run_scenario(const coordination::ScenarioOptions& options) {
-  return Scenario(options).run();
+  Tally tally;
+  return Scenario(options, &tally).run(true);
+}
+
+Verdict run_forecasts(const coordination::ScenarioOptions& options, Tally* tally) {
+  return Scenario(options, tally).run(false);
 }
 
 }  // namespace synod::sim::placement

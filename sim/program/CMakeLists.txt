@@ -23,6 +23,9 @@ if(SYNOD_TESTS)
   synod_test(sim_program_test SOURCES app_status_test.cc deployment_test.cc lost_machine_test.cc
     slow_cluster_test.cc slow_ensemble_test.cc
     LINKS synod_sim_parts synod_sim_ensembles LONG "AppStatus.*" "Deployment.*" "LostMachine.*" "SlowCluster.*")
+  if(NOT SYNOD_SANITIZE)
+    synod_test(sim_forecast_test SOURCES forecast_test.cc LINKS synod_sim_parts synod_sim_placement LONG "Forecasts.*")
+  endif()
   synod_test(sim_names_test SOURCES many_agents_test.cc LINKS synod_sim synod_names LONG "ManyAgents.*")
   # Without optimization or under a sanitizer a seed takes ten times as long.
   set(seeds 100)
@@ -75,6 +78,11 @@ if(SYNOD_TESTS)
   endif()
   # Where apps run, rebalancing, preemption, and predictions of a node's loss.
   synod_sim_test(placement BOTH --kind placement --seeds ${aimed})
+  if(seeds EQUAL 100)
+    foreach(bug eviction_ignores_minimum forecast_too_optimistic)
+      synod_sim_test(planted.${bug} BOTH --planted --bug ${bug})
+    endforeach()
+  endif()
   # Seeds that lead to moments at which code was wrong, with the mistake. What a seed plays changes
   # with the code, so each mistake also has a test of its own; as seeds they cost nothing to keep.
   set(past_coordination
@@ -113,6 +121,7 @@ if(SYNOD_TESTS)
   # A scheduler crashed; a member lost its zoo.cfg; one dialed its leader's former port.
   synod_sim_test(past_seeds.ensembles --kind ensembles --seed 164757597603 --seed 353658980060 --seed 231504873159)
   set(past_placement
+    37                          # a drain stopped an instance, and then the replacement that had justified that
     616549760804                # a new leader took the agent of a task that had ended for its group's
     134630079764 917458846692   # a forecast ranked nodes by CPUs that another role had reserved
     816986036087                # agents were divided between two roles

@@ -147,6 +147,8 @@ constexpr NamedBug bug_table[] = {
     {{PlantedBug::none, PlantedTaskBug::serves_before_rights_are_known},
      "serves_before_rights_are_known",
      "auth"},
+    {{PlantedBug::eviction_ignores_minimum}, "eviction_ignores_minimum", "placement"},
+    {{PlantedBug::forecast_too_optimistic}, "forecast_too_optimistic", "placement"},
     {{PlantedBug::lock_ignored}, "lock_ignored", "operations"},
     {{PlantedBug::suspension_lost_at_failover}, "suspension_lost_at_failover", "operations"},
     {{PlantedBug::action_before_store}, "action_before_store", "operations"},
