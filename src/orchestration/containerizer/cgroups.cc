@@ -59,6 +59,7 @@ Cgroups detect_v2(ports::Disk& disk, Cgroups found, const CgroupWishes& wishes,
   };
   found.cpu = wishes.cpu && enable("cpu");
   found.memory = wishes.memory && enable("memory");
+  found.swap = found.memory && disk.exists(root + "/memory.swap.max").value_or(false);
   return found;
 }
 
@@ -81,6 +82,9 @@ Cgroups detect_cgroups(ports::Disk& disk, const CgroupWishes& wishes, std::uint6
   };
   found.cpu = wishes.cpu && usable("cpu");
   found.memory = wishes.memory && usable("memory");
+  found.swap =
+      found.memory &&
+      disk.exists(v1_directory(found, "memory", "memory.memsw.limit_in_bytes")).value_or(false);
   found.freezer = usable("freezer");
   if (found.cpu || found.memory || found.freezer) {
     found.version = CgroupVersion::v1;
@@ -135,7 +139,20 @@ CgroupPlan plan_cgroups(const Cgroups& cgroups, const std::string& container_id,
       plan.writes.push_back({directory + "/memory.max", memory_max});
     }
   }
+  if (cgroups.swap && !memory_max.empty()) {  // as much again, as under Docker
+    const std::uint64_t bytes = std::max(limits.memory_bytes_max, memory_bytes_min);
+    plan.writes.push_back(
+        {swap_limit_file(cgroups, container_id),
+         std::to_string(cgroups.version == CgroupVersion::v1 ? 2 * bytes : bytes)});
+  }
   return plan;
+}
+
+std::string swap_limit_file(const Cgroups& cgroups, const std::string& container_id) {
+  return !cgroups.swap ? ""
+         : cgroups.version == CgroupVersion::v2
+             ? v2_directory(cgroups, container_id) + "/memory.swap.max"
+             : v1_directory(cgroups, "memory", container_id) + "/memory.memsw.limit_in_bytes";
 }
 
 CgroupPlan plan_group_cgroups(const Cgroups& cgroups, const std::string& group_id,

@@ -41,6 +41,7 @@ struct Cgroups {
   bool cpu = false;
   bool memory = false;
   bool freezer = false;  // v1; v2 has it always
+  bool swap = false;     // the kernel accounts for it
 };
 
 struct CgroupWishes {
@@ -79,6 +80,9 @@ CgroupPlan plan_cgroups(const Cgroups& cgroups, const std::string& container_id,
 // The same for what holds all containers of a group together: to be made before theirs.
 CgroupPlan plan_group_cgroups(const Cgroups& cgroups, const std::string& group_id,
                               const CgroupLimits& limits);
+
+// The file that limits its swap: in v1 together with its memory. Empty if there is none.
+std::string swap_limit_file(const Cgroups& cgroups, const std::string& container_id);
 
 // Where the usage of a container is measured; empty without cgroups.
 std::string usage_directory(const Cgroups& cgroups, const std::string& container_id);

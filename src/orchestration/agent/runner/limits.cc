@@ -130,19 +130,21 @@ std::uint64_t disk_quota_of(const core::Core& core, const core::Executor& execut
 Status adjust_limits(ports::Disk& disk, const containerizer::Cgroups& cgroups,
                      const std::string& container_id, const containerizer::CgroupLimits& limits) {
   const auto memory = containerizer::memory_files(cgroups, container_id);
+  const std::string swap = containerizer::swap_limit_file(cgroups, container_id);
+  const char* unlimited = cgroups.version == containerizer::CgroupVersion::v2 ? "max" : "-1";
+  const bool keeps_memory = !memory.empty() && limits.memory_bytes_max != 0 &&
+                            std::max(limits.memory_bytes_max, containerizer::memory_bytes_min) <=
+                                number_in(disk, memory.front().limit);
+  if (!keeps_memory && !swap.empty()) {  // v1 rejects a memory limit above this one
+    SYNOD_TRY(write_kernel_file(disk, {swap, unlimited}));
+  }
   for (const auto& write : containerizer::plan_cgroups(cgroups, container_id, limits).writes) {
-    if (!memory.empty() && write.path == memory.front().limit) {
-      std::uint64_t wanted = 0;
-      std::from_chars(write.content.data(), write.content.data() + write.content.size(), wanted);
-      if (wanted <= number_in(disk, write.path)) {
-        continue;
-      }
+    if (!keeps_memory || (write.path != memory.front().limit && write.path != swap)) {
+      SYNOD_TRY(write_kernel_file(disk, write));
     }
-    SYNOD_TRY(write_kernel_file(disk, write));
   }
   if (limits.memory_bytes_max == 0 && !memory.empty()) {
-    const bool is_v2 = cgroups.version == containerizer::CgroupVersion::v2;
-    return write_kernel_file(disk, {memory.front().limit, is_v2 ? "max" : "-1"});
+    return write_kernel_file(disk, {memory.front().limit, unlimited});
   }
   return {};
 }
