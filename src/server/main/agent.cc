@@ -2,6 +2,7 @@
 #include "orchestration/agent/node.h"
 
 #include <pwd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -399,6 +400,10 @@ std::string complete_environment(const std::map<std::string, std::string>& own, 
   // `synod down` finds what a cluster left behind by this one.
   if (const auto it = own.find("SYNOD_CLUSTER"); it != own.end()) {
     options.executor_environment["SYNOD_CLUSTER"] = it->second;
+  }
+  // Containers' users must reach what the agent makes for them. Plain tasks get the umask back.
+  if (const mode_t inherited = ::umask(022); inherited != 022) {
+    options.executor_environment["SYNOD_UMASK"] = std::to_string(inherited);
   }
   if (given.executor_environment_variables.empty()) {
     return "";

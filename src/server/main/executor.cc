@@ -1,11 +1,13 @@
 // `synod executor` and `synod shim`: what agents start. Internal: people have no use for them.
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <fstream>
 #include <memory>
 #include <utility>
 
@@ -31,6 +33,21 @@ namespace synod::cli {
 namespace {
 
 constexpr int exit_unwanted = 127;
+
+// What the task inherits. A machine that runs out of memory is to kill it before any server.
+void set_task_attributes() {
+  constexpr int task_oom_score = 500;
+  constexpr char score_file[] = "/proc/self/oom_score_adj";
+  if (int score = 0; std::ifstream(score_file) >> score && score < task_oom_score) {
+    std::ofstream(score_file) << task_oom_score;
+  }
+  // Without an image it has the umask that its agent was started with.
+  if (const char* mask = std::getenv("SYNOD_UMASK");
+      mask != nullptr && std::getenv("SYNOD_BUNDLE") == nullptr) {
+    ::umask(static_cast<mode_t>(std::strtoul(mask, nullptr, 10)));
+  }
+  ::unsetenv("SYNOD_UMASK");
+}
 
 // The agent lets us go once it has written down that we exist. What can be made ready before that
 // is; nothing runs if the agent is gone by then, or wants us no more.
@@ -112,6 +129,7 @@ void keep_published_ports_behind_firewall(executor::Options& options) {
 
 int executor_main(const std::vector<std::string>& arguments) {
   const std::string resolv_conf = mount_task_resolv_conf();
+  set_task_attributes();
   hide_other_processes();
   const AgentsBarrier barrier;
   Flags flags("executor", "run one command task (internal; started by the agent)");
@@ -174,6 +192,7 @@ int executor_main(const std::vector<std::string>& arguments) {
 
 int shim_main(const std::vector<std::string>& arguments) {
   const std::string resolv_conf = mount_task_resolv_conf();
+  set_task_attributes();
   hide_other_processes();
   keep_task_resolv_conf(resolv_conf);
   const AgentsBarrier barrier;
