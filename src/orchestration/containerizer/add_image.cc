@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "orchestration/containerizer/apparmor.sh.h"
 #include "orchestration/containerizer/compose_service.h"
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/images/health_check.h"
@@ -27,6 +28,7 @@ std::map<std::string, std::string> told_to_task(const Options& options, const Re
   const v1::TaskInfo& task = request.tasks.front();
   std::map<std::string, std::string> told = options.environment;
   told.erase("PATH");  // this machine's
+  told.erase("SYNOD_UMASK");
   told["MESOS_SANDBOX"] = options.sandbox_directory;
   told["MESOS_DIRECTORY"] = options.sandbox_directory;
   told["MESOS_FRAMEWORK_ID"] = request.key.framework_id;
@@ -264,6 +266,21 @@ std::string fallback_warning(const HostFiles& host, const Plan& plan) {
   return host.why_no_userns.empty() ? "" : "printf '%s\\n' " + quoted(warning) + " >&2\n";
 }
 
+// Lines of its preparation. A container that was given what the profile denies has none.
+std::string apparmor_lines(const Options& options, const HostFiles& host,
+                           const Container& container) {
+  const auto mounts = [](const std::string& name) { return name == "SYS_ADMIN" || name == "ALL"; };
+  const bool is_exempt =
+      container.skips_apparmor || container.privileged || container.share_pid ||
+      container.shows_system_paths || container.seccomp == Container::Seccomp::off ||
+      !container.seccomp_profile.empty() ||
+      std::ranges::any_of(container.capabilities_added, mounts) ||
+      (container.capabilities && std::ranges::any_of(*container.capabilities, mounts));
+  return host.has_apparmor && options.hardening && !is_exempt
+             ? std::string(apparmor_sh) + "apply_apparmor_profile\n"
+             : "";
+}
+
 // For connect_script. It travels as a label, which agents of release 0.5.0 accept too.
 std::string wanted_mtu(const Container& container) {
   const auto label = container.labels.find("com.docker.network.driver.mtu");
@@ -404,7 +421,9 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   add_config(directory, bundle.config, plan);
   const PreparationPlace place{request.key.container_id, options.work_dir, plan.sandbox,
                                options.program, volumes};
-  if (const std::string text = preparation(container, place) + for_userns; !text.empty()) {
+  if (const std::string text =
+          preparation(container, place) + for_userns + apparmor_lines(options, host, container);
+      !text.empty()) {
     plan.files.push_back({directory + "/prepare", text});
   }
   part_groups(options, plan);

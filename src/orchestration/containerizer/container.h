@@ -145,6 +145,7 @@ struct Container : ImageWish {
   Seccomp seccomp = Seccomp::unspecified;
   std::string seccomp_profile;      // one of the agent's, by name, in place of the built-in one
   bool shows_system_paths = false;  // of /proc and /sys, what is hidden otherwise
+  bool skips_apparmor = false;
   bool privileged = false;
   bool read_only = false;
   bool share_pid = false;

@@ -91,7 +91,7 @@ Status read_name_word(const std::string& key, const std::string& value,
   return {};
 }
 
-// There are no profiles of AppArmor or SELinux here: what turns one off is so already.
+// There are no SELinux labels here: what turns them off is so already.
 Status read_security(const std::string& value, Container& container) {
   std::string text = value;
   std::replace(text.begin(), text.end(), ':', '=');
@@ -106,6 +106,7 @@ Status read_security(const std::string& value, Container& container) {
   }
   if (text == "no-new-privileges=false" || text == "apparmor=unconfined" ||
       text == "label=disable" || text == "systempaths=unconfined") {
+    container.skips_apparmor |= text.starts_with("apparmor");
     container.shows_system_paths = container.shows_system_paths || text.starts_with("systempaths");
     return {};
   }

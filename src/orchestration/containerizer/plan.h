@@ -157,6 +157,7 @@ struct HostFiles {
   std::string resolv_conf;
   std::string kernel;              // "6.1.0-18-amd64"
   std::string why_no_userns = {};  // for a container that wants one
+  bool has_apparmor = false;
 };
 
 // Precondition: plan.container.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/containerizer/userns/setup.h"
 #include "orchestration/mesos/task_setup.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/base/text/strings.h"
@@ -129,9 +130,10 @@ Result<ports::ProcessSpec> plan_session(const Options& options, const Request& t
   if (of_task->container) {
     SYNOD_TRY(enter_container(options, task, wish, spec));
     const Container& container = *of_task->container;
-    if (container.userns != Container::Userns::none && !container.joined_network.empty()) {
-      // The runtime inherits it (userns/setup.cc).
-      spec.argv.insert(spec.argv.begin(), {"nsenter", "--net=" + container.joined_network});
+    if (container.userns != Container::Userns::none) {
+      const auto prefix =
+          runtime_prefix(container, bundle_directory(options.work_dir, task.key.container_id));
+      spec.argv.insert(spec.argv.begin(), prefix.begin(), prefix.end());
     }
     return spec;
   }

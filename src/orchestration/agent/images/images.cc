@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "orchestration/agent/images/layers.h"
+#include "orchestration/agent/os/kernel_file.h"
 #include "platform/access/digest.h"
 #include "platform/json/value.h"
 #include "platform/ports/entropy.h"
@@ -80,7 +81,10 @@ Result<Images::Provided> read_image(ports::Disk& disk, const std::string& direct
   made.image.group = users("group");
   made.host = {text_or_none(disk, "/etc/passwd"), text_or_none(disk, "/etc/group"),
                text_or_none(disk, "/etc/hosts"), text_or_none(disk, "/etc/resolv.conf"),
-               text_or_none(disk, "/proc/sys/kernel/osrelease")};
+               read_kernel_file(disk, "/proc/sys/kernel/osrelease").value_or({})};
+  made.host.has_apparmor = read_kernel_file(disk, "/sys/module/apparmor/parameters/enabled")
+                               .value_or({})
+                               .starts_with("Y");
   return made;
 }
 

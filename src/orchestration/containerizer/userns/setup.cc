@@ -4,6 +4,7 @@
 #include <charconv>
 #include <set>
 
+#include "orchestration/containerizer/outer_network.sh.h"
 #include "orchestration/containerizer/preparation.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "platform/base/text/strings.h"
@@ -197,7 +198,31 @@ std::string mounts_of_host_root(const Container& container, const std::string& i
          reachable_root + "\n";
 }
 
+// The paths of the settings of its own network, as shell words.
+std::string network_settings(const Container& container) {
+  std::string words;
+  for (const auto& [name, value] : container.kernel_settings) {
+    std::string path = name;
+    std::ranges::replace(path, '.', '/');
+    words += path.starts_with("net/") && !has_foreign_network(container)
+                 ? " " + containerizer::quoted(path)
+                 : "";
+  }
+  return words;
+}
+
 }  // namespace
+
+std::vector<std::string> runtime_prefix(const Container& container, const std::string& directory) {
+  if (!container.joined_network.empty()) {
+    return {"nsenter", "--net=" + container.joined_network};
+  }
+  if (network_settings(container).empty()) {
+    return {};
+  }
+  return {"/bin/sh", "-c", std::string(outer_network_sh) + R"(exec_in_network "$0" "$@")",
+          directory};
+}
 
 std::optional<IdMap> wanted_id_map(const Plan& plan, const ImageFiles& image,
                                    const HostFiles& host) {
@@ -252,10 +277,15 @@ Result<std::string> add_user_namespace(const Options& options, const IdMap& ids,
   if (container.has_init) {
     lines += ": >user; : >init\nmust " + command + " init user ." + init_file + "\n";
   }
+  if (const std::string settings = network_settings(container); !settings.empty()) {
+    lines +=
+        outer_network_sh + ("! needs_outer_network" + settings) + " || must make_outer_network\n";
+  }
   std::string in_network;
-  if (!container.joined_network.empty()) {
-    // runc 1.1 enters the user namespace first, and then may not join the group's network.
-    in_network = "nsenter " + quoted("--net=" + container.joined_network) + " ";
+  for (const std::string& word : runtime_prefix(container, directory)) {
+    in_network += quoted(word) + " ";
+  }
+  if (!in_network.empty()) {
     const std::string wrapper = "exec " + in_network + quoted(options.runtime) + " \"$@\"";
     lines += "printf '#!/bin/sh\\n%s\\n' " + quoted(wrapper) + " >runtime\nmust chmod +x runtime\n";
     plan.process.env["SYNOD_RUNTIME"] = directory + "/runtime";

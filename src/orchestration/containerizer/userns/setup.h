@@ -28,4 +28,8 @@ Result<std::string> add_user_namespace(const Options& options, const IdMap& ids,
                                        const ImageFiles& image, const std::string& directory,
                                        Bundle& bundle, Plan& plan);
 
+// What comes before each command of its runtime. runc 1.1 enters the user namespace first, and then
+// may not join a network that is older; so it inherits that.
+std::vector<std::string> runtime_prefix(const Container& container, const std::string& directory);
+
 }  // namespace synod::containerizer
