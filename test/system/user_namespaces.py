@@ -183,6 +183,13 @@ class Teams:
         expect_in(said, '1234', 'eth0')
 
 
+def push_images(hub):
+    files = {**shell_files('setpriv'), '/bin/sh': f'file:{shutil.which("busybox")}', '/tmp/': '0:0:1777',
+             '/www/': '0:0:755', '/www/index.html': 'page', '/www/unmapped/': '70001:70001:755'}
+    hub.push('box', image_of(files, Volumes={'/anonymous': {}}))
+    hub.push('rootless', image_of(files, User='app'))
+
+
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
@@ -197,10 +204,7 @@ def main() -> int:
         script = 'ip link set lo up && mount -t tmpfs -o nosuid,nodev,noexec,mode=755 run /run && exec "$@"'
         os.execvp('unshare', ['unshare', '--net', '--mount', 'sh', '-c', script, 'sh', sys.executable, '-B', *sys.argv])
     hub = Hub()
-    files = {**shell_files('setpriv'), '/bin/sh': f'file:{shutil.which("busybox")}', '/tmp/': '0:0:1777',
-             '/www/': '0:0:755', '/www/index.html': 'page', '/www/unmapped/': '70001:70001:755'}
-    hub.push('box', image_of(files, Volumes={'/anonymous': {}}))
-    hub.push('rootless', image_of(files, User='app'))
+    push_images(hub)
     failed = 0
     with Cluster(options.synod, secure='true', coordinators=1, masters=1, agents=2, services=1) as cluster:
         os.chmod(cluster.directory, 0o711)
