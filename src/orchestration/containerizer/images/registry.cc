@@ -87,7 +87,7 @@ std::vector<std::string> curl_program(const char* script, const ImageReference& 
 
 struct KnownFailure {
   const char* said;
-  const char* why;
+  const char* why;  // nullptr: what was said
   bool passes;
   bool needs_login = false;
 };
@@ -116,6 +116,7 @@ constexpr std::array known_failures = {
                  "the registry's certificate is signed by an unknown CA; put the CA's certificate "
                  "in /etc/docker/certs.d/HOST/ca.crt",
                  false},
+    KnownFailure{"Source image rejected", nullptr, false},
     KnownFailure{"no image found in", "it has no variant for this machine's processor", false},
     KnownFailure{"no such host", "the name of the registry's host is not known (no such host)",
                  false},
@@ -161,7 +162,8 @@ bool passes(int curl_code) {
 PullFailure pull_failure(const std::string& said) {
   for (const KnownFailure& known : known_failures) {
     if (said.find(known.said) != std::string::npos) {
-      return {known.why, known.passes, known.needs_login};
+      return {known.why == nullptr ? without_secrets(said) : known.why, known.passes,
+              known.needs_login};
     }
   }
   return {without_secrets(said), true};  // only what is known to last is not tried again
