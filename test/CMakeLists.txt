@@ -280,7 +280,11 @@ synod_system_test(system_volume_safety 300 ${system}
 synod_system_test(system_volume_owners 180 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_owners.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_volume_owners PROPERTIES SKIP_RETURN_CODE 77)
-foreach(name user_namespaces app_images image_downloads mistakes restore_during_removal)
+synod_system_test(system_debian_kernel 2400 TIMED HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/debian_kernel.py"
+  --synod $<TARGET_FILE:synod> --cache "${PROJECT_BINARY_DIR}/kernels")
+set_tests_properties(system_debian_kernel PROPERTIES SKIP_RETURN_CODE 77)
+foreach(name evictions odd_images preemption_privacy
+    user_namespaces app_images image_downloads mistakes restore_during_removal)
   synod_system_test(system_${name} 600 ${system}
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
   set_tests_properties(system_${name} PROPERTIES SKIP_RETURN_CODE 77)
