@@ -68,7 +68,12 @@ schemas:
         fields: [{path: string, before: any, after: any}]
         instances: {before: integer, after: integer}
         each: object The resources of one instance.
-        where: {text: string, rooms: [{agent: string, instances: integer}], unplaced: integer}
+        where:
+          text: string
+          rooms: [{agent: string, instances: integer}]
+          unplaced: integer
+          preempted: integer How many instances it would preempt, including those that the caller may not see.
+          victims: [{name: string, agent: string, app_goes_down: boolean, run_fails: boolean}]
   Run:
     id!: string
     jobId!: string
@@ -573,14 +578,15 @@ groups:
         internal: true
         at: {master: change /, scheduler: change /}
         does: Move the apps off an agent before it is drained
-        note: With `data_on` instead of `agent_id`, it only lists the apps that have data there.
-        body: {agent_id: string, data_on: string}
+        note: With `data_on` instead of `agent_id`, it lists the apps that have data there, and what a drain waits for.
+        body: {agent_id: string, force: boolean, data_on: string, forecast: boolean, evict: boolean, await_runs: boolean}
         gives: {200: {apps!: [string]}}
       GET /synod/v1/plan/loss:
         at: {scheduler: see}
         does: Forecast the loss of a node or zone
         note: With `?of=NAME` it is that of one node or zone; without, whether the cluster survives that of any one node.
-        gives: {200: {restored: boolean, apps: [object], survives: boolean, risks: [object], on_one_node: [object]}}
+        gives:
+          200: {restored: boolean, uncertain: [string], apps: [object], survives: boolean, risks: [object], on_one_node: [object]}
       GET /synod/v1/rebalance:
         at: {scheduler: read /}
         does: Get the state of rebalancing
