@@ -8,6 +8,7 @@ import sys
 from cluster import Failed
 from machines import batch, faults, manual, sandbox, session
 from machines.days import plan, scripted, verdict
+from machines.days.commands import COMMANDS
 from machines.rig import MACHINES_MAX
 from machines.software import Software
 
@@ -19,12 +20,18 @@ def days_named(word):
     return range(int(first), int(last or first) + 1)
 
 
+def steps(text):
+    if any(verb not in {**COMMANDS, **faults.FAULTS} for one in plan.parse(text) for _, verb, _ in one):
+        raise argparse.ArgumentTypeError(f'the verbs are {", ".join([*COMMANDS, *faults.FAULTS])}')
+    return text
+
+
 def day_tests(options):
     days = [day for named in options.days for day in named]
     days += random.sample(range(10**9), options.fresh or int(not days and not options.steps))
-    steps = {f'day {day}': scripted.DAYS.get(day) or plan.draw(day, options.rounds) for day in days}
-    steps.update({f'steps {number}': given for number, given in enumerate(options.steps, 1)})
-    return {name: functools.partial(verdict.test, name, steps[name], options.verbose) for name in steps}
+    plans = {f'day {day}': scripted.DAYS.get(day) or plan.draw(day, options.rounds) for day in days}
+    plans.update({f'steps {number}': given for number, given in enumerate(options.steps, 1)})
+    return {name: functools.partial(verdict.test, name, plans[name], options.verbose) for name in plans}
 
 
 def parse():
@@ -52,7 +59,7 @@ def parse():
                       help=f'a seed, FIRST-LAST, "scripted" or one of those: {", ".join(scripted.DAYS)}')
     days.add_argument('--fresh', type=int, default=0, metavar='N', help='so many new seeds; one if no day is named')
     days.add_argument('--rounds', type=int, default=2, help='of a random day')
-    days.add_argument('--steps', action='append', default=[], help='a day with these steps, as a failure prints them')
+    days.add_argument('--steps', action='append', type=steps, default=[], help='a day as a failure prints it')
     days.add_argument('--verbose', action='store_true', help='print what happened also if it is right')
     Software.add_flags(verbs.add_parser('prepare', help='only make the root of Debian, if it is missing'))
     up = of_session('up', 'start a cluster and a laptop')

@@ -1,7 +1,7 @@
 """The rig's judges reject what they must. Needs no machines."""
 import unittest
 
-from machines import faults
+from machines import faults, manual
 from machines.checks import Checks
 from machines.days import plan, scripted, verdict
 from machines.days.commands import COMMANDS
@@ -21,6 +21,10 @@ class Judging(unittest.TestCase):
         sources = ''.join(path.read_text() for path in HERE.parent.rglob('*.py') if path.stem != 'expected_failures')
         self.assertEqual([name for name in EXPECTED if repr(name.removeprefix('day ')) not in sources], [])
         self.assertLessEqual(set(IN_RANDOM_DAYS), set(EXPECTED))
+
+    def test_ci_has_every_page_and_scripted_day(self):
+        words = (HERE / 'tests.cmake').read_text().replace(')', ' ').split()
+        self.assertEqual([name for name in (*manual.PAGES, *scripted.DAYS) if name not in words], [])
 
     def test_no_symptom_is_excused_without_a_fault(self):
         for name in IN_RANDOM_DAYS:

@@ -10,4 +10,12 @@ add_test(NAME machines_test COMMAND ${system} -m machines.judging_test
 synod_tests_of(test/system TESTS machines_test)
 
 synod_machines_test(power_cut 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/power_cut.py")
+foreach(page install nodes tls backup disaster-recovery upgrades load-balancers production)
+  synod_machines_test(page_${page} 1200 ${machines} manual ${page})
+endforeach()
+# Fixed seeds: see README.md.
+foreach(day removed-while-cut-off drained-while-cut-off job-cut-off task-ports-closed drain-during-failover
+    compose-during-failover 4 12 14)
+  synod_machines_test(day_${day} 1200 ${machines} days ${day})
+endforeach()
 synod_machines_test(days_fresh 5400 HUNT BUSY ${machines} days --fresh 10 --jobs 2)

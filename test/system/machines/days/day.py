@@ -117,7 +117,7 @@ class Day:
                 time.sleep(max(0, begin + second - time.monotonic()))
                 roles.update({'job': str(node) for one in self.heartbeats.running('job') for node in self.rig.nodes
                               if node.address == one.address})
-                words = [re.sub(r'@(\w+)', lambda found: roles[found[1]], word) for word in words]
+                words = [re.sub(r'@(\w+)', lambda found: roles.get(found[1], found[0]), word) for word in words]
                 self.note(' '.join([verb, *words]))
                 futures.append(people.submit(COMMANDS[verb], self, *words) if verb in COMMANDS else
                                hardware.submit(self.inject, verb, words))
