@@ -50,7 +50,7 @@ def restore(day):
 
 def drain(day, host):
     node = faults.named(day.rig, host)[0]
-    day.drained.add(node)
+    day.drained.add(str(node))
     if day.type(f'synod drain {host}'):
         time.sleep(3)
         if left := [one.name for one in day.heartbeats.running() if one.address == node.address]:

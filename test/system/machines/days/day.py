@@ -26,7 +26,8 @@ class Day:
         self.round = ''  # its steps
         self.violations = {}  # "JUDGE: TEXT": the steps of the round
         self.clients = {}  # by service and node
-        self.leaving, self.removed, self.drained = set(), set(), set()  # nodes
+        self.leaving, self.removed = set(), set()  # nodes
+        self.drained = set()  # their names
         self.replaced = set()  # processes that must end
         self.may_be_down = set()  # services
         self.afterwards = []  # what is typed at the end of the round, and by whom
@@ -131,15 +132,16 @@ class Day:
             raise Failed(f'{judge}: {error}') from None
 
     def end_maintenance(self):
-        listed = [agent['name'] for agent in self.rig.ask('nodes')['agents'] if agent['state'] != 'gone']
-        for node in list(self.drained):
-            demand(str(node) not in listed or self.type(f'synod drain --off {node}'), f'{node} stays drained')
-            self.drained.remove(node)
+        """A drain that failed may never have begun."""
+        for agent in self.rig.ask('nodes')['agents']:
+            if agent['drain'] and agent['name'] in self.drained and self.type(f'synod drain --off {agent["name"]}'):
+                self.drained.remove(agent['name'])
+        judges.has_converged(self)
+        self.drained.clear()
 
     def settle(self):
         """Operators undo only what they did themselves."""
         self.wait('convergence', self.end_maintenance)
-        self.wait('convergence', lambda: judges.has_converged(self))
         seen = self.wait('effect', lambda: judges.commands_had_their_effect(self), 60)
         for name, value in seen.items():
             self.settings[name].settle(value)

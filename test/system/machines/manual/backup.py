@@ -37,8 +37,7 @@ def the_whole_cluster_is_lost(rig, page, check):
 
     printed = page.type(new, 'synod cluster restore FILE', FILE='saved', OLD_PASSWORD=password)
     rig.log_in(through=3)
-    rig.note_tokens(laptop.shell(advice.advised(printed, 'synod node token')))
-    rig.join(other, through=3)
+    other.shell(advice.advised(printed, 'synod join'))
     other.shell('systemctl enable --now synod-ingress')
     apps.web_answers(other)
     explained = ' '.join(laptop.attempt('synod explain shop/db').stdout.split())
