@@ -123,8 +123,9 @@ class Rig:
         """On the laptop, whose root is the administrator."""
         if not os.path.exists(f'{self.laptop.root}/etc/authority.pem'):
             self.laptop.write('/etc/authority.pem', self[1].read('/etc/synod/ca/authority.pem'))
-        self.laptop.shell(f'echo {token or self.tokens["admin"]} | '
-                          f'SYNOD_TLS=/etc/authority.pem synod login --master {self[through].address}', user)
+        # It names one master, which may be restarting on a busy host.
+        login = f'SYNOD_TLS=/etc/authority.pem synod login --master {self[through].address}'
+        eventually(lambda: self.laptop.shell(f'echo {token or self.tokens["admin"]} | {login}', user), 30)
 
     def add_team(self, user, team):
         printed = self.laptop.shell(f'useradd -m -s /bin/bash {user}; synod user add {user} --groups {team}; '

@@ -2,6 +2,7 @@
 function(synod_machines_test name timeout)
   synod_system_test(system_${name} ${timeout} ${ARGN} --synod $<TARGET_FILE:synod> --roots "${PROJECT_BINARY_DIR}/roots")
   set_tests_properties(system_${name} PROPERTIES SKIP_RETURN_CODE 77)
+  set_property(TEST system_${name} APPEND PROPERTY LABELS machines)
 endfunction()
 set(machines "${CMAKE_CURRENT_LIST_DIR}/run")
 
