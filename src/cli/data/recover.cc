@@ -215,7 +215,8 @@ Status write_other_members(machine::Machine& machine, const std::string& directo
 
 void say_where_to_move(const std::string& path) {
   const std::string number = path.substr(path.rfind(member_mark) + member_mark.size());
-  std::printf("%s is the dataDir of server %s: move it there\n", path.c_str(), number.c_str());
+  std::printf("%s is the dataDir of server %s: move it there, and empty its dataLogDir, if any\n",
+              path.c_str(), number.c_str());
 }
 
 Result<int> recover_data(machine::Machine& machine, const std::string& directory,
