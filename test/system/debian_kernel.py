@@ -19,9 +19,10 @@ from compose_rig import Hub, expect, expect_in
 from emulated_agent import emulated_agent, fetch_kernel
 from user_namespaces import STAY, Teams, push_images
 
-# The last four are those of user_namespaces.py that do not look at the agent's machine.
-CHECKS = ['sysctls', 'apparmor', 'swap', 'out_of_memory',
-          'a_new_namespace', 'files_and_init_steps', 'earlier_volumes', 'opting_out']
+CHECKS = ['sysctls', 'apparmor', 'swap',
+          # Those of user_namespaces.py that do not look at the agent's machine.
+          'a_new_namespace', 'files_and_init_steps', 'earlier_volumes', 'opting_out',
+          'out_of_memory']  # last: the guest then swaps for minutes
 PROJECT = '''
 services:
   web:
