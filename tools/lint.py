@@ -321,6 +321,9 @@ def functions(lines):
             yield (name.group(1) if name else 'a function', first + 1, end - first + 1)
             i = end + 1 if indent else end + 1
         else:
+            short = re.match(r'[^(={]*?([\w:~]+)\(.*\{.*\}$', head)
+            if short and not indent:
+                yield (short.group(1), first + 1, i - first + 1)
             i += 1
 
 

@@ -66,6 +66,8 @@ class LintTest(unittest.TestCase):
         spread_over(6, 'orchestration/services/core', 'Core')
         code, out = self.lint()
         self.assertEqual(code, 0, out)
+        self.folder('coordination/paxos', 'part3.cc', 'void Core::brief() { step(); }\n')
+        self.expect('paxos:1: size: Core has 1501 lines')
         spread_over(4, 'coordination/paxos', 'Core')
         self.expect('paxos:1: size: Core has 2000 lines of member functions, at most 1500')
         spread_over(7, 'orchestration/services/core', 'Core')

@@ -231,7 +231,6 @@ class Engine {
   void update_view();
   void watch_state_limit();
   // --- the keyspace (keys.cc)
-  static void refuse_key_commands(std::vector<Bytes>& commands);
   void admit_key_commands(std::vector<Bytes>& commands);
   void admit_key_commands_for_leader(std::vector<Bytes>& commands);
   void tick_keys();

@@ -15,10 +15,8 @@ constexpr Duration keys_pause_min = Duration::seconds(1);
 constexpr std::size_t expiries_per_tick = 1000;
 constexpr std::size_t events_trimmed_per_hold = 128;
 
-}  // namespace
-
 // Their writer hears that they were ignored. A NoOp is what every release can read.
-void Engine::refuse_key_commands(std::vector<Bytes>& commands) {
+void refuse_key_commands(std::vector<Bytes>& commands) {
   for (Bytes& bytes : commands) {
     if (!znode::is_key_command(bytes)) {
       continue;
@@ -29,6 +27,8 @@ void Engine::refuse_key_commands(std::vector<Bytes>& commands) {
     }
   }
 }
+
+}  // namespace
 
 // Once there is a keyspace the way back is closed, and an older member must not stop its clients.
 void Engine::admit_key_commands(std::vector<Bytes>& commands) {
