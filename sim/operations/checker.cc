@@ -51,7 +51,8 @@ void Checker::look() {
   if (const znode::Node* node = changed("/mesos.rights/nodes")) {
     changes_.of_nodes = true;
     take(nodes::decode_nodes(std::string(node->data())).value_or({}).records);
-    if (cluster_.find(leading_candidate(cluster_, master_epoch)) == nullptr &&
+    const std::string& writer = writers_[std::string(node->data())];
+    if (!writer.empty() && cluster_.find(writer) == nullptr &&
         node->mzxid > cluster_.find("/mesos")->pzxid()) {
       find("C4: a deposed master has written the node records");
     }
@@ -133,6 +134,21 @@ void Checker::check_cores() {
       find("C6: " + *wrong);
     }
   }
+}
+
+bool Checker::on_sent(std::uint64_t connection, ByteView piece) {
+  constexpr std::size_t record_size_max = 2000;
+  Bytes& bytes = sent_[connection];
+  bytes.erase(0, bytes.size() - std::min(bytes.size(), record_size_max));
+  bytes += piece;
+  const std::size_t at = bytes.find(R"({"format":1,"managed")");
+  const std::size_t last = bytes.find("{}}", bytes.find("tokens", at));
+  if (last == ByteView::npos) {
+    return false;
+  }
+  writers_[bytes.substr(at, last + 3 - at)] = leading_candidate(cluster_, master_epoch);
+  bytes.clear();
+  return true;
 }
 
 void Checker::on_start(const std::string& instance) {

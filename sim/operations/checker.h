@@ -3,7 +3,7 @@
 //   C1 no node is being removed while an operation copies or commits a volume there
 //   C2 no instance starts while its volume is copied or committed
 //   C3 an agent commits an upload only after that step is stored
-//   C4 the node records do not change between a master's deposition and the next election
+//   C4 no write of the node records takes effect after its master was deposed
 //   C5 no voter of the control plane is stopped, and none that lives is removed while another is
 //   down C6 the check() of every core holds, and that of the locks
 //
@@ -37,6 +37,8 @@ class Checker {
 
   void look();
   void check_cores();
+  // Of a master. True if the bytes write the node records.
+  bool on_sent(std::uint64_t connection, ByteView piece);
   void on_start(const std::string& instance);
   void on_commit(const std::string& upload);
   void find(const std::string& what);
@@ -59,7 +61,9 @@ class Checker {
   const World& world_;
   Cluster& cluster_;
   Zxid seen_;
-  std::map<std::string, std::int64_t> zxids_;  // by path
+  std::map<std::string, std::int64_t> zxids_;   // by path
+  std::map<std::string, std::string> writers_;  // candidate znodes, by the node records sent
+  std::map<std::uint64_t, Bytes> sent_;  // lately, by connection: a write may leave in pieces
   Changes changes_;
   nodes::Records nodes_;
   std::set<std::string> being_removed_;  // agents whose removal has completed a step

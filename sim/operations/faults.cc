@@ -62,6 +62,27 @@ void Faults::depose(const char* epoch) {
   }
 }
 
+void Faults::ambush_master() {
+  const SimProcess* master = leader(master_epoch);
+  if (master == nullptr) {
+    return;
+  }
+  const auto delay = [this, from = master->machine().name()](Duration more) {
+    for (const Cluster::Node& to : cluster_.nodes()) {
+      world_.network().slow(from, to.machine->name(), more);
+    }
+  };
+  delay(Duration::millis(20));
+  ambush_ends_at_ = world_.now() + count("ambush", 3000);
+  world_.at(ambush_ends_at_, [delay] { delay(Duration()); });
+}
+
+void Faults::on_master_writes() {
+  if (world_.now() < std::exchange(ambush_ends_at_, Instant())) {
+    world_.after(Duration(), [this] { depose(master_epoch); });
+  }
+}
+
 void Faults::kill_leader(const char* epoch) {
   if (SimProcess* process = leader(epoch)) {
     count("kill_" + process->name());

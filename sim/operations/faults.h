@@ -17,6 +17,9 @@ class Faults {
   void strike();
   // Deletes the leader's candidate znode, as an operator may. Its session lives on.
   void depose(const char* epoch);
+  // The master's links become slow, and its deposition overtakes its next write.
+  void ambush_master();
+  void on_master_writes();
   void kill_leader(const char* epoch);
 
   Instant ends_at() const { return ends_at_; }
@@ -35,6 +38,7 @@ class Faults {
   Cluster& cluster_;
   SimProcess* deposer_ = nullptr;  // its program is a zkclient::Client
   Instant ends_at_;
+  Instant ambush_ends_at_;
   std::map<std::string, std::uint64_t> counts_;
 };
 

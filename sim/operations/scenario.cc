@@ -5,6 +5,7 @@
 #include <list>
 
 #include "sim/ensembles/judge.h"
+#include "sim/network.h"
 #include "sim/operations/checker.h"
 #include "sim/operations/faults.h"
 #include "sim/operations/user.h"
@@ -53,8 +54,15 @@ class Run {
       return start_member(self, launch.spec.argv.back(), PlantedBug::none,
                           [this](SimProcess& member) { judge_.on_terminated(member); });
     });
+    world_.network().set_tap([this](const SimNetwork::Tapped& sent) {
+      if (sent.from.name() == "master" && sent.to.name() == "coordinator" &&
+          checker_.on_sent(sent.connection, sent.bytes)) {
+        faults_.on_master_writes();
+      }
+    });
     choose_commands();
   }
+  ~Run() { world_.network().set_tap(nullptr); }
 
   Verdict run() {
     watch();
@@ -224,7 +232,7 @@ class Run {
       world_.after(Duration::micros(prng().between(0, 3000)),
                    [this, is_aimed, at_master = of_nodes] {
                      !is_aimed   ? faults_.strike()
-                     : at_master ? faults_.depose(master_epoch)
+                     : at_master ? faults_.ambush_master()
                                  : faults_.kill_leader(scheduler_epoch);
                    });
     }
@@ -250,6 +258,7 @@ class Run {
         ask(scheduler_port, "DELETE", "/v2/queue/" + operation.app + "/delay?exited=true");
       }
     }
+    repeat_failed_apply();
     await([this] { return unfinished() + wrong_counts() + outdated(); });
     std::set<services::volume_ops::Kind> kinds;
     for (const auto& [id, operation] : ended) {
@@ -271,6 +280,20 @@ class Run {
           fmt::format("{}.{}", operation.app, operation.parts.front().instance);
       if (volumes_.origin_of(instance) != restored_origin) {
         checker_.find("V1: " + instance + " lacks the data that was restored");
+      }
+    }
+  }
+
+  // An apply stops at an instance that fails, and one whose machine has rebooted may count so.
+  void repeat_failed_apply() {
+    if (!commands_.contains(Command::apply) || !faults_.counts().contains("reboot") ||
+        !await([this] { return unfinished(); })) {
+      return;
+    }
+    const json::Value all = ask(scheduler_port, "GET", "/synod/v1/applies");
+    for (const json::Value& one : all["applies"].items()) {
+      if (one["state"].as_string() == "failed") {
+        begin(Command::apply, "");
       }
     }
   }
@@ -313,10 +336,11 @@ class Run {
     return "";
   }
 
-  std::string outdated() const {
+  std::string outdated() {
     for (SimProcess* task : cluster_.processes(writer_program)) {
       if (commands_.contains(Command::apply) && !task->env.contains("UPDATED")) {
-        return task->env["MESOS_TASK_ID"] + " was not updated";
+        return task->env["MESOS_TASK_ID"] + " was not updated: " +
+               json::to_string(ask(scheduler_port, "GET", "/synod/v1/applies"));
       }
     }
     return "";
