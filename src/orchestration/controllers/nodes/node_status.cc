@@ -96,6 +96,7 @@ json::Value nodes_document(const Controller& controller, const NodeRound& round)
 std::vector<operations::Summary> summaries_of(const Controller& controller,
                                               const NodeRound& round) {
   std::vector<operations::Summary> all;
+  all.reserve(round.stored.records.operations.size());
   for (const auto& [key, one] : round.stored.records.operations) {
     all.push_back({key, one.removes ? "node removal" : "drain", one.name, "/", one.by,
                    name_of(one.step), waits_for(controller, round, key, one)});

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "platform/ports/entropy.h"
 
