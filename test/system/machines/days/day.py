@@ -46,10 +46,11 @@ class Day:
 
     # ---- clients and operators
 
-    @staticmethod
-    def put(service, node, value):
+    def put(self, service, node, value):
         answer = fetch(node, f'{service}.example.com', f'{PREFIXES[service]}/put?{value}')
-        demand(answer == 'ok', f'{service} at {node} answers {answer!r}')
+        if answer != service:
+            self.note(f'a request for {service} at {node} was answered by {answer!r}')
+            raise Failed(f'{service} at {node} answers {answer!r}')
 
     def read(self, service):
         if service == 'zookeeper':

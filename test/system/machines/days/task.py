@@ -12,7 +12,7 @@ observer, name, version, *seconds = sys.argv[1:]
 
 
 def answer(path):
-    if path.startswith('/put?'):
+    if name == 'db' and path.startswith('/put?'):
         with open('data/log', 'a') as log:
             log.write(f'\n{path[5:]}\n')
         for flushed in ('data/log', 'data'):
@@ -21,7 +21,7 @@ def answer(path):
                 os.fsync(descriptor)
             finally:
                 os.close(descriptor)
-    return open('data/log').read() if path == '/all' else 'ok'
+    return open('data/log').read() if path == '/all' else name
 
 
 def serve(client):

@@ -10,7 +10,7 @@ STORE = '''#!/bin/sh
 set -e
 if [ "$PATH_INFO" = /put ]; then printf '\\n%s\\n' "$QUERY_STRING" >>/seed/file; sync /seed/file; fi
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
-if [ "$PATH_INFO" = /put ]; then printf ok; else cat /seed/file; fi
+if [ "$PATH_INFO" = /put ]; then printf store; else cat /seed/file; fi
 '''
 
 
