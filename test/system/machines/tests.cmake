@@ -16,7 +16,7 @@ foreach(page install nodes tls backup disaster-recovery upgrades load-balancers 
 endforeach()
 # Fixed seeds: see README.md.
 foreach(day removed-while-cut-off drained-while-cut-off job-cut-off task-ports-closed drain-during-failover
-    compose-during-failover 12 14 26)
+    compose-during-failover 4 12 14)
   synod_machines_test(day_${day} 1200 ${machines} days ${day})
 endforeach()
 synod_machines_test(days_fresh 5400 HUNT BUSY ${machines} days --fresh 10 --jobs 2)
