@@ -26,7 +26,7 @@ ports: {master: 5050, scheduler: 8080, agent: 5051, coordinator: 8081}
 # A master forwards every request below these paths to the leading app scheduler.
 forwarded: [/v2, /v1/jobs, /v0/scheduled-jobs, /synod/v1/services, /synod/v1/plan, /synod/v1/jobs, /synod/v1/quotas,
             /synod/v1/endpoints, /synod/v1/calls, /synod/v1/deployments, /synod/v1/health, /synod/v1/ensembles,
-            /synod/v1/stored-volumes, /synod/v1/volume-operations]
+            /synod/v1/stored-volumes, /synod/v1/volume-operations, /synod/v1/applies]
 
 schemas:
   Error:
