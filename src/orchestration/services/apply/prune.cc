@@ -118,8 +118,8 @@ bool Pruning::selects(const std::string& path, const std::string& set) {
 
 void Pruning::report(const std::string& path, const char* action, const std::string& why,
                      bool is_in_use) {
-  reports_.push(
-      json::Value::object({{"id", path}, {"action", action}, {"why", why}, {"in_use", is_in_use}}));
+  json::Value one = json::Value::object({{"id", path}, {"action", action}, {"why", why}});
+  reports_.push(is_in_use ? one.set("in_use", true) : one);
 }
 
 core::Deploy Pruning::prune_apps(const core::Core& core) {
