@@ -179,13 +179,20 @@ Result<std::unique_ptr<ports::Child>> SimProcesses::spawn(ports::Lane&,
     });
     return {};
   };
-  auto result = std::make_unique<SimChild>(child, std::move(parents), run);
+  const auto released_at = std::make_shared<Instant>();
+  auto result = std::make_unique<SimChild>(child, std::move(parents),
+                                           [run, released_at](SimProcess& process) {
+                                             *released_at = process.world().here();
+                                             return run(process);
+                                           });
   if (!spec.barrier) {
     SYNOD_TRY(result->release());
   } else {
-    // The parent's end of the barrier goes with the parent.
-    process_.on_end([&child](SimProcess&) {
-      if (child.alive() && !child.running()) {
+    // The parent's end of the barrier goes with the parent. If that is killed within a turn, a
+    // later release is undone, like the writes that it has waited for.
+    process_.on_end([&child, released_at](SimProcess& parent) {
+      if (child.alive() &&
+          (!child.running() || (parent.status()->signal && *released_at > parent.world().now()))) {
         child.kill();
       }
     });
