@@ -3,6 +3,7 @@
 
 #include "orchestration/containerizer/images/layer_filter.h"
 #include "server/config/commands.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 
