@@ -119,7 +119,7 @@ int end_named(Session& session, const Target& target, const std::string& typed,
   const std::string name = plain_name(typed);
   // A task's ID begins with its namespace, so "sho" and "shop_" are prefixes of "shop_db.1.5f3a-1".
   const bool fits_by_chance = named.ok() && named->kind == Named::Kind::instance &&
-                              named->name != name && name.size() <= named->name.size();
+                              named->name != name && name.size() < named->name.size();
   const bool is_unclear =
       fits_by_chance || (!named.ok() && named.error().code != ErrorCode::unreachable);
   if (is_unclear && !apps_in_namespace(session, target, typed).empty()) {
