@@ -52,7 +52,9 @@ class Checklist {
       check_root();
     }
     for (const json::Value& notice : facts_.notices.items()) {
-      if (!is_about(notice, "certificate_") && !is_about(notice, "root_")) {
+      // Nothing can be done for a removed node that is gone for good.
+      if (!is_about(notice, "certificate_") && !is_about(notice, "root_") &&
+          !is_about(notice, "node_removed")) {
         add_notice("security", notice);
       }
     }

@@ -12,14 +12,19 @@
 #include "platform/machine/crypto/authority.h"
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/machine/posix/socket_address.h"
+#include "server/config/expiry.h"
 #include "server/config/installed.h"
 #include "server/config/secret_file.h"
+#include "server/node/ca_record.h"
+#include "server/node/host_names.h"
 
 namespace synod::cli {
 namespace {
 
 constexpr std::uint16_t joined_master_port = 5050;
 constexpr Duration role_timeout = Duration::seconds(120);
+constexpr Duration expired_renewal_timeout = Duration::seconds(30);
+constexpr Duration agent_probe_timeout = Duration::seconds(5);
 
 class TokenJoin {
  public:
@@ -41,8 +46,8 @@ class TokenJoin {
                 role["number"].as_int() != 0 ? "control plane node"
                 : role["eligible"].as_bool() ? "worker and a spare for the control plane"
                                              : "worker");
-    SYNOD_TRY_ASSIGN(const json::Value probed, ask_self("probe"));
-    if (const std::string_view why = probed["problem"].as_string(); !why.empty()) {
+    SYNOD_TRY_ASSIGN(const std::string why, probe_agent());
+    if (!why.empty()) {
       std::fputs(
           fmt::format(" warning: the master cannot reach {}:5051 ({}), so logs and exec will "
                       "fail. Open the ports of docs/production.md in its firewall\n",
@@ -58,6 +63,11 @@ class TokenJoin {
     SYNOD_TRY_ASSIGN(const ports::HostPort named,
                      ports::parse_host_port(flags_.hosts.front(), joined_master_port));
     SYNOD_TRY_ASSIGN(const ports::Address other, resolve_host(session_, named));
+    named_ = ports::to_string(ports::HostPort{named.host, joined_master_port});
+    return use_master(other);
+  }
+
+  Status use_master(const ports::Address& other) {
     SYNOD_TRY_ASSIGN(host_, machine::own_address_towards(other));
     master_ = {other.host, joined_master_port};
     target_.masters = {ports::to_string(master_)};
@@ -75,6 +85,7 @@ class TokenJoin {
     if (earlier.ok() && earlier->host == host_) {
       SYNOD_TRY(check_same_cluster());
       SYNOD_TRY(resume_node(session_, paths_));
+      await_renewal();
       session_.reach_members_by(paths_.certificate);
       const bool is_valid = machine::verify_chain(own_certificates(), own_certificates()).ok();
       const bool may_become_eligible = token_ && token_->is_control_plane &&
@@ -182,6 +193,35 @@ class TokenJoin {
     return root;
   }
 
+  // The master must see this machine's own address. HOST stays if it is no certified name.
+  Status bypass_load_balancer() {
+    http::Request request;
+    request.target = std::string(nodes::nodes_route) + "/ca";
+    const auto answer = session_.call(named_, request, Duration::seconds(5));
+    const std::string address(answer.ok() ? answer->headers.get(master_address_header) : "");
+    return address.empty() ? Status() : use_master({address, joined_master_port});
+  }
+
+  // The agent does it, and needs no token for that.
+  void await_renewal() {
+    Deadline deadline = session_.deadline(expired_renewal_timeout);
+    while (!check_unexpired(paths_.certificate, session_.lane().wall()).ok() &&
+           !deadline.has_passed() && session_.wait(Duration::millis(300))) {
+    }
+  }
+
+  // Why the master cannot reach the agent, which may be restarting for a new role; empty if it can.
+  Result<std::string> probe_agent() {
+    Deadline deadline = session_.deadline(agent_probe_timeout);
+    for (;;) {
+      SYNOD_TRY_ASSIGN(const json::Value probed, ask_self("probe"));
+      std::string why(probed["problem"].as_string());
+      if (why.empty() || deadline.has_passed() || !session_.wait(Duration::millis(300))) {
+        return why;
+      }
+    }
+  }
+
   Status enroll() {
     if (!token_) {
       return Error{ErrorCode::permission_denied,
@@ -192,17 +232,28 @@ class TokenJoin {
     const std::string root_file = paths_.certificate + ".ca";
     SYNOD_TRY(write_secret(root_file, root));
     session_.reach_members_by(root_file);
+    SYNOD_TRY(bypass_load_balancer());
+    const auto names = own_host_names(session_.machine().host(), host_);
     SYNOD_TRY_ASSIGN(const machine::KeyPair pair, machine::make_key());
     const auto answer = ask_controller(
         session_, target_, "join",
-        json::Value::object(
-            {{"token", to_string(*token_)}, {"host", host_}, {"public_key", pair.public_key}}));
+        json::Value::object({{"token", to_string(*token_)},
+                             {"host", host_},
+                             {"public_key", pair.public_key},
+                             {"names", json::Value::Array(names.begin(), names.end())}}));
     SYNOD_TRY(disk_.remove(root_file));
     SYNOD_TRY(answer);
     SYNOD_TRY(write_secret(paths_.certificate,
                            pair.key + std::string((*answer)["certificates"].as_string()),
                            paths_.user()));
     session_.reach_members_by(paths_.certificate);
+    const auto own = machine::certificates_in(own_certificates());
+    // A master of an earlier release certifies only the address.
+    if (!own.empty() && own.front().hosts.size() > 1 &&
+        std::ranges::count(own.front().hosts, names.front()) == 0) {
+      fmt::print(" note     its certificate lacks the host name {}, which is taken or not valid\n",
+                 names.front());
+    }
     return {};
   }
 
@@ -234,6 +285,7 @@ class TokenJoin {
   const NodePaths& paths_;
   std::optional<nodes::JoinToken> token_;
   std::string host_;
+  std::string named_;  // HOST, not resolved
   ports::HostPort master_;
   Target target_;
 };

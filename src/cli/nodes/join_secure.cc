@@ -12,16 +12,17 @@
 #include "cli/nodes/join.h"
 #include "cli/nodes/node_checks.h"
 #include "cli/nodes/node_role.h"
-#include "coordination/coordinator/journal/offline.h"
+#include "cli/nodes/stored_ca.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "orchestration/controllers/nodes/join_token.h"
-#include "orchestration/rights/keeper.h"
 #include "server/config/certificates.h"
 #include "server/config/content.h"
 #include "server/config/expiry.h"
 #include "server/config/secret_file.h"
 #include "server/config/typed.h"
 #include "server/node/ca_record.h"
+#include "server/node/host_names.h"
+#include "server/node/issuer.h"
 
 namespace synod::cli {
 namespace {
@@ -89,16 +90,7 @@ class SecureCluster {
         disk_.exists(paths_.zoo_config).value_or(false)) {
       return std::optional<CaRecord>();
     }
-    const auto found =
-        coordinator::replay(disk_, {paths_.data + "/log", paths_.data + "/snapshots"}, {});
-    const znode::Node* node =
-        found.ok() ? found->state.tree().find(flags_.path + rights::records_path + "/" + ca_node)
-                   : nullptr;
-    if (node == nullptr) {
-      return std::optional<CaRecord>();
-    }
-    SYNOD_TRY_ASSIGN(CaRecord record, decode_ca_record(std::string(node->data())));
-    return std::optional(std::move(record));
+    return read_stored_ca(disk_, paths_, flags_.path);
   }
 
   Status write_certificate() {
@@ -110,16 +102,19 @@ class SecureCluster {
     SYNOD_TRY_ASSIGN(const std::optional<CaRecord> stored, stored_ca());
     if (stored) {
       SYNOD_TRY_ASSIGN(const machine::KeyPair pair, machine::make_key());
-      SYNOD_TRY_ASSIGN(const std::string issued,
-                       issue_node_certificate(*stored, registry_login(read_secret(paths_.super)),
-                                              name, host_, pair.public_key));
+      const Issuer issuer{*stored, registry_login(read_secret(paths_.super)),
+                          session_.lane().wall()};
+      SYNOD_TRY_ASSIGN(const std::string issued, issuer.for_node(name, host_, pair.public_key));
       return write_secret(paths_.certificate, pair.key + issued, paths_.user());
     }
     SYNOD_TRY(authority_.open(true));
-    SYNOD_TRY_ASSIGN(const machine::Identity made,
-                     machine::make_certificate(
-                         authority_.authority(),
-                         {.name = name, .hosts = {host_}, .days = first_certificate_days}));
+    CertifiedNames names;
+    names.claim(host_, own_host_names(session_.machine().host(), host_));
+    SYNOD_TRY_ASSIGN(
+        const machine::Identity made,
+        machine::make_certificate(
+            authority_.authority(),
+            {.name = name, .hosts = names.hosts(name, host_), .days = first_certificate_days}));
     return write_secret(paths_.certificate,
                         made.key + made.certificate + authority_.authority().certificate,
                         paths_.user());

@@ -8,10 +8,16 @@
 #include "cli/nodes/local_volumes.h"
 #include "cli/nodes/node_role.h"
 #include "server/config/commands.h"
+#include "server/config/content.h"
 #include "server/config/installed.h"
+#include "server/config/secret_file.h"
+#include "server/node/standing.h"
 
 namespace synod::cli {
 namespace {
+
+// Enough for an election, if this machine led.
+constexpr Duration removal_end_timeout = Duration::seconds(45);
 
 std::string agent_directory(const NodePaths& paths) {
   return paths.has_units() ? installed_work_dirs().front() : paths.directory + "/a1";
@@ -66,11 +72,47 @@ Result<bool> await_own_removal(Session& session, const NodePaths& paths, const T
   return true;
 }
 
+// The cluster forgets the node after its servers have stopped. `pem`: its deleted TLS file.
+Status await_end_of_removal(Session& session, const NodePaths& paths, const Target& target,
+                            const std::string& pem) {
+  std::string roots;
+  for (const machine::CertificateFacts& one : machine::certificates_in(pem)) {
+    if (one.is_node && one.hosts.size() == 1) {
+      return {};  // issued by masters of 0.6.0, which cannot be asked
+    }
+    roots += one.is_root ? one.pem : "";
+  }
+  std::vector<std::string> hosts;
+  hosts.reserve(target.coordinators.size());
+  for (const std::string& server : target.coordinators) {
+    hosts.push_back(ports::parse_host_port(server, 0).value_or({}).host);
+  }
+  SYNOD_TRY_ASSIGN(const auto lock, lock_node(session, paths));
+  const std::string roots_file = paths.certificate + ".ca";
+  SYNOD_TRY(write_secret(roots_file, roots));
+  using Kind = Standing::Kind;
+  std::optional<Kind> kind = Kind::unknown;  // none while a query is under way
+  StandingQuery query(session.lane(), session.machine().network(), roots_file);
+  Deadline deadline = session.deadline(removal_end_timeout);
+  while (!kind || kind == Kind::unknown || kind == Kind::member) {
+    if (std::exchange(kind, std::nullopt)) {
+      query.ask(pem, hosts, [&kind](const Standing& standing) { kind = standing.kind; });
+    }
+    if (deadline.has_passed() || !session.wait(Duration::millis(300))) {
+      std::fputs(" warning: no master has confirmed the end of the removal; see synod nodes\n",
+                 stderr);
+      break;
+    }
+  }
+  return session.machine().disk().remove(roots_file);
+}
+
 Result<bool> request_own_removal(Session& session, const NodePaths& paths, bool now, bool lose_data,
                                  Waiting& waiting) {
   ports::Disk& disk = session.machine().disk();
   SYNOD_TRY_ASSIGN(const NodeFile own, read_node_file(disk, paths.node_file));
   SYNOD_TRY(lose_data ? Status() : check_no_volumes(paths));
+  const std::string pem = read_content(paths.certificate).value_or("");
   auto target = find_target(session, {.directory = paths.directory, .tls = paths.certificate});
   session.show({});
   const auto begun =
@@ -81,10 +123,14 @@ Result<bool> request_own_removal(Session& session, const NodePaths& paths, bool 
                     {{"host", own.host}, {"leave", true}, {"now", now}, {"lose_data", lose_data}}))
           : target.error();
   if (begun.ok()) {
-    return await_own_removal(session, paths, *target, own.host, waiting);
+    SYNOD_TRY_ASSIGN(const bool has_stopped,
+                     await_own_removal(session, paths, *target, own.host, waiting));
+    SYNOD_TRY(has_stopped ? await_end_of_removal(session, paths, *target, pem) : Status());
+    return has_stopped;
   }
   // The last machine, or one that was removed while it was off.
-  if ((!now || !lose_data) && !is_gone_agent(disk, agent_directory(paths))) {
+  if ((!now || !lose_data) && disk.exists(paths.node_file).value_or(true) &&
+      !is_gone_agent(disk, agent_directory(paths))) {
     return Error{begun.error().code, begun.error().message +
                                          ". To stop this machine's servers without the cluster: "
                                          "synod leave --now --lose-data"};

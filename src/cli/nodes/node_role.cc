@@ -9,6 +9,7 @@
 #include "cli/cluster/set_aside.h"
 #include "cli/nodes/join_start.h"
 #include "cli/nodes/local_node.h"
+#include "cli/nodes/stored_ca.h"
 #include "orchestration/controllers/nodes/join_token.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
@@ -103,6 +104,14 @@ Status leave_cluster(Session& session, const NodePaths& paths, const json::Value
   return set_local_state_aside(disk, paths);
 }
 
+// The machine may have joined again since the cluster said so.
+Status leave_if_removed(Session& session, const NodePaths& paths, const std::string& key_id) {
+  SYNOD_TRY_ASSIGN(const auto lock, lock_node(session, paths));
+  SYNOD_TRY_ASSIGN(const auto chain, machine::read_certificates(paths.certificate));
+  return !chain.empty() && chain.front().key_id == key_id ? leave_cluster(session, paths, {})
+                                                          : Status();
+}
+
 Status follow_role(Session& session, const NodePaths& paths, const std::string& master) {
   SYNOD_TRY_ASSIGN(const auto lock, lock_node(session, paths));
   SYNOD_TRY_ASSIGN(const NodeFile own, read_node_file(session.machine().disk(), paths.node_file));
@@ -180,18 +189,27 @@ Status resume_node(Session& session, const NodePaths& paths) {
 int node_role_main(const std::vector<std::string>& arguments) {
   std::string node_file;
   std::string master;
+  std::string removed;
+  std::string extend;
   Flags flags("node-role", "start or stop this machine's servers (internal; started by agents)");
   flags.path("node_file=FILE", &node_file, "as the agent has it");
   flags.text("master=ADDRESS", &master, "the leading master");
+  flags.text("removed=KEY_ID", &removed, "instead: leave, if the node's certificate has this key");
+  flags.text("extend=ZNODE", &extend,
+             "instead: extend an expired certificate with this cluster's CA");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
-  if (node_file.empty() || master.empty()) {
+  if (node_file.empty() || (master.empty() && removed.empty() && extend.empty())) {
     return fail("node-role",
                 {ErrorCode::invalid_argument, "--node_file and --master are required"});
   }
   Session session;
-  const Status done = follow_role(session, NodePaths::of_node_file(node_file), master);
+  const NodePaths paths = NodePaths::of_node_file(node_file);
+  const Status done = !master.empty()    ? follow_role(session, paths, master)
+                      : !removed.empty() ? leave_if_removed(session, paths, removed)
+                                         : extend_own_certificate(session.machine().disk(), paths,
+                                                                  extend, session.lane().wall());
   return done.ok() ? exit_success : fail("node-role", done.error());
 }
 

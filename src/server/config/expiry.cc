@@ -10,7 +10,12 @@
 namespace synod::cli {
 
 bool is_automatic(const machine::CertificateFacts& certificate) {
-  return certificate.issuer.starts_with(cluster_ca_prefix);
+  return certificate.is_node && certificate.issuer.starts_with(cluster_ca_prefix);
+}
+
+std::string joined_address(const machine::CertificateFacts& certificate) {
+  const std::string first = certificate.is_node ? certificate.hosts.front() : "";
+  return certificate.name == "control-" + first || certificate.name == "node-" + first ? first : "";
 }
 
 const char* kind_of(const machine::CertificateFacts& certificate) {
@@ -45,6 +50,12 @@ std::string renewal_step(const machine::CertificateFacts& certificate) {
   }
   if (certificate.name.starts_with(cluster_ca_prefix)) {
     return "in the CA's directory: synod tls renew, then synod tls auto";
+  }
+  if (!certificate.is_node && certificate.issuer.starts_with(cluster_ca_prefix)) {
+    return "as an administrator: synod tls client " + certificate.name + " --force";
+  }
+  if (!joined_address(certificate).empty()) {
+    return "the node's agent renews it once it runs and reaches a master; see the agent's log";
   }
   return "in the CA's directory: synod tls renew" +
          (certificate.is_authority ? "" : " " + certificate.name) + ", then install the new file" +

@@ -18,6 +18,8 @@ inline constexpr std::int64_t expiry_warning_days = 30;
 
 // Issued by the masters, who renew it.
 bool is_automatic(const machine::CertificateFacts& certificate);
+// The address of a node of `synod join --secure`; empty for any other certificate.
+std::string joined_address(const machine::CertificateFacts& certificate);
 // "authority", "node" or "user".
 const char* kind_of(const machine::CertificateFacts& certificate);
 // Within 30 days of its expiry; an automatic one when its renewal is long overdue.

@@ -80,17 +80,31 @@ Status retire_root(CaRecord* record, const std::string& key_id) {
 }
 
 Status revoke_name(CaRecord* record, const std::string& name, WallTime now) {
-  constexpr std::size_t common_name_size_max = 64;
-  const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' '; };
-  if (name.empty() || name.size() > common_name_size_max || name.front() == ' ' ||
-      name.back() == ' ' || std::ranges::any_of(name, is_control)) {
+  if (!is_common_name(name)) {
     return bad_change("revoke must be the common name of a certificate");
   }
-  record->trust.revoked[name] = now.millis / 1000;
+  // A certificate may be dated one second after the last revocation, whatever the clock says.
+  std::int64_t& second = record->trust.revoked[name];
+  second = std::max(second + 1, now.millis / 1000);
   return {};
 }
 
 }  // namespace
+
+bool is_common_name(const std::string& name) {
+  constexpr std::size_t common_name_size_max = 64;
+  const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' '; };
+  return !name.empty() && name.size() <= common_name_size_max && name.front() != ' ' &&
+         name.back() != ' ' && std::ranges::none_of(name, is_control);
+}
+
+std::vector<std::string> strings_in(const json::Value& array) {
+  std::vector<std::string> all;
+  for (const json::Value& one : array.items()) {
+    all.emplace_back(one.as_string());
+  }
+  return all;
+}
 
 json::Value trust_to_json(const Trust& trust) {
   json::Value revoked = json::Value::object();
@@ -118,8 +132,21 @@ Trust trust_from_json(const json::Value& json) {
 }
 
 std::string encode_ca_record(const CaRecord& record) {
+  json::Value owners = json::Value::object();
+  for (const auto& [name, address] : record.names.owners) {
+    owners.append_member(name, address);
+  }
+  json::Value removals = json::Value::object();
+  for (const auto& [name, one] : record.removals) {
+    removals.append_member(
+        name, json::Value::object({{"second", one.second}, {"informed", one.is_informed}}));
+  }
+  const json::Value::Array cluster(record.names.cluster.begin(), record.names.cluster.end());
   return json::to_string(trust_to_json(record.trust)
                              .set("format", 1)
+                             .set("host_names", std::move(owners))
+                             .set("cluster_names", cluster)
+                             .set("removals", std::move(removals))
                              .set("intermediate", record.intermediate)
                              .set("key", access::to_base64url(record.encrypted_key))
                              .set("lifetime_s", record.lifetime_s));
@@ -130,9 +157,19 @@ Result<CaRecord> decode_ca_record(const std::string& text) {
   if (json["format"].as_int() != 1) {
     return Error{ErrorCode::unsupported, "the record of the cluster's CA has an unknown format"};
   }
-  return CaRecord{trust_from_json(json), std::string(json["intermediate"].as_string()),
+  CaRecord record{trust_from_json(json), std::string(json["intermediate"].as_string()),
                   access::from_base64url(json["key"].as_string()).value_or(""),
                   json["lifetime_s"].as_int()};
+  for (const auto& [name, address] : json["host_names"].members()) {
+    record.names.owners[name] = address.as_string();
+  }
+  for (const json::Value& name : json["cluster_names"].items()) {
+    record.names.cluster.emplace(name.as_string());
+  }
+  for (const auto& [name, one] : json["removals"].members()) {
+    record.removals[name] = {one["second"].as_int(), one["informed"].as_bool()};
+  }
+  return record;
 }
 
 Result<CaRecord> changed_ca_record(CaRecord record, const json::Value& change,
@@ -148,11 +185,31 @@ Result<CaRecord> changed_ca_record(CaRecord record, const json::Value& change,
     SYNOD_TRY(add_root(&record, text("trust")));
   } else if (change.find("retire") != nullptr) {
     SYNOD_TRY(retire_root(&record, text("retire")));
+  } else if (change.find("add_name") != nullptr) {
+    SYNOD_TRY(record.names.add_to_cluster(text("add_name")));
+  } else if (change.find("remove_name") != nullptr) {
+    SYNOD_TRY(record.names.remove_from_cluster(text("remove_name")));
   } else {
     SYNOD_TRY(revoke_name(&record, text("revoke"), context.now));
   }
   ++record.trust.revision;
   return record;
+}
+
+Result<CaRecord> with_node_removed(CaRecord record, const std::string& name,
+                                   const CaContext& context) {
+  SYNOD_TRY_ASSIGN(record,
+                   changed_ca_record(record, json::Value::object({{"revoke", name}}), context));
+  if (const std::string address = address_in_common_name(name); !address.empty()) {
+    record.removals[name].second = record.trust.revoked[name];
+    record.names.release(address);
+  }
+  return record;
+}
+
+bool is_removed(const CaRecord& record, const machine::CertificateFacts& certificate) {
+  const auto found = record.removals.find(certificate.name);
+  return found != record.removals.end() && certificate.issued.millis / 1000 <= found->second.second;
 }
 
 Result<machine::Identity> issuer_of(const CaRecord& record, const std::string& login) {
@@ -163,27 +220,6 @@ Result<machine::Identity> issuer_of(const CaRecord& record, const std::string& l
                  "the password of the cluster state has changed: run synod tls auto again"};
   }
   return machine::Identity{record.intermediate, *std::move(key)};
-}
-
-Result<std::string> issue_node_certificate(const CaRecord& record, const std::string& login,
-                                           const std::string& name, const std::string& host,
-                                           const std::string& public_key) {
-  SYNOD_TRY_ASSIGN(const machine::Identity issuer, issuer_of(record, login));
-  SYNOD_TRY_ASSIGN(const machine::Identity model,
-                   machine::make_certificate(issuer, {.name = name, .hosts = {host}}));
-  SYNOD_TRY_ASSIGN(
-      const std::string certificate,
-      machine::renew_certificate(issuer, model.certificate, public_key, record.lifetime_s));
-  return certificate + record.intermediate + record.trust.roots +
-         machine::revocation_lines(record.trust.revoked);
-}
-
-bool is_renewal_due(const CaRecord& record, const machine::CertificateFacts& certificate,
-                    WallTime now) {
-  const auto issuer = machine::certificates_in(record.intermediate);
-  return !issuer.empty() &&
-         (certificate.issuer != issuer.front().name ||
-          now.millis - certificate.issued.millis >= record.lifetime_s * 1000 / 3);
 }
 
 Result<std::string> updated_node_file(const std::string& file, const Trust& trust,

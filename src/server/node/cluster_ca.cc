@@ -7,14 +7,17 @@
 #include <optional>
 
 #include "coordination/election/election.h"
+#include "orchestration/controllers/nodes/join_token.h"
 #include "orchestration/master/model/extension.h"
 #include "orchestration/rights/doors.h"
 #include "orchestration/rights/keeper.h"
 #include "platform/access/digest.h"
+#include "platform/base/text/strings.h"
 #include "platform/http/prometheus.h"
 #include "platform/ports/entropy.h"
 #include "server/config/expiry.h"
 #include "server/node/ca_record.h"
+#include "server/node/issuer.h"
 
 namespace synod::cli {
 namespace {
@@ -23,17 +26,10 @@ namespace {
 constexpr std::int64_t node_poll_ms_min = 2000;
 constexpr std::int64_t node_poll_ms_each = 20;
 constexpr Duration node_report_life = Duration::seconds(600);
+// A machine that is gone for good never learns of its removal.
+constexpr std::int64_t removal_notice_s = 86'400;
 
 using Reply = std::function<void(http::Response)>;
-
-http::Response ca_refusal(const Error& error) {
-  switch (error.code) {
-    case ErrorCode::invalid_argument: return http::error_response(400, error.message);
-    case ErrorCode::permission_denied: return http::error_response(403, error.message);
-    case ErrorCode::busy: return http::error_response(409, error.message);
-    default: return http::error_response(500, error.message);
-  }
-}
 
 json::Value certificate_row(const machine::CertificateFacts& one) {
   return json::Value::object({{"name", one.name},
@@ -43,13 +39,14 @@ json::Value certificate_row(const machine::CertificateFacts& one) {
                               {"automatic", is_automatic(one)}});
 }
 
-class MastersCa final : public nodes::ClusterCa {
+class MastersCa final : public MachineCa {
  public:
   MastersCa(const master::ExtensionHost& host, ports::Network& network, zkclient::ConnectString zk,
             ports::Tls tls)
       : lane_(host.lane),
         network_(network),
         read_(host.read),
+        look_(host.look),
         revoke_tokens_(host.revoke_tokens),
         zk_(std::move(zk)),
         tls_(std::move(tls)) {
@@ -64,14 +61,22 @@ class MastersCa final : public nodes::ClusterCa {
     };
     on("GET", "", {Right::see, Where::root}, &MastersCa::list);
     on("POST", "", {Right::own, Where::root}, &MastersCa::change);
+    on("POST", "/users", {Right::own, Where::root}, &MastersCa::serve_user);
     // These two are for the holder of a node certificate, about that certificate.
     on("POST", "/node", {Right::see, Where::open}, &MastersCa::serve_node);
     on("POST", "/leave", {Right::see, Where::open}, &MastersCa::leave);
     host.router.describe("POST", std::string(ca_route) + "/node", http::read_only);
     host.router.describe("POST", ca_route, [](const http::Request& request) {
       const json::Value body = json::parse(request.body).value_or({});
-      return http::Action{.subject = std::string(body["revoke"].as_string())};
+      return http::Action{.subject = std::string(body["revoke"].as_string()) +
+                                     std::string(body["add_name"].as_string()) +
+                                     std::string(body["remove_name"].as_string())};
     });
+    host.router.describe("POST", std::string(ca_route) + "/users",
+                         [](const http::Request& request) {
+                           const json::Value body = json::parse(request.body).value_or({});
+                           return http::Action{.subject = std::string(body["name"].as_string())};
+                         });
   }
 
   std::vector<Warning> warnings() const override {
@@ -88,6 +93,14 @@ class MastersCa final : public nodes::ClusterCa {
             {"certificate_renewal",
              "the node at " + address + " cannot update its certificate: " + node.problem,
              "give its agent one PEM file with key, certificate and CA that it can replace"});
+      }
+    }
+    for (const auto& [name, removal] : removals_) {
+      if (!removal.is_informed && lane_.wall().millis / 1000 - removal.second < removal_notice_s) {
+        found.push_back({"node_removed",
+                         "the node at " + address_in_common_name(name) +
+                             " was removed while it was unreachable, and may still run its tasks",
+                         "keep it off, or let it reach a master: then it stops them"});
       }
     }
     return found;
@@ -130,12 +143,39 @@ class MastersCa final : public nodes::ClusterCa {
     return pem;
   }
 
-  void issue(const std::string& name, const std::string& host, const std::string& public_key,
-             const std::function<void(Result<std::string>)>& done) override {
-    read_record([=, this](const Result<CaRecord>& record) {
-      done(record.ok() ? issue_node_certificate(*record, zk_.digest, name, host, public_key)
-                       : record.error());
+  void read_record(const WithRecord& then) override {
+    read_(ca_node, scope_.wrap([this, then](const Result<Bytes>& stored) {
+      if (!stored.ok() && stored.error().code != ErrorCode::not_found) {
+        return then(Error{ErrorCode::unreachable, stored.error().message});
+      }
+      const Result<CaRecord> record = stored.ok() ? decode_ca_record(*stored) : CaRecord();
+      if (record.ok()) {
+        has_intermediate_ = !record->intermediate.empty();
+        removals_ = record->removals;
+      }
+      then(record);
+    }));
+  }
+
+  void enroll(const std::string& address, const std::vector<std::string>& names,
+              const WithRecord& then) override {
+    with_unused(address, names, [=, this](const std::vector<std::string>& unused) {
+      const auto join = [=](CaRecord record, const CaContext&) {
+        record.names.claim(address, unused);
+        record.removals.erase(nodes::node_certificate_name(true, address));
+        record.removals.erase(nodes::node_certificate_name(false, address));
+        return record;
+      };
+      update(join, then);
     });
+  }
+
+  void note_informed(const std::string& name, const WithRecord& then) override {
+    const auto note = [name](CaRecord record, const CaContext&) {
+      record.removals[name].is_informed = true;
+      return record;
+    };
+    update(note, then);
   }
 
   std::string revocable_name_at(const std::string& address) const override {
@@ -151,13 +191,17 @@ class MastersCa final : public nodes::ClusterCa {
   }
 
   void revoke(const std::string& name, const std::function<void(Status)>& done) override {
-    store(json::Value::object({{"revoke", name}}), [done](const http::Response& response) {
-      done(response.status == 200 ? Status() : Error{ErrorCode::refused, response.body});
+    const auto remove = [name](const CaRecord& record, const CaContext& context) {
+      return with_node_removed(record, name, context);
+    };
+    update(remove, [done](const Result<CaRecord>& record) {
+      done(record.ok() ? Status() : Error{ErrorCode::refused, record.error().message});
     });
   }
 
  private:
   using Work = void (MastersCa::*)(const CaRecord&, const http::Request&, const Reply&);
+  using Change = std::function<Result<CaRecord>(const CaRecord&, const CaContext&)>;
 
   struct NodeReport {
     std::vector<machine::CertificateFacts> certificates;  // its own first
@@ -202,17 +246,6 @@ class MastersCa final : public nodes::ClusterCa {
     return all;
   }
 
-  void read_record(const std::function<void(const Result<CaRecord>&)>& then) {
-    read_(ca_node, scope_.wrap([this, then](const Result<Bytes>& stored) {
-      const bool is_absent = !stored.ok() && stored.error().code == ErrorCode::not_found;
-      const Result<CaRecord> record = is_absent     ? CaRecord()
-                                      : stored.ok() ? decode_ca_record(*stored)
-                                                    : stored.error();
-      has_intermediate_ = record.ok() ? !record->intermediate.empty() : has_intermediate_;
-      then(record);
-    }));
-  }
-
   void with_record(Work work, const http::Request& request, http::Responder responder) {
     const Reply to = [shared = std::make_shared<http::Responder>(std::move(responder))](
                          http::Response response) { shared->respond(std::move(response)); };
@@ -226,7 +259,10 @@ class MastersCa final : public nodes::ClusterCa {
     json::Value nodes = json::Value::array();
     for (const auto& [address, node] : nodes_) {
       if (is_recent(node)) {
-        nodes.push(certificate_row(node.certificates.front())
+        const machine::CertificateFacts& own = node.certificates.front();
+        nodes.push(certificate_row(own)
+                       .set("hosts", json::Value::Array(own.hosts.begin(), own.hosts.end()))
+                       .set("renewal_due", is_renewal_due(record, own, lane_.wall()))
                        .set("address", address)
                        .set("revision", node.revision)
                        .set("problem", node.problem));
@@ -238,19 +274,79 @@ class MastersCa final : public nodes::ClusterCa {
         authorities.push(certificate_row(one));
       }
     }
+    const json::Value::Array names(record.names.cluster.begin(), record.names.cluster.end());
     const auto issuer = machine::certificates_in(record.intermediate);
     to(http::json_response(200, json::to_string(json::Value::object(
                                     {{"automatic", is_active(record)},
                                      {"revision", record.trust.revision},
                                      {"lifetime_s", record.lifetime_s},
                                      {"issuer", issuer.empty() ? "" : issuer.front().name},
+                                     {"cluster_names", names},
                                      {"authorities", std::move(authorities)},
                                      {"nodes", std::move(nodes)},
                                      {"revoked", trust_to_json(record.trust)["revoked"]}}))));
   }
 
   void change(const CaRecord& /*record*/, const http::Request& request, const Reply& to) {
-    store(json::parse(request.body).value_or({}), to);
+    const json::Value wanted = json::parse(request.body).value_or({});
+    const auto own = own_certificates();
+    if (wanted.find("add_name") != nullptr &&
+        (own.empty() || joined_address(own.front()).empty())) {
+      return to(http::error_response(409,
+                                     "this needs a cluster of `synod join --secure`: other "
+                                     "certificates keep the names that they were created with"));
+    }
+    store(wanted, to);
+  }
+
+  void serve_user(const CaRecord& record, const http::Request& request, const Reply& to) {
+    const json::Value asked = json::parse(request.body).value_or({});
+    const std::string name(asked["name"].as_string());
+    if (!is_active(record)) {
+      return to(http::error_response(
+          409, "the masters have no CA: pass the CA's directory as --dir, without --master"));
+    }
+    if (std::ranges::any_of(certificates(), [&](const auto& one) { return one.name == name; })) {
+      return to(http::error_response(400, name + " is the name of a node or CA"));
+    }
+    if (record.trust.revoked.contains(name) && !asked["force"].as_bool()) {
+      return to(
+          http::error_response(409, name + " is revoked. A new certificate would have all "
+                                           "permissions of that name; to issue one, pass --force"));
+    }
+    const auto issued = Issuer{record, zk_.digest, lane_.wall()}.for_user(
+        name, std::string(asked["public_key"].as_string()), asked["days"].as_int());
+    to(issued.ok() ? http::json_response(
+                         200, json::to_string(json::Value::object({{"certificates", *issued}})))
+                   : ca_refusal(issued.error()));
+  }
+
+  // Without the names that other nodes go by: those of an earlier release have claimed none.
+  void with_unused(const std::string& address, const std::vector<std::string>& names,
+                   const std::function<void(const std::vector<std::string>&)>& then) {
+    look_(scope_.wrap([=, this](const std::shared_ptr<const master::Picture>& picture) {
+      std::set<std::string> used;
+      const auto note = [&](const std::string& owner, const std::string& name) {
+        if (owner != address) {
+          used.insert(text::to_lower(name));
+        }
+      };
+      for (const auto& agent : picture->view->agents) {
+        note(agent->info->ip, agent->info->hostname);
+      }
+      for (const auto& agent : picture->view->unreachable) {
+        note(agent.ip, agent.name);
+      }
+      for (const machine::CertificateFacts& one : certificates()) {
+        for (const std::string& host : one.hosts) {
+          note(joined_address(one), host);
+        }
+      }
+      std::vector<std::string> unused = names;
+      std::erase_if(unused,
+                    [&](const std::string& name) { return used.contains(text::to_lower(name)); });
+      then(unused);
+    }));
   }
 
   void leave(const CaRecord& /*record*/, const http::Request& request, const Reply& to) {
@@ -277,12 +373,22 @@ class MastersCa final : public nodes::ClusterCa {
     }
   }
 
-  // Reads and writes in a session of its own, which few masters ever need.
   void store(const json::Value& wanted, const Reply& to) {
+    const auto apply = [wanted](const CaRecord& record, const CaContext& context) {
+      return changed_ca_record(record, wanted, context);
+    };
+    update(apply, [to](const Result<CaRecord>& record) {
+      to(record.ok() ? http::json_response(200, json::to_string(json::Value::object(
+                                                    {{"revision", record->trust.revision}})))
+                     : ca_refusal(record.error()));
+    });
+  }
+
+  // Reads and writes in a session of its own. Of two at once one fails, and its caller retries.
+  void update(const Change& change, const WithRecord& then) {
     if (zk_.digest.empty()) {
-      to(http::error_response(
-          409, "the cluster state has no password, so it cannot hold the key of a CA"));
-      return;
+      return then(Error{ErrorCode::busy,
+                        "the cluster state has no password, so it cannot hold the key of a CA"});
     }
     if (client_ == nullptr || client_->state() == zkclient::State::expired) {
       zkclient::ClientOptions options;
@@ -293,54 +399,52 @@ class MastersCa final : public nodes::ClusterCa {
     }
     client_->get_data(
         record_path(), nullptr,
-        scope_.wrap([this, wanted, to](const zkclient::Answer<zkclient::Data>& stored) {
+        scope_.wrap([this, change, then](const zkclient::Answer<zkclient::Data>& stored) {
           if (stored.ok() || stored.error().code == zkwire::Code::no_node) {
-            write(stored.ok() ? &*stored : nullptr, wanted, to);
+            write(stored.ok() ? &*stored : nullptr, change, then);
           } else {
-            to(http::error_response(503, zkclient::to_string(stored.error())));
+            then(Error{ErrorCode::unreachable, zkclient::to_string(stored.error())});
           }
         }));
   }
 
-  void write(const zkclient::Data* stored, const json::Value& wanted, const Reply& to) {
+  void write(const zkclient::Data* stored, const Change& change, const WithRecord& then) {
     CaContext context{zk_.digest, trusted(), {}, lane_.wall()};
     const std::array<std::uint64_t, 2> words{lane_.entropy().next(), lane_.entropy().next()};
     std::memcpy(context.nonce.data(), words.data(), context.nonce.size());
-    Result<CaRecord> record = stored == nullptr ? CaRecord() : decode_ca_record(stored->data);
-    record = record.ok() ? changed_ca_record(*record, wanted, context) : record;
+    const Result<CaRecord> before = stored == nullptr ? CaRecord() : decode_ca_record(stored->data);
+    const Result<CaRecord> record = before.ok() ? change(*before, context) : before;
     if (!record.ok()) {
-      to(ca_refusal(record.error()));
-      return;
+      return then(record);
     }
     const auto version = stored == nullptr ? std::nullopt : std::optional(stored->stat.version);
-    const auto revoked = record->trust.revoked.find(std::string(wanted["revoke"].as_string()));
+    // A change revokes at most one name.
+    const auto revoked = std::ranges::mismatch(record->trust.revoked, before->trust.revoked).in1;
     if (revoked == record->trust.revoked.end()) {
-      commit(*record, version, to);
-      return;
+      return commit(*record, version, then);
     }
     // Tokens first: after an interruption no certificate counts as revoked while its tokens work.
     revoke_tokens_(revoked->first, revoked->second,
-                   scope_.wrap([this, record = *record, version, to](const Status& ended) {
+                   scope_.wrap([this, record = *record, version, then](const Status& ended) {
                      if (ended.ok()) {
-                       commit(record, version, to);
+                       commit(record, version, then);
                      } else {
-                       to(http::error_response(503, ended.error().message));
+                       then(Error{ErrorCode::unreachable, ended.error().message});
                      }
                    }));
   }
 
   // `version`: of the stored record that this one replaces.
-  void commit(const CaRecord& record, std::optional<std::int32_t> version, const Reply& to) {
-    const auto done = [this, to, trust = record.trust](const auto& answer) {
+  void commit(const CaRecord& record, std::optional<std::int32_t> version, const WithRecord& then) {
+    const auto done = [this, then, record](const auto& answer) {
       if (!answer.ok()) {
-        to(http::error_response(503, zkclient::to_string(answer.error())));
-        return;
+        return then(Error{ErrorCode::unreachable, zkclient::to_string(answer.error())});
       }
       std::erase_if(nodes_, [&](const auto& node) {
-        return machine::is_revoked(trust.revoked, node.second.certificates.front());
+        return machine::is_revoked(record.trust.revoked, node.second.certificates.front());
       });
-      to(http::json_response(200,
-                             json::to_string(json::Value::object({{"revision", trust.revision}}))));
+      removals_ = record.removals;
+      then(record);
     };
     if (version) {
       client_->set_data(record_path(), encode_ca_record(record), *version, scope_.wrap(done));
@@ -356,22 +460,38 @@ class MastersCa final : public nodes::ClusterCa {
   std::string record_path() const { return zk_.path + rights::records_path + "/" + ca_node; }
 
   // The connection proves only a name, and may be older than a revocation.
-  Result<std::string> renew(const CaRecord& record, const json::Value& asked,
-                            const machine::CertificateFacts& own) {
-    const std::string public_key(asked["public_key"].as_string());
-    const std::string signature =
-        access::from_base64url(asked["signature"].as_string()).value_or("");
-    if (!own.is_node || own.is_authority ||
-        !machine::is_signed_by(own.pem, public_key, signature)) {
-      return Error{ErrorCode::permission_denied,
-                   "the new key is not signed by a node's current one"};
-    }
-    SYNOD_TRY(machine::verify_chain(std::string(asked["certificates"].as_string()), trusted()));
-    SYNOD_TRY_ASSIGN(const machine::Identity issuer, issuer_of(record, zk_.digest));
-    SYNOD_TRY_ASSIGN(const std::string renewed,
-                     machine::renew_certificate(issuer, own.pem, public_key, record.lifetime_s));
+  Result<std::string> renew(const CaRecord& record, const json::Value& asked) {
+    SYNOD_TRY_ASSIGN(const auto own,
+                     proven_certificate(asked, trusted(), machine::Expiry::checked));
+    const Issuer issuer{record, zk_.digest, lane_.wall()};
+    SYNOD_TRY_ASSIGN(std::string renewed,
+                     issuer.renew(own, std::string(asked["public_key"].as_string())));
     lane_.log().info("tls", "renewed the certificate of {}", own.name);
-    return renewed + record.intermediate;
+    return renewed;
+  }
+
+  // Only such a node may claim names without a join token.
+  static bool is_unnamed(const CaRecord& record, const machine::CertificateFacts& own) {
+    const std::string address = joined_address(own);
+    return !address.empty() && record.names.of_node(address).empty();
+  }
+
+  void name_node(const CaRecord& known, const machine::CertificateFacts& own,
+                 const std::vector<std::string>& names, const WithRecord& then) {
+    const std::string address = joined_address(own);
+    if (names.empty() || !is_unnamed(known, own) ||
+        !CertifiedNames(known.names).claim(address, names)) {
+      return then(known);
+    }
+    with_unused(address, names, [=, this](const std::vector<std::string>& unused) {
+      const auto claim = [=](CaRecord record, const CaContext&) {
+        if (is_unnamed(record, own) && !machine::is_revoked(record.trust.revoked, own)) {
+          record.names.claim(address, unused);
+        }
+        return record;
+      };
+      unused.empty() ? then(known) : update(claim, then);
+    });
   }
 
   void serve_node(const CaRecord& record, const http::Request& request, const Reply& to) {
@@ -395,14 +515,22 @@ class MastersCa final : public nodes::ClusterCa {
         machine::is_revoked(record.trust.revoked, earlier->second.certificates.front())) {
       nodes_[address] = std::move(node);
     }
+    name_node(record, own, strings_in(asked["names"]), [=, this](const Result<CaRecord>& named) {
+      named.ok() ? answer_node(*named, own, asked, to) : to(ca_refusal(named.error()));
+    });
+  }
+
+  void answer_node(const CaRecord& record, const machine::CertificateFacts& own,
+                   const json::Value& asked, const Reply& to) {
     json::Value answer = json::Value::object(
         {{"next_ms", std::max(node_poll_ms_min,
                               node_poll_ms_each * static_cast<std::int64_t>(nodes_.size()))}});
     if (is_active(record)) {
       const bool is_due = is_renewal_due(record, own, lane_.wall());
       answer.set("trust", trust_to_json(record.trust)).set("renew", is_due);
+      answer.set("unnamed", is_unnamed(record, own));
       if (is_due && asked.find("public_key") != nullptr) {
-        const auto renewed = renew(record, asked, own);
+        const auto renewed = renew(record, asked);
         if (!renewed.ok()) {
           to(ca_refusal(renewed.error()));
           return;
@@ -416,20 +544,32 @@ class MastersCa final : public nodes::ClusterCa {
   ports::Lane& lane_;
   ports::Network& network_;
   const decltype(master::ExtensionHost::read) read_;
+  const decltype(master::ExtensionHost::look) look_;
   const decltype(master::ExtensionHost::revoke_tokens) revoke_tokens_;
   const zkclient::ConnectString zk_;
   const ports::Tls tls_;
   std::map<std::string, NodeReport> nodes_;  // by the address of the agent
   bool has_intermediate_ = false;
+  std::map<std::string, Removal> removals_;  // as last read
   std::unique_ptr<zkclient::Client> client_;
   ports::Scope scope_;
 };
 
 }  // namespace
 
-std::shared_ptr<nodes::ClusterCa> make_cluster_ca(const master::ExtensionHost& host,
-                                                  ports::Network& network,
-                                                  zkclient::ConnectString zk, ports::Tls tls) {
+http::Response ca_refusal(const Error& error) {
+  switch (error.code) {
+    case ErrorCode::invalid_argument: return http::error_response(400, error.message);
+    case ErrorCode::permission_denied: return http::error_response(403, error.message);
+    case ErrorCode::busy: return http::error_response(409, error.message);
+    case ErrorCode::unreachable: return http::error_response(503, error.message);
+    default: return http::error_response(500, error.message);
+  }
+}
+
+std::shared_ptr<MachineCa> make_cluster_ca(const master::ExtensionHost& host,
+                                           ports::Network& network, zkclient::ConnectString zk,
+                                           ports::Tls tls) {
   return std::make_shared<MastersCa>(host, network, std::move(zk), std::move(tls));
 }
 

@@ -9,7 +9,10 @@
 #include "orchestration/rights/doors.h"
 #include "platform/access/secrets.h"
 #include "platform/machine/crypto/certificate_facts.h"
+#include "server/config/expiry.h"
 #include "server/node/cluster_ca.h"
+#include "server/node/issuer.h"
+#include "server/node/standing_route.h"
 
 namespace synod::cli {
 namespace {
@@ -57,7 +60,7 @@ void add_node_controller(ports::Network& network, master::Options* options) {
 
 MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& network,
                              const master::Options& options, nodes::Controller& controller,
-                             nodes::ClusterCa& ca)
+                             MachineCa& ca)
     : master_(host),
       lane_(host.lane),
       path_(options.zk.path),
@@ -71,11 +74,15 @@ MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& 
   const std::string nodes = nodes::nodes_route;
   host.router.add("GET", nodes + "/ca", open, [this](const http::Request&, http::Responder to) {
     std::string roots;
-    for (const machine::CertificateFacts& one : machine::certificates_in(ca_.trusted())) {
+    const auto own = machine::certificates_in(ca_.trusted());
+    for (const machine::CertificateFacts& one : own) {
       roots += one.is_root ? one.pem : "";
     }
-    to.respond(http::text_response(200, roots));
+    http::Response response = http::text_response(200, roots);
+    response.headers.set(master_address_header, own.empty() ? "" : joined_address(own.front()));
+    to.respond(std::move(response));
   });
+  add_standing_route(host, controller, ca, login_);
   host.router.add("POST", nodes + "/join", open,
                   host.on_leader([this](const http::Request& request, http::Responder to) {
                     join(request, nodes::reply_to(std::move(to)));
@@ -123,15 +130,18 @@ void MachineRoutes::join(const http::Request& request, const Reply& reply) {
     if (admitted.status != 200) {
       return reply(admitted);
     }
-    ca_.issue(nodes::node_certificate_name(token->is_control_plane, host), host,
-              std::string(body["public_key"].as_string()),
-              [=, this](const Result<std::string>& issued) {
-                if (!issued.ok()) {
-                  return reply(http::error_response(500, issued.error().message));
-                }
-                lane_.log().info("nodes", "{} has joined with the token {}", host, token->id);
-                reply(document_response(json::Value::object({{"certificates", *issued}})));
-              });
+    const std::string name = nodes::node_certificate_name(token->is_control_plane, host);
+    const std::string key(body["public_key"].as_string());
+    ca_.enroll(host, strings_in(body["names"]), [=, this](const Result<CaRecord>& record) {
+      const auto issued = record.ok()
+                              ? Issuer{*record, login_, lane_.wall()}.for_node(name, host, key)
+                              : record.error();
+      if (!issued.ok()) {
+        return reply(ca_refusal(issued.error()));
+      }
+      lane_.log().info("nodes", "{} has joined with the token {}", host, token->id);
+      reply(document_response(json::Value::object({{"certificates", *issued}})));
+    });
   });
 }
 
@@ -166,6 +176,11 @@ void MachineRoutes::serve_node(const http::Request& request, const Reply& reply)
   if (!body["report"].is_object()) {
     role.set("registered",
              controller_.reports.contains(host) && has_agent_at(*round->picture, host));
+  }
+  if (role["removed"].as_bool() && body["details"].as_bool()) {
+    return ca_.note_informed(name, [=](const Result<CaRecord>& noted) {
+      reply(noted.ok() ? document_response(role) : ca_refusal(noted.error()));
+    });
   }
   reply(document_response(role));
 }

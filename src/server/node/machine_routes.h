@@ -13,6 +13,7 @@
 #include "orchestration/master/model/options.h"
 #include "platform/http/client.h"
 #include "platform/json/value.h"
+#include "server/node/cluster_ca.h"
 
 namespace synod::cli {
 
@@ -22,8 +23,7 @@ void add_node_controller(ports::Network& network, master::Options* options);
 class MachineRoutes {
  public:
   MachineRoutes(const master::ExtensionHost& host, ports::Network& network,
-                const master::Options& options, nodes::Controller& controller,
-                nodes::ClusterCa& ca);
+                const master::Options& options, nodes::Controller& controller, MachineCa& ca);
 
  private:
   using Reply = nodes::Controller::Reply;
@@ -42,7 +42,7 @@ class MachineRoutes {
   const std::string login_;
   const decltype(master::Options::secret_keys) secret_keys_;
   nodes::Controller& controller_;
-  nodes::ClusterCa& ca_;
+  MachineCa& ca_;
   http::Client client_;
   std::map<std::uint64_t, std::unique_ptr<http::Call>> probes_;
   std::uint64_t probes_made_ = 0;

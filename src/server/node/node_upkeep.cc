@@ -9,8 +9,10 @@
 #include "platform/http/client.h"
 #include "platform/ports/scope.h"
 #include "server/config/content.h"
+#include "server/config/expiry.h"
 #include "server/config/secret_file.h"
 #include "server/node/ca_record.h"
+#include "server/node/host_names.h"
 
 namespace synod::cli {
 namespace {
@@ -18,6 +20,8 @@ namespace {
 constexpr Duration renewal_retry = Duration::seconds(2);
 // A master of an earlier release has no such route.
 constexpr Duration renewal_retry_unsupported = Duration::seconds(60);
+// A name becomes free when its node is removed.
+constexpr Duration name_claim_interval = Duration::seconds(20);
 
 json::Value machine_document(ports::Lane& lane, const ports::Host& host,
                              const std::string& work_dir, bool is_root) {
@@ -48,9 +52,10 @@ std::string agent_address(const agent::Options& options, const ports::Network& n
 
 class NodeUpkeep::Renewal {
  public:
-  Renewal(ports::Lane& lane, ports::Network& network, const agent::Options& options,
-          RoleFollower* role)
+  Renewal(ports::Lane& lane, ports::Network& network, const ports::Host& host,
+          const agent::Options& options, RoleFollower* role)
       : lane_(lane),
+        host_(host),
         tls_(options.tls),
         address_(agent_address(options, network)),
         client_(lane, network, {.tls = options.tls}) {
@@ -95,6 +100,13 @@ class NodeUpkeep::Renewal {
                                             {"certificates", certificates},
                                             {"revision", revision_},
                                             {"problem", problem_}});
+    if (is_unnamed_ && !chain.empty() && (is_due_ || lane_.now() >= claim_at_)) {
+      claim_at_ = lane_.now() + name_claim_interval;
+      if (names_.empty()) {
+        names_ = own_host_names(host_, joined_address(chain.front()));
+      }
+      body.set("names", json::Value::Array(names_.begin(), names_.end()));
+    }
     new_key_.clear();
     if (std::exchange(is_due_, false)) {
       const auto pair = machine::make_key();
@@ -144,6 +156,7 @@ class NodeUpkeep::Renewal {
     if (std::exchange(problem_, problem) != problem && !problem.empty()) {
       lane_.log().warning("tls", "cannot update the node's certificate: {}", problem);
     }
+    is_unnamed_ = body["unnamed"].as_bool();
     is_due_ = body["renew"].as_bool() && !renewed;
     if (!updated.ok()) {
       return usual;
@@ -171,6 +184,7 @@ class NodeUpkeep::Renewal {
   }
 
   ports::Lane& lane_;
+  const ports::Host& host_;
   const ports::Tls tls_;
   const std::string address_;
   http::Client client_;
@@ -181,6 +195,9 @@ class NodeUpkeep::Renewal {
   ports::TimerId timer_;
   std::int64_t revision_ = 0;  // of the trust that the file has
   bool is_due_ = false;
+  bool is_unnamed_ = false;
+  std::vector<std::string> names_;
+  Instant claim_at_;
   std::string new_key_;  // of the request under way
   std::string problem_;
 };
@@ -204,7 +221,8 @@ NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options,
       if (!node_file.empty()) {
         role_ = std::make_unique<RoleFollower>(machine, *lane_, *options, node_file);
       }
-      renewal_ = std::make_unique<Renewal>(*lane_, machine.network(), *options, role_.get());
+      renewal_ = std::make_unique<Renewal>(*lane_, machine.network(), machine.host(), *options,
+                                           role_.get());
     });
   }
 }

@@ -28,7 +28,11 @@ RoleFollower::RoleFollower(machine::Machine& machine, ports::Lane& lane,
       paths_(NodePaths::of_node_file(node_file)),
       output_(options.work_dir + "/meta/node-role.log"),
       backups_(variable_or("SYNOD_BACKUP_DIR", paths_.backups)),
-      client_(lane, machine.network(), {.tls = options.tls}) {}
+      client_(lane, machine.network(), {.tls = options.tls}),
+      standing_(
+          machine, lane, options, paths_, [this](const std::string& what, const std::string& flag) {
+            run(what, {"node-role", "--node_file=" + paths_.node_file, flag}, Duration::seconds(5));
+          }) {}
 
 void RoleFollower::follow(const std::optional<ports::HostPort>& master) {
   master_ = master;
@@ -55,6 +59,7 @@ void RoleFollower::ask() {
   // `synod join` writes the file last.
   const auto own = read_node_file(machine_.disk(), paths_.node_file);
   if (!master_ || !own.ok()) {
+    standing_.set_accepted(false);
     return ask_after(role_retry);
   }
   const json::Value report = json::Value::object(
@@ -71,6 +76,7 @@ void RoleFollower::ask() {
 
 // Returns when to ask again.
 Duration RoleFollower::take(const NodeFile& own, const Result<http::Response>& answer) {
+  standing_.set_accepted(answer.ok() && answer->status == 200);
   if (!answer.ok() || answer->status != 200 || !master_) {
     return role_retry;
   }

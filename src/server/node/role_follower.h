@@ -13,6 +13,7 @@
 #include "platform/http/client.h"
 #include "platform/machine/machine.h"
 #include "server/node/node_file.h"
+#include "server/node/standing_watch.h"
 
 namespace synod::cli {
 
@@ -47,6 +48,7 @@ class RoleFollower {
   std::string problem_;
   std::string failed_;  // what the child could not do
   Instant retry_at_;
+  StandingWatch standing_;
 };
 
 }  // namespace synod::cli

@@ -16,12 +16,9 @@ class ClusterCa : public master::Extension {
   virtual std::string trusted() const = 0;
   // Of the root that has signed this master's own certificate; empty if there is none.
   virtual std::string root_key_id() const = 0;
-  // As issue_node_certificate.
-  virtual void issue(const std::string& name, const std::string& host,
-                     const std::string& public_key,
-                     const std::function<void(Result<std::string>)>& done) = 0;
   // Of the certificate that only the agent at this address has reported; empty if there is none.
   virtual std::string revocable_name_at(const std::string& address) const = 0;
+  // For a removal only: the node stops its tasks when it learns of this.
   virtual void revoke(const std::string& name, const std::function<void(Status)>& done) = 0;
 };
 

@@ -232,7 +232,8 @@ Result<Identity> make_intermediate(const Identity& root, const std::string& name
 }
 
 Result<std::string> renew_certificate(const Identity& authority, const std::string& certificate,
-                                      const std::string& public_key, long seconds) {
+                                      const std::string& public_key, long seconds,
+                                      WallTime issued) {
   const auto issuer = read_back<Certificate>(authority.certificate, PEM_read_bio_X509);
   const auto issuer_key = read_back<Key>(authority.key, PEM_read_bio_PrivateKey);
   const auto former = read_back<Certificate>(certificate, PEM_read_bio_X509);
@@ -244,10 +245,13 @@ Result<std::string> renew_certificate(const Identity& authority, const std::stri
   X509* one = renewed.get();
   X509_EXTENSION* hosts =
       X509_get_ext(former.get(), X509_get_ext_by_NID(former.get(), NID_subject_alt_name, -1));
-  if (hosts == nullptr || X509_add_ext(one, hosts, -1) != 1 ||
+  const char* purposes = hosts == nullptr ? "clientAuth" : "serverAuth,clientAuth";
+  if ((hosts != nullptr && X509_add_ext(one, hosts, -1) != 1) ||
+      ASN1_TIME_set(X509_getm_notBefore(one), issued.millis / 1000 - certificate_backdating_s) ==
+          nullptr ||
       X509_set_subject_name(one, X509_get_subject_name(former.get())) != 1 ||
       X509_gmtime_adj(X509_getm_notAfter(one), seconds) == nullptr ||
-      !end_certificate(one, issuer.get(), issuer_key.get(), "serverAuth,clientAuth", "")) {
+      !end_certificate(one, issuer.get(), issuer_key.get(), purposes, "")) {
     return signing_error("the renewed certificate");
   }
   return written_by([&](BIO* bio) { PEM_write_bio_X509(bio, one); });

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "platform/base/instant.h"
 #include "platform/base/result.h"
 
 namespace synod::machine {
@@ -30,9 +31,10 @@ Result<Identity> make_certificate(const Identity& authority, const CertificateWi
 
 // A CA below `root` that signs certificates and no further CAs. It expires with the root.
 Result<Identity> make_intermediate(const Identity& root, const std::string& name);
-// The same subject and hosts for another key, from now on.
+// The same subject and hosts for another key, valid for `seconds` from now. Revocations count it
+// as issued at `issued`.
 Result<std::string> renew_certificate(const Identity& authority, const std::string& certificate,
-                                      const std::string& public_key, long seconds);
+                                      const std::string& public_key, long seconds, WallTime issued);
 // The same root with a later expiry: what it has signed stays valid.
 Result<Identity> extend_authority(const Identity& root, int days);
 

@@ -147,7 +147,7 @@ std::string private_key_in(const std::string& pem) {
   return text_in(out);
 }
 
-Status verify_chain(const std::string& chain, const std::string& roots) {
+Status verify_chain(const std::string& chain, const std::string& roots, Expiry expiry) {
   const std::vector<Certificate> shown = parse_certificates(chain);
   if (shown.empty()) {
     return Error{ErrorCode::permission_denied, "there is no certificate"};
@@ -156,6 +156,9 @@ Status verify_chain(const std::string& chain, const std::string& roots) {
                                                                       &X509_STORE_free);
   for (const Certificate& root : parse_certificates(roots)) {
     X509_STORE_add_cert(store.get(), root.get());
+  }
+  if (expiry == Expiry::ignored) {
+    X509_STORE_set_flags(store.get(), X509_V_FLAG_NO_CHECK_TIME);
   }
   STACK_OF(X509)* others = sk_X509_new_null();
   for (const Certificate& one : shown) {

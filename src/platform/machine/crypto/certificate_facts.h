@@ -40,9 +40,12 @@ Result<std::vector<CertificateFacts>> read_certificates(const std::string& path,
 // The first private key of the text as PEM; empty if there is none, or it is encrypted.
 std::string private_key_in(const std::string& pem);
 
+enum class Expiry : std::uint8_t { checked, ignored };
+
 // Whether the first certificate of `chain` is valid now and leads, through the others, to one of
 // `roots`. permission_denied says why not.
-Status verify_chain(const std::string& chain, const std::string& roots);
+Status verify_chain(const std::string& chain, const std::string& roots,
+                    Expiry expiry = Expiry::checked);
 
 // Proof that the signer has the private key of a certificate. All arguments but `text` are PEM.
 Result<std::string> sign_text(const std::string& key, const std::string& text);
