@@ -249,7 +249,9 @@ std::optional<int> serve(const CoordinatorRun& run) {
                                machine.network(), machine.disk(), *gate, lanes.etcd_edges},
         std::move(options));
   });
+  auto fence = watch_for_successor(machine, path);
   const bool told_to_end = machine.run() != 0;
+  fence.reset();
   machine.call(*lanes.engine, [&] { node->stop([&] { machine.stop(); }); });
   if (machine.run() != 0) {
     std::_Exit(exit_failed);  // told again while it stops: at once, as if it were killed

@@ -37,6 +37,7 @@ def lost_quorum(rig, page, check):
 
 def recovery_during_a_partition(rig, page, check):
     rig.up()
+    rig.apply({'id': '/each', 'cmd': 'exec sleep 7401', 'instances': 3, 'constraints': [['hostname', 'UNIQUE']]})
     faults.cut(rig, 'h1,h2', 'h3,laptop')
     recover(rig, page, rig[3], ('h1', 'h2'))
     faults.repair(rig)
@@ -44,6 +45,7 @@ def recovery_during_a_partition(rig, page, check):
     def has_stopped():
         demand(rig[1].attempt('synod zk set -c /old side').returncode != 0, 'the old majority accepts writes')
     check('the old majority stops once it reaches the recovered node', eventually, has_stopped, 20)
+    check('its tasks stop too', eventually, lambda: demand(rig.running('sleep 7401') == [rig[3]], 'they run'))
 
 
 def damage(node):
