@@ -16,6 +16,7 @@
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 #include "server/session/etcd_usage.h"
+#include "server/session/own_socket.h"
 #include "server/session/session.h"
 #include "server/session/word.h"
 
@@ -248,7 +249,7 @@ int status_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   session.display_as(options.output);
-  const auto target = find_target(session, options);
+  const auto target = find_target_or_socket(session, options);
   if (!target.ok()) {
     return fail("status", target.error());
   }

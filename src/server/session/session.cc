@@ -27,6 +27,7 @@
 #include "server/config/typed.h"
 #include "server/session/in_task.h"
 #include "server/session/locate.h"
+#include "server/session/own_socket.h"
 #include "server/session/word.h"
 
 extern char** environ;
@@ -113,8 +114,12 @@ Result<http::Response> Session::call(const std::string& host_port, http::Request
   options.body_size_bytes_max = document_size_bytes_max;
   sign(to, &request);
   const std::string what = request.method + " " + ports::to_string(to) + request.target;
+  std::optional<http::Client> plain;
+  http::Client& client = ports::is_socket_path(to.host) && tls_.enabled()
+                             ? plain.emplace(lane(), machine_.network())
+                             : *client_;
   const auto under_way =
-      client_->request(to, std::move(request), options, [&](Result<http::Response> result) {
+      client.request(to, std::move(request), options, [&](Result<http::Response> result) {
         answer = std::move(result);
         machine_.stop();
       });
@@ -124,7 +129,7 @@ Result<http::Response> Session::call(const std::string& host_port, http::Request
       [&] {
         http::Request health;
         health.target = "/health";
-        probe = client_->request(to, std::move(health), {}, [&](const Result<http::Response>& got) {
+        probe = client.request(to, std::move(health), {}, [&](const Result<http::Response>& got) {
           if (got.ok()) {
             liveness.restart();
           }
@@ -423,6 +428,7 @@ Result<http::Response> ask_each(Session& session, const Target& target,
     }
     masters = {target.found->master};
   }
+  std::string failures;  // one master may be down, while another knows why none leads
   put_responsive_first(session, "/health", masters, target.found->master);
   for (const std::string& master : masters) {
     auto response = session.call(master, request, timeout);
@@ -435,6 +441,9 @@ Result<http::Response> ask_each(Session& session, const Target& target,
     }
     if (response.ok() && !is_passing(*response)) {
       if (auto denial = denial_of(*response, session.proof())) {
+        const std::string socket = own_master_socket(session);
+        denial->message +=
+            socket.empty() ? "" : ". On this node you may also pass --master " + socket;
         return std::move(*denial);
       }
       return response;
@@ -462,6 +471,8 @@ Result<http::Response> ask_each(Session& session, const Target& target,
       last.message += "; the request may still have taken effect";
       return last;
     }
+    failures += (failures.empty() ? "" : "; ") + last.message;
+    last.message = failures;
   }
   target.found->master.clear();  // another one may lead now
   return last;
