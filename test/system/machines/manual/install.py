@@ -13,6 +13,14 @@ def purge(machine):
     demand(not machine.left_of_synod(), f'left are {machine.left_of_synod()}\n{printed}')
 
 
+def purge_first(machine):
+    eventually(lambda: machine.shell('ls /var/backups/synod/*.backup'))
+    password = machine.read('/etc/synod/joined.super')
+    printed = machine.shell('apt purge synod')
+    demand('/etc/synod/ca holds' in printed and '/var/backups/synod are kept' in printed, printed)
+    demand(machine.read('/etc/synod/backups.super') == password, 'the backups have lost their password')
+
+
 def the_package(rig, page, check):
     first, second, alone = at_once(lambda number: rig.boot(number, install=False), (1, 2, 3))
     at_once(lambda machine: page.type(machine, 'apt install'), rig.nodes)
@@ -22,6 +30,7 @@ def the_package(rig, page, check):
     apps.runs_a_task(first)
     check('root gets the status on every control plane node', second.shell, 'synod status | grep "agents *2/2"')
     check('a purge leaves nothing', purge, second)
+    check('a purge names what it keeps', purge_first, first)
 
     page.type(alone, 'systemctl enable --now synod.target')
     apps.runs_a_task(alone)
