@@ -137,9 +137,18 @@ int follow(Session& session, const Target& target, const Json& agent, bool is_go
       waiting.tell(name, "not removed", "the master has not removed it yet");
       continue;
     }
+    if (state == "unreachable" && !is_gone) {
+      return fail("drain",
+                  Error{ErrorCode::refused,
+                        name + " is unreachable, and may still run tasks. " +
+                            as_typed("If it is lost for good: synod node remove " + name)});
+    }
+    if (state == "recovering") {
+      waiting.tell(name, state, "the new master does not know its tasks yet");
+      continue;
+    }
     if (left.empty()) {
-      std::printf(" %s %s   %s\n %s\n", name.c_str(),
-                  state == "unreachable" ? "is unreachable, and may still run tasks" : "is drained",
+      std::printf(" %s is drained   %s\n %s\n", name.c_str(),
                   span_in_words(waiting.elapsed().millis()).c_str(),
                   is_gone ? "it is removed for good: its machine may be switched off"
                           : as_typed("return it to service: synod drain --off " + name).c_str());
@@ -225,8 +234,14 @@ Result<std::set<std::string>> apps_that_leave(Session& session, const Target& ta
 
 }  // namespace
 
+std::string address_of_agent(const Json& agent) {
+  return std::string(
+      agent[agent["last_address"].is_null() ? "address" : "last_address"].as_string());
+}
+
 Result<Json> find_agent(const ClusterView& view, const std::string& which) {
   std::vector<const Json*> found;
+  std::vector<const Json*> there;
   for (const Json& agent : view.json["agents"].items()) {
     if (agent["id"].as_string() == which) {
       return agent;
@@ -237,7 +252,12 @@ Result<Json> find_agent(const ClusterView& view, const std::string& which) {
         break;
       }
     }
+    const auto at = ports::parse_host_port(address_of_agent(agent), 0);
+    if (at.ok() && (at->host == which || to_string(*at) == which)) {
+      there.push_back(&agent);
+    }
   }
+  found = found.empty() ? there : found;
   if (found.empty()) {
     std::string names;
     for (const Json& agent : view.json["agents"].items()) {

@@ -11,6 +11,9 @@
 
 namespace synod::cli {
 
+// Also of an unreachable one.
+std::string address_of_agent(const json::Value& agent);
+
 // By name, id, host or address; a name that several have is no name.
 Result<json::Value> find_agent(const ClusterView& view, const std::string& which);
 

@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "cli/client/end_task.h"
+#include "cli/nodes/drain.h"
 #include "cli/nodes/node_operation.h"
 #include "cli/nodes/node_tokens.h"
 #include "server/config/commands.h"
@@ -39,7 +40,7 @@ std::vector<std::string> node_row(const json::Value& agent, const ClusterView& v
   const json::Value& total = agent["total"];
   return {std::string(agent["name"].as_string()),
           std::string(agent["state"].as_string()),
-          std::string(agent["address"].as_string()),
+          address_of_agent(agent),
           std::to_string(count),
           number_in_words(allocated["cpus"].as_double()) + "/" +
               number_in_words(total["cpus"].as_double()),

@@ -261,12 +261,14 @@ std::string OverviewRows::agent(const core::AgentView& agent) const {
 }
 
 std::string OverviewRows::lost_agent(const core::LostAgentRecord& lost) {
+  const ports::HostPort last{lost.ip, static_cast<std::uint16_t>(lost.port)};
   json::Writer out;
   out.begin_object()
       .field("id", lost.id.value)
       .field("name", lost.name.empty() ? lost.id.value : lost.name)
       .field("hostname", lost.hostname)
       .field("address", "")
+      .field("last_address", lost.ip.empty() ? "" : to_string(last))
       .field("pid", 0)
       .field("state", "unreachable")
       .field("note", "unresponsive since " + clock_text(lost.since));
