@@ -25,9 +25,8 @@ Dataplane::Dataplane(const DataplanePorts& ports, names::Directory& directory,
   }
   if (options_.overlay) {
     overlay_ = std::make_unique<Overlay>(lane_, ports.processes, directory, *options_.overlay,
-                                         options_.address);
-    overlay_probe_ = std::make_unique<OverlayProbe>(lane_, network_, directory.table(), *overlay_,
-                                                    *options_.overlay);
+                                         options_.address, options_.overlay_subnet);
+    overlay_probe_ = std::make_unique<OverlayProbe>(lane_, network_, directory.table(), *overlay_);
   }
   start_dns(ports, directory);
 }

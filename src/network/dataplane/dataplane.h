@@ -38,6 +38,7 @@ struct DataplaneOptions {
   std::optional<VirtualIpOptions> virtual_ips;  // nullopt: names resolve to machines
   std::optional<SteeringOptions> steering;      // nullopt: virtual IPs are loopback addresses
   std::optional<names::core::IpRange> overlay;
+  std::string overlay_subnet;  // empty: it follows from `address`
 
   // These answer for the cluster's zones alone.
   std::vector<ports::Address> dns_of_machine;

@@ -292,7 +292,6 @@ TEST_F(VirtualIpsTest, ContainersAreAdmittedByTheAppThatTheirAddressBelongsTo) {
 }
 
 TEST(OverlayPeers, ASubnetStaysWithTheMachineThatHasIt) {
-  using Machines = std::set<std::string>;
   core::Table table;
   for (const char* address : {"10.0.0.1", "10.0.1.1", "10.0.1.7", "10.0.2.7", "127.0.0.1"}) {
     core::Instances agent = instances({5051});
@@ -300,10 +299,21 @@ TEST(OverlayPeers, ASubnetStaysWithTheMachineThatHasIt) {
     table.put({std::string("@agent/") + address, {}, {}}, agent);
   }
   const core::IpRange range = *core::parse_ip_range("172.30.0.0/16");
-  EXPECT_EQ(overlay_peers(table, range, "10.0.1.1", {}).machines, Machines{"10.0.1.7"});
-  const OverlayPeers peers = overlay_peers(table, range, "10.0.1.1", {"10.0.2.7"});
-  EXPECT_EQ(peers.machines, Machines{"10.0.2.7"});
+  const auto subnet = [&range](std::uint32_t third) {
+    return core::IpRange{range.first + third * 256, 24};
+  };
+  const auto peers_after = [&](const Subnets& before) {
+    return overlay_peers(table, range, "10.0.1.1", subnet(1), before);
+  };
+  EXPECT_EQ(peers_after({}).machines, (Subnets{{"10.0.1.7", subnet(7)}}));
+  const OverlayPeers peers = peers_after({{"10.0.2.7", subnet(7)}});
+  EXPECT_EQ(peers.machines, (Subnets{{"10.0.2.7", subnet(7)}}));
   EXPECT_TRUE(peers.conflict.starts_with("10.0.1.7 is not connected")) << peers.conflict;
+  core::Row row = *table.find("@agent/10.0.1.7");
+  row.app.labels[row.instances.begin()->first] = "172.30.255.0/24";
+  table.put(row.app, row.instances);
+  EXPECT_EQ(peers_after(peers.machines).machines,
+            (Subnets{{"10.0.1.7", subnet(255)}, {"10.0.2.7", subnet(7)}}));
 }
 
 TEST(OverlaySubnet, FollowsFromTheMachinesAddress) {

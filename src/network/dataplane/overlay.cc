@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "network/dataplane/overlay_routes.sh.h"
@@ -27,19 +28,17 @@ std::string overlay_mac(const std::string& machine) {
 
 // Idempotent. Only the agents' addresses may send into the overlay, and not their containers,
 // which are masqueraded as these.
-std::string overlay_script(const IpRange& range, const std::string& machine,
-                           const std::set<std::string>& peers,
+std::string overlay_script(const IpRange& own, const std::string& machine, const Subnets& peers,
                            const std::map<std::string, Instant>& departed) {
-  std::set<std::string> closed{to_string(*overlay_subnet(range, machine))};
-  for (const auto& [peer, since] : departed) {
-    closed.insert(to_string(*overlay_subnet(range, peer)));
+  std::set<std::string> closed{to_string(own)};
+  for (const auto& [subnet, since] : departed) {
+    closed.insert(subnet);
   }
   std::string senders = machine;
   std::string subnets;
   std::string neighbors;
   std::string destinations;
-  for (const std::string& peer : peers) {
-    const IpRange subnet = *overlay_subnet(range, peer);
+  for (const auto& [peer, subnet] : peers) {
     senders += ", " + peer;
     subnets += " " + to_string(subnet);
     closed.erase(to_string(subnet));
@@ -85,9 +84,10 @@ bridge -batch - <<END
 {functions}
 route_overlay '{subnets}' '{closed}' '{senders}'
 )sh",
-      fmt::arg("machine", machine), fmt::arg("any_peer", peers.empty() ? machine : *peers.begin()),
+      fmt::arg("machine", machine),
+      fmt::arg("any_peer", peers.empty() ? machine : peers.begin()->first),
       fmt::arg("port", overlay_port), fmt::arg("senders", senders),
-      fmt::arg("mac", overlay_mac(machine)), fmt::arg("own", overlay_subnet(range, machine)->at(0)),
+      fmt::arg("mac", overlay_mac(machine)), fmt::arg("own", own.at(0)),
       fmt::arg("closed", fmt::join(closed, " ")), fmt::arg("neighbors", neighbors),
       fmt::arg("functions", overlay_routes_sh), fmt::arg("destinations", destinations),
       fmt::arg("subnets", subnets));
@@ -95,51 +95,47 @@ route_overlay '{subnets}' '{closed}' '{senders}'
 
 }  // namespace
 
-std::optional<IpRange> overlay_subnet(const IpRange& range, const std::string& machine) {
-  const auto address = names::core::parse_ipv4(machine);
-  if (!address || *address == 0 || *address >> 24 == 127) {
-    return std::nullopt;
-  }
-  return IpRange{range.first + (*address << 8) % range.size(), 24};
-}
-
 OverlayPeers overlay_peers(const names::core::Table& table, const IpRange& range,
-                           const std::string& machine, const std::set<std::string>& before) {
+                           const std::string& machine, const IpRange& own, const Subnets& before) {
   // The best claim first: ours, then one that we honour already, then by address.
-  std::set<std::pair<int, std::string>> claims;
-  claims.emplace(0, machine);
+  std::map<std::pair<int, std::string>, IpRange> claims{{{0, machine}, own}};
   for (auto row = table.rows().lower_bound(agent_rows);
        row != table.rows().end() && row->first.starts_with(agent_rows); ++row) {
+    const auto& labels = row->second.app.labels;
     for (const auto& [id, agent] : row->second.instances) {
-      claims.emplace(before.contains(agent.address) ? 1 : 2, agent.address);
+      const auto subnet =
+          overlay_subnet(range, agent.address, labels.contains(id) ? labels.at(id) : "");
+      if (subnet && agent.address != machine) {
+        const bool is_honoured =
+            before.contains(agent.address) && before.at(agent.address) == *subnet;
+        claims.try_emplace({is_honoured ? 1 : 2, agent.address}, *subnet);
+      }
     }
   }
   OverlayPeers peers;
   std::map<std::uint32_t, std::string> owners;
-  for (const auto& [rank, address] : claims) {
-    const auto subnet = overlay_subnet(range, address);
-    if (!subnet) {
-      continue;
-    }
-    const std::string& owner = owners.try_emplace(subnet->first, address).first->second;
+  for (const auto& [claim, subnet] : claims) {
+    const std::string& address = claim.second;
+    const std::string& owner = owners.try_emplace(subnet.first, address).first->second;
     if (owner != address) {
-      peers.conflict =
-          fmt::format("{} is not connected: {} has its subnet {}; use a larger --container_overlay",
-                      address, owner, to_string(*subnet));
+      peers.conflict = fmt::format(
+          "{} is not connected: {} has its subnet {}; give it another --container_subnet", address,
+          owner, to_string(subnet));
     } else if (address != machine) {
-      peers.machines.insert(address);
+      peers.machines.emplace(address, subnet);
     }
   }
   return peers;
 }
 
 Overlay::Overlay(ports::Lane& lane, ports::Processes& processes, names::Directory& directory,
-                 const IpRange& range, std::string machine)
+                 const IpRange& range, std::string machine, const std::string& assigned_subnet)
     : lane_(lane),
       processes_(processes),
       directory_(directory),
       range_(range),
-      machine_(std::move(machine)) {
+      machine_(std::move(machine)),
+      own_(overlay_subnet(range, machine_, assigned_subnet).value_or(range)) {
   directory_.add(*this);
   if (directory_.is_known()) {
     apply_later(Duration());
@@ -153,8 +149,7 @@ Overlay::~Overlay() {
 
 bool Overlay::reaches(const names::core::Instance& instance) const {
   return peers_.contains(instance.address) &&
-         overlay_subnet(range_, instance.address)
-             ->contains(instance.container_address.value_or(""));
+         peers_.at(instance.address).contains(instance.container_address.value_or(""));
 }
 
 void Overlay::on_change(const names::core::Change& change) {
@@ -173,13 +168,15 @@ void Overlay::apply_later(Duration delay) {
 }
 
 void Overlay::apply() {
-  OverlayPeers peers = overlay_peers(directory_.table(), range_, machine_, peers_);
-  for (const std::string& peer : peers_) {
-    departed_[peer] = lane_.now();
+  OverlayPeers peers = overlay_peers(directory_.table(), range_, machine_, own_, peers_);
+  for (const auto& [peer, subnet] : peers_) {
+    departed_[to_string(subnet)] = lane_.now();
+  }
+  for (const auto& [peer, subnet] : peers.machines) {
+    departed_.erase(to_string(subnet));
   }
   std::erase_if(departed_, [&](const auto& one) {
-    return peers.machines.contains(one.first) ||
-           lane_.now() - one.second >= departed_subnet_closed_for;
+    return lane_.now() - one.second >= departed_subnet_closed_for;
   });
   if (std::exchange(peers_, peers.machines) != peers.machines && peers_changed_) {
     peers_changed_();
@@ -187,7 +184,7 @@ void Overlay::apply() {
   report(peers.conflict, &conflict_);
   command_ = std::make_unique<Command>(
       lane_, processes_, std::vector<std::string>{"/bin/sh"},
-      overlay_script(range_, machine_, peers_, departed_), [this](const Status& status) {
+      overlay_script(own_, machine_, peers_, departed_), [this](const Status& status) {
         command_.reset();
         report(status.ok() ? "" : status.error().message, &failure_);
         apply_later(is_stale_ ? Duration() : overlay_refresh_interval);

@@ -2,9 +2,9 @@
 // a VXLAN device with a route to that of every other agent in the table. The rest of the range
 // keeps the routes that it had.
 //
-// A machine's subnet and its device's MAC address follow from its own address, so nothing is
-// allocated, stored or learned. If the addresses of two machines yield the same subnet, that is
-// reported, and it stays with the one that had it.
+// A machine's MAC address follows from its own address, and so does its subnet unless the table
+// names another. If two machines claim a subnet, that is reported, and it stays with the one that
+// had it.
 //
 // Source   RFC 7348; ip-link(8), bridge(8).
 // Threads  Confined to its Lane.
@@ -14,11 +14,10 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "network/dataplane/command.h"
-#include "network/names/core/ip_range.h"
+#include "network/names/core/subnets.h"
 #include "network/names/directory.h"
 
 namespace synod::dataplane {
@@ -26,26 +25,26 @@ namespace synod::dataplane {
 // Not IANA's 4789: our filter would drop the packets of Docker's and Calico's overlays.
 inline constexpr int overlay_port = 8487;
 
-// By the low bits of `machine`, as many as the range has room for. nullopt: it is no IPv4 address
-// that others could reach. Precondition: the range is larger than a /24.
-std::optional<names::core::IpRange> overlay_subnet(const names::core::IpRange& range,
-                                                   const std::string& machine);
+using Subnets = std::map<std::string, names::core::IpRange>;  // by the address of their machine
 
 struct OverlayPeers {
-  std::set<std::string> machines;
+  Subnets machines;
   std::string conflict;  // one of them, in words
 };
 // The other agents' machines, one for each subnet. `before`: those that were routed to so far.
 OverlayPeers overlay_peers(const names::core::Table& table, const names::core::IpRange& range,
-                           const std::string& machine, const std::set<std::string>& before);
+                           const std::string& machine, const names::core::IpRange& own,
+                           const Subnets& before);
 
 class Overlay final : public names::DirectoryListener {
  public:
   // Precondition: `machine`, this one's address, has a subnet.
   Overlay(ports::Lane& lane, ports::Processes& processes, names::Directory& directory,
-          const names::core::IpRange& range, std::string machine);
+          const names::core::IpRange& range, std::string machine,
+          const std::string& assigned_subnet);
   ~Overlay() override;
 
+  const Subnets& peers() const { return peers_; }
   bool reaches(const names::core::Instance& instance) const;
   // Called when reaches() gives other answers, because a machine has come or gone.
   void on_peers_changed(std::function<void()> call) { peers_changed_ = std::move(call); }
@@ -67,8 +66,9 @@ class Overlay final : public names::DirectoryListener {
   names::Directory& directory_;
   const names::core::IpRange range_;
   const std::string machine_;
-  std::set<std::string> peers_;
-  std::map<std::string, Instant> departed_;  // former peers, and since when
+  const names::core::IpRange own_;
+  Subnets peers_;
+  std::map<std::string, Instant> departed_;  // former peers' subnets, and since when
   std::function<void()> peers_changed_;
   std::string conflict_;
   std::string failure_;

@@ -22,9 +22,8 @@ std::string about_silence(const std::string& machine) {
 }  // namespace
 
 OverlayProbe::OverlayProbe(ports::Lane& lane, ports::Network& network,
-                           const names::core::Table& table, const Overlay& overlay,
-                           const names::core::IpRange& range)
-    : lane_(lane), network_(network), table_(table), overlay_(overlay), range_(range) {
+                           const names::core::Table& table, const Overlay& overlay)
+    : lane_(lane), network_(network), table_(table), overlay_(overlay) {
   tick();
 }
 
@@ -52,7 +51,10 @@ void OverlayProbe::tick() {
   }
   for (; !due_.empty() && dials_.size() < overlay_probes_at_once; due_.pop_back()) {
     const std::string& machine = due_.back();
-    const ports::Address end{overlay_subnet(range_, machine).value_or(range_).at(0), probed_port};
+    if (!overlay_.peers().contains(machine)) {
+      continue;
+    }
+    const ports::Address end{overlay_.peers().at(machine).at(0), probed_port};
     dials_.push_back(
         network_.dial(lane_, end, {.timeout = overlay_probe_timeout},
                       [this, machine](const Result<std::unique_ptr<ports::Stream>>& stream) {

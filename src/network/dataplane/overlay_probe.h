@@ -19,7 +19,7 @@ namespace synod::dataplane {
 class OverlayProbe {
  public:
   OverlayProbe(ports::Lane& lane, ports::Network& network, const names::core::Table& table,
-               const Overlay& overlay, const names::core::IpRange& range);
+               const Overlay& overlay);
   ~OverlayProbe() { lane_.cancel(timer_); }
   OverlayProbe(const OverlayProbe&) = delete;
   OverlayProbe& operator=(const OverlayProbe&) = delete;
@@ -41,7 +41,6 @@ class OverlayProbe {
   ports::Network& network_;
   const names::core::Table& table_;
   const Overlay& overlay_;
-  const names::core::IpRange range_;
   std::map<std::string, Peer> peers_;  // that have containers, by address
   std::vector<std::string> due_;
   std::vector<std::unique_ptr<ports::Dial>> dials_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "network/names/core/subnets.h"
 #include "platform/http/members.h"
 
 namespace synod::services {
@@ -100,6 +101,14 @@ void OtherNames::put(const std::string& row, Instances instances) {
   } else {
     names::core::App told;
     told.name = row;
+    const names::core::Row* before = directory_.table().find(row);
+    for (const auto& [id, instance] : instances) {
+      const auto& subnets =
+          present_.contains(id) || before == nullptr ? subnets_ : before->app.labels;
+      if (const auto subnet = subnets.find(id); subnet != subnets.end()) {
+        told.labels.insert(*subnet);
+      }
+    }
     directory_.edit().put(std::move(told), std::move(instances));
   }
   sources_.changed();
@@ -158,6 +167,7 @@ void OtherNames::heard(std::size_t size) {
 void OtherNames::heard_summary(const json::Value& summary) {
   std::map<std::string, Instances> agents;  // by name: several may share a machine
   present_.clear();
+  subnets_.clear();
   sources_.agents_digest(std::string(summary["agents_digest"].as_string()));
   std::set<std::string> credentials;
   for (const json::Value& credential : summary["agent_user_credentials"].items()) {
@@ -173,6 +183,9 @@ void OtherNames::heard_summary(const json::Value& summary) {
     if (!id.empty() && !host.empty() && !host_in_pid(pid).empty()) {
       present_[id] = server_at(id, host, host_in_pid(pid), port_in_pid(pid));
       agents[host][id] = present_[id];
+      if (const json::Value* subnet = agent["attributes"].find(names::core::subnet_attribute)) {
+        subnets_[id] = subnet->as_string();
+      }
     }
   }
   std::set<std::string> missing;

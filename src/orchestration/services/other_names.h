@@ -64,6 +64,7 @@ class OtherNames {
   const Sources sources_;
   std::map<std::string, names::core::Instance> present_;  // agents that the master has heard
   bool is_missing_some_ = false;                          // that it had heard before
+  std::map<std::string, std::string> subnets_;            // of present agents that name one
   Instant ask_again_at_;
   std::vector<std::unique_ptr<http::Call>> calls_;
   ports::TimerId timer_;

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "coordination/zkclient/connect_string.h"
-#include "network/dataplane/overlay.h"
+#include "network/names/core/subnets.h"
 #include "network/names/window.h"
 #include "orchestration/containerizer/paths.h"
 #include "platform/machine/datagrams.h"
@@ -124,7 +124,8 @@ Status add_address_ranges(const NamesFlags& flags, const agent::Options& options
     settings->container_network = containers;
   }
   if (flags.overlay.empty()) {
-    return {};
+    return flags.subnet.empty() ? Status()
+                                : bad_names_flag("--container_subnet needs --container_overlay");
   }
   settings->overlay = names::core::parse_ip_range(flags.overlay);
   if (!settings->overlay || settings->overlay->prefix < 8 || settings->overlay->prefix > 20) {
@@ -133,11 +134,16 @@ Status add_address_ranges(const NamesFlags& flags, const agent::Options& options
   if (!options.is_root || flags.follows != "all" || !options.master.starts_with("zk://")) {
     return bad_names_flag("--container_overlay needs root, --names=all and --master=zk://...");
   }
-  if (!dataplane::overlay_subnet(*settings->overlay, settings->advertised_ip)) {
+  const auto subnet = overlay_subnet(*settings->overlay, settings->advertised_ip, flags.subnet);
+  if (!subnet) {
     return bad_names_flag(
         "--container_overlay needs the IPv4 address by which other machines reach this one, in "
         "--ip or --advertise_ip");
   }
+  if (!flags.subnet.empty() && to_string(*subnet) != flags.subnet) {
+    return bad_names_flag("--container_subnet must be a /24 network within --container_overlay");
+  }
+  settings->overlay_subnet = flags.subnet;
   return check_unused("--container_overlay", *settings->overlay, {containers, *virtual_ips},
                       network);
 }
@@ -214,6 +220,8 @@ void add_names_flags(Flags& flags, NamesFlags* given) {
   flags.text("container_overlay=CIDR", &given->overlay,
              "make containers reachable from all machines by VXLAN; each machine gets a /24 of "
              "this network, which must be the same on all");
+  flags.text("container_subnet=CIDR", &given->subnet,
+             "this machine's /24 of --container_overlay; by default it follows from its address");
   flags.number(
       "dataplane_threads", &given->threads,
       "threads that carry connections to virtual IPs; 0 is one for each core, from 2 to 4");
@@ -247,8 +255,12 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
   options->container_resolver = settings.container_resolver;
   if (settings.overlay) {
     const std::string first =
-        dataplane::overlay_subnet(*settings.overlay, settings.advertised_ip)->at(0);
+        overlay_subnet(*settings.overlay, settings.advertised_ip, flags.subnet)->at(0);
     options->overlay_prefix = first.substr(0, first.rfind('.'));
+  }
+  if (!flags.subnet.empty()) {
+    options->attributes += fmt::format("{}{}:{}", options->attributes.empty() ? "" : ";",
+                                       names::core::subnet_attribute, flags.subnet);
   }
   if (!settings.resolver.empty()) {
     const std::string file = options->work_dir + "/resolv.conf";

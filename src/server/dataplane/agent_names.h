@@ -24,6 +24,7 @@ struct NamesFlags {
   std::string service_ports;  // empty: as it was decided when the agent began for the first time
   std::string virtual_ips = "240.96.0.0/12";
   std::string overlay;
+  std::string subnet;
   std::int64_t threads = 0;
   // The agent's own.
   std::string tls;

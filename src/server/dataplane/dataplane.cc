@@ -278,6 +278,7 @@ dataplane::DataplaneOptions DataplaneProcess::options() {
   dataplane::DataplaneOptions options;
   options.address = settings_.advertised_ip;
   options.overlay = settings_.overlay;
+  options.overlay_subnet = settings_.overlay_subnet;
   options.gateway.zone = settings_.zone;
   // A quarter of the descriptors is left for listeners, DNS and UDP.
   options.gateway.connections_max = std::min<std::size_t>(descriptors_ / 8 * 3, 200'000);
@@ -289,7 +290,7 @@ dataplane::DataplaneOptions DataplaneProcess::options() {
   if (settings_.overlay) {
     // Hosts outside the cluster may have other addresses of the range.
     options.gateway.container_networks.push_back(
-        *dataplane::overlay_subnet(*settings_.overlay, settings_.advertised_ip));
+        *overlay_subnet(*settings_.overlay, settings_.advertised_ip, settings_.overlay_subnet));
   }
   if (settings_.dns_port != 0) {
     add_dns_addresses(settings_, machine_.network(), &options);

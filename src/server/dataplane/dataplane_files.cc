@@ -50,6 +50,7 @@ std::string to_text(const DataplaneSettings& settings) {
       {"container_network", range_json(settings.container_network)},
       {"container_resolver", settings.container_resolver},
       {"overlay", range_json(settings.overlay)},
+      {"overlay_subnet", settings.overlay_subnet},
   }));
 }
 
@@ -83,6 +84,7 @@ Result<DataplaneSettings> dataplane_settings_from(const std::string& text) {
   settings.container_network = names::core::parse_ip_range(string("container_network"));
   settings.container_resolver = string("container_resolver");
   settings.overlay = names::core::parse_ip_range(string("overlay"));
+  settings.overlay_subnet = string("overlay_subnet");
   return settings;
 }
 

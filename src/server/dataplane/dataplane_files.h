@@ -46,6 +46,7 @@ struct DataplaneSettings {
   std::optional<names::core::IpRange> container_network;
   std::string container_resolver;
   std::optional<names::core::IpRange> overlay;
+  std::string overlay_subnet;  // empty: it follows from the address
 };
 
 std::string to_text(const DataplaneSettings& settings);
