@@ -1,3 +1,3 @@
 synod_folder(controllers/nodes LINKS synod_base synod_json synod_ports synod_access synod_http synod_zkclient
   synod_election synod_coordinator_config synod_rights synod_operations synod_controllers_nodes_core synod_master_model
-  synod_master_views)
+  synod_master_views synod_names_core)

@@ -8,6 +8,8 @@
 
 #include "coordination/coordinator/config/zoo_config.h"
 #include "coordination/election/election.h"
+#include "network/names/core/subnets.h"
+#include "orchestration/controllers/nodes/machines.h"
 #include "orchestration/controllers/nodes/node_status.h"
 #include "orchestration/rights/keeper.h"
 
@@ -61,6 +63,25 @@ void observe_agents(const Records& records, const master::core::View& all, View*
   for (const auto& lost : all.unreachable) {
     view->agents.try_emplace(lost.id.value, Agent{Agent::State::unreachable});
   }
+}
+
+std::vector<SeenAgent> seen_agents(const master::core::View& all) {
+  std::vector<SeenAgent> seen;
+  for (const auto& agent : all.agents) {
+    const master::core::AgentInfo& info = *agent->info;
+    Machine says{"", agent->id.value, master::core::shown_name(info), info.region, info.zone};
+    for (const auto& attribute : info.attributes) {
+      const auto* text = std::get_if<std::string>(&attribute.value);
+      if (attribute.name == names::core::subnet_attribute && text != nullptr) {
+        says.subnet = *text;
+      }
+    }
+    seen.push_back({info.ip, says, agent->state == master::core::AgentView::State::connected});
+  }
+  for (const auto& lost : all.unreachable) {
+    seen.push_back({lost.ip, {"", lost.id.value, lost.name}});
+  }
+  return seen;
 }
 
 // A drain loses no data, so it needs none.
@@ -225,6 +246,10 @@ operations::Decision Controller::decide(const std::string& /*subject*/,
     return decision;
   }
   const StoredNodes before = round_.stored;
+  if (before.records.is_managed) {
+    round_.subnet_conflicts =
+        track_machines(round_.stored, seen_agents(*round_.picture->view), round_.view.now, timers_);
+  }
   taken_ = std::exchange(waiting_, {});
   std::vector<http::Response> responses;
   responses.reserve(taken_.size());

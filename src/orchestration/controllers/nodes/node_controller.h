@@ -37,6 +37,7 @@ struct NodeRound {
   std::string members;  // the text of /zookeeper/config
   std::shared_ptr<const master::Picture> picture;
   View view;
+  std::vector<std::string> subnet_conflicts = {};  // hosts that use another node's subnet
 };
 
 class Controller final : public operations::Controller {

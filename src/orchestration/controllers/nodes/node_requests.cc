@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/nodes/machines.h"
 #include "platform/access/digest.h"
 
 namespace synod::nodes {
@@ -113,6 +114,10 @@ http::Response admit_node(NodeRound& round, const JoinToken& token, const std::s
   }
   if (token.is_control_plane && !is_control_plane && records.nodes.size() >= eligible_nodes_max) {
     return http::error_response(409, "200 nodes may hold the control plane: use a worker token");
+  }
+  if (!add_machine(round.stored, host)) {
+    return http::error_response(409, "the overlay network " + round.stored.overlay +
+                                         " has no free subnet: remove a node first");
   }
   if (token.is_control_plane) {
     records.nodes.try_emplace(host);

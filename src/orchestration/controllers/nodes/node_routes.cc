@@ -91,8 +91,11 @@ class NodeRoutes final : public master::Extension {
 
   std::vector<master::Problem> problems() const override {
     const NodeRound* round = controller_.last_round();
-    return {{"ControlPlaneDegraded",
-             round == nullptr ? "" : control_plane_problem(controller_, *round)}};
+    if (round == nullptr) {
+      return {};
+    }
+    return {{"ControlPlaneDegraded", control_plane_problem(controller_, *round)},
+            {"SubnetConflict", subnet_problem(*round)}};
   }
 
  private:

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/nodes/machines.h"
 #include "orchestration/master/views/overview.h"
 
 namespace synod::nodes {
@@ -53,6 +54,20 @@ std::string waits_for(const Controller& controller, const NodeRound& round, cons
   return is_one_down ? "waiting until the other coordinators serve" : controller.note_of(key);
 }
 
+json::Value machine_rows(const Records& records) {
+  json::Value rows = json::Value::array();
+  for (const auto& [host, one] : records.machines) {
+    rows.push(json::Value::object({{"id", one.id},
+                                   {"name", one.name},
+                                   {"host", host},
+                                   {"agent_id", one.agent},
+                                   {"region", one.region},
+                                   {"zone", one.zone},
+                                   {"subnet", one.subnet}}));
+  }
+  return rows;
+}
+
 }  // namespace
 
 json::Value nodes_document(const Controller& controller, const NodeRound& round) {
@@ -89,6 +104,7 @@ json::Value nodes_document(const Controller& controller, const NodeRound& round)
                               {"replace_after_s", records.replace_after.millis() / 1000},
                               {"overlay", round.stored.overlay},
                               {"nodes", std::move(rows)},
+                              {"machines", machine_rows(records)},
                               {"operations", std::move(operations)},
                               {"refused", std::move(refused)}});
 }
@@ -102,6 +118,14 @@ std::vector<operations::Summary> summaries_of(const Controller& controller,
                    name_of(one.step), waits_for(controller, round, key, one)});
   }
   return all;
+}
+
+std::string subnet_problem(const NodeRound& round) {
+  if (round.subnet_conflicts.empty()) {
+    return "";
+  }
+  return name_of_host(round.stored.records, round.subnet_conflicts.front()) +
+         " uses the container subnet of another node: drain it, and run `synod join` there again";
 }
 
 std::string control_plane_problem(const Controller& controller, const NodeRound& round) {

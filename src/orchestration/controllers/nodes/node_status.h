@@ -15,6 +15,8 @@ json::Value nodes_document(const Controller& controller, const NodeRound& round)
 
 // Empty unless the control plane has less redundancy than it once had.
 std::string control_plane_problem(const Controller& controller, const NodeRound& round);
+// Empty unless two nodes use the same container subnet.
+std::string subnet_problem(const NodeRound& round);
 std::vector<operations::Summary> summaries_of(const Controller& controller, const NodeRound& round);
 
 }  // namespace synod::nodes

@@ -59,6 +59,24 @@ Result<Operation> decode_operation(const json::Value& json) {
   return one;
 }
 
+json::Value encode_machines(const Records& records) {
+  json::Value all = json::Value::object();
+  for (const auto& [host, one] : records.machines) {
+    all.append_member(host, json::Value::object({{"id", one.id},
+                                                 {"agent", one.agent},
+                                                 {"name", one.name},
+                                                 {"region", one.region},
+                                                 {"zone", one.zone},
+                                                 {"subnet", one.subnet}}));
+  }
+  return all;
+}
+
+Machine decode_machine(const json::Value& json) {
+  const auto text = [&json](const char* name) { return std::string(json[name].as_string()); };
+  return {text("id"), text("agent"), text("name"), text("region"), text("zone"), text("subnet")};
+}
+
 }  // namespace
 
 const char* name_of(Operation::Step step) { return step_names.at(static_cast<std::size_t>(step)); }
@@ -81,17 +99,21 @@ std::string encode_nodes(const StoredNodes& stored) {
                                                   {"control_plane", token.is_control_plane},
                                                   {"expires", token.expires.millis}}));
   }
-  return json::to_string(json::Value::object({{"format", 1},
-                                              {"managed", records.is_managed},
-                                              {"size", records.size},
-                                              {"replace_after_ms", records.replace_after.millis()},
-                                              {"voters_max", records.voters_max},
-                                              {"last_number", records.last_number},
-                                              {"super_digest", stored.super_digest},
-                                              {"overlay", stored.overlay},
-                                              {"nodes", std::move(nodes)},
-                                              {"operations", std::move(operations)},
-                                              {"tokens", std::move(tokens)}}));
+  json::Value all = json::Value::object({{"format", 1},
+                                         {"managed", records.is_managed},
+                                         {"size", records.size},
+                                         {"replace_after_ms", records.replace_after.millis()},
+                                         {"voters_max", records.voters_max},
+                                         {"last_number", records.last_number},
+                                         {"super_digest", stored.super_digest},
+                                         {"overlay", stored.overlay},
+                                         {"nodes", std::move(nodes)},
+                                         {"operations", std::move(operations)},
+                                         {"tokens", std::move(tokens)}});
+  if (!records.machines.empty()) {
+    all.set("machines", encode_machines(records));
+  }
+  return json::to_string(all);
 }
 
 Result<StoredNodes> decode_nodes(const std::string& text) {
@@ -114,6 +136,9 @@ Result<StoredNodes> decode_nodes(const std::string& text) {
   for (const auto& [host, node] : json["nodes"].members()) {
     records.nodes[host] = {number(node["number"]), node["listed"].as_bool(),
                            WallTime{node["demoted_at"].as_int()}};
+  }
+  for (const auto& [host, machine] : json["machines"].members()) {
+    records.machines[host] = decode_machine(machine);
   }
   for (const auto& [key, operation] : json["operations"].members()) {
     SYNOD_TRY_ASSIGN(records.operations[key], decode_operation(operation));

@@ -95,6 +95,7 @@ Decision decide(const Records& records, const View& view, Timers& timers) {
     } else if (next != Next::wait) {
       if (next == Next::advance && operation.removes) {
         decision.records.nodes.erase(operation.host);
+        decision.records.machines.erase(operation.host);
       }
       decision.records.operations.erase(key);
       forget_timers(timers, key);

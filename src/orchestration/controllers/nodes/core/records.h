@@ -12,7 +12,19 @@
 
 namespace synod::nodes {
 
-// A node that may hold the control plane. Workers need no record besides their agent's.
+// Each node of a managed cluster has one.
+struct Machine {
+  std::string id = {};     // lasts until its removal; empty before its first agent has registered
+  std::string agent = {};  // the id of its latest one
+  std::string name = {};
+  std::string region = {};
+  std::string zone = {};
+  std::string subnet = {};  // of its containers; empty without an overlay
+
+  friend bool operator==(const Machine&, const Machine&) = default;
+};
+
+// A node that may hold the control plane.
 struct Node {
   std::uint32_t number = 0;  // of its coordinator; 0: it is a spare
   bool is_listed = false;    // the ensemble has had a server with that number
@@ -55,6 +67,7 @@ struct Records {
   Duration replace_after = Duration::seconds(600);
   std::uint32_t voters_max = 0;  // fewer working nodes than that are a loss of redundancy
   std::uint32_t last_number = 0;
+  std::map<std::string, Machine> machines;      // by host
   std::map<std::string, Node> nodes;            // by host
   std::map<std::string, Operation> operations;  // by agent, or by host if there is none
 

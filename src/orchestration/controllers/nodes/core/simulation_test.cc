@@ -11,7 +11,7 @@ namespace {
 
 using Step = Operation::Step;
 
-struct Machine {
+struct Host {
   bool is_up = true;
   bool is_removed = false;
   std::uint32_t runs = 0;  // the number of its coordinator
@@ -34,7 +34,7 @@ class World {
   }
 
   bool serves(const Server& server) const {
-    const Machine& machine = hosts.at(server.host);
+    const Host& machine = hosts.at(server.host);
     return machine.is_up && machine.runs == server.number && second_ >= machine.started;
   }
 
@@ -99,7 +99,7 @@ class World {
   int draw(int below) { return static_cast<int>(random_() % static_cast<unsigned>(below)); }
 
   Records records;
-  std::map<std::string, Machine> hosts;
+  std::map<std::string, Host> hosts;
   std::vector<Server> servers;
   int loses_one_in = 0;  // of the controller's requests
 
