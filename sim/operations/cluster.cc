@@ -135,9 +135,11 @@ void Cluster::start(Node& node, const std::string& role) {
                                     .planted_in_operations = planted_});
     }
     if (role == "agent") {
-      return start_agent(
-          self,
-          {name, addresses(2181), {host, 5051}, "cpus:4;mem:4000;disk:10000;ports:[31000-31100]"});
+      return start_agent(self, {.name = name,
+                                .coordinators = addresses(2181),
+                                .listen = {host, 5051},
+                                .resources = "cpus:4;mem:4000;disk:10000;ports:[31000-31100]",
+                                .zone = node.zone()});
     }
     const auto add_controller = [this, &self](master::Options& options) {
       options.extensions.emplace_back([this, &self, copy = options](const auto& master) {
@@ -169,6 +171,13 @@ void Cluster::follow_roles(const SimProcess& master, ports::Lane& lane,
     return controller.submit(admit, [](const http::Response&) {});
   }
   const nodes::NodeRound* round = controller.last_round();
+  if (round != nullptr && round->stored.records.replace_after != replace_after_) {
+    const auto set = [this](nodes::NodeRound& next) {
+      next.stored.records.replace_after = replace_after_;
+      return http::Response();
+    };
+    controller.submit(set, [](const http::Response&) {});
+  }
   for (Node& node : nodes_) {
     if (round == nullptr || !node.machine->powered() ||
         world_.network().is_cut(node.machine->name(), master.machine().name())) {

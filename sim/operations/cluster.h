@@ -23,6 +23,8 @@ class Cluster {
     std::string servers = {};  // for its zoo.cfg
     bool is_removed = false;
     Instant down_until = {};
+
+    std::string zone() const { return {"cab"[machine->name().back() % 3]}; }
   };
 
   Cluster(World& world, PlantedBug planted);
@@ -37,6 +39,8 @@ class Cluster {
   // Of newest(); nullptr if there is none.
   const znode::Node* find(const std::string& path);
   std::string read(const std::string& path);
+  // From ten minutes, for which no run lasts. Voters then move for the sake of zones.
+  void shorten_replacement() { replace_after_ = Duration::seconds(10); }
 
  private:
   void supervise();
@@ -48,6 +52,7 @@ class Cluster {
   std::vector<Node> nodes_;
   SimMachine* clients_ = nullptr;
   Zxid seen_;
+  Duration replace_after_ = nodes::Records().replace_after;
 };
 
 }  // namespace synod::sim::stored_operations

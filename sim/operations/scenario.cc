@@ -30,10 +30,13 @@ enum class Command : std::uint8_t {
   restart,
   scale,
   stop,
-  apply
+  apply,
+  promote,
+  demote
 };
-constexpr std::array<const char*, 9> command_names = {
-    "drain", "removal", "move", "restore", "backup", "restart", "scale", "stop", "apply"};
+constexpr std::array<const char*, 11> command_names = {"drain",  "removal", "move",  "restore",
+                                                       "backup", "restart", "scale", "stop",
+                                                       "apply",  "promote", "demote"};
 
 std::string definition(const std::string& app, const std::string& more) {
   const char* volume = R"(,"container":{"type":"MESOS","volumes":[{"containerPath":"data",)"
@@ -184,7 +187,8 @@ class Run {
     const std::string app = prng().chance(3, 4) ? "db" : "kv";
     const int number = app == "db" && prng().chance(1, 2) ? 2 : 1;
     const std::string instance = fmt::format("{}.{}", app, number);
-    User& user = new_user(command <= Command::removal ? master_port : scheduler_port);
+    User& user = new_user(
+        command <= Command::removal || command >= Command::promote ? master_port : scheduler_port);
     switch (command) {
       case Command::drain:
       case Command::removal:
@@ -209,6 +213,11 @@ class Run {
                          fmt::format(R"({{"steps":[{},{},{}]}})", update_step("db"),
                                      update_step("web"), update_step("kv")));
       case Command::stop: return scale(user, app, 0);
+      case Command::promote:
+      case Command::demote:
+        return user.send("POST", "/synod/v1/nodes",
+                         fmt::format(R"({{"node":"{}","preference":"{}"}})", node,
+                                     command == Command::promote ? "promoted" : "demoted"));
     }
   }
 
@@ -260,6 +269,8 @@ class Run {
     }
     repeat_failed_apply();
     await([this] { return unfinished() + wrong_counts() + outdated(); });
+    cluster_.shorten_replacement();
+    await([this] { return misplaced_voter(); });
     std::set<services::volume_ops::Kind> kinds;
     for (const auto& [id, operation] : ended) {
       if (!kinds.insert(operation.kind).second) {
@@ -324,6 +335,26 @@ class Run {
       return one->env["MESOS_TASK_ID"].starts_with(app + ".") &&
              (node.empty() || one->machine().name() == node);
     });
+  }
+
+  std::string misplaced_voter() {
+    const auto& records = checker_.node_records().nodes;
+    std::map<bool, std::vector<std::pair<nodes::Preference, std::string>>> by_vote;
+    std::map<std::string, int> in_zone;
+    for (const Cluster::Node& node : cluster_.nodes()) {
+      if (const auto record = records.find(node.machine->address()); record != records.end()) {
+        by_vote[node.number != 0].emplace_back(record->second.preference, node.zone());
+        in_zone[node.zone()] += node.number != 0 ? 1 : 0;
+      }
+    }
+    for (const auto& [of_voter, from] : by_vote[true]) {
+      for (const auto& [of_spare, to] : by_vote[false]) {
+        if (std::pair(of_spare, in_zone[to] + 1) < std::pair(of_voter, in_zone[from])) {
+          return fmt::format("a voter stays in zone {}, though a spare in {} is better", from, to);
+        }
+      }
+    }
+    return by_vote[true].size() == 3 ? "" : "a move of a voter does not end";
   }
 
   std::string wrong_counts() const {

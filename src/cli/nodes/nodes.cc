@@ -8,6 +8,7 @@
 #include "cli/client/end_task.h"
 #include "cli/nodes/drain.h"
 #include "cli/nodes/node_operation.h"
+#include "cli/nodes/node_promotion.h"
 #include "cli/nodes/node_tokens.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
@@ -83,6 +84,10 @@ void add_roles(const json::Value& controller, const ClusterView& view,
       row = rows->insert(row, {host, "no agent", host, "0", "", "", "", ""});
     }
     (*row)[row->size() - 2] = node["role"].as_string();
+    if (const std::string_view preference = node["preference"].as_string();
+        preference != "automatic") {
+      append_note(&row->back(), preference);
+    }
     append_note(&row->back(), node["problem"].as_string());
   }
 }
@@ -112,13 +117,16 @@ int list_nodes(Session& session, const Target& target, bool as_json) {
 
 // Empty if each flag that was given belongs to the verb.
 std::string misplaced_flag(const Flags& flags, const std::string& verb) {
-  const std::map<std::string, std::string> verbs = {
-      {"now", "remove"},  {"lose-data", "remove"},  {"detach", "remove"},
-      {"auth", "remove"}, {"timeout", "remove"},    {"control-plane", "token"},
-      {"for", "token"},   {"replace-after", "set"}, {"size", "set"}};
+  const std::vector<std::string> waiting = {"remove", "promote", "demote"};
+  const std::map<std::string, std::vector<std::string>> verbs = {
+      {"now", {"remove"}},  {"lose-data", {"remove"}},
+      {"detach", waiting},  {"auth", {"remove"}},
+      {"timeout", waiting}, {"control-plane", {"token"}},
+      {"for", {"token"}},   {"replace-after", {"set"}},
+      {"size", {"set"}},    {"off", {"promote", "demote"}}};
   for (const auto& [flag, its] : verbs) {
-    if (its != verb && flags.given().contains(flag)) {
-      return fmt::format("--{} applies only to {}", flag, its);
+    if (std::ranges::count(its, verb) == 0 && flags.given().contains(flag)) {
+      return fmt::format("--{} applies only to {}", flag, fmt::join(its, ", "));
     }
   }
   return "";
@@ -131,15 +139,18 @@ int nodes_main(const std::vector<std::string>& arguments) {
   RemovalFlags removal;
   NodeSettingFlags settings;
   std::vector<std::string> words;
+  bool off = false;
   Flags flags("nodes");
   add_target_flags(flags, &options);
   flags.rest("VERB", &words, "");
   flags.toggle("now", &removal.now, "remove: stop apps without waiting for their replacements");
   flags.toggle("lose-data", &removal.lose_data, "remove: even if apps have their only data there");
-  flags.toggle("detach", &removal.detach, "remove: do not wait until it is removed");
-  flags.duration("timeout", &removal.limit, "remove: stop waiting after this long; 0 is never");
+  flags.toggle("detach", &removal.detach, "remove, promote, demote: do not wait for the end");
+  flags.duration("timeout", &removal.limit,
+                 "remove, promote, demote: stop waiting after this long; 0 is never");
   flags.text("auth=CREDENTIALS", &removal.auth,
              "remove: digest:super:PASSWORD, for a coordinator of a cluster without --secure");
+  flags.toggle("off", &off, "promote, demote: let the cluster choose the node's role again");
   flags.toggle("control-plane", &settings.control_plane,
                "token: for machines that may hold the control plane");
   flags.duration("for", &settings.lifetime, "token: how long it can be used");
@@ -165,6 +176,11 @@ int nodes_main(const std::vector<std::string>& arguments) {
   }
   if (verb == "remove") {
     return remove_node(session, *target, removal, words[1]);
+  }
+  if (verb == "promote" || verb == "demote") {
+    return change_promotion(session, *target,
+                            {words[1], verb == "promote", off, removal.detach, removal.limit,
+                             options.output == "json"});
   }
   const Status done = change_nodes(session, *target, settings, words, options.output == "json");
   return done.ok() ? exit_success : fail("nodes", done.error());

@@ -25,9 +25,70 @@ void drop_expired_tokens(NodeRound& round) {
                 [&](const auto& token) { return token.second.expires < round.view.wall; });
 }
 
+// Empty if the control plane can follow the preference.
+std::string why_not_prefer(const NodeRound& round, const std::string& host, Preference preference) {
+  const Records& records = round.stored.records;
+  if (!records.nodes.contains(host)) {
+    return "it is a worker: join it again with a token of `synod node token --control-plane`";
+  }
+  if (records.removal_of(host) != nullptr) {
+    return "it is being removed";
+  }
+  const auto votes = [&round](const std::string& one) {
+    const Server* server = server_at(round.view, one);
+    return server != nullptr && server->votes;
+  };
+  std::uint32_t promoted = 0;
+  bool has_successor = false;
+  for (const auto& [other, node] : records.nodes) {
+    if (other != host && records.removal_of(other) == nullptr) {
+      promoted += node.preference == Preference::promoted ? 1 : 0;
+      has_successor |= !votes(other) && node.preference != Preference::demoted;
+    }
+  }
+  // Voters are added in pairs.
+  const std::size_t seats = std::min<std::size_t>(records.size, (records.nodes.size() - 1) | 1U);
+  if (preference == Preference::promoted && promoted >= seats) {
+    return "as many nodes are promoted as can vote: first run `synod node promote --off NAME`";
+  }
+  return preference == Preference::demoted && votes(host) && !has_successor
+             ? "no spare can take its place: add one with a token of `synod node token "
+               "--control-plane`"
+             : "";
+}
+
+http::Response set_preference(NodeRound& round, const json::Value& body) {
+  Records& records = round.stored.records;
+  const std::string which(body["node"].as_string());
+  const auto preference = preference_named(body["preference"].as_string());
+  if (!preference || body.members().size() != 2) {
+    return http::error_response(400,
+                                "`node` takes only a `preference`: promoted, demoted or automatic");
+  }
+  if (!records.is_managed) {
+    return http::error_response(409, not_managed);
+  }
+  const std::vector<std::string> hosts = hosts_called(records, which);
+  if (hosts.size() != 1) {
+    return hosts.empty()
+               ? http::error_response(404, "there is no such node")
+               : http::error_response(409, "several nodes have this name: use the address");
+  }
+  if (const std::string why = why_not_prefer(round, hosts.front(), *preference); !why.empty()) {
+    return http::error_response(409, why);
+  }
+  Node& node = records.nodes.at(hosts.front());
+  node.preference = *preference;
+  node.has_failed = false;
+  return accepted(json::Value::object({{"host", hosts.front()}}));
+}
+
 }  // namespace
 
 http::Response change_settings(NodeRound& round, const json::Value& body) {
+  if (!body["node"].is_null()) {
+    return set_preference(round, body);
+  }
   StoredNodes stored = round.stored;
   Records& records = stored.records;
   for (const auto& [name, value] : body.members()) {

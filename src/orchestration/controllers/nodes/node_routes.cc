@@ -140,7 +140,7 @@ class NodeRoutes final : public master::Extension {
   }
 
   void configure(const http::Request& /*request*/, const json::Value& body, const Reply& reply) {
-    if (ca_ == nullptr) {
+    if (ca_ == nullptr && body["node"].is_null()) {
       return reply(http::error_response(409, "this needs a cluster with TLS"));
     }
     controller_.submit([body](NodeRound& round) { return change_settings(round, body); }, reply);

@@ -79,6 +79,7 @@ json::Value nodes_document(const Controller& controller, const NodeRound& round)
     rows.push(json::Value::object(
         {{"host", host},
          {"role", role_of(round.view, host)},
+         {"preference", name_of(node.preference)},
          {"works", works(round.view, host)},
          {"problem", problem_of(controller, round.view, host)},
          {"replaced_at_ms", replaced ? replaced->millis : 0},

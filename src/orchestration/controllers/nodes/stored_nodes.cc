@@ -10,6 +10,20 @@ namespace {
 
 constexpr std::array<const char*, 6> step_names = {"cordon",         "move_apps",    "stop_tasks",
                                                    "leave_ensemble", "stop_servers", "forget"};
+constexpr std::array<const char*, 3> preference_names = {"promoted", "automatic", "demoted"};
+
+json::Value encode_node(const Node& node) {
+  json::Value json = json::Value::object({{"number", node.number},
+                                          {"listed", node.is_listed},
+                                          {"demoted_at", node.demoted_at.millis}});
+  if (node.preference != Preference::automatic) {
+    json.set("preference", name_of(node.preference));
+  }
+  if (node.has_failed) {
+    json.set("failed", true);
+  }
+  return json;
+}
 
 json::Value encode_operation(const Operation& one) {
   json::Value json = json::Value::object(
@@ -81,13 +95,22 @@ Machine decode_machine(const json::Value& json) {
 
 const char* name_of(Operation::Step step) { return step_names.at(static_cast<std::size_t>(step)); }
 
+const char* name_of(Preference preference) {
+  return preference_names.at(static_cast<std::size_t>(preference));
+}
+
+std::optional<Preference> preference_named(std::string_view name) {
+  const auto* found = std::ranges::find(preference_names, name);
+  return found == preference_names.end()
+             ? std::nullopt
+             : std::optional(static_cast<Preference>(found - preference_names.begin()));
+}
+
 std::string encode_nodes(const StoredNodes& stored) {
   const Records& records = stored.records;
   json::Value nodes = json::Value::object();
   for (const auto& [host, node] : records.nodes) {
-    nodes.append_member(host, json::Value::object({{"number", node.number},
-                                                   {"listed", node.is_listed},
-                                                   {"demoted_at", node.demoted_at.millis}}));
+    nodes.append_member(host, encode_node(node));
   }
   json::Value operations = json::Value::object();
   for (const auto& [key, operation] : records.operations) {
@@ -134,8 +157,10 @@ Result<StoredNodes> decode_nodes(const std::string& text) {
   stored.super_digest = json["super_digest"].as_string();
   stored.overlay = json["overlay"].as_string();
   for (const auto& [host, node] : json["nodes"].members()) {
-    records.nodes[host] = {number(node["number"]), node["listed"].as_bool(),
-                           WallTime{node["demoted_at"].as_int()}};
+    records.nodes[host] = {
+        number(node["number"]), node["listed"].as_bool(), WallTime{node["demoted_at"].as_int()},
+        preference_named(node["preference"].as_string()).value_or(Preference::automatic),
+        node["failed"].as_bool()};
   }
   for (const auto& [host, machine] : json["machines"].members()) {
     records.machines[host] = decode_machine(machine);

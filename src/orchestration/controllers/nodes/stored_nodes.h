@@ -36,5 +36,7 @@ struct StoredNodes {
 std::string encode_nodes(const StoredNodes& stored);
 Result<StoredNodes> decode_nodes(const std::string& text);
 const char* name_of(Operation::Step step);
+const char* name_of(Preference preference);
+std::optional<Preference> preference_named(std::string_view name);
 
 }  // namespace synod::nodes

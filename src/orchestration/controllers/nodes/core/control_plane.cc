@@ -1,4 +1,5 @@
 #include "orchestration/controllers/nodes/core/control_plane.h"
+#include "orchestration/controllers/nodes/core/spread.h"
 #include "orchestration/operations/core/voters.h"
 
 #include <algorithm>
@@ -10,11 +11,36 @@ namespace {
 constexpr std::uint32_t number_max = 255;
 // A new coordinator copies the whole state first.
 constexpr Duration promotion_time_min = Duration::seconds(120);
+// After a node's promotion has failed, before a working voter moves there.
+constexpr Duration move_backoff = Duration::seconds(3600);
 
+std::string up_condition(const std::string& host) { return "up " + host; }
 std::string down_condition(const std::string& host) { return "down " + host; }
 
 bool has_server(const View& view, std::uint32_t number) {
   return std::ranges::count(view.servers, number, &Server::number) != 0;
+}
+
+bool is_spare(const Records& records, const View& view, const std::string& host) {
+  return records.nodes.at(host).number == 0 && view.reporting.contains(host) &&
+         records.removal_of(host) == nullptr;
+}
+
+// `members`: those that it would join. One whose promotion has failed must not keep out the others.
+std::string spare_for(const Records& records, const View& view, const Hosts& members) {
+  const auto rank = [&](const std::string& host) {
+    const Node& node = records.nodes.at(host);
+    return std::tuple(node.has_failed,
+                      node.has_failed ? Rank() : rank_among(records, members, host),
+                      node.demoted_at);
+  };
+  std::string best;
+  for (const auto& [host, node] : records.nodes) {
+    if (is_spare(records, view, host) && (best.empty() || rank(host) < rank(best))) {
+      best = host;
+    }
+  }
+  return best;
 }
 
 // The ensemble's list is the truth: it also changes by hand, and by a recovery.
@@ -23,8 +49,10 @@ void follow_ensemble(Records& records, const View& view) {
     if (const Server* server = server_at(view, host)) {
       node.number = server->number;
       node.is_listed = true;
+      node.has_failed = node.has_failed && !server->votes;
     } else if (node.is_listed) {
-      node = {.demoted_at = view.wall};
+      node = {
+          .demoted_at = view.wall, .preference = node.preference, .has_failed = node.has_failed};
     } else if (has_server(view, node.number) || records.removal_of(host) != nullptr) {
       node.number = 0;
     }
@@ -60,14 +88,20 @@ class ControlPlane {
       } else if (records_.nodes.contains(server.host) && !is_unwanted(server)) {
         observers_.push_back(&server);
       }
+      if (!is_unwanted(server)) {
+        members_.push_back(server.host);
+      }
     }
-    // Whoever does not serve leaves first.
-    std::ranges::stable_sort(voters_, {}, [](const Server* one) { return one->serves; });
+    move_ = plan_move();
+    // Whoever does not serve leaves first, then whoever is suited least.
+    std::ranges::stable_sort(voters_, std::greater(), [&](const Server* one) {
+      return std::pair(!one->serves, rank_among(records_, members_, one->host));
+    });
     std::ranges::stable_sort(observers_, {}, [&](const Server* one) { return !is_ready(*one); });
   }
 
   void decide() {
-    if (drop_observer() || reserve() || promote_spare() || swap() || grow()) {
+    if (drop_observer() || reserve() || promote_spare() || swap() || grow() || move()) {
       return;
     }
     shrink();
@@ -95,6 +129,57 @@ class ControlPlane {
         std::ranges::count_if(voters_, [&](const Server* one) { return !is_unwanted(*one); }));
   }
 
+  // A zone that comes and goes must not move a voter each time.
+  bool is_settled(const std::string& host) const {
+    const auto up = timers_.find(up_condition(host));
+    return up != timers_.end() && view_.now - up->second >= records_.replace_after;
+  }
+
+  // Nothing of a move is stored: its observer is the only candidate until it has ended.
+  std::optional<Move> plan_move() const {
+    if (wanted_voters() != voters_.size() || voters_.size() > records_.size ||
+        observers_.size() > 1) {
+      return std::nullopt;
+    }
+    Hosts voters;
+    Preference worst = Preference::promoted;
+    for (const Server* voter : voters_) {
+      voters.push_back(voter->host);
+      worst = std::max(worst, get<Preference>(rank_among(records_, {}, voter->host)));
+    }
+    if (!observers_.empty()) {
+      return best_move(records_, voters, {observers_.front()->host});
+    }
+    Hosts spares;
+    for (const auto& [host, node] : records_.nodes) {
+      const bool backs_off =
+          node.has_failed && view_.wall.millis - node.demoted_at.millis < move_backoff.millis();
+      if (is_spare(records_, view_, host) && !backs_off &&
+          (node.preference < worst || is_settled(host))) {
+        spares.push_back(host);
+      }
+    }
+    return best_move(records_, voters, spares);
+  }
+
+  bool move() {
+    if (!move_ || std::ranges::any_of(voters_, [&from = move_->from, this](const Server* one) {
+          return one->host != from && records_.nodes.contains(one->host) && !is_ready(*one);
+        })) {
+      return false;
+    }
+    if (observers_.empty()) {
+      promote(move_->to);
+      return true;
+    }
+    return is_ready(*observers_.front()) &&
+           change({*observers_.front()}, server_at(view_, move_->from));
+  }
+
+  void promote(const std::string& spare) {
+    records_.nodes[spare].number = next_number(records_, view_);
+  }
+
   // I1.
   bool change(std::vector<Server> joining, const Server* leaving) {
     operations::Voters after{joining.size(), joining.size()};
@@ -117,13 +202,22 @@ class ControlPlane {
     return true;
   }
 
+  // False if it is stored already.
+  bool note_failure(const Server& server) {
+    const auto node = records_.nodes.find(server.host);
+    return node != records_.nodes.end() && !std::exchange(node->second.has_failed, true);
+  }
+
   // One that failed, is being removed, or is not needed because a lost voter has returned.
   bool drop_observer() {
     const bool has_surplus =
-        !observers_.empty() && wanted_voters() + observers_.size() > records_.size;
+        !move_ && !observers_.empty() && wanted_voters() + observers_.size() > records_.size;
     for (const Server& server : view_.servers) {
       if (!server.votes && (is_lost(server) || is_due_to_leave(server) ||
                             (has_surplus && &server == observers_.back()))) {
+        if (is_lost(server) && note_failure(server)) {
+          return true;
+        }
         decision_.reconfiguration = {{}, {server.number}};
         return true;
       }
@@ -142,11 +236,11 @@ class ControlPlane {
   }
 
   bool promote_spare() {
-    const std::string spare = best_spare(records_, view_);
+    const std::string spare = spare_for(records_, view_, members_);
     if (spare.empty() || wanted_voters() + observers_.size() >= records_.size) {
       return false;
     }
-    records_.nodes[spare].number = next_number(records_, view_);
+    promote(spare);
     return true;
   }
 
@@ -193,6 +287,8 @@ class ControlPlane {
   Decision& decision_;
   std::vector<const Server*> voters_;
   std::vector<const Server*> observers_;  // on their way to a vote
+  Hosts members_;                         // that are to stay
+  std::optional<Move> move_;
 };
 
 }  // namespace
@@ -228,15 +324,7 @@ std::optional<Instant> replaced_at(const Records& records, const Timers& timers,
 }
 
 std::string best_spare(const Records& records, const View& view) {
-  const std::pair<const std::string, Node>* best = nullptr;
-  for (const auto& one : records.nodes) {
-    if (one.second.number == 0 && view.reporting.contains(one.first) &&
-        records.removal_of(one.first) == nullptr &&
-        (best == nullptr || one.second.demoted_at < best->second.demoted_at)) {
-      best = &one;
-    }
-  }
-  return best == nullptr ? "" : best->first;
+  return spare_for(records, view, {});
 }
 
 std::string why_needed(const Records& records, const View& view, const std::string& host) {
@@ -272,6 +360,7 @@ void decide_control_plane(const View& view, Timers& timers, Decision& decision) 
   for (const auto& [host, node] : decision.records.nodes) {
     const Server* server = server_at(view, host);
     held_for(timers, down_condition(host), server != nullptr && !works(view, host), view.now);
+    held_for(timers, up_condition(host), view.reporting.contains(host), view.now);
     held_for(timers, "starting " + host,
              server != nullptr && !server->votes && view.reporting.contains(host), view.now);
   }

@@ -71,7 +71,7 @@ const Server* server_at(const View& view, const std::string& host);
 // When a control plane node that does not work is replaced; nullopt if it works.
 std::optional<Instant> replaced_at(const Records& records, const Timers& timers,
                                    const std::string& host);
-// The next to be promoted; empty if there is none.
+// One that could be promoted; empty if there is none.
 std::string best_spare(const Records& records, const View& view);
 // Why the cluster cannot do without this machine now; empty if it can.
 std::string why_needed(const Records& records, const View& view, const std::string& host);

@@ -24,11 +24,16 @@ struct Machine {
   friend bool operator==(const Machine&, const Machine&) = default;
 };
 
+// By `synod node promote` and `demote`. The best first.
+enum class Preference : std::uint8_t { promoted, automatic, demoted };
+
 // A node that may hold the control plane.
 struct Node {
   std::uint32_t number = 0;  // of its coordinator; 0: it is a spare
   bool is_listed = false;    // the ensemble has had a server with that number
   WallTime demoted_at = {};
+  Preference preference = Preference::automatic;
+  bool has_failed = false;  // its last promotion
 
   friend bool operator==(const Node&, const Node&) = default;
 };

@@ -16,6 +16,7 @@ struct Host {
   bool is_removed = false;
   std::uint32_t runs = 0;  // the number of its coordinator
   int started = 0;
+  bool can_serve = true;
   Agent agent = {.tasks = 2};
 };
 
@@ -27,6 +28,7 @@ class World {
     for (int i = 1; i <= machines; ++i) {
       hosts["h" + std::to_string(i)] = {};
       records.nodes["h" + std::to_string(i)] = {};
+      records.machines["h" + std::to_string(i)] = {.region = "eu", .zone = {"cab"[i % 3]}};
     }
     hosts["h1"].runs = 1;
     servers = {{1, "h1", true}};
@@ -35,7 +37,8 @@ class World {
 
   bool serves(const Server& server) const {
     const Host& machine = hosts.at(server.host);
-    return machine.is_up && machine.runs == server.number && second_ >= machine.started;
+    return machine.is_up && machine.can_serve && machine.runs == server.number &&
+           second_ >= machine.started;
   }
 
   std::pair<int, int> serving_and_voters() const {
@@ -45,6 +48,16 @@ class World {
       count.second += server.votes ? 1 : 0;
     }
     return count;
+  }
+
+  // "124" for h1, h2 and h4.
+  std::string voters() const {
+    std::string digits;
+    for (const Server& server : servers) {
+      digits += server.votes ? server.host.substr(1) : "";
+    }
+    std::ranges::sort(digits);
+    return digits;
   }
 
   bool has_quorum() const { return 2 * serving_and_voters().first > serving_and_voters().second; }
@@ -96,6 +109,7 @@ class World {
     }
   }
 
+  void skip(int seconds) { second_ += seconds; }
   int draw(int below) { return static_cast<int>(random_() % static_cast<unsigned>(below)); }
 
   Records records;
@@ -200,6 +214,42 @@ TEST(NodeController, a_reboot_replaces_nothing_and_a_loss_does) {
   EXPECT_EQ(world.hosts["h1"].runs, 0U);
 }
 
+TEST(NodeController, a_replacement_is_in_the_lost_zone_unless_that_spare_fails) {
+  for (const bool can_serve : {true, false}) {
+    World world(6);
+    world.run(60);
+    world.hosts["h6"].can_serve = can_serve;
+    world.hosts["h3"].is_up = false;
+    world.run(600);
+    EXPECT_EQ(world.voters(), can_serve ? "126" : "124");
+    EXPECT_EQ(world.records.last_number, can_serve ? 4U : 5U);
+  }
+}
+
+TEST(NodeController, a_voter_moves_back_once_its_zone_has_stayed_up) {
+  World world(4);
+  world.run(60);
+  for (int flaps = 0; flaps < 3; ++flaps) {
+    world.hosts["h3"].is_up = false;
+    world.run(60);
+    world.hosts["h3"].is_up = true;
+    world.run(25);
+    EXPECT_EQ(world.voters(), "124");
+  }
+  world.run(25);
+  EXPECT_EQ(world.voters(), "123");
+}
+
+TEST(NodeController, only_an_operator_moves_a_voter_to_another_region) {
+  World world(4);
+  world.records.machines["h3"].region = "us";
+  world.run(200);
+  EXPECT_EQ(world.voters(), "124");
+  world.records.nodes["h3"].preference = Preference::promoted;
+  world.run(20);
+  EXPECT_EQ(world.voters(), "123");
+}
+
 TEST(NodeController, the_last_control_plane_node_goes_only_with_a_successor) {
   World one(1);
   one.run(10);
@@ -263,6 +313,31 @@ TEST(NodeController, a_new_leader_waits_for_a_live_node_to_stop_its_servers) {
   EXPECT_EQ(decide(records, view, timers).records, records);
 }
 
+// Against every other set of as many voters.
+void expect_best_voters(const World& world) {
+  const auto cost = [&world](const std::string& digits) {
+    std::pair<int, int> sum;
+    for (const char one : digits) {
+      const auto node = world.records.nodes.find({'h', one});
+      sum.first +=
+          node == world.records.nodes.end() ? 100 : static_cast<int>(node->second.preference);
+      for (const char other : digits) {
+        sum.second += one % 3 == other % 3 ? 1 : 0;
+      }
+    }
+    return sum;
+  };
+  const std::string voters = world.voters();
+  for (unsigned set = 0; set < 128; ++set) {
+    std::string other;
+    for (unsigned i = 0; i < 7; ++i) {
+      other += (set >> i & 1U) != 0 ? std::to_string(i + 1) : "";
+    }
+    ASSERT_TRUE(other.size() != voters.size() || cost(voters) <= cost(other))
+        << other << " is better than " << voters;
+  }
+}
+
 void storm(World& world) {
   for (int round = 0; round < 40; ++round) {
     const std::string host = "h" + std::to_string(1 + world.draw(7));
@@ -275,6 +350,9 @@ void storm(World& world) {
       case 5:
       case 6: world.hosts[host].is_up = false; break;
       default: world.hosts[host].is_up = true;
+    }
+    if (world.records.nodes.contains(host) && round % 8 == 0) {
+      world.records.nodes[host].preference = static_cast<Preference>(world.draw(3));
     }
     world.run(1 + world.draw(40));
   }
@@ -298,6 +376,12 @@ TEST(NodeController, keeps_its_quorum_in_a_storm_and_heals_afterwards) {
     EXPECT_EQ(serving, voters);
     EXPECT_LE(voters, size);
     EXPECT_GE(voters, std::min(size, nodes - (1 - nodes % 2)));
+    world.skip(3600);
+    world.run(100);
+    expect_best_voters(world);
+    const Records settled = world.records;
+    world.run(40);
+    EXPECT_TRUE(world.records == settled);
   }
 }
 
