@@ -30,6 +30,7 @@
 #include "server/dataplane/reserved_ports.h"
 #include "server/dataplane/task_resolver.h"
 #include "server/session/session.h"
+#include "server/session/stale_mark.h"
 
 namespace synod::cli {
 namespace {
@@ -159,6 +160,7 @@ DataplaneProcess::~DataplaneProcess() {
 
 Status DataplaneProcess::run() {
   SYNOD_TRY(follow_table());
+  const StaleMark mark(lane_, work_dir_, [this] { return retired_at_ || node_->is_current(); });
   start_workers();
   const bool has_predecessor = live_record("status.json").has_value();
   // On the Lane, so that the cached table is read first.

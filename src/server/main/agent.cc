@@ -34,6 +34,7 @@
 #include "server/main/oversubscription.h"
 #include "server/main/seccomp_filter.h"
 #include "server/node/node_upkeep.h"
+#include "server/node/probe_route.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
@@ -532,6 +533,9 @@ int serve(const AgentFlags& given) {
   if (!names.ok()) {
     std::fprintf(stderr, "synod agent: %s\n", names.error().message.c_str());
     return exit_usage;
+  }
+  if (!given.node_file.empty()) {
+    add_probe_route(machine.network(), &options);
   }
   const NodeUpkeep upkeep(machine, &options, given.node_file);
   machine.call(lane, [&] {

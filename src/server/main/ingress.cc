@@ -19,6 +19,7 @@
 #include "server/config/flags.h"
 #include "server/config/installed.h"
 #include "server/session/session.h"
+#include "server/session/stale_mark.h"
 
 namespace synod::cli {
 namespace {
@@ -153,6 +154,7 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
   follows.connect.roster = keep_coordinators(files_lane, given.work_dir, connect);
   names::Node node({session.lane(), files_lane, machine.network(), *datagrams, machine.disk()},
                    follows);
+  const StaleMark mark(session.lane(), given.work_dir, [&node] { return node.is_current(); });
   options.reports = &node.counts();
   std::optional<ingress::AccessLog> access_log;
   if (!given.access_log.empty()) {

@@ -106,6 +106,7 @@ Controller::Controller(const master::ExtensionHost& host, ports::Network& networ
       network_(network),
       zk_(options.zk),
       ca_(std::move(ca)),
+      health_(host, network, options),
       store_(host.lane, host.session,
              {zk_.path + rights::records_path, election::private_acl_for(zk_), options.planted}),
       runner_({host.lane, store_, host.is_leading, options.planted}, "nodes", *this) {
@@ -247,6 +248,7 @@ operations::Decision Controller::decide(const std::string& /*subject*/,
   }
   const StoredNodes before = round_.stored;
   if (before.records.is_managed) {
+    health_.update(*round_.picture, round_.view);
     round_.subnet_conflicts =
         track_machines(round_.stored, seen_agents(*round_.picture->view), round_.view.now, timers_);
   }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "orchestration/controllers/nodes/core/decide.h"
+#include "orchestration/controllers/nodes/health_monitor.h"
 #include "orchestration/controllers/nodes/node_steps.h"
 #include "orchestration/controllers/nodes/stored_nodes.h"
 #include "orchestration/master/model/options.h"
@@ -56,6 +57,7 @@ class Controller final : public operations::Controller {
   const NodeRound* last_round() const;
   // The cluster is known to need no rounds.
   bool is_idle() const { return is_idle_; }
+  const HealthMonitor& health() const { return health_; }
   const Timers& timers() const { return timers_; }
   // What the operation waits for; empty if nothing is known.
   std::string note_of(const std::string& key) const;
@@ -106,6 +108,7 @@ class Controller final : public operations::Controller {
   std::map<std::string, Sequence> steps_;
   std::map<std::string, std::string> refusals_;
   std::string reconfiguration_problem_;
+  HealthMonitor health_;
   operations::ZnodeStore store_;
   operations::Runner runner_;
 };

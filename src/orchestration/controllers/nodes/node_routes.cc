@@ -95,6 +95,8 @@ class NodeRoutes final : public master::Extension {
       return {};
     }
     return {{"ControlPlaneDegraded", control_plane_problem(controller_, *round)},
+            {"PortBlocked", controller_.health().blocked_ports(round->stored.records)},
+            {"ServiceTableStale", controller_.health().stale_tables(round->stored.records)},
             {"SubnetConflict", subnet_problem(*round)}};
   }
 

@@ -15,7 +15,13 @@ const char* role_of(const View& view, const std::string& host) {
   return server == nullptr ? "spare" : server->votes ? "control-plane" : "observer";
 }
 
-std::string problem_of(const Controller& controller, const View& view, const std::string& host) {
+std::string problem_of(const Controller& controller, const NodeRound& round,
+                       const std::string& host) {
+  if (std::string ports = controller.health().blocked_ports(round.stored.records, host);
+      !ports.empty()) {
+    return ports;
+  }
+  const View& view = round.view;
   const auto report = controller.reports.find(host);
   const Server* server = server_at(view, host);
   if (report != controller.reports.end() && !report->second.problem.empty()) {
@@ -81,7 +87,7 @@ json::Value nodes_document(const Controller& controller, const NodeRound& round)
          {"role", role_of(round.view, host)},
          {"preference", name_of(node.preference)},
          {"works", works(round.view, host)},
-         {"problem", problem_of(controller, round.view, host)},
+         {"problem", problem_of(controller, round, host)},
          {"replaced_at_ms", replaced ? replaced->millis : 0},
          {"backup_at_ms",
           report == controller.reports.end() ? 0 : report->second.backup_at.millis}}));

@@ -309,7 +309,7 @@ const Server* server_at(const View& view, const std::string& host) {
 bool works(const View& view, const std::string& host) {
   const Server* server = server_at(view, host);
   return server != nullptr && server->serves && view.masters.contains(host) &&
-         view.schedulers.contains(host);
+         view.schedulers.contains(host) && !view.isolated.contains(host);
 }
 
 std::optional<Instant> replaced_at(const Records& records, const Timers& timers,

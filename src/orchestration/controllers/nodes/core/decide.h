@@ -41,6 +41,7 @@ struct View {
   std::vector<Server> servers;
   std::set<std::string> masters;        // hosts
   std::set<std::string> schedulers;     // hosts
+  std::set<std::string> isolated;       // hosts whose master or scheduler no other node reaches
   std::set<std::string> reporting;      // hosts whose agent asks for its role
   std::map<std::string, Agent> agents;  // of operations, by id; gone ones are absent
   // Operations whose current step has been carried out.
@@ -65,7 +66,7 @@ struct Decision {
 
 Decision decide(const Records& records, const View& view, Timers& timers);
 
-// Whether the node's coordinator, master and app scheduler are all up.
+// Whether the node's coordinator, master and app scheduler are all up, and reachable.
 bool works(const View& view, const std::string& host);
 const Server* server_at(const View& view, const std::string& host);
 // When a control plane node that does not work is replaced; nullopt if it works.
