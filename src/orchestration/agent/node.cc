@@ -202,6 +202,10 @@ void Node::append(const core::Persist& effect) {
       [home = journal_, seq = effect.seq.value(), bytes = core::encode(effect.record)] {
         if (home->writer != nullptr) {
           home->writer->append(seq, bytes);
+          if (home->identity != nullptr) {
+            home->identity->note(bytes);
+            home->identity->write();
+          }
         }
       });
 }
@@ -265,6 +269,9 @@ void Node::on_event(const MasterEvent& event) {
     const auto& refused = event.refused();
     ports_.lane.log().error("agent", "the master rejected this agent: {}", refused.message());
     if (refused.reason() == MasterEvent::Refused::GONE) {
+      if (options_.keeps_identity) {
+        static_cast<void>(ports_.disk.remove(options_.work_dir + identity_file).ok());
+      }
       // Without the file it is only started again, and rejected again.
       static_cast<void>(ports::write_file_atomically(ports_.disk, options_.work_dir + gone_file,
                                                      refused.message() + "\n")

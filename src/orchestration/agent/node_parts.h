@@ -2,6 +2,7 @@
 #pragma once
 
 #include "orchestration/agent/node.h"
+#include "orchestration/agent/runner/identity_copy.h"
 
 namespace synod::agent {
 
@@ -9,6 +10,7 @@ namespace synod::agent {
 struct Node::JournalHome {
   std::unique_ptr<ports::DirectoryLock> lock;
   std::unique_ptr<JournalWriter> writer;
+  std::unique_ptr<IdentityCopy> identity;  // nullptr unless Options::keeps_identity
 };
 
 struct Node::Opened {
@@ -16,6 +18,7 @@ struct Node::Opened {
   std::unique_ptr<ports::DirectoryLock> lock;
   std::unique_ptr<storage::RecordJournal> journal;
   std::vector<Bytes> records;
+  std::unique_ptr<IdentityCopy> identity;
   containerizer::Cgroups cgroups;
   bool masters_only = false;
   std::string open_to;        // containerizer::open_to_file; empty: no master has said it

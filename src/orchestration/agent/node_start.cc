@@ -169,6 +169,10 @@ void Node::open_when_free(ports::Lane& journal_lane, ports::Disk& disk, const Op
       found = storage::RecordJournal::open(disk, directory, journal, fresh_id);
     }
     SYNOD_TRY_ASSIGN(storage::OpenedJournal opened, std::move(found));
+    if (options.keeps_identity) {
+      result->identity = std::make_unique<IdentityCopy>(disk, journal_lane.log(), options.work_dir);
+      SYNOD_TRY(result->identity->reconcile(opened));
+    }
     result->journal = std::move(opened.journal);
     result->records = std::move(opened.records);
     return {};
@@ -248,6 +252,7 @@ void Node::make_writer(const std::shared_ptr<Opened>& opened) {
   ports_.journal_lane.post([home = journal_, opened, lane = &ports_.lane,
                             journal_lane = &ports_.journal_lane, durable, full, failed] {
     home->lock = std::move(opened->lock);
+    home->identity = std::move(opened->identity);
     const auto tell = [lane](std::function<void()> task) { lane->post(std::move(task)); };
     JournalHandler handler;
     handler.durable = [tell, durable, weak = std::weak_ptr<JournalHome>(home)](std::uint64_t seq) {

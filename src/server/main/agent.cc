@@ -535,6 +535,7 @@ int serve(const AgentFlags& given) {
     return exit_usage;
   }
   if (!given.node_file.empty()) {
+    options.keeps_identity = true;
     add_probe_route(machine.network(), &options);
   }
   const NodeUpkeep upkeep(machine, &options, given.node_file);

@@ -125,6 +125,8 @@ struct Options {
   // Adds routes of other parts of this process; they last as long as what it returns. On the
   // agent's Lane.
   std::function<std::shared_ptr<void>(ports::Lane&, http::Router&)> also_serves;
+  // It stays the same agent if `meta` is lost. Under Mesos, removing that is how to get a new id.
+  bool keeps_identity = false;
   // At each registration: what to send to that master once the agent and its executors have exited.
   std::function<void(const ports::HostPort& master, const Bytes& call)> keep_abandoned_call;
   std::uint16_t xds_port = 0;  // containerizer::Mesh::port
