@@ -87,6 +87,12 @@ void follow_moves(Records& records, const std::map<std::string, const SeenAgent*
         before != recorded.end() && before->second != host) {
       moved[host] = records.machines[before->second];
       records.machines.erase(before->second);
+      // A worker's word changes nothing in the control plane.
+      if (records.nodes.contains(before->second) && records.nodes.contains(host)) {
+        Node& former = records.nodes.at(before->second);
+        former.is_vacated = true;
+        records.nodes.at(host).preference = std::exchange(former.preference, Preference::automatic);
+      }
     }
   }
   for (const auto& [host, machine] : moved) {

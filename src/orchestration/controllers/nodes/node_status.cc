@@ -80,6 +80,9 @@ json::Value nodes_document(const Controller& controller, const NodeRound& round)
   const Records& records = round.stored.records;
   json::Value rows = json::Value::array();
   for (const auto& [host, node] : records.nodes) {
+    if (node.is_vacated && node.number == 0) {
+      continue;
+    }
     const auto report = controller.reports.find(host);
     const auto replaced = replacement_time(controller, round, host);
     rows.push(json::Value::object(

@@ -19,6 +19,9 @@ json::Value encode_node(const Node& node) {
   if (node.preference != Preference::automatic) {
     json.set("preference", name_of(node.preference));
   }
+  if (node.is_vacated) {
+    json.set("vacated", true);
+  }
   if (node.has_failed) {
     json.set("failed", true);
   }
@@ -158,9 +161,12 @@ Result<StoredNodes> decode_nodes(const std::string& text) {
   stored.overlay = json["overlay"].as_string();
   for (const auto& [host, node] : json["nodes"].members()) {
     records.nodes[host] = {
-        number(node["number"]), node["listed"].as_bool(), WallTime{node["demoted_at"].as_int()},
+        number(node["number"]),
+        node["listed"].as_bool(),
+        WallTime{node["demoted_at"].as_int()},
         preference_named(node["preference"].as_string()).value_or(Preference::automatic),
-        node["failed"].as_bool()};
+        node["failed"].as_bool(),
+        node["vacated"].as_bool()};
   }
   for (const auto& [host, machine] : json["machines"].members()) {
     records.machines[host] = decode_machine(machine);

@@ -179,6 +179,9 @@ void Core::subscribe_unknown(const AgentId& id, const AgentSubscribe& event) {
   }
   const bool admitted = recovered != recovered_agents_.end();
   if (admitted) {
+    if (recovered->second.record.ip != event.info.ip) {
+      ask_registry(MarkReachable{record_of(id, event.info)}, {});
+    }
     recovered_agents_.erase(recovered);
   }
   Agent& agent = add_agent(id);
@@ -260,6 +263,9 @@ void Core::take_info(Agent& agent, const AgentSubscribe& report) {
   const bool attributes_changed = !(*place_of(*agent.info) == *place);
   // Not what it said before: operations have changed it since.
   const bool total_changed = !(ledger_.find(agent.key)->total == report.info.total);
+  if (agent.info->ip != report.info.ip) {
+    ask_registry(MarkReachable{record_of(agent.id, report.info)}, {});
+  }
   agent_addresses_.erase({agent.info->ip, agent.info->port});
   agent_addresses_[{report.info.ip, report.info.port}] = agent.key;
   agent.info = std::make_shared<const AgentInfo>(report.info);

@@ -11,6 +11,7 @@ namespace {
 constexpr std::uint32_t number_max = 255;
 // A new coordinator copies the whole state first.
 constexpr Duration promotion_time_min = Duration::seconds(120);
+constexpr Duration vacancy_wait = Duration::seconds(120);
 // After a node's promotion has failed, before a working voter moves there.
 constexpr Duration move_backoff = Duration::seconds(3600);
 
@@ -51,8 +52,9 @@ void follow_ensemble(Records& records, const View& view) {
       node.is_listed = true;
       node.has_failed = node.has_failed && !server->votes;
     } else if (node.is_listed) {
-      node = {
-          .demoted_at = view.wall, .preference = node.preference, .has_failed = node.has_failed};
+      node.number = 0;
+      node.is_listed = false;
+      node.demoted_at = view.wall;
     } else if (has_server(view, node.number) || records.removal_of(host) != nullptr) {
       node.number = 0;
     }
@@ -60,6 +62,18 @@ void follow_ensemble(Records& records, const View& view) {
   const auto voters =
       static_cast<std::uint32_t>(std::ranges::count(view.servers, true, &Server::votes));
   records.voters_max = std::min(std::max(records.voters_max, voters), records.size);
+}
+
+// Another machine may have joined at such an address, and needs a moment to report.
+void forget_vacated(Records& records, const View& view, Timers& timers) {
+  for (auto& [host, node] : records.nodes) {
+    node.is_vacated = node.is_vacated && !records.machines.contains(host);
+  }
+  std::erase_if(records.nodes, [&](const auto& one) {
+    const bool is_unused =
+        one.second.is_vacated && one.second.number == 0 && !view.reporting.contains(one.first);
+    return held_for(timers, "vacated " + one.first, is_unused, view.now) >= vacancy_wait;
+  });
 }
 
 // Not the lowest free one: a node tells a new coordinator from its former one by the number.
@@ -318,6 +332,9 @@ std::optional<Instant> replaced_at(const Records& records, const Timers& timers,
   if (down == timers.end()) {
     return std::nullopt;
   }
+  if (records.nodes.contains(host) && records.nodes.at(host).is_vacated) {
+    return down->second;
+  }
   const bool is_starting = timers.contains("starting " + host);
   return down->second +
          std::max(records.replace_after, is_starting ? promotion_time_min : Duration());
@@ -357,6 +374,7 @@ std::string why_needed(const Records& records, const View& view, const std::stri
 void decide_control_plane(const View& view, Timers& timers, Decision& decision) {
   const Records before = decision.records;
   follow_ensemble(decision.records, view);
+  forget_vacated(decision.records, view, timers);
   for (const auto& [host, node] : decision.records.nodes) {
     const Server* server = server_at(view, host);
     held_for(timers, down_condition(host), server != nullptr && !works(view, host), view.now);

@@ -34,6 +34,7 @@ struct Node {
   WallTime demoted_at = {};
   Preference preference = Preference::automatic;
   bool has_failed = false;  // its last promotion
+  bool is_vacated = false;  // the machine has moved to another address
 
   friend bool operator==(const Node&, const Node&) = default;
 };

@@ -250,6 +250,18 @@ TEST(NodeController, only_an_operator_moves_a_voter_to_another_region) {
   EXPECT_EQ(world.voters(), "123");
 }
 
+TEST(NodeController, the_former_address_of_a_voter_is_replaced_at_once_and_forgotten) {
+  World world(4);
+  world.run(60);
+  world.hosts["h3"].is_up = false;
+  world.records.machines.erase("h3");
+  world.records.nodes["h3"].is_vacated = true;
+  world.run(20);
+  EXPECT_EQ(world.voters(), "124");
+  world.run(130);
+  EXPECT_FALSE(world.records.nodes.contains("h3"));
+}
+
 TEST(NodeController, the_last_control_plane_node_goes_only_with_a_successor) {
   World one(1);
   one.run(10);
