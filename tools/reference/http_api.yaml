@@ -418,7 +418,10 @@ groups:
     routes:
       GET /synod/v1/nodes: {at: {master: see /}, does: 'List control plane nodes, spares, drains and removals'}
       POST /synod/v1/nodes:
-        {at: {master: own /}, does: Change the control plane's settings, body: {size: integer, replace_after_s: integer}}
+        at: {master: own /}
+        does: Change the control plane's settings
+        note: 'With `node`, only its `preference`: promoted, demoted or automatic.'
+        body: {size: integer, replace_after_s: integer, node: string, preference: string}
       GET /synod/v1/nodes/tokens: {at: {master: own /}, does: List join tokens}
       POST /synod/v1/nodes/tokens:
         at: {master: own /}
