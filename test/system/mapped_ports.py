@@ -201,6 +201,14 @@ class Test:
         self.on_machine('nft', 'add rule inet own forward ct status dnat accept')
         self.synod('apply', self.app('direct', 82))
         expect('with the advised rule', lambda: call(MACHINE, 82), f'direct {CLIENT_ADDRESS}')
+        self.on_machine('nft', 'add chain inet own last { type filter hook forward priority 1; '
+                        'ct state established,related accept; iifname "synod*" accept; counter drop; }')
+        self.synod('restart', 'direct')
+        expect('with a last rule that drops', lambda: call(MACHINE, 82), f'direct {GATEWAY}')
+        self.on_machine('nft', f'insert rule inet own last ip saddr {CLIENT_ADDRESS} accept')
+        self.synod('restart', 'direct')
+        expect('with an allow list', lambda: call(MACHINE, 82), f'direct {CLIENT_ADDRESS}')
+        self.on_machine('nft', 'flush chain inet own last; delete chain inet own last')
 
     def an_upgrade_opens_no_port(self):
         """An agent of 0.5.0 differs from a new one by a file."""

@@ -76,6 +76,15 @@ def replace(rig, check):
     check('a replacement keeps the control plane in three zones', demand, zones == list('abc'), f'it is in {zones}')
 
 
+def choose_by_hand(rig, page):
+    page.type(rig.laptop, 'synod node promote h4')
+    eventually(lambda: demand(rig[4] in rig.control_plane(), rig.synod('nodes')))
+    page.type(rig.laptop, 'synod node demote h4')
+    demand(rig[4] not in rig.control_plane(), rig.synod('nodes'))
+    page.type(rig.laptop, 'synod node demote --off')
+    control_plane_is(rig, 3)
+
+
 def has_left(rig, node):
     def is_gone():
         demand(not re.search(rf'(?m)^ {node} +(?!gone)\w', rig.synod('nodes')), rig.synod('nodes'))
@@ -95,6 +104,7 @@ def a_secure_cluster(rig, page, check):
     check('a spare replaces a dead node', replace, rig, check)
     page.type(rig.laptop, 'synod node remove', NAME='h3')
     has_left(rig, rig[3])
+    check('promote and demote move the control plane', choose_by_hand, rig, page)
     page.type(rig.laptop, 'synod node set')
     control_plane_is(rig, 5)
     page.type(rig[1], 'synod leave')

@@ -1,0 +1,75 @@
+"""A node stays itself without its metadata and at another address, and `status` names what a firewall blocks."""
+import sys
+
+from machines import faults, sandbox
+from machines.checks import demand, eventually
+from machines.manual import apps
+
+
+def problem(rig, code):
+    return ' '.join(one['text'] for one in rig.ask('status')['health']['problems'] if one['code'] == code)
+
+
+def leader(rig, servers):
+    leaders = [one['address'] for one in rig.ask('status').get(servers, []) if one['leader']]
+    demand(leaders, f'the {servers} have no leader')
+    return next(node for node in rig.nodes if leaders[0].startswith(f'{node.address}:'))
+
+
+def closed_leader_is_replaced(rig, servers, port):
+    first = eventually(lambda: leader(rig, servers))
+    faults.close(rig, str(first), port)
+    try:
+        eventually(lambda: demand(leader(rig, servers) != first, f'{first} leads'), 90, 2)
+        eventually(lambda: demand(f'{port} of {first}' in problem(rig, 'PortBlocked'), 'it is not named'), 60, 2)
+    finally:
+        faults.repair(rig)
+    rig.wait_until_healthy()
+
+
+def stale_ingress_is_named(rig):
+    """Only the ingress is cut off: the agent and its probes run as root."""
+    rig[4].shell('nft "add table inet own; add chain inet own out { type filter hook output priority 0; }; '
+                 'add rule inet own out skuid synod tcp dport 8080 drop"; systemctl restart synod-ingress')
+    try:
+        eventually(lambda: demand('ingress of h4' in problem(rig, 'ServiceTableStale'), 'it is not named'), 90, 2)
+    finally:
+        rig[4].shell('nft delete table inet own')
+    rig.wait_until_healthy()
+
+
+def stays_itself(rig, change):
+    def identities():
+        return sorted((one['name'], one['id'], one['agent_id']) for one in rig.ask('nodes')['controller']['machines'])
+    starts, before = apps.database_log(rig).count('started'), identities()
+    change(rig, apps.database_node(rig))
+    eventually(lambda: demand(apps.database_log(rig).count('started') > starts, 'the database lacks its data'), 90)
+    rig.wait_until_healthy()
+    demand(identities() == before, f'{before} became {identities()}')
+    eventually(lambda: demand(len(rig.synod('nodes').splitlines()) == 5, rig.synod('nodes')))
+
+
+def lose_metadata(rig, node):
+    node.shell('systemctl stop synod-agent; rm -r /var/lib/synod/agent/meta; systemctl start synod-agent')
+
+
+def change_address(rig, node):
+    """To one that ends like h1's."""
+    node.shell('sync -f /')
+    node.address = rig.router.addresses[node.number] = '10.2.0.1'
+    node.reboot()
+    rig.join(node)
+    eventually(lambda: demand(node in rig.control_plane(), rig.synod('nodes')), 120, 2)
+
+
+def test(rig, check):
+    rig.up(control=3, workers=1)
+    rig.apply({**apps.DATABASE, 'constraints': [['hostname', 'IS', 'h3']]})
+    check('a node loses its metadata', stays_itself, rig, lose_metadata)
+    check('a master that nobody reaches is replaced', closed_leader_is_replaced, rig, 'masters', '5050')
+    check('an app scheduler that nobody reaches is replaced', closed_leader_is_replaced, rig, 'schedulers', '8080')
+    check('a stale ingress is named', stale_ingress_is_named, rig)
+    check('a control plane node gets another address', stays_itself, rig, change_address)
+
+
+sys.exit(sandbox.main(test))
