@@ -117,7 +117,8 @@ std::string settings_text(const JoinWishes& wishes, const std::string& zk) {
   for (const auto& [name, value] :
        {std::pair("SYNOD_IP", wishes.own_address), std::pair("SYNOD_ZK", zk),
         std::pair("SYNOD_TLS", wishes.tls), std::pair("MESOS_NODE_FILE", wishes.node_file),
-        std::pair("MESOS_CONTAINER_OVERLAY", wishes.overlay)}) {
+        std::pair("MESOS_CONTAINER_OVERLAY", wishes.overlay),
+        std::pair("MESOS_CONTAINER_SUBNET", wishes.subnet)}) {
     text += value.empty() ? "" : fmt::format("{}={}\n", name, value);
   }
   return text;
@@ -145,7 +146,8 @@ class ProcessPlanner {
         {"--master=" + plan_.zk, ip, "--hostname=" + wishes_.own_address,
          "--work_dir=" + plan_.directory + "/a1"});
     for (const auto& [flag, value] : {std::pair("--node_file=", wishes_.node_file),
-                                      std::pair("--container_overlay=", wishes_.overlay)}) {
+                                      std::pair("--container_overlay=", wishes_.overlay),
+                                      std::pair("--container_subnet=", wishes_.subnet)}) {
       if (!value.empty()) {
         plan_.processes.back().command.push_back(flag + value);
       }

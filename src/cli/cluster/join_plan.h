@@ -35,6 +35,7 @@ struct JoinWishes {
   std::string super_digest = {};  // in place of `super`
   std::string node_file = {};     // of a node that follows the node controller
   std::string overlay = {};
+  std::string subnet = {};     // empty: it follows from the address
   std::string directory = {};  // for processes of our own: below it they keep their state
 };
 

@@ -91,18 +91,20 @@ class TokenJoin {
       const bool may_become_eligible = token_ && token_->is_control_plane &&
                                        !is_named(nodes::node_certificate_name(true, host_));
       if (is_valid && !may_become_eligible && is_accepted()) {
-        return {};
+        SYNOD_TRY_ASSIGN(const json::Value role, ask_self("hello"));
+        return role["subnet_conflict"].as_bool() ? start_servers() : Status();
       }
     } else if (earlier.ok()) {
       SYNOD_TRY(check_same_cluster());
-      std::printf(
-          " this machine had the address %s; if `synod nodes` still lists that: synod node remove "
-          "%s\n",
-          earlier->host.c_str(), earlier->host.c_str());
+      std::printf(" this machine had the address %s\n", earlier->host.c_str());
     } else {
       SYNOD_TRY(check_not_joined(disk_, paths_));
     }
     SYNOD_TRY(enroll());
+    return start_servers();
+  }
+
+  Status start_servers() {
     SYNOD_TRY_ASSIGN(const json::Value role, ask_self("details"));
     SYNOD_TRY(check_overlay(session_, std::string(role["overlay"].as_string()), host_));
     return take_role(session_, paths_, host_, role, true);

@@ -86,6 +86,7 @@ Result<JoinPlan> plan_role(const NodePaths& paths, const std::string& host,
   wishes.directory = paths.directory;
   wishes.node_file = paths.node_file;
   wishes.overlay = role["overlay"].as_string();
+  wishes.subnet = role["subnet"].as_string();
   return plan_join(wishes, members, own_path());
 }
 
