@@ -13,6 +13,7 @@
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/session/cluster_view.h"
+#include "server/session/own_socket.h"
 
 namespace synod::cli {
 namespace {
@@ -167,7 +168,8 @@ int nodes_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   session.display_as(options.output);
-  const auto target = find_target(session, options);
+  const auto target =
+      verb == "ls" ? find_target_or_socket(session, options) : find_target(session, options);
   if (!target.ok()) {
     return fail("nodes", target.error());
   }
