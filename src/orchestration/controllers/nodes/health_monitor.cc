@@ -91,20 +91,31 @@ void HealthMonitor::update(const master::Picture& picture, View& view) {
     ask_at_ = view.now + ask_interval;
     paths_.expect(plan_of(picture, view), view.now);
     blocked_ = paths_.blocked();
-    ask_those_due();
+    ask_those_due(
+        std::ranges::any_of(view.servers, [this](const Server& one) { return is_unproven(one); }));
     // In this order: after the second, this master may lead no more.
     requeue_isolated(Service::scheduler, path_ + ".services.election");
     requeue_isolated(Service::master, path_);
   }
   for (const Server& server : view.servers) {
-    if (paths_.is_isolated({server.host, Service::master}) ||
+    if (is_unproven(server) || paths_.is_isolated({server.host, Service::master}) ||
         paths_.is_isolated({server.host, Service::scheduler})) {
       view.isolated.insert(server.host);
     }
   }
 }
 
-void HealthMonitor::ask_those_due() {
+// A node gets its vote only after it has been reached, if anybody can tell.
+bool HealthMonitor::is_unproven(const Server& server) const {
+  return !server.votes && server.serves && !server.host.empty() &&
+         !(paths_.is_reached({server.host, Service::master}) &&
+           paths_.is_reached({server.host, Service::scheduler})) &&
+         std::ranges::any_of(sources_, [&server](const auto& one) {
+           return one.second.has_probed && one.first != server.host;
+         });
+}
+
+void HealthMonitor::ask_those_due(bool is_urgent) {
   const ProbePlan& plan = paths_.plan();
   std::erase_if(sources_, [&plan](const auto& one) { return !plan.sources.contains(one.first); });
   std::vector<std::tuple<bool, std::optional<Instant>, std::string>> due;
@@ -112,7 +123,7 @@ void HealthMonitor::ask_those_due() {
     const Source& source = sources_[host];
     if (source.call == nullptr &&
         (!source.asked_at || host_.lane.now() - *source.asked_at >= probe_interval ||
-         paths_.has_misses(host))) {
+         paths_.has_misses(host) || (is_urgent && plan.control_plane.contains(host)))) {
       due.emplace_back(!plan.control_plane.contains(host), source.asked_at, host);
     }
   }
@@ -136,6 +147,7 @@ void HealthMonitor::ask(const std::string& host) {
   const auto take = [this, agent, targets](const Result<http::Response>& answer) {
     Source& source = sources_[agent.host];
     const auto call = std::move(source.call);
+    source.has_probed = answer.ok() && answer->status == 200;
     if (!answer.ok()) {
       return probe_agent(agent);
     }

@@ -35,9 +35,11 @@ class HealthMonitor {
     std::unique_ptr<http::Call> call;
     std::optional<Instant> asked_at;
     std::vector<std::string> stale;
+    bool has_probed = false;
   };
 
-  void ask_those_due();
+  bool is_unproven(const Server& server) const;
+  void ask_those_due(bool is_urgent);
   void ask(const std::string& host);
   void probe_agent(const Endpoint& agent);
   void requeue_isolated(Service service, const std::string& path);

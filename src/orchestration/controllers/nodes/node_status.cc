@@ -36,7 +36,9 @@ std::string problem_of(const Controller& controller, const NodeRound& round,
   return !server->serves
              ? "its coordinator does not serve yet; it needs TCP ports 2181 and 2888 open"
          : !view.masters.contains(host) ? "its master is down"
-                                        : "its app scheduler is down";
+         : !view.schedulers.contains(host)
+             ? "its app scheduler is down"
+             : "no other node has reached its TCP ports 5050 and 8080 yet";
 }
 
 std::optional<WallTime> replacement_time(const Controller& controller, const NodeRound& round,
