@@ -114,12 +114,12 @@ def start_first_overlaps_where_nothing_is_handed_over(d):
 
 
 def only_files_of_removed_services_expire(d):
-    compose = project(d, 'old', {'stopped': BOX, 'removed': BOX})
+    compose = project(d, 'old', {'stopped': BOX})
     compose('up', '-d')
     inside(compose, 'stopped', 'echo kept >/own')
     compose('stop')
-    d.c.run('delete', 'old/removed')
     store = next(pathlib.Path(d.c.directory).glob('**/provisioner'))
+    (store / 'kept/@old_removed.1').mkdir()  # as if the agent had missed its deletion
     trigger = project(d, 'trigger', {'a': BOX})
 
     def has_expired():

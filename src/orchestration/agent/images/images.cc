@@ -130,7 +130,10 @@ struct Images::Opened {
 };
 
 Images::Images(const LauncherPorts& ports, ImagesOptions options, Removal& removal)
-    : ports_(ports), options_(std::move(options)), removal_(removal) {}
+    : ports_(ports),
+      options_(std::move(options)),
+      removal_(removal),
+      layer_remover_(ports, options_.directory, options_.environment) {}
 
 Images::~Images() = default;
 
@@ -161,7 +164,7 @@ void Images::start(const std::set<std::string>& running) {
       [disk = &ports_.disk, directory = options_.directory] {
         auto found = std::make_shared<Opened>();
         for (const char* name : {"images", "layers", "containers", "trial/lower", "trial/upper",
-                                 "trial/work", "trial/root"}) {
+                                 "trial/work", "trial/root", "layer-removal"}) {
           if (found->status.ok()) {
             found->status = disk->make_passing_directories(directory + "/" + name);
           }
@@ -510,6 +513,10 @@ void Images::keep(InUse in_use, const std::function<void(const Status&)>& done) 
     text += "layers " + app + "\n";
   }
   needed_ = std::move(in_use.images);
+  // Before the write, which a full disk fails.
+  if (options_.is_root && !options_.runtime.empty()) {
+    layer_remover_.set_deleted(std::move(in_use.deleted));
+  }
   ports::submit(
       ports_.lane, ports_.journal_lane,
       [disk = &ports_.disk, directory = options_.directory, text]() -> Status {

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "orchestration/agent/images/image_pull.h"
+#include "orchestration/agent/images/layer_remover.h"
 #include "orchestration/agent/os/launcher_ports.h"
 #include "orchestration/agent/os/program.h"
 #include "orchestration/agent/os/removal.h"
@@ -78,8 +79,9 @@ class Images {
   // What the app scheduler's apps need here, in place of what it said before. `done` comes once
   // that is on the disk.
   struct InUse {
-    std::set<std::string> images;  // references in full
-    std::set<std::string> layers;  // of apps, as in "shop_db"
+    std::set<std::string> images;   // references in full
+    std::set<std::string> layers;   // of apps, as in "shop_db"
+    std::set<std::string> deleted;  // for LayerRemover
   };
   void keep(InUse in_use, const std::function<void(const Status&)>& done);
   // Makes room: called as often as space is measured.
@@ -126,6 +128,7 @@ class Images {
   LauncherPorts ports_;
   ImagesOptions options_;
   Removal& removal_;
+  LayerRemover layer_remover_;
   std::string why_not_;
   bool decided_ = false;
   bool is_open_ = false;                        // the store was read, so a trial can run

@@ -55,6 +55,9 @@ void PullApi::keep(const http::Request& request, http::Responder responder) cons
   for (const json::Value& app : body["layers"].items()) {
     in_use.layers.emplace(app.as_string());
   }
+  for (const auto& [app, created] : body["deleted"].members()) {
+    in_use.deleted.insert(app + "=" + std::string(created.as_string()));
+  }
   host_.images().keep(
       std::move(in_use),
       [to = std::make_shared<http::Responder>(std::move(responder))](const Status& kept) {

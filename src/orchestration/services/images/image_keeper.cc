@@ -14,6 +14,7 @@ namespace synod::services {
 namespace {
 
 constexpr std::size_t keeper_calls_max = 16;
+constexpr std::size_t deleted_apps_max = 200;
 // For agents that have joined, returned or been upgraded, or did not answer.
 constexpr Duration keeper_retry = Duration::seconds(30);
 
@@ -107,12 +108,18 @@ void ImageKeeper::review(const std::string& app) {
       add_images_of(*entry.former, &needs.images);
     }
     if (!needs.images.empty()) {
-      needs.has_layers = !entry.app.layer.empty();
+      needs.created = entry.app.layer.substr(0, entry.app.layer.find('-'));
       needs.agents = agents_that_keep(entry);
     }
   }
   const Needs before = std::exchange(needs_[app], needs);
   has_news_ = has_news_ || before != needs;
+  if (!needs.images.empty()) {
+    std::erase_if(deleted_, [&app](const auto& one) { return one.first == app; });
+  } else if (!before.created.empty()) {
+    deleted_.emplace_front(app, before.created);
+    deleted_.resize(std::min(deleted_.size(), deleted_apps_max));
+  }
   for (const std::string& agent : before.agents) {
     if (apps_on_[agent].erase(app); apps_on_[agent].empty()) {
       apps_on_.erase(agent);
@@ -201,14 +208,19 @@ std::string ImageKeeper::list_for(const std::string& agent) const {
     for (const std::string& app : apps->second) {
       const Needs& needs = needs_.at(app);
       images.insert(needs.images.begin(), needs.images.end());
-      if (needs.has_layers) {
+      if (!needs.created.empty()) {
         layers.insert(core::as_word(app));
       }
     }
   }
+  json::Value deleted = json::Value::object();
+  for (const auto& [app, created] : deleted_) {
+    deleted.append_member(core::as_word(app), created);
+  }
   return json::to_string(
       json::Value::object({{"images", json::Value::Array(images.begin(), images.end())},
-                           {"layers", json::Value::Array(layers.begin(), layers.end())}}));
+                           {"layers", json::Value::Array(layers.begin(), layers.end())},
+                           {"deleted", deleted}}));
 }
 
 void ImageKeeper::end_round() {

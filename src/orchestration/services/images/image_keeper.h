@@ -1,5 +1,6 @@
 // Tells each agent which images and writable layers its garbage collection must leave: those of
-// the apps that run there, and of all apps that are stopped or lack an instance.
+// the apps that run there, and of all apps that are stopped or lack an instance. It also
+// names the apps that were deleted, whose layers go at once.
 //
 // Source   docs/decisions/2962-what-an-app-refers-to-is-in-use.md.
 // Threads  Confined to its Lane.
@@ -7,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -45,7 +47,7 @@ class ImageKeeper {
  private:
   struct Needs {
     std::set<std::string> images;
-    bool has_layers = false;
+    std::string created;           // of its containers, if they have layers
     std::set<std::string> agents;  // "": any of them
 
     friend bool operator==(const Needs&, const Needs&) = default;
@@ -69,6 +71,7 @@ class ImageKeeper {
   std::map<std::string, std::uint32_t> told_;             // the checksum of each agent's list
   std::vector<std::string> queued_;                       // agents, in this round
   std::map<std::string, std::unique_ptr<http::Call>> calls_;
+  std::deque<std::pair<std::string, std::string>> deleted_;  // apps and their Needs::created
   bool is_busy_ = false;
   bool has_news_ = false;
   ports::Turns turns_;
