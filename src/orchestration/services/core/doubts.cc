@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/core/eviction/at_most_once.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/words.h"
 
@@ -216,6 +217,12 @@ void Core::surely_ended(const Update& event) {
   }
   instance.lost_task.clear();
   instance.home_is_new &= event.unknown;
+  if (runs_at_most_once(entry.app) && instance.phase != Phase::resting &&
+      instance.version == entry.app.version) {
+    const bool is_done = event.state == TaskState::finished;
+    set_phase(entry, instance, is_done ? Phase::finished : Phase::failed, event.now);
+    store(entry);
+  }
   mark(entry, instance.index);
   lost_.erase(lost);
   offers_.want_again();  // it may have waited for this alone

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/core/eviction/at_most_once.h"
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
@@ -48,10 +49,19 @@ bool settle_preemption(const App& app, const Update& event, Instance* instance) 
   return true;
 }
 
+bool survives_reboot(const App& app) { return is_service(app) && !runs_at_most_once(app); }
+
+// One with a home waits for its agent instead, where its task may still run.
+bool is_lost_for_good(const App& app, const Instance& instance, const Update& event) {
+  return event.state == TaskState::lost && runs_at_most_once(app) &&
+         (event.agent_gone ? instance.home.empty() : instance.phase == Phase::running);
+}
+
 // A drain or a reboot has ended it, which uses up no retry.
 bool restarts_elsewhere(const App& app, const Update& event) {
   return is_service(app)
-             ? event.drained || (event.agent_restarted && app.restart == RestartPolicy::never)
+             ? event.drained || (event.agent_restarted && app.restart == RestartPolicy::never &&
+                                 survives_reboot(app))
              : event.drained && event.state != TaskState::finished && survives_eviction(app);
 }
 
@@ -494,7 +504,7 @@ void Core::on(const Update& event, Effects& effects) {
   }
   if (instance != nullptr && instance->phase == Phase::running) {
     hear_checks(*entry, *instance, event, effects);
-    if (event.agent_restarted && is_service(entry->app)) {  // its machine is shutting down
+    if (event.agent_restarted && survives_reboot(entry->app)) {  // its machine is shutting down
       stop(*entry, *instance, event.now, effects);
     }
   }
@@ -598,7 +608,8 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   }
   const bool given_up = event.state == TaskState::lost && !asked &&
                         planted_ == PlantedTaskBug::lost_instance_not_replaced;
-  if (std::exchange(instance.ends_for_good, false) || given_up) {
+  if (std::exchange(instance.ends_for_good, false) || given_up ||
+      (!asked && is_lost_for_good(entry.app, instance, event))) {
     set_phase(entry, instance, Phase::failed, event.now);
     return;
   }

@@ -78,7 +78,8 @@ std::string reserved_role(const App& app) {
 }
 
 bool is_service(const App& app) {
-  return app.restart == RestartPolicy::always || (app.keeps_result && !app.completes);
+  return app.restart == RestartPolicy::always ||
+         (app.keeps_result && !app.completes && !app.labels.contains("compose.oneoff"));
 }
 
 bool replaces_in_turn(const App& app) {

@@ -60,6 +60,36 @@ TEST_F(Workloads, a_global_app_names_the_agent_without_room_until_that_is_gone) 
   EXPECT_EQ(outcome("each"), "succeeded Ready");
 }
 
+TEST_F(Workloads, no_fault_of_its_machine_repeats_what_runs_at_most_once) {
+  int count = 0;
+  for (const char* label : {"compose.oneoff", "compose.once", "other"}) {
+    for (const Keeps keeps : {Keeps::nothing, Keeps::volumes}) {
+      for (const bool is_lost_first : {false, true}) {
+        App one = app("app" + std::to_string(++count));
+        one.instances = 1;
+        one.restart = RestartPolicy::never;
+        one.keeps_result = true;
+        one.keeps = keeps;
+        one.labels[label] = "true";
+        deploy({one});
+        pass(3);
+        const std::string agent = where(one.name).substr(2);
+        if (is_lost_first) {
+          lose(agent);
+          pass(3);
+          fail_over();
+          pass(3);
+        }
+        reboot(agent);
+        pass(5);
+        fail_over();
+        pass(5);
+        EXPECT_EQ(launches_[one.name].size(), one.labels.contains("other") ? 2U : 1U) << one.name;
+      }
+    }
+  }
+}
+
 TEST_F(Workloads, a_global_app_keeps_to_its_quota) {
   const Quotas::Limits limits = {{"cpus", 250}};
   step(SetQuotas{now_, {{"team", limits}}});

@@ -88,6 +88,17 @@ class Workloads : public testing::Test {
     step(AgentLost{now_, agent});
   }
   void come_back(const std::string& agent) { away_.erase(agent); }
+  void reboot(const std::string& agent) {
+    come_back(agent);
+    for (const auto& [id, task] : std::map(tasks_)) {
+      if (task.agent == agent) {
+        Update update{now_, id, agent, TaskState::failed, "u", "", "", wall()};
+        update.agent_restarted = true;
+        tasks_.erase(id);
+        step(update);
+      }
+    }
+  }
   void drain(const std::string& agent) {
     agents_.erase(agent);
     step(Leave{now_, 1, agent});

@@ -1,0 +1,14 @@
+// Source  docs/decisions/3160-what-a-compose-container-owns.md.
+#pragma once
+
+#include "orchestration/services/core/types.h"
+
+namespace synod::services::core {
+
+// A second run of a migration may do harm, so no fault of its machine causes one.
+inline bool runs_at_most_once(const App& app) {
+  return app.restart == RestartPolicy::never && !app.global &&
+         (app.labels.contains("compose.oneoff") || app.labels.contains("compose.once"));
+}
+
+}  // namespace synod::services::core
