@@ -119,6 +119,14 @@ class Teams:
         expect('its owners', {os.stat(path).st_uid for path in self.on_agents('persistent/*/*_db*/f')},
                {3064987648 + 1234, 3065053184 + 1234})
 
+    def check_an_import_keeps_owners(self):
+        source = self.hub.write('old', {'private/f': 'row'})
+        os.chown(f'{source}/private', 1234, 1235)
+        os.chmod(f'{source}/private', 0o700)
+        self.app('/shop/imported', named='imported:/named', user='app')
+        self.run('volume', 'import', 'imported', source, '--yes')
+        expect('the data', self.inside('shop/imported', 'cat /named/private/f'), ['row'])
+
     def check_earlier_volumes(self):
         for team, before, after in ('held', 'userns=no', 'userns=yes'), ('rooted', 'root=yes', 'root=no'):
             self.run('acl', 'limit', f'/{team}', before)

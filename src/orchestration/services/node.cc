@@ -563,6 +563,7 @@ void Node::perform(const core::Effect& effect) {
   images_.see(effect);
   if (const auto* store = std::get_if<core::Store>(&effect)) {
     store_->store(*store);
+    volumes_.on_store(store->record.app.name);
   } else if (const auto* erase = std::get_if<core::Erase>(&effect)) {
     store_->erase(*erase);
   } else if (const auto* plan = std::get_if<core::StorePlan>(&effect)) {

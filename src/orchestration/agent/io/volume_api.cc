@@ -43,6 +43,8 @@ tar --create --file=- --numeric-owner --sparse --xattrs --acls --one-file-system
 // $4 set if that applies only to the files of the archive's own user. An agent that is not root
 // runs all tasks as itself. $5 set if a team has made the archive: it keeps nothing by which a task
 // could gain privileges. The users of a user namespace stay apart if the new owner has one too.
+// $6 set if it has, and the archive is from a host: its users become those of the namespace.
+// Before Linux 5.19 its containers run without one.
 constexpr char upload_script[] = R"sh(
 [ -z "$2" ] || rm -rf --one-file-system volumes/.upload-* persistent/*/.upload-*
 (umask 066 && mkdir -p -- "${1%/*}") && mkdir -m 700 -- "$1" &&
@@ -63,7 +65,11 @@ if [ -n "$3" ] && [ "$(id -u)" = 0 ]; then
     mkdir -- "$1.mode" && chmod --reference="$1" -- "$1.mode" &&
       cp -rT --preserve=mode -- "$1.mode" "$1" && rmdir -- "$1.mode" || exit
   fi
-  if [ -z "$4" ] && [ "$(readlink "meta/id_ranges/$base")" = "$user" ]; then
+  holder=$(readlink "meta/id_ranges/$base")
+  if [ -n "$6" ] && [ "${holder:-$user}" = "$user" ] &&
+    { [ -n "$holder" ] || printf '5.19\n%s\n' "$(uname -r)" | sort -CV; }; then
+    shift_owners "$1" "$user" "$group" 65536
+  elif [ -z "$4" ] && [ "$holder" = "$user" ]; then
     shift_owners "$1" "$user" "$group" 0
   else
     find "$1" $only ! -uid "$user" ! \( -uid "+$base" -uid "-$((base + 65536))" \) \
@@ -242,14 +248,15 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
   const std::string owner = transfer.is_upload ? query_value(request, "owner") : "";
   const bool is_untrusted = query_value(request, "untrusted") == "true";
   const std::string upload = std::string(containerizer::id_map_script) + upload_script;
-  auto program = transfer.is_upload
-                     ? start(upload.c_str(),
-                             {upload_path(transfer.volume, id), is_alone ? "1" : "", owner,
-                              query_value(request, "keep_other_users") == "true" ? "1" : "",
-                              is_untrusted ? "1" : ""},
-                             PipedProgram::Direction::writes_input)
-                     : start(download_script, {transfer.volume, mode == "live" ? "1" : "0"},
-                             PipedProgram::Direction::reads_output);
+  auto program =
+      transfer.is_upload
+          ? start(upload.c_str(),
+                  {upload_path(transfer.volume, id), is_alone ? "1" : "", owner,
+                   query_value(request, "keep_other_users") == "true" ? "1" : "",
+                   is_untrusted ? "1" : "", query_value(request, "map_users") == "true" ? "1" : ""},
+                  PipedProgram::Direction::writes_input)
+          : start(download_script, {transfer.volume, mode == "live" ? "1" : "0"},
+                  PipedProgram::Direction::reads_output);
   if (!program.ok()) {
     responder.respond(http::text_response(500, program.error().message));
     return;

@@ -137,11 +137,21 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
 
 // One that no instance has. With `group`, the agent keeps it if it is another project's.
 // `dryRun` only checks the permission that it will need once its app is deleted.
+// `forget` only drops the record that the project has it there.
 void VolumeApi::remove_volume(const http::Request& request, const Reply& to) {
   const std::string agent = query_of(request, "agent_id");
   const std::string path = query_of(request, "volume");
   const std::string group = query_of(request, "group");
   const bool is_dry = query_of(request, "dryRun") == "true";
+  const std::string name = path.substr(path.find('/') + 1);
+  if (query_of(request, "forget") == "true" && !is_dry) {
+    if (const auto no =
+            request.pass.judge(access::Right::change, group.starts_with('/') ? group : "/")) {
+      return to->respond(failure_response({ErrorCode::permission_denied, no->text}));
+    }
+    controller_.forget_volume(group, name, agent);
+    return to->respond(answer(200, json::Value::object()));
+  }
   const auto remove = [=, this, pass = request.pass](const Facts& facts) {
     const json::Value listed =
         volumes_document(stateful_apps(core_), facts, {}, access::Pass::to_all(), "");
@@ -168,12 +178,16 @@ void VolumeApi::remove_volume(const http::Request& request, const Reply& to) {
           failure_response(no ? Error{ErrorCode::permission_denied, no->text}
                               : Error{ErrorCode::busy, path + " belongs to " + instance}));
     }
-    agents_.ask(agent, "DELETE",
-                "?volume=" + http::percent_encode(path) + "&group=" + http::percent_encode(group),
-                {}, [to](const Result<Bytes>& removed) {
-                  to->respond(removed.ok() ? http::json_response(200, *removed)
-                                           : failure_response(removed.error()));
-                });
+    agents_.ask(
+        agent, "DELETE",
+        "?volume=" + http::percent_encode(path) + "&group=" + http::percent_encode(group), {},
+        [=, this](const Result<Bytes>& removed) {
+          if (removed.ok() && json::parse(*removed).value_or({})["kept_for"].as_string().empty()) {
+            controller_.forget_volume("", name, agent);
+          }
+          to->respond(removed.ok() ? http::json_response(200, *removed)
+                                   : failure_response(removed.error()));
+        });
   };
   agents_.look([this, to, agent, remove](Result<Facts> facts) {
     facts.ok() ? agents_.list(*std::move(facts), {agent}, remove)

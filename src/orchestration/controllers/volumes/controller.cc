@@ -1,5 +1,7 @@
 #include "orchestration/controllers/volumes/controller.h"
 
+#include "orchestration/controllers/volumes/project_volumes.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,6 +13,7 @@
 namespace synod::services::volume_ops {
 namespace {
 
+constexpr char project_volumes_subject[] = "project-volumes";
 constexpr Duration round_interval = Duration::millis(100);
 constexpr std::size_t running_operations_max = 100;
 constexpr std::size_t ended_operations_max = 50;
@@ -51,6 +54,14 @@ void Controller::lead(operations::Store& store, const Bytes& stored) {
     }
   }
   runner_.lead(store, running);
+  has_records_ = true;
+  bool has_adopted = false;  // projects of earlier releases
+  for (const auto& [name, entry] : core_.apps()) {
+    has_adopted |= record_project_volumes(entry, lane_.wall().millis, &records_);
+  }
+  if (has_adopted) {
+    store_project_volumes();
+  }
   actions_.end_orphaned_suspensions(records_);
   for (const auto& [id, operation] : records_.operations) {
     if (needs_client(operation) && operation.step != Step::stopping) {
@@ -60,6 +71,29 @@ void Controller::lead(operations::Store& store, const Bytes& stored) {
             "the command"});
     }
   }
+}
+
+void Controller::on_store(const std::string& app) {
+  const auto entry = core_.apps().find(app);
+  if (has_records_ && entry != core_.apps().end() &&
+      record_project_volumes(entry->second, lane_.wall().millis, &records_)) {
+    store_project_volumes();
+  }
+}
+
+void Controller::forget_volume(const std::string& group, const std::string& name,
+                               const std::string& agent) {
+  const auto is_it = [&](const auto& one) {
+    return (group.empty() || one.first.first == group) && one.first.second == name &&
+           one.second.agent_id == agent;
+  };
+  if (std::erase_if(records_.project_volumes, is_it) != 0) {
+    store_project_volumes();
+  }
+}
+
+void Controller::store_project_volumes() {
+  runner_.store(project_volumes_subject, {std::string(volumes_node), encode(records_)});
 }
 
 Status Controller::begin(Operation operation, const std::function<void(const Operation&)>& stored) {

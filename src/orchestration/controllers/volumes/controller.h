@@ -30,6 +30,10 @@ class Controller final : public operations::Controller {
   // `stored`: empty if there is no record.
   void lead(operations::Store& store, const Bytes& stored);
   void on_reply(const core::Reply& reply) { actions_.on_reply(reply); }
+  // The app's record has changed.
+  void on_store(const std::string& app);
+  // The volume was removed, or its project gives it up. `group` "": of any project.
+  void forget_volume(const std::string& group, const std::string& name, const std::string& agent);
 
   const Records& records() const { return records_; }
   // Empty if nothing holds it up.
@@ -68,12 +72,14 @@ class Controller final : public operations::Controller {
   operations::Write change(const Operation& next);
   void fail(const Operation& operation, const Error& error);
   void forget_old();
+  void store_project_volumes();
 
   ports::Lane& lane_;
   const core::Core& core_;
   Agents& agents_;
   Actions actions_;
   std::optional<Error> unreadable_;
+  bool has_records_ = false;
   Records records_;
   std::map<std::string, std::unique_ptr<Run>> runs_;
   operations::Runner runner_;

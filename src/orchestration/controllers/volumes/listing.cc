@@ -134,7 +134,15 @@ json::Value volumes_document(const std::vector<StatefulApp>& apps, const Facts& 
   json::Value unlisted = json::Value::array();
   for (const AgentFacts& agent : facts.agents) {
     if (!agent.volumes.ok()) {
+      json::Value recorded = json::Value::array();
+      for (const auto& [key, volume] : records.project_volumes) {
+        if (volume.agent_id == agent.id && pass.may(access::Right::read, key.first)) {
+          recorded.push(json::Value::object({{"project", key.first}, {"name", key.second}}));
+        }
+      }
       unlisted.push(json::Value::object({{"agent", agent.name},
+                                         {"agent_id", agent.id},
+                                         {"volumes", std::move(recorded)},
                                          {"reachable", agent.is_reachable()},
                                          {"message", agent.volumes.error().message}}));
     }

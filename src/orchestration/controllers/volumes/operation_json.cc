@@ -23,8 +23,9 @@ constexpr std::array<std::pair<const char*, std::string Part::*>, 11> part_texts
      {"namespace", &Part::name_space},
      {"user", &Part::user},
      {"upload", &Part::upload}}};
-constexpr std::array<std::pair<const char*, bool Part::*>, 4> part_flags = {
+constexpr std::array<std::pair<const char*, bool Part::*>, 5> part_flags = {
     {{"keeps_other_users", &Part::keeps_other_users},
+     {"maps_users", &Part::maps_users},
      {"needs_user", &Part::needs_user},
      {"sets_aside", &Part::sets_aside},
      {"committed", &Part::is_committed}}};
@@ -141,8 +142,17 @@ Bytes encode(const Records& records) {
   for (const auto& [instance, at_ms] : records.backups) {
     backups.append_member(instance, at_ms);
   }
-  return json::to_string(json::Value::object(
-      {{"format", 1}, {"operations", std::move(operations)}, {"backups", std::move(backups)}}));
+  json::Value volumes = json::Value::array();
+  for (const auto& [key, volume] : records.project_volumes) {
+    volumes.push(json::Value::object({{"group", key.first},
+                                      {"name", key.second},
+                                      {"agent_id", volume.agent_id},
+                                      {"since_ms", volume.since_ms}}));
+  }
+  return json::to_string(json::Value::object({{"format", 1},
+                                              {"operations", std::move(operations)},
+                                              {"backups", std::move(backups)},
+                                              {"project_volumes", std::move(volumes)}}));
 }
 
 Result<Records> decode_records(const Bytes& text) {
@@ -157,6 +167,11 @@ Result<Records> decode_records(const Bytes& text) {
   }
   for (const auto& [instance, at_ms] : json["backups"].members()) {
     records.backups[instance] = at_ms.as_int();
+  }
+  for (const json::Value& one : json["project_volumes"].items()) {
+    const auto field = [&one](const char* name) { return std::string(one[name].as_string()); };
+    records.project_volumes[{field("group"), field("name")}] = {field("agent_id"),
+                                                                one["since_ms"].as_int()};
   }
   return records;
 }

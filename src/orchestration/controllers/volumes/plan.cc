@@ -210,6 +210,8 @@ class Planner {
       part->needs_user =
           request_.kind == Kind::restore && access::top_of(saved_app) != part->name_space;
       part->user = request_.limits->root ? "" : request_.limits->user;
+      part->maps_users =
+          request_.kind == Kind::import && request_.limits->userns && !part->user.empty();
     }
     if (current && !current->name_space.empty() && part->user.empty()) {
       part->name_space = current->name_space;  // root may use the volume of another namespace

@@ -18,6 +18,7 @@ void Transfers::open(const Part& part, bool is_upload, const Piece& failed,
            : is_live_ ? "&mode=live"
                       : "&mode=download";
   query += is_upload && part.keeps_other_users ? "&keep_other_users=true" : "";
+  query += is_upload && part.maps_users ? "&map_users=true" : "";
   query += is_untrusted ? "&untrusted=true" : "";
   transfer.agent = is_upload ? part.to_agent : part.from_agent;
   agents_.ask(

@@ -50,6 +50,7 @@ struct Part {
   bool sets_aside = false;         // the volume that it replaces
   std::string upload = {};         // the agent's id of it, once it is complete
   bool is_committed = false;
+  bool maps_users = false;  // the archive's users become those of the user namespace
 };
 
 // The agent that has an instance's volumes; none if they are given up.
@@ -82,9 +83,17 @@ struct Operation {
 };
 
 // The znode @volumes.
+// Where a named volume of a Compose project was last used. It outlives the project's apps.
+struct ProjectVolume {
+  std::string agent_id;
+  std::int64_t since_ms = 0;
+};
+
 struct Records {
   std::map<std::string, Operation> operations;  // by id
   std::map<std::string, std::int64_t> backups;  // by instance, "shop/db.1": when the last was made
+  std::map<std::pair<std::string, std::string>, ProjectVolume> project_volumes =
+      {};  // by group, name
 };
 
 }  // namespace synod::services::volume_ops
