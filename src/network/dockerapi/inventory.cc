@@ -90,6 +90,12 @@ bool has_label(const Labels& labels, const std::string& wanted) {
          (equals == std::string::npos || found->second == wanted.substr(equals + 1));
 }
 
+// Docker takes a regular expression, of which clients use the anchors.
+bool has_name(const std::string& name, const std::string& wanted) {
+  return ("^" + name + "$").find(wanted) != std::string::npos ||
+         ("^/" + name + "$").find(wanted) != std::string::npos;
+}
+
 }  // namespace
 
 Result<Filters> parse_filters(const std::string& text) {
@@ -115,10 +121,11 @@ Result<bool> matches(const Described& object, const Filters& filters) {
       return Error{ErrorCode::invalid_argument, "the filter " + name + " is not supported"};
     }
     const auto fits = [&](const std::string& wanted) {
-      return name == "label"  ? has_label(object.labels, wanted)
-             : name == "id"   ? object.id.starts_with(wanted)
-             : name == "name" ? own->second.find(wanted) != std::string::npos
-                              : own->second == wanted || own->second.starts_with(wanted + ":");
+      return name == "label"     ? has_label(object.labels, wanted)
+             : name == "id"      ? object.id.starts_with(wanted)
+             : name == "name"    ? has_name(own->second, wanted)
+             : name == "network" ? own->second.find("," + wanted + ",") != std::string::npos
+                                 : own->second == wanted || own->second.starts_with(wanted + ":");
     };
     all = all && (name == "label" ? std::ranges::all_of(filter.second, fits)
                                   : std::ranges::any_of(filter.second, fits));
@@ -154,6 +161,7 @@ Described Inventory::container_of(const Row& row, const Instance& instance) cons
   one.labels["com.docker.compose.container-number"] = number_of(instance);
   Json networks = Json::object();
   for (const auto& [key, network] : networks_.of(row.app.name)) {
+    one.values["network"] += "," + name_of(network) + "," + docker_id(network.id) + ",";
     networks.set(name_of(network),
                  Json::object({{"NetworkID", docker_id(network.id)},
                                {"IPAddress", instance.container_address.value_or("")},

@@ -282,7 +282,7 @@ class LabelReader {
     } else if (name.starts_with("discovery.") &&
                !is_one_of(name, {"discovery.wait", "discovery.drain", "discovery.zookeeper",
                                  "discovery.serverset", "discovery.nerve", "discovery.names",
-                                 "discovery.networks"})) {
+                                 "discovery.networks", "discovery.published"})) {
       warn("label " + name + " is unknown and has no effect");
     }
   }

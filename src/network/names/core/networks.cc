@@ -1,5 +1,7 @@
 #include "network/names/core/networks.h"
 
+#include <algorithm>
+
 #include "platform/base/text/strings.h"
 
 namespace synod::names::core {
@@ -18,6 +20,35 @@ std::map<std::string, const Labels*> labels_by_app(const Table& table) {
     }
   }
   return apps;
+}
+
+// The groups that have a network of one name.
+struct NetworkUsers {
+  std::set<std::string_view> owners;  // it is their project's
+  std::set<std::string_view> guests;  // they name it
+};
+
+// "" if no single owner has the most groups in common with it.
+std::string_view nearest_owner(const NetworkUsers& users, std::string_view group) {
+  if (users.owners.contains(group)) {
+    return group;
+  }
+  for (; !group.empty(); group = group_of(group.substr(0, group.size() - 1))) {
+    const auto first = users.owners.lower_bound(group);
+    const auto is_within = [&](auto owner) {
+      return owner != users.owners.end() && owner->starts_with(group);
+    };
+    if (is_within(first)) {
+      return is_within(std::next(first)) ? std::string_view() : *first;
+    }
+  }
+  return {};
+}
+
+bool stay_apart(const NetworkUsers& users) {
+  return users.owners.size() > 1 && std::ranges::none_of(users.guests, [&](std::string_view guest) {
+           return nearest_owner(users, guest).empty();
+         });
 }
 
 }  // namespace
@@ -39,8 +70,8 @@ bool is_isolated(const Labels& labels) { return label_in(labels, "discovery.isol
 
 Networks::Networks(const Table& table) : Networks(labels_by_app(table)) {}
 
-Networks::Networks(const std::map<std::string, const Labels*>& apps) {
-  std::set<std::string> shared;
+Networks::Networks(const std::map<std::string, const Labels*>& apps, Sharing sharing) {
+  std::map<std::string, NetworkUsers> users;
   for (const auto& [app, labels] : apps) {
     if (group_of(app).empty()) {
       continue;
@@ -56,15 +87,27 @@ Networks::Networks(const std::map<std::string, const Labels*>& apps) {
       const std::size_t equals = entry.find('=');
       const auto network = own.find(entry.substr(0, equals));
       if (network != own.end() && equals != std::string_view::npos && equals + 1 < entry.size()) {
-        shared.insert(network->second.name = entry.substr(equals + 1));
+        network->second.name = entry.substr(equals + 1);
+        users[network->second.name].guests.insert(group_of(app));
+      }
+    }
+    for (const auto& [key, network] : own) {
+      if (network.name == project + "_" + key) {
+        users[network.name].owners.insert(group_of(app));
       }
     }
   }
   for (auto& [app, networks] : by_app_) {
     for (auto& [key, network] : networks) {
-      // No group begins with a slash.
-      network.id = shared.contains(network.name) ? "/" + network.name
-                                                 : std::string(group_of(app)) + ":" + key;
+      const NetworkUsers& its = users[network.name];
+      // No group begins with a slash or a colon.
+      if (its.guests.empty()) {
+        network.id = std::string(group_of(app)) + ":" + key;
+      } else if (sharing == Sharing::nearest && stay_apart(its)) {
+        network.id = ":" + std::string(nearest_owner(its, group_of(app))) + ":" + network.name;
+      } else {
+        network.id = "/" + network.name;
+      }
       members_[network.id].insert(app);
     }
   }

@@ -4,7 +4,8 @@
 //   discovery.networks   NETWORK=NAME,...  those that have a name of their own, as an external one
 //
 // A network belongs to the app's group. Its name is PROJECT_NETWORK, as under Docker. Once any app
-// gives a network a name, all networks of that name are one.
+// gives a network a name, all networks of that name are one. But if projects of one name in several
+// groups have it, and each app that names it is nearest to one of these, they stay apart.
 //
 // Purity  Functions of their arguments.
 #pragma once
@@ -42,7 +43,11 @@ class Networks {
   };
   using OfApp = std::map<std::string, Network, std::less<>>;  // by the NETWORK of its labels
 
-  explicit Networks(const std::map<std::string, const Labels*>& apps);
+  // `widest`: what they may become when other projects are deleted, which permissions must cover.
+  enum class Sharing { nearest, widest };
+
+  explicit Networks(const std::map<std::string, const Labels*>& apps,
+                    Sharing sharing = Sharing::nearest);
   explicit Networks(const Table& table);
 
   const OfApp& of(std::string_view app) const;

@@ -26,5 +26,17 @@ TEST(Networks, AreSharedOnlyByAName) {
   EXPECT_EQ(networks.of("wiki/db").at("back").name, "wiki_back");
 }
 
+TEST(Networks, ANameMeansTheNearestProject) {
+  const Labels site = labels_of("site", "default:db");
+  const Labels tool = labels_of("tool", "site:tool", "site=site_default");
+  const std::map<std::string, const Labels*> apps = {
+      {"prod/site/db", &site}, {"staging/site/db", &site}, {"staging/tool/a", &tool}};
+  using Apps = std::set<std::string>;
+  EXPECT_EQ(Networks(apps).neighbors_of("staging/tool/a"),
+            (Apps{"staging/site/db", "staging/tool/a"}));
+  EXPECT_EQ(Networks(apps).neighbors_of("prod/site/db"), Apps{"prod/site/db"});
+  EXPECT_EQ(Networks(apps, Networks::Sharing::widest).neighbors_of("prod/site/db").size(), 3U);
+}
+
 }  // namespace
 }  // namespace synod::names::core

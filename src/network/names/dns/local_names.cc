@@ -67,6 +67,18 @@ std::optional<Meaning> meaning_of(std::string_view asked,
   return std::nullopt;
 }
 
+// "db" of "db.shop_default", if both apps are on that network.
+std::string_view without_network(const LocalView& view, const core::Row& row,
+                                 std::string_view asked) {
+  for (const auto& [key, network] : view.networks.of(row.app.name)) {
+    if (asked.ends_with("." + text::to_lower(network.name)) &&
+        view.networks.members().at(network.id).contains(view.asker.app.name)) {
+      return asked.substr(0, asked.size() - network.name.size() - 1);
+    }
+  }
+  return asked;
+}
+
 struct Found {
   std::set<std::string> addresses;
   std::set<std::string> draining;
@@ -153,7 +165,10 @@ std::optional<Answer> answer_locally(const LocalView& view, const Question& ques
   std::optional<Found> own;
   std::optional<Found> others;
   for (const core::Row* row : neighbor_rows(view)) {
-    if (const auto meaning = meaning_of(question.name, visible_names(view, *row))) {
+    const std::vector<std::string_view> names = visible_names(view, *row);
+    auto meaning = meaning_of(question.name, names);
+    meaning = meaning ? meaning : meaning_of(without_network(view, *row, question.name), names);
+    if (meaning) {
       std::optional<Found>& into = is_of_askers_group(view, *row) ? own : others;
       add_containers(view, *row, *meaning, into ? &*into : &into.emplace());
     }

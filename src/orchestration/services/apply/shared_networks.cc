@@ -22,11 +22,11 @@ std::optional<std::string> why_not_these_networks(const access::Pass& pass, cons
       apps[name] = &entry.app.labels;
     }
   }
-  const names::core::Networks before(apps);
+  const names::core::Networks before(apps, names::core::Networks::Sharing::widest);
   for (const core::App& app : change.apps) {
     apps[app.name] = &app.labels;
   }
-  const names::core::Networks after(apps);
+  const names::core::Networks after(apps, names::core::Networks::Sharing::widest);
   std::set<std::string> checked;
   for (const core::App& app : change.apps) {
     const std::string group(group_of(app.name));
