@@ -125,7 +125,7 @@ set(SYNOD_PURE_FOLDERS
   orchestration/services/jobs orchestration/controllers/ensembles/core network/names/core network/names/dns
   network/names/xds coordination/keyspace orchestration/services/placement
   orchestration/services/forecast orchestration/controllers/nodes/core orchestration/operations/core
-  orchestration/controllers/volumes/core)
+  orchestration/controllers/volumes/core orchestration/controllers/upgrade/core)
 set(SYNOD_FOLDERS
   platform/base platform/json platform/yaml platform/ports
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
@@ -145,6 +145,7 @@ set(SYNOD_FOLDERS
   orchestration/services/marathon orchestration/services/metronome orchestration/controllers/volumes orchestration/compose
   orchestration/controllers/ensembles orchestration/controllers/nodes
   orchestration/controllers/apply/core orchestration/controllers/apply
+  orchestration/controllers/upgrade/core orchestration/controllers/upgrade
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
   network/ingress network/dockerapi network/dataplane
   orchestration/jvm

@@ -15,6 +15,7 @@ add_subdirectory(zk)
 add_subdirectory(data)
 add_subdirectory(cluster)
 add_subdirectory(nodes)
+add_subdirectory(upgrade)
 add_subdirectory(compose)
 
 add_library(synod_cli STATIC ${sources})

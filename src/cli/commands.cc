@@ -49,6 +49,7 @@ int logs_main(const std::vector<std::string>& arguments);
 int master_main(const std::vector<std::string>& arguments);
 int mirror_main(const std::vector<std::string>& arguments);
 int names_main(const std::vector<std::string>& arguments);
+int restart_in_turn_main(const std::vector<std::string>& arguments);
 int node_role_main(const std::vector<std::string>& arguments);
 int nodes_main(const std::vector<std::string>& arguments);
 int plan_main(const std::vector<std::string>& arguments);
@@ -136,6 +137,7 @@ constexpr Command all_commands[] = {
     {"master", master_main},
     {"mirror", mirror_main},
     {"names", names_main},
+    {"restart-in-turn", restart_in_turn_main},
     {"node-role", node_role_main},
     {"nodes", nodes_main},
     {"plan", plan_main},

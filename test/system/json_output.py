@@ -33,6 +33,7 @@ job rm nightly once later
 volume ls; volume backup db db.tar; volume restore db db.tar --yes; ? volume move db a2; volume rm db --yes
 ? volume import named db.tar; delete --wipe db
 status; nodes; nodes ls; ? doctor; rebalance --dry-run; rebalance; rebalance --auto off; drain a1; drain a1 --off
+? cluster upgrade
 ? nodes token; ? nodes tokens; ? nodes revoke 1; ? nodes set --size 3; ? nodes remove nobody; ? cluster backup saved
 quota /shop cpus=8; quota /shop; quota; ingress assign a.example.com /shop; ingress routes
 ingress unassign a.example.com

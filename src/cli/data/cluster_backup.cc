@@ -12,6 +12,7 @@
 #include "cli/cluster/stored_cluster.h"
 #include "cli/data/backup_file.h"
 #include "cli/data/new_file.h"
+#include "cli/upgrade/cluster_upgrade.h"
 #include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "coordination/znode/loader.h"
@@ -547,7 +548,12 @@ int cluster_main(const std::vector<std::string>& arguments) {
   flags.number("base-port", &given.base_port,
                "restore: as for `synod up`, if that made the cluster");
   flags.toggle("yes", &given.yes, "recover: proceed; without it, only say what would be lost");
+  UpgradeFlags upgrade;
+  add_upgrade_flags(flags, &upgrade);
   if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (const auto exit = upgrade_cluster(flags, words, given.target, upgrade)) {
     return *exit;
   }
   given.file = words.back();

@@ -6,6 +6,7 @@
 
 #include "orchestration/controllers/nodes/node_requests.h"
 #include "orchestration/controllers/nodes/node_routes.h"
+#include "orchestration/controllers/upgrade/routes.h"
 #include "orchestration/rights/doors.h"
 #include "platform/access/secrets.h"
 #include "platform/machine/crypto/certificate_facts.h"
@@ -68,7 +69,10 @@ MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& 
       secret_keys_(options.secret_keys),
       controller_(controller),
       ca_(ca),
+      upgrade_(host, options, controller),
       client_(host.lane, network, {.tls = options.tls}) {
+  upgrade::add_routes(host, controller, upgrade_);
+  controller.other_operations = &upgrade_;
   // Callers show a join token or a node certificate, which the handlers check.
   const access::Need open{access::Right::see, access::Where::open};
   const std::string nodes = nodes::nodes_route;
@@ -173,7 +177,9 @@ void MachineRoutes::serve_node(const http::Request& request, const Reply& reply)
         std::string(report["problem"].as_string().substr(0, problem_size_max))};
   }
   json::Value role = role_of(*round, host, body["details"].as_bool());
-  if (!body["report"].is_object()) {
+  if (body["report"].is_object()) {
+    role.set("upgrade", upgrade_.exchange(host, body["upgrade"]));
+  } else {
     role.set("registered",
              controller_.reports.contains(host) && has_agent_at(*round->picture, host));
   }
@@ -220,7 +226,7 @@ json::Value MachineRoutes::role_of(const nodes::NodeRound& round, const std::str
        {"works", works},
        {"leaving", removal != nullptr},
        {"removed", removal != nullptr && removal->step >= nodes::Operation::Step::stop_servers},
-       {"backup", works && backup_age_ms >= backup_interval_ms},
+       {"backup", works && (backup_age_ms >= backup_interval_ms || upgrade_.wants_backup_at(host))},
        {"next_ms",
         is_eligible || removal != nullptr
             ? role_poll_ms_min

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "orchestration/controllers/nodes/node_controller.h"
+#include "orchestration/controllers/upgrade/controller.h"
 #include "orchestration/master/model/options.h"
 #include "platform/http/client.h"
 #include "platform/json/value.h"
@@ -43,6 +44,7 @@ class MachineRoutes {
   const decltype(master::Options::secret_keys) secret_keys_;
   nodes::Controller& controller_;
   MachineCa& ca_;
+  upgrade::Controller upgrade_;
   http::Client client_;
   std::map<std::uint64_t, std::unique_ptr<http::Call>> probes_;
   std::uint64_t probes_made_ = 0;

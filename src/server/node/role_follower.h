@@ -12,6 +12,7 @@
 #include "orchestration/agent/model/options.h"
 #include "platform/http/client.h"
 #include "platform/machine/machine.h"
+#include "server/node/installer.h"
 #include "server/node/node_file.h"
 #include "server/node/standing_watch.h"
 
@@ -40,6 +41,7 @@ class RoleFollower {
   const std::string output_;  // of the child
   const std::string backups_;
   http::Client client_;
+  Installer installer_{machine_, lane_, client_, paths_.has_units()};
   std::optional<ports::HostPort> master_;
   std::unique_ptr<http::Call> call_;
   ports::TimerId timer_;

@@ -147,7 +147,11 @@ std::set<std::string> Controller::moving(const std::string& key) const {
 
 std::vector<operations::Summary> Controller::summaries() const {
   const NodeRound* round = last_round();
-  return round == nullptr ? std::vector<operations::Summary>() : summaries_of(*this, *round);
+  auto all = round == nullptr ? std::vector<operations::Summary>() : summaries_of(*this, *round);
+  if (other_operations != nullptr) {
+    std::ranges::move(other_operations->summaries(), std::back_inserter(all));
+  }
+  return all;
 }
 
 void Controller::observe(const std::string& /*subject*/, ports::Scope& scope,

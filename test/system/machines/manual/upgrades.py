@@ -10,6 +10,7 @@ from dataplane_clients import address_of, kernel_state
 from machines.checks import demand, eventually
 from machines.clients import Client, ZooKeeper
 from machines.manual import advice, apps
+from machines.manual.cluster_upgrade import cluster_upgrade
 from names_clients import ask, dataplane_pid
 
 RESOLVER = ('127.33.152.53', 53)
@@ -87,4 +88,4 @@ def rolling_upgrade(rig, page, check):
     page.skip('cp -a', 'needs a task of 0.4.0')
 
 
-PARTS = rolling_upgrade,
+PARTS = rolling_upgrade, cluster_upgrade

@@ -1,0 +1,1 @@
+synod_folder(controllers/upgrade/core LINKS synod_base)
