@@ -4,6 +4,7 @@
     ingress_protocols.py --synod PROGRAM [--only NAME,...]
 """
 import argparse
+import concurrent.futures
 import contextlib
 import hashlib
 import http.client
@@ -217,6 +218,13 @@ class Checks:
         status, text = self.ask('/close')
         demand(status == 502 and b'TLS' in text, f'{status} {text}')
 
+    def a_sick_instance_loses_its_traffic(self):
+        for host in 'failing.test', 'slow.test':
+            with concurrent.futures.ThreadPoolExecutor(4) as clients:
+                bad = list(clients.map(lambda _: self.ask('/', host=host)[1], range(400))).count(b'sick')
+            print(f'  {host}: {bad} of 400')
+            demand(0 < bad <= 12, f'{bad} of 400 requests to {host} were bad')
+
     def abrupt_ends_harm_nobody(self):
         """Clients and apps reset streams and drop connections at random moments."""
         rng = random.Random(1)
@@ -332,6 +340,10 @@ def main():
                                  ('b-wildcard', '*.example.com', 9), ('c-valid', 'a.example.com', 2)):
             certificate(f'{folder}/certificates', name, host, days)
         rows = [row('web', [web.address]), row('rpc', [rpc.address], 'grpc')]
+        failing, slow = App(name='sick'), App(name='sick')
+        failing.status, slow.delay = b'503 Service Unavailable', 1
+        rows += [row(name, [App().address, sick.address, App().address])
+                 for name, sick in (('failing', failing), ('slow', slow))]
         flags = [] if options.without_access_log else [f'--access_log={folder}/access.log']
         with Ingress(os.path.abspath(options.synod), folder, rows, *flags,
                      prefix=['prlimit', '--nofile=1024:']) as ingress:

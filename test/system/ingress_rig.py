@@ -80,6 +80,8 @@ class Ingress:
 class App:
     """Speaks HTTP/1.1, and records its connections and requests."""
 
+    status, delay = b'200 OK', 0
+
     def __init__(self, host='127.0.0.1', name='app'):
         self.listener = socket.create_server((host, 0), backlog=1024)
         self.address, self.name = self.listener.getsockname(), name
@@ -132,8 +134,10 @@ class App:
             text = hashlib.sha256(body).hexdigest().encode()
         elif path == '/page':
             kind, text = b'text/html', PAGE
-        connection.sendall(b'HTTP/1.1 200 OK\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s'
-                           % (kind, len(text), b'' if method == 'HEAD' else text))
+        if self.delay:
+            time.sleep(self.delay)
+        connection.sendall(b'HTTP/1.1 %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s'
+                           % (self.status, kind, len(text), b'' if method == 'HEAD' else text))
         return (b'connection', b'close') not in fields
 
 

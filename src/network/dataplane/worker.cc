@@ -20,6 +20,7 @@ Worker::Worker(ports::Lane& lane, ports::Network& network, std::string zone)
     : lane_(lane), network_(network), directory_(lane), balancer_(std::move(zone)) {
   proxy::Options options;
   options.reports = this;
+  options.on_outcome = [this](const proxy::Outcome& outcome) { handler_.on_outcome(outcome); };
   http_ = std::make_unique<proxy::Proxy>(cluster(), options);
 }
 
@@ -44,6 +45,12 @@ void Worker::apply(const names::core::Change& change) {
     if (one.is_gone) {
       balancer_.forget(one.name);
     }
+  }
+}
+
+void Worker::note(const proxy::Outcome& outcome) {
+  if (const names::core::Row* row = directory_.table().find(outcome.app)) {
+    balancer_.outliers().note_outcome(*row, outcome.instance, outcome.is_bad, lane_.now());
   }
 }
 

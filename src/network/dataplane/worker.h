@@ -22,6 +22,7 @@ class Worker final : private names::calls::Sink {
   struct Handler {
     std::function<void()> on_closed;
     std::function<void(names::calls::Tally)> on_counted;
+    std::function<void(const proxy::Outcome&)> on_outcome;
   };
 
   Worker(ports::Lane& lane, ports::Network& network, std::string zone);
@@ -32,6 +33,8 @@ class Worker final : private names::calls::Sink {
   void start(Handler handler) { handler_ = std::move(handler); }
   void replace(names::core::Table table, const std::string& cluster);
   void apply(const names::core::Change& change);
+  // Of a request that another worker has carried.
+  void note(const proxy::Outcome& outcome);
   // `from`: the calling app, or "".
   void serve(std::unique_ptr<ports::Stream> caller, const proxy::Destination& to,
              const std::string& from);

@@ -21,6 +21,16 @@ WorkerPool::WorkerPool(ports::Lane& lane, names::Directory& directory, std::vect
     handler.on_counted = [&lane, count](names::calls::Tally tally) {
       lane.post([count = count, tally = std::move(tally)]() mutable { count(tally); });
     };
+    auto share = scope_.wrap([this, i](const proxy::Outcome& outcome) {
+      for (Worker* other : workers_) {
+        if (other != workers_[i]) {
+          other->lane().post([other, outcome] { other->note(outcome); });
+        }
+      }
+    });
+    handler.on_outcome = [&lane, share](const proxy::Outcome& outcome) {
+      lane.post([share = share, outcome]() mutable { share(outcome); });
+    };
     workers_[i]->lane().post([worker = workers_[i], handler] { worker->start(handler); });
   }
   directory_.add(*this);

@@ -13,6 +13,7 @@ namespace calls = names::calls;
 
 constexpr int repeats_max = 3;
 constexpr int interims_max = 16;
+constexpr std::string_view grpc_unavailable = "14";
 // Bodies up to this size are held, checked, and kept for a repeat.
 constexpr std::size_t short_body_max = 64 << 10;
 static_assert(short_body_max <= buffered_max);
@@ -116,6 +117,7 @@ void Exchange::end_body(const http::Headers& trailers) {
   }
   trailers_ = http::proxied_trailers(trailers);
   if (upstream_ != nullptr) {
+    sent_at_ = context_.lane().now();
     upstream_->end(*trailers_);
   } else if (std::exchange(is_held_, false)) {
     connect(context_.lane().now());
@@ -220,6 +222,10 @@ void Exchange::send(Upstream& upstream, const names::core::Instance& instance) {
   upstream_ = &upstream;
   instance_ = instance.id;
   trial_ = instance.trial;
+  if (const auto* row = context_.cluster().table.find(to_.app); row != nullptr && !is_tunnel()) {
+    pending_ = context_.cluster().balancer.outliers().begin(*row, instance_);
+    sent_at_ = is_reused_ && !request_.has_body() ? began_ : context_.lane().now();
+  }
   if (is_bound_) {
     client_.bound[to_.app] = instance.id;
   }
@@ -249,6 +255,9 @@ void Exchange::on_failed(UpstreamFailure failure) {
   const bool is_unprocessed = failure == UpstreamFailure::unprocessed && is_body_kept_;
   const bool is_unanswered = failure != UpstreamFailure::broken;
   const bool is_lost = failure == UpstreamFailure::lost;
+  if (!is_unprocessed && !(is_reused_ && is_unanswered) && ticks_since_end_of_input_ < 0) {
+    judge_instance(true);
+  }
   if (is_lost && status_ != 0) {
     conclude();
     downstream_.reset();
@@ -276,7 +285,25 @@ void Exchange::repeat(bool avoids_instance) {
   connect(context_.lane().now());
 }
 
+void Exchange::judge_instance(bool has_failed) {
+  const auto pending = std::exchange(pending_, nullptr);
+  const Cluster& cluster = context_.cluster();
+  const names::core::Row* row = pending == nullptr ? nullptr : cluster.table.find(to_.app);
+  if (row == nullptr) {
+    return;
+  }
+  names::core::Outliers& outliers = cluster.balancer.outliers();
+  const Instant now = cluster.lane.now();
+  const bool is_bad =
+      has_failed || (trailers_ && outliers.note_latency(*row, *pending, now - sent_at_));
+  if ((is_bad || pending->failures > 0) && outliers.note_outcome(*row, instance_, is_bad, now) &&
+      context_.options().on_outcome) {
+    context_.options().on_outcome({to_.app, instance_, is_bad});
+  }
+}
+
 void Exchange::release_upstream() {
+  pending_.reset();
   if (upstream_ != nullptr) {
     std::exchange(upstream_, nullptr)->release();
   }
@@ -299,6 +326,8 @@ void Exchange::on_head(const http::Response& head, bool is_last) {
   bytes_out_ += size_of_fields(head.headers);
   is_body_kept_ = false;
   context_.cluster().balancer.restore(instance_);
+  judge_instance(status_ >= 500 ||
+                 (is_http2_ && head.headers.get("grpc-status") == grpc_unavailable));
   report(status_);
 }
 
@@ -409,6 +438,7 @@ void Exchange::check_silence(Instant now) {
     return;
   }
   if (trailers_ || is_congested()) {
+    judge_instance(true);
     fail(504, "The app did not respond in time.");
   } else {
     fail(408, "The request was not received in time.");
@@ -440,6 +470,11 @@ void Exchange::report(int status) {
 
 void Exchange::conclude() {
   is_over_ = true;
+  // A hung instance shows only by clients that give up.
+  if (pending_ != nullptr && trailers_ &&
+      context_.lane().now() - sent_at_ >= names::core::slow_at_least) {
+    judge_instance(false);
+  }
   release_upstream();
   report(status_);
   if (!client_.destination) {

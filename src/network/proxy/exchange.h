@@ -93,6 +93,7 @@ class Exchange final : public UpstreamHandler, public Disposable {
   void pass_on_end_of_input();
   void check_silence(Instant now);
   void release_upstream();
+  void judge_instance(bool has_failed);
   names::calls::Pair pair(names::calls::Kind kind) const;
   void report(int status);
   void conclude();
@@ -108,6 +109,8 @@ class Exchange final : public UpstreamHandler, public Disposable {
   std::unique_ptr<Dialer> dialer_;
   Upstream* upstream_ = nullptr;
   std::string instance_;
+  names::core::Outliers::Pending pending_;  // until the head of the response
+  Instant sent_at_;                         // the whole request
   std::uint64_t trial_ = 0;
   Bytes body_;  // from its start, until it is sent and cannot be needed again
   std::optional<http::Headers> trailers_;  // nullopt: the body has not ended

@@ -54,11 +54,19 @@ class Router {
   virtual void on_finished(const FinishedRequest& finished) = 0;
 };
 
+// A response that has changed what the Balancer holds of its instance.
+struct Outcome {
+  std::string app;
+  std::string instance;
+  bool is_bad = false;
+};
+
 // The pointers are borrowed.
 struct Options {
   names::calls::Sink* reports = nullptr;  // for the schedulers
   Router* router = nullptr;
   Limits limits = {};
+  std::function<void(const Outcome&)> on_outcome = {};  // for the proxies of other threads
 };
 
 class ClientConnection;

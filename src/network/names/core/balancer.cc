@@ -1,6 +1,7 @@
 #include "network/names/core/balancer.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "network/names/core/turns.h"
 
@@ -52,13 +53,39 @@ const Instance* Balancer::next(const Row* row, std::size_t port, const std::set<
     prefer(&candidates_, [&](const Instance* one) { return !is_ejected(one->id, now); });
   }
   if (!zone_.empty()) {
+    of_all_zones_ = candidates_;
     prefer(&candidates_, [this](const Instance* one) { return one->zone == zone_; });
   }
-  const Instance* chosen = candidates_[by_weight(candidates_, turns_[row->app.name][port]++)];
+  const Instance* chosen =
+      least_busy(*row, *candidates_[by_weight(candidates_, turns_[row->app.name][port]++)], now);
   if (const auto it = ejected_.find(chosen->id); it != ejected_.end() && now >= it->second.until) {
     it->second.on_trial_until = now + ejection_trial_time;
   }
   return chosen;
+}
+
+const Instance* Balancer::least_busy(const Row& row, const Instance& due, Instant now) {
+  const Outliers::Load own = outliers_.load_of(row, due.id, now);
+  if (!own.is_ejected && own.pending == 0) {
+    return &due;
+  }
+  const auto& all = own.is_ejected && !zone_.empty() ? of_all_zones_ : candidates_;
+  const Instance* best = &due;
+  // One that fails is quick and so never busy, but must not attract the others' requests.
+  auto least = std::tuple(own.is_ejected, false, false, own.pending);
+  const std::uint64_t first = diversions_++;
+  // A few suffice, and keep a choice among hundreds cheap.
+  for (std::size_t i = 0; i < all.size() && (i < 8 || std::get<0>(least)); ++i) {
+    const Instance* other = all[(first + i) % all.size()];
+    const Outliers::Load load = outliers_.load_of(row, other->id, now);
+    const bool is_remote = due.zone == zone_ && !zone_.empty() && other->zone != zone_;
+    const auto rank = std::tuple(load.is_ejected, load.is_failing, is_remote, load.pending);
+    if (other->trial == due.trial && other->weight == due.weight && rank < least) {
+      least = rank;
+      best = other;
+    }
+  }
+  return best;
 }
 
 bool Balancer::is_ejected(const std::string& id, Instant now) const {

@@ -1,5 +1,6 @@
 // Chooses the instance for the next request or connection, for the ingress and for virtual IPs:
-// weighted round robin over the ready instances, in the local zone while it has any.
+// weighted round robin over the ready instances, in the local zone while it has any. If requests
+// wait at the chosen one, or it is an outlier, the least busy of its version takes its turn.
 //
 // An instance that fails is ejected, unless no other is left. When that time is over, one call at a
 // time tries it; each further failure ejects it for longer, and one success restores it.
@@ -17,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "network/names/core/outliers.h"
 #include "network/names/core/table.h"
 #include "platform/base/instant.h"
 
@@ -44,7 +46,11 @@ class Balancer {
   void restore(const std::string& id) { ejected_.erase(id); }
   bool is_ejected(const std::string& id, Instant now) const;
   // The app no longer exists.
-  void forget(const std::string& app) { turns_.erase(app); }
+  void forget(const std::string& app) {
+    turns_.erase(app);
+    outliers_.forget(app);
+  }
+  Outliers& outliers() { return outliers_; }
 
  private:
   struct Ejection {
@@ -54,6 +60,11 @@ class Balancer {
     Instant on_trial_until;  // one call is trying it
   };
 
+  const Instance* least_busy(const Row& row, const Instance& due, Instant now);
+
+  Outliers outliers_;
+  std::uint64_t diversions_ = 0;
+  std::vector<const Instance*> of_all_zones_;  // reused by next()
   std::string zone_;
   std::map<std::string, std::map<std::size_t, std::uint64_t>> turns_;  // by app and port
   std::map<std::string, Ejection> ejected_;                            // by id

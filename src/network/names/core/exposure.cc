@@ -275,6 +275,10 @@ class LabelReader {
             "needs "
             "mTLS: name a plaintext port by ingress.port");
       }
+    } else if (name == "discovery.eject") {
+      if (!is_one_of(value, {"on", "off"})) {
+        warn("label discovery.eject has no effect: its value must be on or off");
+      }
     } else if (name == "discovery.balance") {
       if (!is_one_of(value, {"request", "connection"})) {
         warn("label discovery.balance has no effect: its value must be request or connection");
