@@ -67,13 +67,9 @@ void Round::add_nodes(const placement::Occupancy& occupancy, const Machines& mac
     const placement::Occupancy::Tasks& tasks = occupancy.tasks_on(node.id);
     node.next_port = machines.next_port(node.id);
     if (node.next_port == 0) {
-      // The leader before may just have taken ports back: who goes on behind those in use lets them
-      // rest, too.
-      for (const auto& [task, ports] : tasks) {
-        for (const std::uint32_t port : ports) {
-          node.next_port = std::max(node.next_port, port + 1);
-        }
-      }
+      // Proxies may still send requests to the ports of the last leader's tasks, even of ended
+      // ones.
+      node.next_port = occupancy.last_dynamic_port(node.id) + 1;
     }
     nodes.add(node, tasks.size());
     if (rooms[i].is_gone) {

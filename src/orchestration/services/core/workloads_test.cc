@@ -580,6 +580,23 @@ TEST_F(Workloads, a_port_that_an_app_names_is_the_last_dynamic_port) {
   EXPECT_EQ(launches_["any"].back().ports.at(0), 31000U);
 }
 
+TEST_F(Workloads, after_a_power_cut_no_app_gets_the_port_that_another_had) {
+  agents_.erase("a2");
+  agents_.erase("a3");
+  for (App one : {app("shop"), app("pay")}) {
+    one.ports.emplace_back();
+    deploy({one});
+    pass(1);
+  }
+  tasks_.clear();
+  fail_over();
+  pass(10);
+  for (const char* name : {"shop", "pay"}) {
+    ASSERT_EQ(launches_[name].size(), 2U);
+    EXPECT_GT(launches_[name].back().ports.at(0), 31001U);
+  }
+}
+
 TEST_F(Workloads, a_volume_takes_the_smallest_disk_that_suits_it) {
   Offer& agent = agents_["a2"];
   agent.may_reserve = true;

@@ -37,6 +37,12 @@ void Occupancy::add(const std::string& task, const std::string& agent_id, const 
                     const std::vector<HostPort>& requested) {
   agents_[agent_id][task] = ports;
   changed_[agent_id] = ++revision_;
+  for (std::size_t i = 0; i < ports.size(); ++i) {
+    if (i >= requested.size() || requested[i].number == 0) {
+      std::uint32_t& last = last_ports_[agent_id];
+      last = std::max(last, ports[i]);
+    }
+  }
   for (const HostPort& port : requested) {
     if (port.published && port.number != 0) {
       hosts_[host][task].push_back(port);
@@ -56,6 +62,11 @@ const Occupancy::Tasks& Occupancy::tasks_on(const std::string& agent_id) const {
   static const Tasks none;
   const auto found = agents_.find(agent_id);
   return found == agents_.end() ? none : found->second;
+}
+
+std::uint32_t Occupancy::last_dynamic_port(const std::string& agent_id) const {
+  const auto found = last_ports_.find(agent_id);
+  return found == last_ports_.end() ? 0 : found->second;
 }
 
 bool Occupancy::is_free(const HostPort& port, const std::string& agent_id,

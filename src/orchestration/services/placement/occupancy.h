@@ -27,6 +27,8 @@ class Occupancy {
   bool remove(const std::string& task, const std::string& agent_id, const std::string& host);
 
   const Tasks& tasks_on(const std::string& agent_id) const;
+  // The highest that a task has got without naming it, even one that has ended; 0: none.
+  std::uint32_t last_dynamic_port(const std::string& agent_id) const;
   // Of a published port. Several agents may share a host.
   bool is_free(const HostPort& port, const std::string& agent_id, const std::string& host) const;
   // A copy of all that is_free() needs to know about this agent.
@@ -42,7 +44,8 @@ class Occupancy {
 
   std::map<std::string, Tasks> agents_;
   std::map<std::string, Published> hosts_;
-  std::map<std::string, std::uint64_t> changed_;  // the last revision, by agent
+  std::map<std::string, std::uint64_t> changed_;     // the last revision, by agent
+  std::map<std::string, std::uint32_t> last_ports_;  // by agent
   std::uint64_t revision_ = 0;
 };
 
