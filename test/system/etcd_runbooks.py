@@ -4,6 +4,7 @@
     etcd_runbooks.py --synod PROGRAM [--only NAME,...]
 """
 import json
+import pathlib
 import select
 import socket
 import ssl
@@ -24,6 +25,31 @@ def maintenance_calls_take_urls_as_endpoints(cluster):
     cluster.start([1])
     for command in ('endpoint status', 'endpoint hashkv', 'defrag'):
         assert cluster.url(1) in cluster.etcdctl(1, *command.split(), '--cluster')
+
+
+def the_survivor_of_a_lost_quorum_is_saved_and_continues(cluster):
+    cluster.start([1, 2, 3])
+    cluster.gateway(2).put('key', 'precious')
+    for n in 1, 3:
+        cluster.kill(n)
+    cluster.etcdctl(2, 'snapshot', 'save', f'{cluster.directory}/saved')
+    assert b'precious' in pathlib.Path(cluster.directory, 'saved').read_bytes()
+    revisions = []
+    for _ in range(2):
+        cluster.kill(2)
+        cluster.launch(2, *cluster.flags(2, [1, 2, 3]), '--force-new-cluster')
+        cluster.wait(2)
+        assert cluster.gateway(2).get('key') == 'precious'
+        revisions.append(cluster.gateway(2).put('other', 'x'))
+    assert revisions[1] == revisions[0] + 1, 'a flag that stays must not recover again'
+
+
+def a_majority_starts_a_cluster_on_request(cluster):
+    pathlib.Path(cluster.directory, 'm1').mkdir()
+    pathlib.Path(cluster.directory, 'm1/initialize').touch()
+    for n in 1, 2:
+        cluster.launch(n, *cluster.flags(n, [1, 2, 3]))
+    cluster.wait(1, 2)
 
 
 def enable_authentication(cluster, n):
@@ -233,6 +259,8 @@ if __name__ == '__main__':
     options = parse_options()
     run_checks(options, options.synod, *each_with_a_cluster(
         maintenance_calls_take_urls_as_endpoints,
+        the_survivor_of_a_lost_quorum_is_saved_and_continues,
+        a_majority_starts_a_cluster_on_request,
         a_token_lives_while_it_is_used,
         systemd_is_notified_once_there_is_a_quorum,
         an_import_drops_a_permission_that_covers_no_key,

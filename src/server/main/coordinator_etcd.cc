@@ -12,6 +12,7 @@
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/etcd/flag_table.h"
+#include "server/etcd/forced_cluster.h"
 #include "server/etcd/identity.h"
 #include "server/etcd/translation.h"
 #include "server/main/coordinator.h"
@@ -77,6 +78,7 @@ Result<int> run_etcd_member(EtcdSettings& settings) {
   const std::string server_keys = etcd_server_keys(settings);
   EtcdPeers initial = initial_etcd_peers(settings);
   CoordinatorRun run{settings.directory() + "/etcd.zoo.cfg"};
+  const bool is_forced = settings.is_on("force-new-cluster");
   run.log_level = etcd_log_level(settings);
   print_etcd_lines("warning", settings.warnings);
   if (!settings.problems.empty()) {
@@ -89,6 +91,9 @@ Result<int> run_etcd_member(EtcdSettings& settings) {
       follow_member_directory(*disk, settings.directory(), initial, settings.warnings);
   print_etcd_lines("warning", settings.warnings);
   SYNOD_TRY(followed);
+  if (is_forced) {
+    SYNOD_TRY(force_new_cluster(own_path(), absolute_path(settings.directory())));
+  }
   const Result<EtcdPeers> peers = settle_etcd_peers(*disk, settings, std::move(initial));
   print_etcd_lines("warning", settings.warnings);
   if (!peers.ok()) {

@@ -142,8 +142,9 @@ class Service::Parts {
       return call.fail(is_draining_ ? keyspace::Failure::stopped : keyspace::Failure::no_leader);
     }
     const keyspace::Failure unknown = check_caller(arrival, is_current);
-    const bool needs_no_quorum =
-        method == etcdwire::MethodId::status || method == etcdwire::MethodId::health;
+    const bool needs_no_quorum = method == etcdwire::MethodId::status ||
+                                 method == etcdwire::MethodId::health ||
+                                 method == etcdwire::MethodId::snapshot;
     if (unknown == keyspace::Failure::none && (context_.edge.has_caught_up() || needs_no_quorum)) {
       return call.method().streams_requests() ? open_stream(arrival) : serve_unary(arrival);
     }

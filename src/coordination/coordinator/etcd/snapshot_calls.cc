@@ -17,7 +17,17 @@ class SnapshotStream final : public OpenCall {
 
   void start() {
     context_.edge.barrier(scope_.wrap([this](keyspace::Failure failure) {
-      failure != keyspace::Failure::none ? call().fail(failure) : await_room();
+      if (failure == keyspace::Failure::none) {
+        return await_room();
+      }
+      // Runbooks save the survivor of a lost quorum. An empty member's file must not pass for that.
+      if (context_.edge.read(
+              [](const keyspace::Store& store) { return store.history().revision(); }) <= 1) {
+        return call().fail(failure);
+      }
+      context_.edge.lane().log().warning("etcd",
+                                         "a snapshot without a quorum may lack the last writes");
+      await_room();
     }));
   }
 
