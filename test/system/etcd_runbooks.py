@@ -52,6 +52,14 @@ def a_majority_starts_a_cluster_on_request(cluster):
     cluster.wait(1, 2)
 
 
+def probes_and_older_paths_work(cluster):
+    cluster.start([1])
+    assert '[+]linearizable_read ok' in str(cluster.gateway(1).page('/readyz?verbose')[1])
+    assert 'etcd_server_proposals_committed_total' in str(cluster.gateway(1).page('/metrics')[1])
+    subprocess.run(['curl', '-fsS', '--noproxy', '*', '-d', '{}', f'{cluster.url(1)}/v3beta/kv/lease/leases'],
+                   check=True, stdout=subprocess.DEVNULL)
+
+
 def enable_authentication(cluster, n):
     for command in ('user add root:secret', 'role add root', 'user grant-role root root', 'auth enable'):
         cluster.etcdctl(n, *command.split())
@@ -261,6 +269,7 @@ if __name__ == '__main__':
         maintenance_calls_take_urls_as_endpoints,
         the_survivor_of_a_lost_quorum_is_saved_and_continues,
         a_majority_starts_a_cluster_on_request,
+        probes_and_older_paths_work,
         a_token_lives_while_it_is_used,
         systemd_is_notified_once_there_is_a_quorum,
         an_import_drops_a_permission_that_covers_no_key,

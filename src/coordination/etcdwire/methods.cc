@@ -94,12 +94,12 @@ const Method* find_grpc_method(std::string_view path) {
 }
 
 const Method* find_gateway_method(std::string_view path) {
-  if (path.starts_with("/v3/kv/lease/")) {  // their older paths
-    path.remove_prefix(std::string_view("/v3/kv/").size());
-  } else if (path.starts_with("/v3/") || path.starts_with("/v3beta/")) {
-    path.remove_prefix(path.find('/', 1) + 1);
-  } else {
+  if (!path.starts_with("/v3/") && !path.starts_with("/v3beta/")) {
     return nullptr;
+  }
+  path.remove_prefix(path.find('/', 1) + 1);
+  if (path.starts_with("kv/lease/")) {  // their older paths
+    path.remove_prefix(path.find('/') + 1);
   }
   for (const Method& method : method_table) {
     if (!path.empty() && method.gateway_path == path) {

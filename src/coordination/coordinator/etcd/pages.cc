@@ -98,6 +98,8 @@ std::string metrics_text(const Context& context) {
   out.gauge("etcd_server_is_learner").add(view.observes ? 1 : 0);
   out.counter("etcd_server_leader_changes_seen_total").add(context.edge.leaders_seen());
   out.gauge("etcd_server_proposals_applied_total", "Slots of the log.").add(view.applied.value());
+  out.gauge("etcd_server_proposals_committed_total", "The same: slots count once they are applied.")
+      .add(view.applied.value());
   out.gauge("etcd_server_proposals_pending", "Slots that are not applied yet.")
       .add(view.last.value() - std::min(view.last, view.applied).value());
   out.gauge("etcd_server_quota_backend_bytes").add(context.options.quota_bytes.value_or(0));
@@ -120,11 +122,17 @@ std::string metrics_text(const Context& context) {
   return out.take();
 }
 
-http::Response health_response(bool is_json, std::string_view trouble) {
+// `check`: what ?verbose lists; empty without that.
+http::Response health_response(bool is_json, std::string_view check, std::string_view trouble) {
   const int status = trouble.empty() ? 200 : 503;
-  return is_json ? http::json_response(status, fmt::format(R"({{"health":"{}","reason":"{}"}})",
-                                                           trouble.empty(), trouble))
-                 : http::text_response(status, fmt::format("{}\n", status == 200 ? "ok" : trouble));
+  if (is_json) {
+    return http::json_response(
+        status, fmt::format(R"({{"health":"{}","reason":"{}"}})", trouble.empty(), trouble));
+  }
+  return http::text_response(status,
+                             check.empty()   ? fmt::format("{}\n", status == 200 ? "ok" : trouble)
+                             : status == 200 ? fmt::format("[+]{} ok\nok\n", check)
+                                             : fmt::format("[-]{} failed: {}\n", check, trouble));
 }
 
 void serve_health(Context& context, const http::Request& request, http::Responder responder) {
@@ -135,17 +143,22 @@ void serve_health(Context& context, const http::Request& request, http::Responde
   const bool is_json = request.path == "/health";
   if (is_json && query("exclude") != "NOSPACE" &&
       context.edge.read([](const keyspace::Store& store) { return store.no_space(); })) {
-    return responder.respond(health_response(true, "ALARM NOSPACE"));
+    return responder.respond(health_response(true, "", "ALARM NOSPACE"));
   }
-  if (request.path == "/livez" || query("serializable") == "true") {
-    return responder.respond(health_response(is_json, ""));
+  const bool is_local = request.path == "/livez" || query("serializable") == "true";
+  const char* check = !request.query.contains("verbose") ? ""
+                      : is_local                         ? "serializable_read"
+                                                         : "linearizable_read";
+  if (is_local) {
+    return responder.respond(health_response(is_json, check, ""));
   }
   if (context.edge.lost_leader()) {
-    return responder.respond(health_response(is_json, "RAFT NO LEADER"));
+    return responder.respond(health_response(is_json, check, "RAFT NO LEADER"));
   }
-  context.edge.barrier([is_json, responder = std::move(responder)](keyspace::Failure f) mutable {
-    responder.respond(health_response(is_json, etcdwire::error_of(f).text));
-  });
+  context.edge.barrier(
+      [is_json, check, responder = std::move(responder)](keyspace::Failure f) mutable {
+        responder.respond(health_response(is_json, check, etcdwire::error_of(f).text));
+      });
 }
 
 }  // namespace
