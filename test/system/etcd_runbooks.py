@@ -60,6 +60,21 @@ def probes_and_older_paths_work(cluster):
                    check=True, stdout=subprocess.DEVNULL)
 
 
+def status_and_doctor_show_quorum_quota_and_alarm(cluster):
+    def says(code, text, *words):
+        out = subprocess.run([cluster.synod, *words], capture_output=True, text=True, timeout=60)
+        return out.returncode == code and text in out.stdout
+    cluster.start([1, 2, 3], '--quota-backend-bytes=100000')
+    eventually('health', lambda: says(0, 'Healthy', 'doctor', '--dir', f'{cluster.directory}/m1'))
+    assert says(0, 'is the leader', 'status', '--etcd', cluster.url(1))
+    refused(8, 'space exceeded', cluster.gateway(1).put, 'large', 'x' * 200000)
+    assert says(1, 'NOSPACE', 'doctor', '--etcd', cluster.url(1))
+    cluster.kill(3)
+    eventually('the loss', lambda: says(0, 'm3 is unreachable', 'status', '--etcd', cluster.url(1)))
+    cluster.kill(2)
+    eventually('no quorum', lambda: says(3, 'no quorum', 'status', '--etcd', cluster.url(1)))
+
+
 def enable_authentication(cluster, n):
     for command in ('user add root:secret', 'role add root', 'user grant-role root root', 'auth enable'):
         cluster.etcdctl(n, *command.split())
@@ -270,6 +285,7 @@ if __name__ == '__main__':
         the_survivor_of_a_lost_quorum_is_saved_and_continues,
         a_majority_starts_a_cluster_on_request,
         probes_and_older_paths_work,
+        status_and_doctor_show_quorum_quota_and_alarm,
         a_token_lives_while_it_is_used,
         systemd_is_notified_once_there_is_a_quorum,
         an_import_drops_a_permission_that_covers_no_key,

@@ -10,6 +10,7 @@
 #include "cli/client/services_client.h"
 #include "cli/client/without_quorum.h"
 #include "cli/cluster/doctor_checks.h"
+#include "cli/cluster/etcd_status.h"
 #include "platform/http/printable.h"
 #include "server/config/backup_order.h"
 #include "server/config/commands.h"
@@ -149,8 +150,13 @@ int doctor_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   Flags flags("doctor");
   add_target_flags(flags, &options);
+  std::string etcd;
+  add_etcd_flag(flags, &etcd);
   flags.footer("It changes nothing, and exits with 1 if any check fails.");
   if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (const auto exit = report_etcd("doctor", options, etcd)) {
     return *exit;
   }
   Session session;

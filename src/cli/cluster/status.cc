@@ -10,6 +10,7 @@
 #include "cli/client/notices.h"
 #include "cli/client/services_client.h"
 #include "cli/client/without_quorum.h"
+#include "cli/cluster/etcd_status.h"
 #include "cli/cluster/operation_lines.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
@@ -236,6 +237,30 @@ void print_tls(const Target& target) {
   }
 }
 
+void print_status(Session& session, const Target& target, const ClusterView& view,
+                  const Json& merged, const AppsHealth& apps) {
+  std::fputs(quorum_line(view, target).c_str(), stdout);
+  print_tls(target);
+  std::fputs(coordinator_lines(session, target).c_str(), stdout);
+  std::fputs(open_line(session, target).c_str(), stdout);
+  std::fputs(notice_lines(merged["notices"]).c_str(), stdout);
+  if (view.master_leader().empty()) {
+    return;  // coordinators alone
+  }
+  std::fputs(masters_line(view, target).c_str(), stdout);
+  std::fputs(silent_line(view, target).c_str(), stdout);
+  std::fputs(tasks_line(view, target).c_str(), stdout);
+  std::fputs((schedulers_line(view) + servers_lines(view)).c_str(), stdout);
+  print_agents(view);
+  std::fputs(apps.lines.c_str(), stdout);
+  std::fputs(operation_lines(merged["operations"]).c_str(), stdout);
+  if (view.subscribed("synod-services")) {
+    std::fputs(ingress_notices(session, target).c_str(), stdout);
+  }
+  std::fputs(key_copy_line(session, target).c_str(), stdout);
+  std::printf(" health   %s\n", std::string(merged["health"]["text"].as_string()).c_str());
+}
+
 }  // namespace
 
 int status_main(const std::vector<std::string>& arguments) {
@@ -243,8 +268,17 @@ int status_main(const std::vector<std::string>& arguments) {
   std::string path;
   Flags flags("status");
   add_target_flags(flags, &options);
+  std::string etcd;
+  add_etcd_flag(flags, &etcd);
   flags.text("q,-q=FIELD", &path, "print one value, such as leader.master.pid");
   if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (!etcd.empty() && !path.empty()) {
+    return fail("status",
+                {ErrorCode::invalid_argument, "-q does not apply to --etcd: use -o json"});
+  }
+  if (const auto exit = path.empty() ? report_etcd("status", options, etcd) : std::nullopt) {
     return *exit;
   }
   Session session;
@@ -284,26 +318,7 @@ int status_main(const std::vector<std::string>& arguments) {
     std::printf("%s\n", json::to_pretty_string(merged).c_str());
     return exit_success;
   }
-  std::fputs(quorum_line(*view, *target).c_str(), stdout);
-  print_tls(*target);
-  std::fputs(coordinator_lines(session, *target).c_str(), stdout);
-  std::fputs(open_line(session, *target).c_str(), stdout);
-  std::fputs(notice_lines(merged["notices"]).c_str(), stdout);
-  if (view->master_leader().empty()) {
-    return exit_success;  // coordinators alone
-  }
-  std::fputs(masters_line(*view, *target).c_str(), stdout);
-  std::fputs(silent_line(*view, *target).c_str(), stdout);
-  std::fputs(tasks_line(*view, *target).c_str(), stdout);
-  std::fputs((schedulers_line(*view) + servers_lines(*view)).c_str(), stdout);
-  print_agents(*view);
-  std::fputs(apps.lines.c_str(), stdout);
-  std::fputs(operation_lines(merged["operations"]).c_str(), stdout);
-  if (view->subscribed("synod-services")) {
-    std::fputs(ingress_notices(session, *target).c_str(), stdout);
-  }
-  std::fputs(key_copy_line(session, *target).c_str(), stdout);
-  std::printf(" health   %s\n", std::string(merged["health"]["text"].as_string()).c_str());
+  print_status(session, *target, *view, merged, apps);
   return exit_success;
 }
 
