@@ -26,6 +26,7 @@ struct ImportFlags {
   std::string to;
   std::string members;
   std::int64_t id = 0;
+  std::int64_t bump_revision = 0;
   bool anyway = false;
 };
 
@@ -45,6 +46,9 @@ Result<int> import_etcd(machine::Machine& machine, const ImportFlags& flags,
   }
   for (const std::string& warning : warnings) {
     std::fprintf(stderr, "warning: %s\n", warning.c_str());
+  }
+  if (flags.bump_revision > 0) {
+    (*keys)->skip_revisions(flags.bump_revision);
   }
   coordinator::Replayed replayed;
   replayed.state.exchange_keys(std::move(keys).value());
@@ -103,6 +107,9 @@ int import_main(const std::vector<std::string>& arguments) {
   flags.text("from=DIR", &options.from, "the dataDir of a stopped ZooKeeper");
   flags.text("logs=DIR", &options.logs, "its dataLogDir, if that differs");
   flags.text("etcd=FILE", &options.etcd, "instead of --from: a file of etcdctl snapshot save");
+  flags.number(
+      "bump-revision", &options.bump_revision,
+      "with --etcd: raise the revision by this much, so that clients discard their caches");
   flags.text("to=DIR", &options.to, "the coordinator dataDir to create");
   flags.number("id", &options.id, "the server ID (default: from myid)");
   flags.text("members=ID,...", &options.members,
@@ -116,6 +123,11 @@ int import_main(const std::vector<std::string>& arguments) {
   }
   if (!options.etcd.empty() && (!options.from.empty() || !options.logs.empty() || options.anyway)) {
     std::fputs("synod import: --etcd cannot be used with --from, --logs or --anyway\n", stderr);
+    return exit_usage;
+  }
+  if (options.bump_revision < 0 ||
+      options.bump_revision > (options.etcd.empty() ? 0 : std::int64_t{1} << 48)) {
+    std::fputs("synod import: --bump-revision needs --etcd, and must be 0 to 2^48\n", stderr);
     return exit_usage;
   }
   if ((options.from.empty() && options.etcd.empty()) || options.to.empty()) {

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "coordination/coordinator/journal/owner.h"
+#include "coordination/keyspace/store.h"
 #include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
@@ -101,6 +102,10 @@ void say_plan(const coordinator::Replayed& r, const std::vector<NodeId>& members
       "zxid {} (slot {}), last written {}.\n",
       r.node.value(), r.cluster.value(), counts.nodes, counts.sessions,
       zxid_text(r.state.last_zxid()), r.slot.value(), time_text(r.time));
+  if (const keyspace::Store* keys = r.state.keys()) {
+    out += fmt::format("It has {} etcd keys at revision {}.\n", keys->history().index().live(),
+                       keys->history().revision());
+  }
   if (r.last == Slot() && r.slot > Slot()) {
     out += fmt::format(
         "The LOG is missing: the state is that of the snapshot of slot {}, and every write after "
