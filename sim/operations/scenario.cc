@@ -267,7 +267,6 @@ class Run {
         ask(scheduler_port, "DELETE", "/v2/queue/" + operation.app + "/delay?exited=true");
       }
     }
-    repeat_failed_apply();
     await([this] { return unfinished() + wrong_counts() + outdated(); });
     cluster_.shorten_replacement();
     await([this] { return misplaced_voter(); });
@@ -291,20 +290,6 @@ class Run {
           fmt::format("{}.{}", operation.app, operation.parts.front().instance);
       if (volumes_.origin_of(instance) != restored_origin) {
         checker_.find("V1: " + instance + " lacks the data that was restored");
-      }
-    }
-  }
-
-  // An apply stops at an instance that fails, and one whose machine has rebooted may count so.
-  void repeat_failed_apply() {
-    if (!commands_.contains(Command::apply) || !faults_.counts().contains("reboot") ||
-        !await([this] { return unfinished(); })) {
-      return;
-    }
-    const json::Value all = ask(scheduler_port, "GET", "/synod/v1/applies");
-    for (const json::Value& one : all["applies"].items()) {
-      if (one["state"].as_string() == "failed") {
-        begin(Command::apply, "");
       }
     }
   }

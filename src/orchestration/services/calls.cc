@@ -4,6 +4,7 @@
 
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/last_line.h"
+#include "orchestration/mesos/master_extras.h"
 #include "orchestration/mesos/no_check.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
@@ -282,6 +283,9 @@ core::Update update_from(const v1::TaskStatus& status, Instant now) {
                    status.reason() == v1::TaskStatus::REASON_RECONCILIATION;
   update.drained = status.reason() == v1::TaskStatus::REASON_AGENT_DRAINING;
   update.agent_restarted = status.reason() == v1::TaskStatus::REASON_AGENT_RESTARTED;
+  for (const v1::Label& label : status.labels().labels()) {
+    update.agent_restarted |= label.key() == mesos::agent_restarted_label;
+  }
   update.probe = mesos::probe_result_of(status);
   if (update.probe == mesos::no_check_result) {
     update.probe = unchecked_probe;

@@ -1,6 +1,7 @@
 #include "orchestration/master/protocol/outgoing.h"
 
 #include "orchestration/mesos/internal.h"
+#include "orchestration/mesos/master_extras.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/splice.h"
 #include "orchestration/mesos/v1.h"
@@ -328,6 +329,9 @@ void repeat_known(const mesos::v1::TaskStatus& known, bool has_ended, mesos::v1:
   // This may reach the framework before the agent's own update, and be all that it keeps.
   if (has_ended && known.state() == out.state() && known.has_message()) {
     out.set_message(known.message());
+    if (known.reason() == mesos::v1::TaskStatus::REASON_AGENT_RESTARTED) {
+      out.mutable_labels()->add_labels()->set_key(mesos::agent_restarted_label);
+    }
   }
   if (known.has_healthy() && !out.has_healthy()) {
     out.set_healthy(known.healthy());

@@ -1,0 +1,9 @@
+// What our master tells our app scheduler beyond Mesos' messages.
+#pragma once
+
+namespace synod::mesos {
+
+// Of a status whose reason has to be REASON_RECONCILIATION, but was REASON_AGENT_RESTARTED.
+inline constexpr char agent_restarted_label[] = "synod.agent_restarted";
+
+}  // namespace synod::mesos
