@@ -6,4 +6,7 @@ namespace synod::mesos {
 // Of a status whose reason has to be REASON_RECONCILIATION, but was REASON_AGENT_RESTARTED.
 inline constexpr char agent_restarted_label[] = "synod.agent_restarted";
 
+// Of an agent in GET_AGENTS, as protobuf: it accepts no tasks. Other clients skip the field.
+inline constexpr int accepts_no_tasks_field = 1000;
+
 }  // namespace synod::mesos

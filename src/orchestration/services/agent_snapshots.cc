@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/master_extras.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/master.pb.h"
 #include "orchestration/services/calls.h"
@@ -63,6 +64,11 @@ placement::Node node_from(const ListedAgent& agent) {
   node.availability = agent.deactivated() ? placement::Availability::drained
                       : agent.active()    ? placement::Availability::active
                                           : placement::Availability::disconnected;
+  for (int i = 0; agent.active() && i < agent.unknown_fields().field_count(); ++i) {
+    if (agent.unknown_fields().field(i).number() == mesos::accepts_no_tasks_field) {
+      node.availability = placement::Availability::full;
+    }
+  }
   return node;
 }
 

@@ -4,6 +4,7 @@
 #include "orchestration/master/protocol/document_parts.h"
 #include "orchestration/master/protocol/outgoing.h"
 #include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/master_extras.h"
 #include "orchestration/translate/resources.h"
 #include "orchestration/translate/task_state.h"
 
@@ -50,6 +51,9 @@ void fill(const core::AgentView& agent, AgentMessage& out) {
   translate::append_resources(agent.total.nonrevocable(), endpoint, *info.mutable_resources());
   out.set_active(agent.state == core::AgentView::State::connected && !agent.drain);
   out.set_deactivated(agent.drain.has_value());
+  if (!agent.accepts_tasks) {
+    out.mutable_unknown_fields()->AddVarint(mesos::accepts_no_tasks_field, 1);
+  }
   out.set_version(version_text());
   out.set_pid("slave(1)@" + agent.info->ip + ":" + std::to_string(agent.info->port));
   set_time(agent.registered_at, *out.mutable_registered_time());

@@ -113,7 +113,7 @@ std::optional<Why> why_home_rejected(const Entry& entry, const core::Instance& i
     return std::nullopt;
   }
   const auto* state = std::get_if<placement::Unavailable>(&home->rejection);
-  if (state != nullptr && state->availability != placement::Availability::drained) {
+  if (state != nullptr && state->availability == placement::Availability::disconnected) {
     return why_home_unavailable(entry, instance);
   }
   const std::string move = "synod volume move " + name_of(entry, instance) + " AGENT";

@@ -78,7 +78,7 @@ struct Hold {
   std::uint32_t priority = 0;
 };
 
-enum class Availability { active, drained, disconnected };
+enum class Availability { active, drained, disconnected, full };
 
 struct Node {
   std::string id;

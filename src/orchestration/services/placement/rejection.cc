@@ -45,7 +45,9 @@ struct Sentence {
   std::string operator()(const WrongAgent&) const { return "it must run on another agent"; }
   std::string operator()(const Unavailable& why) const {
     return names() + (is_one() ? " is " : " are ") +
-           (why.availability == Availability::drained ? "drained or cordoned" : "not connected");
+           (why.availability == Availability::drained ? "drained or cordoned"
+            : why.availability == Availability::full  ? "out of disk space"
+                                                      : "not connected");
   }
   std::string operator()(const LostTaskMayRun&) const {
     return "its lost task may still run on " + names();

@@ -29,6 +29,19 @@ def notices(rig, name, fault, *words):
     advice.doctor_is_content(rig, name)
 
 
+def a_team_hears_of_a_full_disk(rig):
+    rig.apply({'id': '/shop/pin', 'cmd': 'sleep 1000', 'instances': 0, 'constraints': [['hostname', 'IS', 'h2']]})
+    faults.fill(rig, 'h2')
+    try:
+        eventually(lambda: rig.synod('status | grep "h2 accepts no tasks"'), 90)
+        rig.synod('scale shop/pin 1 --timeout 1s', user='ann', code=4)
+        eventually(lambda: rig.synod('explain shop/pin | grep "h2 is out of disk space"', user='ann'), 30)
+    finally:
+        faults.repair(rig)
+        rig.synod('delete shop/pin')
+    rig.wait_until_healthy()
+
+
 def containers_reach_each_other(rig, *nodes):
     rig.apply(*({**CONTAINER, 'id': f'/shop/{node}', 'constraints': [['hostname', 'IS', str(node)]]} for node in nodes))
     first, second = (f'exec shop/{node}.1 -- sh -c' for node in nodes)
@@ -66,6 +79,7 @@ def the_doctor_is_followed(rig, page, check):
     check('nothing is left to find', advice.doctor_is_content, rig)
     check('a wrong clock is found', notices, rig, 'clocks', faults.clock, 'h2', '60')
     check('a full disk is found', notices, rig, 'disk', faults.fill, 'h2', '97')
+    check('an app that waits for a full disk says so', a_team_hears_of_a_full_disk, rig)
     check('containers of two zones reach each other', containers_reach_each_other, rig, rig[1], rig[2])
     rig.router.addresses[5] = '10.1.0.1'
     rig.join(rig.boot(5), 'worker')
