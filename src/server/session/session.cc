@@ -466,7 +466,10 @@ Result<http::Response> ask_each(Session& session, const Target& target,
     const bool may_have_swapped = response.ok() && response->status != 307 &&
                                   request.method == "POST" &&
                                   request.target.starts_with("/synod/v1/secrets/");
-    if ((is_unknown && request.method != "GET") || may_have_swapped) {
+    // These join the operation that the first request has begun.
+    const bool is_repeatable = request.method == "GET" || request.target == "/synod/v1/drains" ||
+                               request.target == "/synod/v1/upgrade";
+    if ((is_unknown && !is_repeatable) || may_have_swapped) {
       last.code = ErrorCode::timed_out;
       last.message += "; the request may still have taken effect";
       return last;
