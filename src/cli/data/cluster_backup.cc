@@ -568,6 +568,11 @@ int cluster_main(const std::vector<std::string>& arguments) {
                               fmt::format("--{} does not apply to {}", flag, words.front())});
     }
   }
+  if (const std::size_t end = given.file.find("://");
+      end != std::string::npos && ::access(given.file.substr(0, end + 1).c_str(), F_OK) != 0) {
+    return fail("cluster", {ErrorCode::unsupported,
+                            "URLs are not supported: name a local file, and copy that"});
+  }
   if (given.keep < 0) {
     return fail("cluster", {ErrorCode::invalid_argument, "--keep must be positive"});
   }
