@@ -215,10 +215,30 @@ Status run_in_cluster(TlsFlags flags) {
     SYNOD_TRY(cluster.fetch_revocations());
     return renew_files(flags);
   }
+  if (verb == "client") {
+    for (auto name = std::next(flags.words.begin()); name != flags.words.end(); ++name) {
+      SYNOD_TRY(check_name(*name));
+      SYNOD_TRY(cluster.issue_user(*name));
+    }
+    return {};
+  }
+  if (verb == "add-name" || verb == "remove-name") {
+    return cluster.change_name(verb == "add-name" ? "add_name" : "remove_name", flags.words[1]);
+  }
   if (verb == "revoke") {
     return cluster.revoke(flags.words[1]);
   }
   return verb == "auto" ? cluster.automate() : cluster.list();
+}
+
+// Without the CA's key, those of this machine's cluster or of the last login do.
+bool do_masters_sign(const TlsFlags& flags) {
+  if (std::filesystem::exists(flags.directory + "/authority.key")) {
+    return false;
+  }
+  Session session;
+  const auto target = find_target(session, flags.target);
+  return target.ok() && !target->tls.empty();
 }
 
 void declare_tls_flags(Flags& flags, TlsFlags* tls) {
@@ -232,13 +252,14 @@ void declare_tls_flags(Flags& flags, TlsFlags* tls) {
   flags.toggle("finish", &tls->finish,
                "rotate: the second step, after which the old CA is rejected");
   flags.toggle("force", &tls->force,
-               "renew, revoke, rotate: renew a revoked name, or risk locking a running server out");
+               "client, renew, revoke, rotate: replace a file, renew a revoked name, or risk "
+               "locking a running server out");
   flags.text("master=ADDRESS", &tls->target.master,
-             "ls, renew, auto, revoke, rotate: a master (default, except for renew: this machine's "
+             "all but init: a master (default, except for renew: this machine's "
              "cluster, or SYNOD_DIR)");
-  flags.text("zk=URL", &tls->target.zk, "ls, renew, auto, revoke, rotate: the coordinators");
+  flags.text("zk=URL", &tls->target.zk, "all but init: the coordinators");
   flags.text("tls=FILE", &tls->target.tls,
-             "ls, renew, auto, revoke, rotate: your certificate (default: SYNOD_TLS, then "
+             "all but init: your certificate (default: SYNOD_TLS, then "
              "DIR/client.pem)");
   flags.text("output=text|json", &tls->target.output, "ls: the output format");
 }
@@ -258,12 +279,15 @@ int tls_main(const std::vector<std::string>& arguments) {
   }
   const std::string& verb = tls.words.front();
   const bool names_cluster = !tls.target.master.empty() || !tls.target.zk.empty();
-  const bool is_offline = verb == "init" || verb == "client" || (verb == "renew" && !names_cluster);
+  const bool is_offline =
+      verb == "init" ||
+      (!names_cluster && (verb == "renew" || (verb == "client" && !do_masters_sign(tls))));
   for (const auto& [flag, applies] :
-       {std::pair{"days", is_offline || verb == "renew" || verb == "rotate"},
+       {std::pair{"days", is_offline || verb == "client" || verb == "renew" || verb == "rotate"},
         {"lifetime", verb == "auto"},
         {"finish", verb == "rotate"},
-        {"force", verb == "renew" || verb == "revoke" || verb == "rotate"},
+        {"force", verb == "renew" || verb == "revoke" || verb == "rotate" ||
+                      (verb == "client" && !is_offline)},
         {"master", !is_offline},
         {"zk", !is_offline},
         {"tls", !is_offline},
@@ -279,7 +303,7 @@ int tls_main(const std::vector<std::string>& arguments) {
     return listed.ok() ? exit_success : refuse(listed.error());
   }
   // As in other commands, --dir may also be the directory of a cluster.
-  if (!is_offline && !has_authority && flags.given().contains("dir")) {
+  if (!is_offline && verb != "client" && !has_authority && flags.given().contains("dir")) {
     tls.target.directory = tls.directory;
     tls.directory += "/tls";
   }

@@ -128,6 +128,9 @@ Status ClusterCertificates::list() {
     rows.push(node);
   }
   print_certificates(rows, session_.lane().wall());
+  for (const json::Value& name : state["cluster_names"].items()) {
+    std::printf("cluster name: %s\n", http::printable(name.as_string()).c_str());
+  }
   for (const auto& [name, second] : state["revoked"].members()) {
     std::printf("revoked: %s, if issued by %s\n", http::printable(name).c_str(),
                 text::utc_seconds(WallTime{second.as_int() * 1000}).c_str());
@@ -148,7 +151,8 @@ Status ClusterCertificates::await(const Confirmation& wanted) {
     for (const json::Value& agent : agents) {
       const json::Value& node = node_at(state, agent);
       const bool has_it = node["revision"].as_int() >= wanted.revision &&
-                          (!wanted.renewed || node["issuer"] == state["issuer"]);
+                          (!wanted.renewed || node["issuer"] == state["issuer"]) &&
+                          !(wanted.named && node["renewal_due"].as_bool());
       const bool counts = is_running(agent) || (wanted.by_all && !is_unreachable(agent) &&
                                                 agent["state"].as_string() != "gone");
       if (!has_it && counts && agent["address"].as_string() != wanted.except) {
@@ -201,6 +205,57 @@ Status ClusterCertificates::automate() {
       "that: keep it off the cluster's machines\n",
       age_in_words(state["lifetime_s"].as_int() * 1000).c_str(),
       short_path(files_.path("authority.key")).c_str());
+  return {};
+}
+
+Status ClusterCertificates::change_name(const char* change, const std::string& name) {
+  SYNOD_TRY_ASSIGN(const json::Value state, ask());
+  if (state.find("cluster_names") == nullptr) {
+    return Error{ErrorCode::unsupported, "the leading master runs an earlier release"};
+  }
+  SYNOD_TRY_ASSIGN(const json::Value answer, ask(json::Value::object({{change, name}})));
+  SYNOD_TRY(await({.revision = answer["revision"].as_int(), .named = true}));
+  std::puts(" all running control plane nodes have their new certificates");
+  return {};
+}
+
+Status ClusterCertificates::issue_user(const std::string& name) {
+  const std::string file = files_.path(name + ".pem");
+  if (std::filesystem::exists(file) && !machine::is_client_only(read_content(file).value_or(""))) {
+    return Error{ErrorCode::invalid_argument,
+                 file + " is no user certificate: choose another name"};
+  }
+  if (std::filesystem::exists(file) && !flags_.force) {
+    std::printf("kept  %s   (--force replaces it)\n", file.c_str());
+    return {};
+  }
+  SYNOD_TRY_ASSIGN(const machine::KeyPair pair, machine::make_key());
+  const auto answer = ask_rights(session_, target_, "POST", "/synod/v1/tls/users",
+                                 json::Value::object({{"name", name},
+                                                      {"public_key", pair.public_key},
+                                                      {"days", flags_.days},
+                                                      {"force", flags_.force}}));
+  if (!answer.ok()) {
+    return answer.error().code != ErrorCode::not_found
+               ? answer.error()
+               : Error{ErrorCode::unsupported, "the leading master runs an earlier release"};
+  }
+  const std::string issued((*answer)["certificates"].as_string());
+  const auto chain = machine::certificates_in(issued);
+  if (chain.size() < 2) {
+    return Error{ErrorCode::malformed, "the master has sent no certificate"};
+  }
+  SYNOD_TRY_ASSIGN(const std::string password, machine::make_password());
+  SYNOD_TRY_ASSIGN(const std::string bundle, machine::pkcs12_of({issued, pair.key}, chain[1].pem,
+                                                                "Synod: " + name, password));
+  const std::string p12 = files_.path(name + ".p12");
+  SYNOD_TRY(write_secret(p12 + ".password", password));
+  for (const auto& [path, content] : {std::pair{p12, bundle}, {file, pair.key + issued}}) {
+    SYNOD_TRY(std::filesystem::exists(path) ? replace_private_file(path, content)
+                                            : write_new_file(path, content));
+  }
+  std::printf("made  %s\nmade  %s   (for browsers; %s)\n", file.c_str(), p12.c_str(),
+              browser_password_in_words(p12).c_str());
   return {};
 }
 

@@ -1,4 +1,4 @@
-// The verbs of `synod tls` that speak to the masters: ls, auto, revoke and rotate.
+// The verbs of `synod tls` that speak to the masters: all but init.
 //
 // Source   docs/tls.md, docs/formats/cluster-ca.md.
 // Threads  The main thread only.
@@ -37,6 +37,10 @@ class ClusterCertificates {
   // Every verb also does this: it copies the cluster's revocations to the CA's directory.
   Status fetch_revocations();
   Status automate();
+  // `change`: add_name or remove_name.
+  Status change_name(const char* change, const std::string& name);
+  // NAME.pem and NAME.p12, signed by the masters. The key never leaves this machine.
+  Status issue_user(const std::string& name);
   Status revoke(const std::string& name);
   Status begin_rotation();
   Status finish_rotation();
@@ -47,6 +51,7 @@ class ClusterCertificates {
     std::int64_t revision = 0;
     bool by_all = false;      // also by those that are down
     bool renewed = false;     // each has a certificate of the current intermediate
+    bool named = false;       // each has the names that it should have
     std::string except = {};  // the address of one that cannot
   };
 
