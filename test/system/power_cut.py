@@ -16,8 +16,10 @@ def test(rig, check):
     rig.up(control=1)
     node = rig[1]
     rig.laptop.write('/root/compose.yaml', json.dumps({'name': 'site', 'volumes': {'data': {}}, 'services': {
-        'db': {**SERVICE, 'volumes': ['data:/seed']}, 'web': {**SERVICE, 'depends_on': ['db']}}}))
+        'db': {**SERVICE, 'volumes': ['data:/seed']}, 'once': {**SERVICE, 'restart': 'no'},
+        'web': {**SERVICE, 'depends_on': ['db']}}}))
     rig.synod('compose up -d')
+    rig.synod('compose run -d --no-deps web')
     inside('web', 'echo own | dd of=/own conv=fsync')
     # Last, because a pull flushes the whole file system.
     sums = node.shell('synod tls init h1 --dir tls >/dev/null; sha256sum tls/*')
@@ -30,6 +32,7 @@ def test(rig, check):
         eventually(lambda: inside(service, 'true'))
     check("a volume has the image's files", inside, 'db', 'grep "of the image" /seed/file')
     check('a container has its own file', inside, 'web', 'grep own /own')
+    check('what never restarts has run once', rig.synod, 'compose ps -a | grep -c Exited | grep -x 2')
 
 
 if __name__ == '__main__':

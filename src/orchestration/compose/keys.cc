@@ -301,7 +301,7 @@ constexpr Key rows[] = {
     {"volumes.*", section},
     {"volumes.*.driver", text, honored, "`local`."},
     {"volumes.*.driver_opts", pairs, honored,
-     "Only `o: bind` with a `device`, which is a bind mount."},
+     "`o: bind` with a `device` is a bind mount. `type: tmpfs` starts empty, for one container."},
     {"volumes.*.external", boolean, honored,
      "Not prefixed, and not removed by `down -v`. Created, with a warning, if it is missing."},
     {"volumes.*.labels", opaque, ignored},

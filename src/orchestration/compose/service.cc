@@ -18,6 +18,9 @@ Node with_full_source(const Project& project, Node mount) {
   if (options["o"].text == "bind" && !options["device"].text.empty()) {
     mount.set("type", "bind");
     mount.set("source", options["device"].text);
+  } else if (options["type"].text == "tmpfs") {
+    mount.set("type", "tmpfs");
+    mount.member("tmpfs").set("o", options["o"].text);
   } else {
     mount.set("source", volume["name"].text);
   }

@@ -61,6 +61,18 @@ void add_volume(const Node& mount, Draft* draft) {
   }
 }
 
+std::int64_t containers_that_mount(const Project& project, const std::string& volume) {
+  std::int64_t count = 0;
+  for (const Node& service : project.model["services"].children) {
+    for (const Node& mount : mounts_of(project, service)) {
+      if (mount["source"].text == volume && service["labels"][oneoff_label].is_null()) {
+        count += std::clamp<std::int64_t>(replicas_of(service), 0, 2);
+      }
+    }
+  }
+  return count;
+}
+
 void add_tmpfs(const Node& mount, Draft* draft) {
   const Node& options = mount["tmpfs"];
   std::string value = mount["target"].text + (is_true(mount["read_only"]) ? ":ro" : ":rw");
@@ -69,6 +81,13 @@ void add_tmpfs(const Node& mount, Draft* draft) {
   }
   if (!options["mode"].is_null()) {
     value += fmt::format(",mode={:o}", number_or(options["mode"], 0));
+  }
+  if (const Node* of_volume = options.find("o")) {
+    value += ",exec" + (of_volume->text.empty() ? "" : "," + of_volume->text);
+    if (containers_that_mount(draft->project, mount["source"].text) > 1) {
+      draft->reject(mount, "volumes",
+                    "several containers cannot share a tmpfs volume; remove its driver_opts");
+    }
   }
   draft->parameter("tmpfs", value);
 }

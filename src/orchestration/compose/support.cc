@@ -50,10 +50,11 @@ void judge_resources(const Node& model, Verdicts* verdicts) {
       verdicts->reject(volume["driver"], "volumes." + volume.key + ".driver", "must be local");
     }
     const Node& options = volume["driver_opts"];
-    if (!options.children.empty() &&
+    if (!options.children.empty() && options["type"].text != "tmpfs" &&
         (options["o"].text != "bind" || options["device"].text.empty())) {
       verdicts->reject(options, "volumes." + volume.key + ".driver_opts",
-                       "only `o: bind` with a device is supported; mount other file systems on "
+                       "only `type: tmpfs`, and `o: bind` with a device, are supported; mount "
+                       "other file systems on "
                        "the node, and bind them");
     }
   }

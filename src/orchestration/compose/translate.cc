@@ -3,29 +3,12 @@
 #include <fmt/format.h>
 
 #include "orchestration/compose/checks.h"
+#include "orchestration/compose/deployed/containers.h"
 #include "orchestration/compose/draft.h"
 #include "orchestration/compose/service.h"
-#include "platform/base/checksum.h"
 
 namespace synod::compose {
 namespace {
-
-// As under Docker, a restart keeps the container's files, and a changed service starts afresh.
-void keep_writable_layer(Draft* draft) {
-  const auto created = draft->site.created.find(draft->service.key);
-  if (created == draft->site.created.end() || draft->site.is_stack) {
-    return;
-  }
-  draft->labels.set(created_label, created->second);
-  const Json definition = Json::array()
-                              .push(Json(draft->app).set("instances", 0))
-                              .push(draft->labels)
-                              .push(draft->container)
-                              .push(draft->docker)
-                              .push(draft->parameters);
-  draft->parameter("label", fmt::format("synod.layer={}-{:08x}", created->second,
-                                        crc32c(0, json::to_string(definition))));
-}
 
 Json finished_app(Draft* draft) {
   const Node& service = draft->service;
@@ -43,7 +26,7 @@ Json finished_app(Draft* draft) {
   add_networking(draft);
   add_lifecycle(draft);
   add_scheduling(draft);
-  keep_writable_layer(draft);
+  add_container_identity(draft);
   if (const auto reruns = draft->site.reruns.find(service.key);
       reruns != draft->site.reruns.end()) {
     draft->labels.set(reruns_label, std::to_string(reruns->second));

@@ -32,6 +32,10 @@ inline constexpr char created_label[] = "compose.created";
 inline constexpr char isolated_label[] = "discovery.isolated";
 // "held" or "detached", on the app of `synod compose run`.
 inline constexpr char oneoff_label[] = "compose.oneoff";
+// Of `restart: "no"`: the scheduler does not start it again after a fault of its machine.
+inline constexpr char once_label[] = "compose.once";
+// When `up --renew-anon-volumes` last gave it new ones. Their names have this number.
+inline constexpr char renewed_label[] = "compose.renewed";
 
 struct Site {
   std::string group;  // of the apps: "/shop"
@@ -45,6 +49,8 @@ struct Site {
   std::map<std::string, std::string> created = {};           // by service
   std::map<std::string, std::string> first_homes = {};       // by service, as its label has it
   bool isolates_networks = false;
+  std::map<std::string, std::string> layers = {};    // by service, the deployed key of its files
+  std::map<std::string, std::int64_t> renewed = {};  // by service
 };
 
 struct ServiceApp {

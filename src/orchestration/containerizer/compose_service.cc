@@ -64,8 +64,11 @@ void add_service_files(const Options& options, const ImageFiles& image, const Bu
   if (key != container.labels.end() && !labels.instance.empty()) {
     const std::string top =
         container.volumes_namespace.substr(container.volumes_namespace.empty() ? 0 : 1);
+    // "shop_db.1" also of "shop_db.1-r2", whose anonymous volumes were renewed.
+    const std::string instance =
+        labels.instance.substr(0, labels.instance.find('-', labels.instance.rfind('.')));
     const std::string layer =
-        provisioner_directory(options.work_dir) + "/kept/" + top + "@" + labels.instance;
+        provisioner_directory(options.work_dir) + "/kept/" + top + "@" + instance;
     // Its files have the host's IDs.
     const std::string owner = container.id_map ? "-" + container.volumes_owner : "";
     const std::string version = key->second + "-" + image.id + owner;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <limits>
 
 #include "orchestration/mesos/lease.h"
@@ -254,8 +255,13 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
     // A canary runs beside its predecessor, whatever that has.
     const bool keeps_files =
         !app.labels.contains("compose.oneoff") && (!may_overlap || app.canary.empty());
+    // Under another name it has other anonymous volumes.
+    const auto renewed = app.labels.find("compose.renewed");
     const std::string instance =
-        core::as_word(app.name) + "." + std::to_string(core::place_of(launch.index));
+        core::as_word(app.name) + "." + std::to_string(core::place_of(launch.index)) +
+        (renewed == app.labels.end()
+             ? ""
+             : "-r" + std::to_string(std::strtoull(renewed->second.c_str(), nullptr, 10)));
     mesos::add_volume_labels("/" + app.name, keeps_files ? instance : "", may_overlap, task);
   }
   if (!app.keeps_all_output && !app.labels.contains(translate::output_label)) {

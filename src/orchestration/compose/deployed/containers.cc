@@ -1,0 +1,112 @@
+#include "orchestration/compose/deployed/containers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/compose/draft.h"
+#include "orchestration/compose/scalars.h"
+#include "platform/base/checksum.h"
+
+namespace synod::compose {
+namespace {
+
+constexpr std::string_view layer_prefix = "synod.layer=";
+
+// What 0.6.0 took for a container's identity.
+Json whole_definition(const Draft& draft) {
+  return Json::array()
+      .push(Json(draft.app).set("instances", 0))
+      .push(draft.labels)
+      .push(draft.container)
+      .push(draft.docker)
+      .push(draft.parameters);
+}
+
+// Without what follows from its number of replicas, from other services, and from the contents of
+// its configs and secrets: Compose replaces no container for these.
+Json own_definition(const Draft& draft) {
+  Json app = draft.app;
+  for (const char* field : {"instances", "upgradeStrategy", "dependencies", "files"}) {
+    app.set(field, Json());
+  }
+  Json parts = Json::array().push(app).push(draft.docker).push(draft.container["volumes"]);
+  // Two containers with the same files cannot overlap, so a new config would drop requests.
+  const bool overlaps = draft.service["deploy"]["update_config"]["order"].text == "start-first";
+  for (const Json& file : draft.app["files"].items()) {
+    parts.push(overlaps ? file : file["path"]);
+  }
+  for (const auto& [name, value] : draft.labels.members()) {
+    if (!name.starts_with("discovery.") && (overlaps || name != secrets_label)) {
+      parts.push(name).push(value);
+    }
+  }
+  for (const Json& parameter : draft.parameters.items()) {
+    if (parameter["key"].as_string() != "hostname" || !draft.service["hostname"].is_null()) {
+      parts.push(parameter);
+    }
+  }
+  for (const Json& port : draft.container["portMappings"].items()) {
+    parts.push(port["containerPort"]).push(port["protocol"]).push(port["hostIp"]);
+    parts.push(port["hostPort"].as_int() + port["servicePort"].as_int());
+  }
+  for (const Node& network : draft.service["networks"].children) {
+    parts.push(fmt::format("{}:{}", network.key, fmt::join(texts_of(network["aliases"]), ",")));
+  }
+  return parts.push(draft.service["container_name"].text);
+}
+
+}  // namespace
+
+void add_container_identity(Draft* draft) {
+  const Site& site = draft->site;
+  const std::string& service = draft->service.key;
+  if (const auto renewed = site.renewed.find(service);
+      renewed != site.renewed.end() && renewed->second != 0) {
+    draft->labels.set(renewed_label, std::to_string(renewed->second));
+  }
+  const auto created = site.created.find(service);
+  if (created == site.created.end() || site.is_stack) {
+    return;
+  }
+  draft->labels.set(created_label, created->second);
+  const auto key_of = [&created](const Json& definition) {
+    return fmt::format("{}-{:08x}", created->second, crc32c(0, json::to_string(definition)));
+  };
+  std::string key = key_of(whole_definition(*draft));
+  // An unchanged service of 0.6.0 stays exactly as it is.
+  if (const auto deployed = site.layers.find(service);
+      deployed == site.layers.end() || deployed->second != key) {
+    if (const std::string& policy = draft->service["restart"].text;
+        policy == "no" || policy == "false") {
+      draft->labels.set(once_label, "true");
+    }
+    key = key_of(own_definition(*draft));
+  }
+  draft->parameter("label", std::string(layer_prefix) + key);
+}
+
+std::string layer_of(const Json& app) {
+  for (const Json& parameter : app["container"]["docker"]["parameters"].items()) {
+    if (const auto value = parameter["value"].as_string();
+        parameter["key"].as_string() == "label" && value.starts_with(layer_prefix)) {
+      return std::string(value.substr(layer_prefix.size()));
+    }
+  }
+  return "";
+}
+
+// Their names are like "shop_db.1-r1766738400000.anonymous.data-5f3a1c22".
+std::int64_t last_renewal(const std::vector<HeldVolume>& held, const std::string& owner) {
+  std::int64_t last = 0;
+  for (const HeldVolume& volume : held) {
+    const std::string instance = volume.name.substr(0, volume.name.find(".anonymous."));
+    if (const std::size_t mark = instance.find("-r", instance.rfind('.'));
+        volume.owner == owner && mark != std::string::npos) {
+      last = std::max(last, read_integer(instance.substr(mark + 2)).value_or(0));
+    }
+  }
+  return last;
+}
+
+}  // namespace synod::compose

@@ -1,0 +1,26 @@
+// What makes a service's containers the same ones, with the same files, from one version of its
+// app to the next.
+//
+// Source  docs/decisions/3160-what-a-compose-container-owns.md.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "orchestration/compose/volume_names.h"
+
+namespace synod::compose {
+
+struct Draft;
+
+// The last step of a service's translation.
+void add_container_identity(Draft* draft);
+
+// Of an app of /v2/apps; "" if its containers keep no files.
+std::string layer_of(const json::Value& app);
+
+// The `renewed_label` of the newest anonymous volumes of `owner`, "/shop:db"; 0: it had none.
+std::int64_t last_renewal(const std::vector<HeldVolume>& held, const std::string& owner);
+
+}  // namespace synod::compose
