@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Does the work of day.py and serving.py with Docker and with Synod, and compares what was observed. A difference
-must be in the manual's table, and each row of that table must be observed.
+must be in the manual's table, and each row of that table must be observed here or by random_sequences.py.
 
     oracle.py FOLDER [NAME...]      FOLDER has Compose and Traefik, and Debian's Docker unpacked in debian/
 """
@@ -19,6 +19,7 @@ from compose_rig import Hub, image_of  # noqa: E402
 from day import Engine  # noqa: E402
 from docker_machine import Dockerd, enter_machine, image_files  # noqa: E402
 from namespaces import Unavailable, run  # noqa: E402
+from sequences.differences import INTENDED  # noqa: E402
 
 
 def observe(engine: Engine, only: list[str]) -> dict[str, str]:
@@ -39,7 +40,7 @@ def compare(docker: dict[str, str], synod: dict[str, str], is_whole: bool) -> in
     for name, seen in docker.items():
         verdict = 'same ' if name not in differing else 'known' if name in documented() else 'WRONG'
         print(f'{verdict} {name}: {seen!r}' + (f', Synod {synod[name]!r}' if name in differing else ''))
-    stale = documented() - differing if is_whole else set()
+    stale = documented() - differing - set(INTENDED) if is_whole else set()
     if stale:
         print(f'the manual lists differences that were not observed: {sorted(stale)}')
     failed = len(differing - documented()) + len(stale)

@@ -1,0 +1,1 @@
+"""Random sequences of Compose commands; see random_sequences.py."""
