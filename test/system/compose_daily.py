@@ -227,9 +227,9 @@ def compose_prints_logs_and_runs_commands(d: Day) -> None:
     expect('what runs then', compose('ps', '-q'), '')
     compose('up', '-d')
     expect('both streams', sorted(compose('logs', '--since=1h', 'web').splitlines()),
-           ['web-1  | complaint', 'web-1  | hello from web'])
+           ['web-1  | complaint'] * 2 + ['web-1  | hello from web'] * 2)
     expect('the tail', compose('logs', '--tail', '1', '--no-log-prefix', 'My_DB'), 'second\n')
-    expect('one replica', compose('logs', '--index=2', 'worker'), 'worker-2  | worker-2\n')
+    expect('one replica', compose('logs', '--index=2', 'worker'), 'worker-2  | worker-2\n' * 2)
     expect('Ctrl-C of logs', compose.interrupted_at('My_DB-1  | second\n', '-f', 'compose.yaml', 'logs', '-f', 'My_DB'),
            130)
     script = 'echo $A $WORD; cat; exit 3'
@@ -286,9 +286,9 @@ def compose_prints_the_project(d: Day) -> None:
 def compose_rejects_the_rest_by_name(d: Day) -> None:
     compose = d.compose('rest')
     for words, message in (('pause web', '`pause` is not supported'), ('uo -d', 'did you mean "up"'),
-                           ('up --abort-on-container-exit', 'unknown flag --abort-on-container-exit'),
-                           ('--ansi never ps', 'unknown flag --ansi'), ('exec -d web id', '-d'),
-                           ('stop -t 1', '-t'), ('down web', 'unexpected argument "web"'),
+                           ('up --watch', 'unknown flag --watch'), ('up -d --exit-code-from web', '--detach'),
+                           ('--ansi always ps', '--ansi is auto or never'), ('exec -d web id', '-d'),
+                           ('down --rmi all', '--rmi'), ('down wbe', 'no such service: wbe'),
                            ('exec web', 'needs a service and a command'), ('logs wbe', 'no such service: wbe'),
                            ('up -d wbe', 'no such service: wbe'), ('up -d --scale web', '--scale'),
                            ('ps --format {{.ID}}', 'templates'), ('', 'a verb is required')):

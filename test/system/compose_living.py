@@ -91,6 +91,7 @@ def run_passes_signals_and_leaves_nothing(d):
     with subprocess.Popen(command, cwd=compose.directory, env=compose.env, stdout=subprocess.PIPE) as process:
         process.stdout.readline()
         process.kill()
+    wait_for('its container to end', lambda: not any('-run-' in name for name in compose.containers()), 60, 0.3)
     compose('down', '-v')
     expect('what is left', list(compose.containers('-a')), [])
 
@@ -188,6 +189,9 @@ def the_docker_socket_only_tells(d):
 
     seen = json.loads(ask('/containers/json', '-H', 'X-Synod-App: wiki/db'))
     expect('what it sees', sorted(one['Names'][0] for one in seen), ['/edge-proxy-1', '/wiki-wiki-1'])
+    for filters in '{"name":["^/wiki-wiki-1$"]}', '{"network":["wiki_back"]}':
+        found = json.loads(ask('/containers/json', '-G', '--data-urlencode', f'filters={filters}'))
+        expect(filters, [one['Names'] for one in found], [['/wiki-wiki-1']])
     inspected = ask('/containers/wiki-wiki-1/json')
     expect_in(inspected, '"traefik.enable":"true"', '"8000/tcp"')
     expect('its environment', 'swordfish' in inspected, False)

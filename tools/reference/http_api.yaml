@@ -474,7 +474,9 @@ groups:
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
       GET /synod/v1/stored-volumes: {at: {scheduler: read}, does: List volumes with their owners, query: [app]}
       DELETE /synod/v1/stored-volumes:
-        {at: {scheduler: change}, does: Delete a volume that no instance has, query: [agent_id, volume, group, dryRun]}
+        at: {scheduler: change}
+        does: Delete a volume that no instance has
+        query: [agent_id, volume, group, dryRun, forget]
       GET /synod/v1/volume-operations: {at: {scheduler: see}, does: List running and recent volume operations}
       POST /synod/v1/volume-operations:
         at: {scheduler: change}

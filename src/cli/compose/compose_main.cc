@@ -15,35 +15,32 @@ struct MissingVerb {
 
 constexpr MissingVerb missing_verbs[] = {
     {"attach", "synod attach PROJECT/SERVICE"},
+    {"bridge"},
     {"commit"},
     {"create"},
-    {"events"},
+    {"events", "synod events PROJECT/SERVICE"},
     {"export"},
     {"images", "synod compose config --images"},
     {"pause"},
-    {"port", "synod compose ps"},
     {"publish"},
     {"push"},
-    {"rm", "synod compose down"},
-    {"scale", "synod compose up -d --scale SERVICE=N"},
     {"stats", "synod top"},
     {"top", "synod top PROJECT/SERVICE"},
     {"unpause"},
-    {"version", "synod version"},
     {"volumes", "synod volume ls"},
-    {"wait"},
     {"watch"},
 };
 
 // Of the flags before the verb and those of `exec` and `run`: whether the next word is its value.
 bool is_followed_by_value(const std::string& flag) {
-  constexpr std::array<std::string_view, 17> names = {
+  constexpr std::array<std::string_view, 19> names = {
       "--file",    "--project-name", "--project-directory",
       "--profile", "--env-file",     "--group",
       "--dir",     "--zk",           "--master",
       "--tls",     "--env",          "--index",
       "--user",    "--workdir",      "--entrypoint",
-      "--volume",  "--publish"};
+      "--volume",  "--publish",      "--ansi",
+      "--progress"};
   return flag.starts_with("--") ? std::ranges::count(names, flag) != 0
                                 : flag.find_first_of("fpeuwv") == flag.size() - 1;
 }
@@ -66,8 +63,9 @@ std::string with_long_file_flag(const std::string& word) {
 
 std::unique_ptr<ComposeVerb> make_verb(const std::string& typed) {
   const VerbInfo* info = find_verb(*find_command("compose"), typed);
-  for (const auto make : {make_lifecycle_verb, make_listing_verb, make_container_verb,
-                          make_config_verb, make_run_verb, make_copy_verb}) {
+  for (const auto make :
+       {make_lifecycle_verb, make_listing_verb, make_container_verb, make_config_verb,
+        make_run_verb, make_copy_verb, make_up_verb, make_small_verb}) {
     if (auto verb = info == nullptr ? nullptr : make(first_name(info->names))) {
       return verb;
     }
@@ -76,7 +74,8 @@ std::unique_ptr<ComposeVerb> make_verb(const std::string& typed) {
 }
 
 void add_call_flags(Flags& flags, const std::string& verb, ComposeCall* call) {
-  flags.list(verb == "logs" ? "file=FILE" : "file,-f=FILE", &call->project.files,
+  const bool has_own_f = verb == "logs" || verb == "rm" || verb == "version";
+  flags.list(has_own_f ? "file=FILE" : "file,-f=FILE", &call->project.files,
              "a Compose file; may be repeated (default: COMPOSE_FILE, or the compose.yaml of this "
              "directory or one above)");
   flags.text("project-directory=DIR", &call->project.directory,
@@ -119,6 +118,10 @@ int compose_main(const std::vector<std::string>& arguments) {
   std::vector<std::string> words;
   Flags flags("compose");
   add_call_flags(flags, name, &call);
+  std::string ansi = "auto";
+  std::string progress = "auto";
+  flags.text("ansi=auto|never", &ansi, "there are no colors either way");
+  flags.text("progress=auto|plain", &progress, "progress is plain text either way");
   if (verb != nullptr) {
     verb->add_flags(flags);
   }
@@ -128,13 +131,20 @@ int compose_main(const std::vector<std::string>& arguments) {
   if (const auto exit = flags.parse(own); exit || verb == nullptr) {
     return exit == exit_success ? exit_success : exit_failed;
   }
+  if ((ansi != "auto" && ansi != "never") || (progress != "auto" && progress != "plain")) {
+    return fail("compose",
+                {ErrorCode::unsupported, "--ansi is auto or never, and --progress auto or plain"});
+  }
   call.project.services.assign(words.begin() + 1, words.end());
   const Result<int> exit = verb->run(call);
   if (!exit.ok()) {
     static_cast<void>(fail("compose", exit.error()));
     return exit_failed;
   }
-  return has_command || *exit == exit_success || *exit == exit_interrupted ? *exit : exit_failed;
+  return has_command || verb->passes_exit_code() || *exit == exit_success ||
+                 *exit == exit_interrupted
+             ? *exit
+             : exit_failed;
 }
 
 }  // namespace synod::cli

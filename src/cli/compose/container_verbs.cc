@@ -6,6 +6,7 @@
 
 #include "cli/client/services_client.h"
 #include "cli/compose/container_io.h"
+#include "cli/compose/containers/earlier_runs.h"
 #include "cli/tasks/exec.h"
 #include "cli/tasks/logs_command.h"
 #include "orchestration/compose/scalars.h"
@@ -15,7 +16,6 @@
 #include "platform/base/text/strings.h"
 
 namespace synod::cli {
-namespace {
 
 MergedLogs logs_of_services(const std::vector<DeployedService>& services, bool with_prefix) {
   MergedLogs logs{"compose", {}};
@@ -35,12 +35,13 @@ MergedLogs logs_of_services(const std::vector<DeployedService>& services, bool w
   return logs;
 }
 
+namespace {
+
 class LogsVerb final : public ComposeVerb {
  public:
   void add_flags(Flags& flags) override {
     flags.toggle("follow,-f", &follows_, "logs: stream new lines");
-    flags.text("tail,-n=N|all", &tail_,
-               "logs: only the last N lines of each stream of each container");
+    flags.text("tail,-n=N|all", &tail_, "logs: only the last N lines of each container");
     flags.toggle("timestamps,-t", &timestamps_, "logs: begin each line with its time");
     flags.text("since=DURATION|TIME", &since_, "logs: only lines since then");
     flags.number("index", &index_, "logs: only this container of one service; 0 is all");
@@ -59,6 +60,9 @@ class LogsVerb final : public ComposeVerb {
     Session session;
     SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
     MergedLogs logs = logs_of_services(project.chosen(call.project.services), !no_prefix_);
+    for (const DeployedService& one : project.chosen(call.project.services)) {
+      logs.earlier.merge(earlier_runs(session, project.target, one, index_));
+    }
     logs.follow = follows_;
     logs.tail = *tail;
     SYNOD_TRY_ASSIGN(logs.times, log_times_of(timestamps_, since_, session.lane().wall()));
@@ -166,13 +170,6 @@ class KillVerb final : public ComposeVerb {
 };
 
 }  // namespace
-
-int follow_service_logs(Session& session, const Target& target,
-                        const std::vector<DeployedService>& services, bool with_prefix) {
-  MergedLogs logs = logs_of_services(services, with_prefix);
-  logs.follow = true;
-  return print_merged_logs(session, target, logs);
-}
 
 std::unique_ptr<ComposeVerb> make_container_verb(std::string_view name) {
   if (name == "logs") {

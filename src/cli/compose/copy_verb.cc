@@ -1,14 +1,18 @@
 // `synod compose cp`. The archive is made and unpacked by the container's own `tar`, so that no
-// link in the container can lead to the machine's files.
+// link in the container can lead to the machine's files. A stopped service's volumes are reached
+// from a one-off container.
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 
 #include "cli/compose/container_io.h"
 #include "cli/nodes/join_start.h"
 #include "cli/tasks/exec.h"
+#include "orchestration/compose/scalars.h"
+#include "orchestration/compose/service.h"
 
 namespace synod::cli {
 namespace {
@@ -58,10 +62,36 @@ class ScratchDirectory {
   std::string path_;
 };
 
+Status run_here(const std::vector<std::string>& command) {
+  Session session;
+  return run_program(session, command);
+}
+
+Result<std::vector<std::string>> entries_of(const std::string& directory) {
+  Session session;
+  return session.machine().disk().list(directory);
+}
+
+bool is_in_shared_mount(const compose::Project& project, const CopyEnd& end) {
+  const std::string path = compose::absolute_in("/", end.path);
+  bool is_within = false;
+  for (const compose::Node& mount :
+       compose::mounts_of(project, project.model["services"][end.service])) {
+    const std::string target = compose::absolute_in("/", mount["target"].text);
+    const bool is_shared = !mount["source"].text.empty() && mount["type"].text != "tmpfs";
+    if (!is_shared && (compose::is_within(target, path) || compose::is_within(path, target))) {
+      return false;
+    }
+    is_within = is_within || compose::is_within(target, path);
+  }
+  return is_within;
+}
+
 class Copier {
  public:
-  Copier(Session& session, const Target& target, std::string task, bool keeps_owners)
-      : session_(session), target_(target), task_(std::move(task)), keeps_owners_(keeps_owners) {}
+  // `task` "": the service of `call` is stopped.
+  Copier(ComposeCall call, std::string task, bool keeps_owners)
+      : call_(std::move(call)), task_(std::move(task)), keeps_owners_(keeps_owners) {}
 
   // As root, like Docker, unless access control holds the caller to the container's user.
   Status prepare() {
@@ -87,10 +117,15 @@ class Copier {
     const machine::Descriptor file(::open(archive().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
     SYNOD_TRY(in_container(pack, file.get(), false));
     const std::string files = scratch_.path() + "/files";
-    SYNOD_TRY(session_.machine().disk().make_directories(files));
-    SYNOD_TRY(run_program(session_, {"tar", keeps_owners_ ? "--same-owner" : "--no-same-owner",
-                                     "--numeric-owner", "-C", files, "-xf", archive()}));
-    return run_program(session_, {"cp", "-a", "--", files + "/" + from.name(), to});
+    SYNOD_TRY(run_here({"mkdir", files}));
+    SYNOD_TRY(run_here({"tar", keeps_owners_ ? "--same-owner" : "--no-same-owner",
+                        "--numeric-owner", "-C", files, "-xf", archive()}));
+    // An existing directory keeps its owner and mode.
+    if (std::error_code ignored; from.name() == "." && std::filesystem::is_directory(to, ignored)) {
+      return run_here({"find", files, "-mindepth", "1", "-maxdepth", "1", "-exec", "cp", "-a",
+                       "--target-directory=" + to, "{}", "+"});
+    }
+    return run_here({"cp", "-a", "--", files + "/" + from.name(), to});
   }
 
   Status copy_in(const CopyEnd& from, const CopyEnd& to) {
@@ -103,19 +138,30 @@ class Copier {
       return Error{ErrorCode::not_found, "the container has no directory " + to.path};
     }
     const std::string name = is_directory ? from.name() : to.name();
-    // Of the content of a directory, the directory itself gets the new name.
-    std::vector<std::string> pack = {"tar",
-                                     "-cf",
-                                     archive(),
-                                     "--numeric-owner",
-                                     "-C",
-                                     from.directory(),
-                                     "--transform=s,^\\./[^/]*,./" + escaped(name) + ",S"};
+    std::vector<std::string> pack = {"tar", "-cf",           archive(), "--numeric-owner",
+                                     "-C",  from.directory()};
     if (!keeps_owners_) {
       pack.insert(pack.end(), {"--owner=0", "--group=0"});
     }
-    pack.push_back("./" + from.name());
-    SYNOD_TRY(run_program(session_, pack));
+    if (name == "." && is_directory) {  // which keeps its owner and mode
+      SYNOD_TRY_ASSIGN(const auto entries, entries_of(from.directory()));
+      if (entries.empty()) {
+        return {};
+      }
+      std::ofstream list(scratch_.path() + "/entries");
+      for (const std::string& entry : entries) {
+        list << "./" << entry << '\0';
+      }
+      if (!list.flush()) {
+        return machine::last_error("write to a temporary directory");
+      }
+      pack.insert(pack.end(), {"--null", "--files-from=" + scratch_.path() + "/entries"});
+    } else {
+      // Of the content of a directory, the directory itself gets the new name.
+      pack.insert(pack.end(),
+                  {"--transform=s,^\\./[^/]*,./" + escaped(name) + ",S", "./" + from.name()});
+    }
+    SYNOD_TRY(run_here(pack));
     const machine::Descriptor file(::open(archive().c_str(), O_RDONLY | O_CLOEXEC));
     return in_container({"tar", "-xf", "-", "-C", is_directory ? to.path : to.directory()},
                         file.get(), true);
@@ -132,19 +178,29 @@ class Copier {
 
   std::string archive() const { return scratch_.path() + "/archive.tar"; }
 
-  bool succeeds(const std::vector<std::string>& command) {
-    return capture_in(session_, target_, task_, {command, false, false, {}, user_}).exit == 0;
+  Result<int> execute(const std::vector<std::string>& command, bool has_input) const {
+    if (task_.empty()) {
+      return run_tool({call_.cluster, call_.project, command}, user_, has_input);
+    }
+    Session session;
+    SYNOD_TRY_ASSIGN(const Target target, find_target(session, call_.cluster));
+    return exec_in(session, target, task_, {command, has_input, false, {}, user_});
+  }
+
+  bool succeeds(const std::vector<std::string>& command) const {
+    const machine::Descriptor nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+    const Redirection output(STDOUT_FILENO, nowhere.get());
+    const Redirection errors(STDERR_FILENO, nowhere.get());
+    return execute(command, false).value_or(1) == 0;
   }
 
   Status in_container(const std::vector<std::string>& command, int file, bool is_input) {
     const Redirection redirection(is_input ? STDIN_FILENO : STDOUT_FILENO, file);
-    return exec_in(session_, target_, task_, {command, is_input, false, {}, user_}) == 0
-               ? Status()
-               : Error{ErrorCode::io, "the copy has failed"};
+    SYNOD_TRY_ASSIGN(const int exit, execute(command, is_input));
+    return exit == 0 ? Status() : Error{ErrorCode::io, "the copy has failed"};
   }
 
-  Session& session_;
-  const Target& target_;
+  const ComposeCall call_;
   const std::string task_;
   const bool keeps_owners_;
   const ScratchDirectory scratch_;
@@ -166,13 +222,10 @@ class CopyVerb final : public ComposeVerb {
     }
     ComposeCall of_service = call;
     of_service.project.services = {from.service + to.service};
-    Session session;
-    SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, of_service));
-    SYNOD_TRY_ASSIGN(auto tasks,
-                     running_containers(session, project, from.service + to.service, index_));
+    SYNOD_TRY_ASSIGN(auto tasks, find_tasks(of_service, to.service.empty() ? from : to));
     tasks.resize(to.service.empty() || from.path == "-" ? 1 : tasks.size());
     for (const std::string& task : tasks) {
-      Copier copier(session, project.target, task, keeps_owners_);
+      Copier copier(of_service, task, keeps_owners_);
       SYNOD_TRY(copier.prepare());
       SYNOD_TRY(to.service.empty() ? copier.copy_out(from, to.path) : copier.copy_in(from, to));
     }
@@ -180,6 +233,22 @@ class CopyVerb final : public ComposeVerb {
   }
 
  private:
+  Result<std::vector<std::string>> find_tasks(const ComposeCall& call, const CopyEnd& end) const {
+    Session session;
+    SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
+    auto tasks = running_containers(session, project, end.service, index_);
+    if (tasks.ok() || tasks.error().code != ErrorCode::not_found || index_ > 1 ||
+        project.chosen({end.service}).empty()) {
+      return tasks;
+    }
+    if (!is_in_shared_mount(project.open.project, end)) {
+      return Error{
+          ErrorCode::unsupported,
+          tasks.error().message + ", so only its named volumes and bind mounts can be reached"};
+    }
+    return std::vector<std::string>{""};
+  }
+
   std::int64_t index_ = 0;
   bool keeps_owners_ = false;
 };

@@ -15,6 +15,7 @@
 #include "cli/compose/project_volumes.h"
 #include "cli/compose/remove.h"
 #include "cli/compose/reruns.h"
+#include "orchestration/compose/deployed/containers.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 #include "server/config/port_ranges.h"
@@ -124,6 +125,7 @@ class Deployer {
       translation_.privileges.host_paths.insert(image_directory(target_, open_) + ":ro");
     }
     SYNOD_TRY(check_agents_are_root(session_, target_));
+    SYNOD_TRY(check_absent_volumes(survey_, translation_));
     SYNOD_TRY(check_ownership(open_, survey_, translation_));
     SYNOD_TRY(check_published_ports(session_, open_, survey_, site_, translation_));
     auto planned = ask_for_plan(session_, target_, specs_for_plan(), true);
@@ -242,10 +244,12 @@ class Deployer {
     };
     for (const PortRun& run : port_runs(translation_.ports, follows)) {
       const compose::PublishedPort& port = translation_.ports[run.first];
-      say(fmt::format(
-          "{} is published at {}:{}{}{}", port.service, address_of(port), run.from(port.port),
-          port.protocol == "udp" ? "/udp" : "",
-          port.is_on_all_nodes && site_.placement.spans ? ", and on every other node" : ""));
+      say(fmt::format("{} is published at {}:{}{}{}", port.service, address_of(port),
+                      run.from(port.port), port.protocol == "udp" ? "/udp" : "",
+                      port.is_on_all_nodes && site_.placement.spans ? ", and on every other node"
+                      : !port.is_on_all_nodes && port.address.empty()
+                          ? ", and at every other address of its machine"
+                          : ""));
     }
   }
 
@@ -271,6 +275,9 @@ class Deployer {
       const Json& labels = app["labels"];
       const std::string service(labels[compose::service_label].as_string());
       images_before_[service] = app["container"]["docker"]["image"].as_string();
+      site_.layers[service] = compose::layer_of(app);
+      site_.renewed[service] =
+          compose::read_integer(labels[compose::renewed_label].as_string()).value_or(0);
       if (const auto reruns = compose::read_integer(labels[compose::reruns_label].as_string())) {
         site_.reruns[service] = *reruns;
       }
@@ -289,6 +296,12 @@ class Deployer {
       if (!images_before_.contains(service.key) || choices_.recreated.contains(service.key)) {
         site_.created[service.key] = std::to_string(session_.lane().wall().millis);
       }
+      if (choices_.renews_volumes && choices_.recreated.contains(service.key)) {
+        site_.renewed[service.key] = session_.lane().wall().millis;
+      }
+      site_.renewed.try_emplace(
+          service.key, compose::last_renewal(survey_.volumes.held,
+                                             open_.group + ":" + compose::id_of(service.key)));
     }
   }
 
@@ -355,21 +368,7 @@ class Deployer {
     return specs;
   }
 
-  Json::Array orphans() const {
-    std::set<std::string> ids;
-    for (const compose::Node& service : open_.project.model["services"].children) {
-      ids.insert(open_.group + "/" + compose::id_of(service.key));
-    }
-    Json::Array found;
-    for (const Json& app : survey_.apps) {
-      const std::string service(app["labels"][compose::service_label].as_string());
-      if (is_of_project(app, open_) && !ids.contains(std::string(app["id"].as_string())) &&
-          open_.project.disabled["services"].find(service) == nullptr) {
-        found.push_back(app);
-      }
-    }
-    return found;
-  }
+  Json::Array orphans() const { return find_orphans(session_, target_, open_, survey_.apps); }
 
   void announce() const {
     std::vector<std::string> warnings = warnings_of(open_, translation_);
@@ -452,6 +451,11 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
   const auto id = deployer.submit(options.limit);
   if (!id.ok()) {
     return fail(options.command, id.error());
+  }
+  if (choices.unfollowed != nullptr) {
+    *choices.unfollowed = *id;
+    deployer.finish();
+    return start_exited_replicas(session, target, options, deployer.exited());
   }
   options.failures_tolerated = restarts_tolerated;
   const std::optional<int> exit = follow_deployment(session, target, options, *id);

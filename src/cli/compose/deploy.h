@@ -21,6 +21,8 @@ struct DeployChoices {
   // Scripts rely on `apply` to run an unchanged migration only once.
   bool reruns_completed = false;
   bool isolates_new_project = false;
+  bool renews_volumes = false;        // the anonymous ones of `recreated`
+  std::string* unfollowed = nullptr;  // gets the ID of the deployment, which is then not waited for
 };
 
 // Checks everything, pulls, builds, stores the secrets, and submits all apps as one deployment.

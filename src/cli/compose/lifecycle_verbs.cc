@@ -1,4 +1,4 @@
-// `synod compose up`, `down`, `pull`, `build`, `start`, `stop` and `restart`.
+// `synod compose down`, `pull`, `build`, `start`, `stop` and `restart`.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,131 +6,46 @@
 #include "cli/apps/stop.h"
 #include "cli/client/services_client.h"
 #include "cli/compose/builder.h"
+#include "cli/compose/containers/mounted_files.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/machine_cluster.h"
 #include "cli/compose/remove.h"
 #include "cli/compose/survey.h"
 #include "cli/compose/verb.h"
-#include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 
 namespace synod::cli {
 namespace {
 
-class UpVerb final : public ComposeVerb {
- public:
-  void add_flags(Flags& flags) override {
-    flags.toggle("detach,-d", &detaches_, "up: return once the services are running or healthy");
-    flags.toggle("wait", &waits_, "up: the same as --detach");
-    flags.number("wait-timeout", &wait_seconds_, "up: fail after so many seconds; 0 is no limit");
-    flags.toggle("build", &builds_, "up: build images even if they exist");
-    flags.toggle("no-build", &never_builds_, "up: build no image, even if it is missing");
-    flags.text("pull=missing|always", &pull_, "up: `always` asks the registry for each tag again");
-    flags.toggle("no-deps", &no_dependencies_,
-                 "up: do not start what the named services depend on");
-    flags.toggle("force-recreate", &recreates_,
-                 "up: replace containers even if they are unchanged");
-    flags.toggle("remove-orphans", &removes_orphans_,
-                 "up: delete the project's apps that have no service in the file");
-    flags.list("scale=SERVICE=N", &scales_, "up: run so many containers of this service");
-    flags.toggle("no-log-prefix", &no_prefix_,
-                 "up: print log lines without their container's name");
-    flags.toggle("no-color", &always_so_, "up: print no colors, which is the default");
-    flags.toggle("quiet-pull", &always_so_, "up: print no progress bars, which is the default");
-  }
+// The scheduler kills with the app's grace period, so it has another for this one change.
+int stop_within(Session& session, const Target& target, const ChangeOptions& options,
+                const DeployedService& one, std::int64_t seconds) {
+  constexpr char grace[] = "taskKillGracePeriodSeconds";
+  const auto put = [&](const json::Value& period) {
+    return change_app(session, target, options, one.app,
+                      json::Value::object({{"instances", 0}, {grace, period}}));
+  };
+  const int exit = put(seconds);
+  return std::max(exit, put(one.definition[grace]));
+}
 
-  Result<int> run(const ComposeCall& call) override {
-    if (builds_ && never_builds_) {
-      return Error{ErrorCode::invalid_argument, "--build and --no-build cannot be combined"};
+// `names` and all that depend on them.
+std::vector<std::string> with_dependents(const OpenProject& open,
+                                         const std::vector<std::string>& names) {
+  std::vector<std::string> all;
+  for (const compose::Node& service : open.project.model["services"].children) {
+    const std::set<std::string> needs = with_dependencies(open, {service.key});
+    if (std::ranges::any_of(names, [&](const std::string& name) { return needs.contains(name); })) {
+      all.push_back(service.key);
     }
-    if (pull_ != "missing" && pull_ != "always") {
-      return Error{ErrorCode::invalid_argument, "--pull is missing or always, not " + pull_};
-    }
-    if (wait_seconds_ < 0 || wait_seconds_ > INT32_MAX) {
-      return Error{ErrorCode::invalid_argument, "--wait-timeout is a number of seconds"};
-    }
-    SYNOD_TRY_ASSIGN(OpenProject open, open_called_project(call));
-    open.flags.removes_orphans = removes_orphans_;
-    SYNOD_TRY(scale(&open.project));
-    SYNOD_TRY(translate_for_any_cluster(open));
-    SYNOD_TRY(provide_machine_cluster(call.cluster));
-    const DeployChoices choices = choices_for(open);
-    ComposeCall started = call;
-    started.project.files = open.flags.files;
-    started.project.services.assign(choices.services.begin(), choices.services.end());
-    {
-      Session session;
-      SYNOD_TRY_ASSIGN(const Target target, find_target(session, call.cluster));
-      const int exit =
-          deploy_project(session, target, open,
-                         {"compose", Duration::seconds(wait_seconds_), call.cluster}, choices);
-      if (exit != exit_success || detaches_ || waits_) {
-        return session.interrupted() ? exit_interrupted : exit;
-      }
-      SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, started));
-      const int followed =
-          follow_service_logs(session, target, project.chosen(call.project.services), !no_prefix_);
-      if (!session.interrupted()) {
-        return followed;
-      }
-    }  // a session stays interrupted
-    SYNOD_TRY_ASSIGN(const int stopped, stop_services(started));
-    return stopped == exit_success ? exit_interrupted : stopped;
   }
-
- private:
-  Status scale(compose::Project* project) const {
-    for (const std::string& setting : scales_) {
-      const std::size_t equals = std::min(setting.find('='), setting.size() - 1);
-      compose::Node* service = project->model.member("services").find(setting.substr(0, equals));
-      const auto count =
-          compose::read_integer(setting.substr(std::min(equals + 1, setting.size())));
-      if (service == nullptr || count.value_or(-1) < 0 || compose::is_global(*service)) {
-        return Error{
-            ErrorCode::invalid_argument,
-            "--scale needs a replicated service and a number, such as web=3; got " + setting};
-      }
-      service->member("deploy").set("replicas", std::to_string(*count));
-    }
-    return {};
-  }
-
-  DeployChoices choices_for(const OpenProject& open) const {
-    const std::vector<std::string>& named = open.flags.services;
-    DeployChoices choices;
-    choices.reruns_completed = true;
-    choices.isolates_new_project = true;
-    choices.pulls = pull_ == "always" ? Pulls::always : Pulls::missing;
-    choices.services = no_dependencies_ ? std::set<std::string>(named.begin(), named.end())
-                                        : with_dependencies(open, named);
-    for (const compose::Node& service : open.project.model["services"].children) {
-      if (recreates_ && (named.empty() || std::ranges::count(named, service.key) != 0)) {
-        choices.recreated.insert(service.key);
-      }
-    }
-    choices.builds = builds_         ? DeployChoices::Builds::always
-                     : never_builds_ ? DeployChoices::Builds::never
-                                     : DeployChoices::Builds::if_missing;
-    return choices;
-  }
-
-  bool detaches_ = false;
-  bool waits_ = false;
-  std::int64_t wait_seconds_ = 0;
-  bool builds_ = false;
-  bool never_builds_ = false;
-  std::string pull_ = "missing";
-  bool no_dependencies_ = false;
-  bool recreates_ = false;
-  bool removes_orphans_ = false;
-  std::vector<std::string> scales_;
-  bool no_prefix_ = false;
-  bool always_so_ = false;
-};
+  return all;
+}
 
 class DownVerb final : public ComposeVerb {
  public:
   void add_flags(Flags& flags) override {
+    add_grace_flag(flags, &grace_seconds_);
     flags.toggle("volumes,-v", &removes_volumes_, "down: also remove the project's volumes");
     flags.toggle("remove-orphans", &removes_orphans_,
                  "down: also delete the project's apps that have no service in the file");
@@ -139,6 +54,14 @@ class DownVerb final : public ComposeVerb {
   Result<int> run(const ComposeCall& call) override {
     SYNOD_TRY_ASSIGN(OpenProject open, open_called_project(call));
     open.flags.removes_orphans = removes_orphans_;
+    open.flags.services = with_dependents(open, call.project.services);
+    if (grace_seconds_ >= 0) {
+      SYNOD_TRY_ASSIGN(const int stopped,
+                       stop_services({call.cluster, open.flags, {}}, grace_seconds_));
+      if (stopped != exit_success) {
+        return stopped;
+      }
+    }
     Session session;
     SYNOD_TRY_ASSIGN(const Target target, find_target(session, call.cluster));
     SYNOD_TRY(remove_project(session, target, std::move(open), {}, removes_volumes_));
@@ -146,6 +69,7 @@ class DownVerb final : public ComposeVerb {
   }
 
  private:
+  std::int64_t grace_seconds_ = -1;
   bool removes_volumes_ = false;
   bool removes_orphans_ = false;
 };
@@ -237,7 +161,11 @@ class BuildVerb final : public ComposeVerb {
 
 class StopVerb final : public ComposeVerb {
  public:
-  Result<int> run(const ComposeCall& call) override { return stop_services(call); }
+  void add_flags(Flags& flags) override { add_grace_flag(flags, &grace_seconds_); }
+  Result<int> run(const ComposeCall& call) override { return stop_services(call, grace_seconds_); }
+
+ private:
+  std::int64_t grace_seconds_ = -1;
 };
 
 class StartVerb final : public ComposeVerb {
@@ -248,6 +176,9 @@ class StartVerb final : public ComposeVerb {
     if (restarts_) {
       flags.toggle("no-deps", &always_so_,
                    "restart: restart no other service, which is the default");
+      add_grace_flag(flags, &grace_seconds_);
+    } else {
+      flags.toggle("wait", &always_so_, "start: wait until they are healthy, which is the default");
     }
   }
 
@@ -269,14 +200,7 @@ class StartVerb final : public ComposeVerb {
     }
     const ChangeOptions options{"compose", {}, call.cluster};
     for (const DeployedService& one : project.chosen(names)) {
-      SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, project.target, one.app));
-      const bool is_stopped = app["instances"].as_int() == 0;
-      if (is_stopped && !has_had_instances(app)) {
-        continue;
-      }
-      const int exit = restarts_ && !is_stopped
-                           ? restart_app(session, project.target, options, one.app)
-                           : start_app(session, project.target, options, one.app, app);
+      SYNOD_TRY_ASSIGN(const int exit, start(session, project, options, one));
       if (exit != exit_success) {
         return session.interrupted() ? exit_interrupted : exit;
       }
@@ -285,19 +209,56 @@ class StartVerb final : public ComposeVerb {
   }
 
  private:
+  Result<int> start(Session& session, const DeployedProject& project, const ChangeOptions& options,
+                    const DeployedService& one) const {
+    const Target& target = project.target;
+    if (grace_seconds_ >= 0) {
+      if (const int exit = stop_within(session, target, options, one, grace_seconds_);
+          exit != exit_success) {
+        return exit;
+      }
+    }
+    SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, target, one.app));
+    const bool is_stopped = app["instances"].as_int() == 0;
+    if (is_stopped && !has_had_instances(app)) {
+      return exit_success;
+    }
+    const auto edits = restarts_ || has_ended(session, target, one.definition)
+                           ? refresh_mounted_files(session, project, one)
+                           : json::Value();
+    if (!edits.ok()) {
+      fmt::print(stderr, " warning: {} keeps its configs and secrets: {}\n", one.service,
+                 edits.error().message);
+    } else if (!edits->members().empty()) {
+      const int exit = change_app(session, target, options, one.app, *edits);
+      if (exit != exit_success || !is_stopped) {
+        return exit;
+      }
+    }
+    return restarts_ && !is_stopped ? restart_app(session, target, options, one.app)
+                                    : start_app(session, target, options, one.app, app);
+  }
+
   static Error not_created(const std::string& what) {
     return {ErrorCode::not_found,
             what + " has no containers; create them with: synod compose up -d"};
   }
 
   const bool restarts_;
+  std::int64_t grace_seconds_ = -1;
   bool always_so_ = false;
 };
 
 }  // namespace
 
+void add_grace_flag(Flags& flags, std::int64_t* seconds) {
+  flags.number(
+      "timeout,-t", seconds,
+      "stop, restart, down: seconds until SIGKILL; -1 is each service's stop_grace_period");
+}
+
 // One that fails does not keep the others running.
-Result<int> stop_services(const ComposeCall& call) {
+Result<int> stop_services(const ComposeCall& call, std::int64_t grace_seconds) {
   Session session;
   SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
   std::vector<DeployedService> services = project.chosen(call.project.services);
@@ -305,8 +266,10 @@ Result<int> stop_services(const ComposeCall& call) {
   int exit = exit_success;
   for (const DeployedService& one : services) {
     SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, project.target, one.app));
-    exit = std::max(exit,
-                    stop_app(session, project.target, {"compose", {}, call.cluster}, one.app, app));
+    const ChangeOptions options{"compose", {}, call.cluster};
+    exit = std::max(exit, grace_seconds < 0 || count_of_tasks(app) == 0
+                              ? stop_app(session, project.target, options, one.app, app)
+                              : stop_within(session, project.target, options, one, grace_seconds));
     if (session.interrupted()) {
       return exit_interrupted;
     }
@@ -315,9 +278,6 @@ Result<int> stop_services(const ComposeCall& call) {
 }
 
 std::unique_ptr<ComposeVerb> make_lifecycle_verb(std::string_view name) {
-  if (name == "up") {
-    return std::make_unique<UpVerb>();
-  }
   if (name == "down") {
     return std::make_unique<DownVerb>();
   }

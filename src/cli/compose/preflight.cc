@@ -66,6 +66,21 @@ std::string holder_of(Session& session, const OpenProject& open, const Survey& s
 
 }  // namespace
 
+Status check_absent_volumes(const Survey& survey, const compose::Translation& translation) {
+  for (const compose::ServiceApp& one : translation.apps) {
+    for (const std::string& name : compose::volumes_of_app(one.app)) {
+      const auto absent = survey.absent_volumes.find(name);
+      if (absent != survey.absent_volumes.end() && !survey.facts.deployed.contains(one.service)) {
+        return Error{ErrorCode::busy,
+                     fmt::format("the volume {} of {} is on {}, which does not answer. Try again "
+                                 "when it is back, or remove that node if it is lost for good",
+                                 name, one.service, absent->second)};
+      }
+    }
+  }
+  return {};
+}
+
 Status check_ownership(const OpenProject& open, const Survey& survey,
                        const compose::Translation& translation) {
   for (const json::Value& app : survey.apps) {

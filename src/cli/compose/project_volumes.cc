@@ -67,6 +67,12 @@ HeldVolumes list_held_volumes(Session& session, const Target& target) {
   }
   found.is_complete = (*listed)["sees_all"].as_bool();
   for (const json::Value& agent : (*listed)["unlisted"].items()) {
+    for (const json::Value& volume : agent["volumes"].items()) {
+      const std::string id(agent["agent_id"].as_string());
+      found.absent.push_back({id, std::string(volume["name"].as_string()),
+                              std::string(volume["project"].as_string()), ""});
+      found.agent_names[id] = agent["agent"].as_string();
+    }
     found.is_complete = found.is_complete && !agent["reachable"].as_bool();
     found.listed = Error{ErrorCode::unreachable,
                          fmt::format("the volumes on {} are not known: {}",
@@ -150,6 +156,19 @@ Status remove_volumes(Session& session, const Target& target, OpenProject open,
     } else {
       SYNOD_TRY(
           remove_held(session, target, volume, volumes.agent_names[volume.agent_id], open.group));
+    }
+  }
+  for (const compose::HeldVolume& volume : volumes.absent) {
+    if (volume.owner == open.group &&
+        (names.contains(volume.name) || plain_names.contains(volume.name)) &&
+        apps_that_mount(remaining, volume.name).empty()) {
+      SYNOD_TRY(ask_scheduler(
+          session, target, "DELETE",
+          fmt::format("/synod/v1/stored-volumes?forget=true&agent_id={}&volume=volumes/{}&group={}",
+                      http::percent_encode(volume.agent_id), http::percent_encode(volume.name),
+                      http::percent_encode(open.group))));
+      fmt::print(" the volume {} stays on {}, but `up` no longer needs it\n", volume.name,
+                 volumes.agent_names[volume.agent_id]);
     }
   }
   if (!listed.ok() && open.project.model["volumes"].children.empty()) {

@@ -15,6 +15,7 @@ namespace synod::cli {
 // The named volumes that the caller may see.
 struct HeldVolumes {
   std::vector<compose::HeldVolume> held;
+  std::vector<compose::HeldVolume> absent;         // recorded for agents that did not list theirs
   std::map<std::string, std::string> agent_names;  // by id
   bool is_complete = false;  // all reachable agents have answered, and nothing is hidden
   Status listed;             // the last failure, if an agent did not list its volumes

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cli/apps/exited.h"
 #include "cli/apps/unreachable_tasks.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/secret_users.h"
@@ -56,18 +57,21 @@ Status remove_secrets(Session& session, const Target& target, const OpenProject&
 }
 
 // Another file may have the same project name, if only by its directory. True if there are any.
-bool spare_orphans(const OpenProject& open, json::Value::Array* apps) {
+bool spare_orphans(Session& session, const Target& target, const OpenProject& open,
+                   json::Value::Array* apps) {
   const std::size_t before = apps->size();
   json::Value::Array own;
   for (json::Value& app : *apps) {
     const std::string service(app["labels"][compose::service_label].as_string());
+    const std::string_view oneoff = app["labels"][compose::oneoff_label].as_string();
     if (open.project.model["services"].find(service) != nullptr ||
-        app["labels"][compose::oneoff_label].as_string() == "held" ||  // its `run` was killed
+        (oneoff == "held" && has_ended(session, target, app)) ||  // its `run` was killed
         open.project.disabled["services"].find(service) != nullptr) {
       own.push_back(std::move(app));
     } else {
-      fmt::print(" {} has no service in the file and is kept; --remove-orphans deletes it\n",
-                 app["id"].as_string().substr(1));
+      fmt::print(" {} {} and is kept; --remove-orphans deletes it\n",
+                 app["id"].as_string().substr(1),
+                 oneoff.empty() ? "has no service in the file" : "is a one-off container");
     }
   }
   *apps = std::move(own);
@@ -88,7 +92,51 @@ bool spare_other_profiles(const OpenProject& open, json::Value::Array* apps) {
          });
 }
 
+// Leaves the named services and their volumes, and of the other apps only orphans that are to go.
+void narrow_to_named(OpenProject* open, json::Value::Array* apps) {
+  compose::Node& model = open->project.model;
+  const auto is_other = [open](const std::string& service) {
+    return std::ranges::count(open->flags.services, service) == 0;
+  };
+  std::erase_if(*apps, [&](const json::Value& app) {
+    const std::string service(app["labels"][compose::service_label].as_string());
+    return is_other(service) &&
+           (!open->flags.removes_orphans || model["services"].find(service) != nullptr);
+  });
+  std::erase_if(model.member("services").children,
+                [&](const compose::Node& service) { return is_other(service.key); });
+  std::set<std::string> mounted;
+  for (const compose::Node& service : model["services"].children) {
+    for (const compose::Node& mount : service["volumes"].children) {
+      mounted.insert(mount["source"].text);
+    }
+  }
+  std::erase_if(model.member("volumes").children,
+                [&](const compose::Node& volume) { return !mounted.contains(volume.key); });
+}
+
 }  // namespace
+
+bool has_ended(Session& session, const Target& target, const json::Value& app) {
+  const auto now = find_app(session, target, std::string(app["id"].as_string().substr(1)));
+  return now.ok() && (have_all_exited(*now) ||
+                      ((*now)["instances"].as_int() == 0 && count_of_tasks(*now) == 0));
+}
+
+json::Value::Array find_orphans(Session& session, const Target& target, const OpenProject& open,
+                                json::Value::Array apps) {
+  std::set<std::string> ids;
+  for (const compose::Node& service : open.project.model["services"].children) {
+    ids.insert(open.group + "/" + compose::id_of(service.key));
+  }
+  std::erase_if(apps, [&](const json::Value& app) {
+    const std::string service(app["labels"][compose::service_label].as_string());
+    return !is_of_project(app, open) || ids.contains(std::string(app["id"].as_string())) ||
+           open.project.disabled["services"].find(service) != nullptr ||
+           (!app["labels"][compose::oneoff_label].is_null() && !has_ended(session, target, app));
+  });
+  return apps;
+}
 
 std::vector<std::string> take_unneeded(json::Value::Array* apps) {
   std::set<std::string> needed;
@@ -152,7 +200,12 @@ Status remove_project(Session& session, const Target& target, OpenProject open, 
   if (apps.empty() && !keeps_profiles) {
     fmt::print(" the project {} has no apps in {}\n", open.project.name, open.group);
   }
-  const bool keeps_some = !open.flags.removes_orphans && spare_orphans(open, &apps);
+  const bool is_partial = !open.flags.services.empty();
+  if (is_partial) {
+    narrow_to_named(&open, &apps);
+  }
+  const bool keeps_some =
+      !open.flags.removes_orphans && spare_orphans(session, target, open, &apps);
   std::set<std::string> services;
   for (const compose::Node& service : open.project.model["services"].children) {
     const std::string id = compose::id_of(service.key);
@@ -170,7 +223,7 @@ Status remove_project(Session& session, const Target& target, OpenProject open, 
     SYNOD_TRY(check_volume_removal(session, target, open, deployed, apps, services));
   }
   SYNOD_TRY(delete_apps(session, target, std::move(apps), limit, false));
-  if (!keeps_some) {  // else they may need these
+  if (!keeps_some && !is_partial) {  // else they may need these
     SYNOD_TRY(remove_secrets(session, target, open));
     std::set<std::string> images;
     SYNOD_TRY_ASSIGN(const json::Value::Array remaining, list_apps(session, target));

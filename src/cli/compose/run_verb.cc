@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <chrono>
+
 #include "cli/compose/container_io.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/machine_cluster.h"
@@ -36,14 +38,21 @@ class RunVerb final : public ComposeVerb {
     flags_ = &flags;
   }
 
+  void make_tool(const std::string& user, bool has_input) {
+    process_.user = user;
+    process_.interactive = has_input;
+    process_.no_terminal = no_dependencies_ = true;
+  }
+
   Result<int> run(const ComposeCall& call) override {
     if (call.project.services.empty() || (detaches_ && flags_->given().contains("rm"))) {
       return Error{ErrorCode::invalid_argument, "run needs a service, and takes --rm or --detach"};
     }
     SYNOD_TRY_ASSIGN(OpenProject open, open_called_project(call));
     const std::string& service = call.project.services.front();
-    const std::string name =
-        fmt::format("{}-run-{:x}{:x}", service, ::time(nullptr) % 65536, ::getpid());
+    const std::string name = fmt::format(
+        "{}-run-{:x}{:x}", service,
+        std::chrono::steady_clock::now().time_since_epoch().count() / 1000 % 0x1000000, ::getpid());
     SYNOD_TRY_ASSIGN(const OpenProject extended, with_copy(open, call, name));
     SYNOD_TRY(translate_for_any_cluster(extended));
     SYNOD_TRY(provide_machine_cluster(call.cluster));
@@ -65,6 +74,11 @@ class RunVerb final : public ComposeVerb {
   }
 
  private:
+  // A tool has no flags, and an empty one.
+  bool has_entrypoint() const {
+    return flags_ == nullptr || flags_->given().contains("entrypoint");
+  }
+
   Result<OpenProject> with_copy(OpenProject open, const ComposeCall& call,
                                 const std::string& name) const {
     Node& services = open.project.model.member("services");
@@ -96,7 +110,7 @@ class RunVerb final : public ComposeVerb {
 
   Status apply_flags(Node* copy, const std::vector<std::string>& command) const {
     SYNOD_TRY(apply_short_forms(copy));
-    if (!command.empty() || flags_->given().contains("entrypoint")) {
+    if (!command.empty() || has_entrypoint()) {
       copy->erase("command");
     }
     for (const std::string& word : command) {
@@ -129,7 +143,7 @@ class RunVerb final : public ComposeVerb {
     SYNOD_TRY(
         compose::normalize(&document, {absolute_path("."), own_environment()["HOME"]}, &warnings));
     const Node& read = document["services"]["run"];
-    if (flags_->given().contains("entrypoint")) {
+    if (has_entrypoint()) {
       copy->set("entrypoint", read["entrypoint"]);
     }
     for (const char* key : {"volumes", "ports"}) {
@@ -183,6 +197,12 @@ class RunVerb final : public ComposeVerb {
 };
 
 }  // namespace
+
+Result<int> run_tool(const ComposeCall& call, const std::string& user, bool has_input) {
+  RunVerb verb;
+  verb.make_tool(user, has_input);
+  return verb.run(call);
+}
 
 std::unique_ptr<ComposeVerb> make_run_verb(std::string_view name) {
   return name == "run" ? std::make_unique<RunVerb>() : nullptr;

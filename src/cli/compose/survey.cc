@@ -56,10 +56,27 @@ void ask_agents(Session& session, const Target& target, const OpenProject& open,
   }
   std::set<std::string> warnings;
   const bool has_volumes = !open.project.model["volumes"].children.empty();
-  const HeldVolumes volumes = has_volumes ? list_held_volumes(session, target) : HeldVolumes();
+  // A new service may have had anonymous ones.
+  const bool has_new =
+      std::ranges::any_of(open.project.model["services"].children, [&](const compose::Node& one) {
+        return !survey->facts.deployed.contains(one.key) &&
+               one["labels"][compose::oneoff_label].is_null();
+      });
+  const HeldVolumes volumes =
+      has_volumes || has_new ? list_held_volumes(session, target) : HeldVolumes();
   survey->volumes.held = volumes.held;
   survey->volumes.is_complete = !has_volumes || volumes.is_complete;
-  if (!volumes.listed.ok() && survey->facts.deployed.empty() && survey->facts.agents.size() > 1) {
+  for (const compose::HeldVolume& volume : volumes.absent) {
+    const std::string& agent = volumes.agent_names.at(volume.agent_id);
+    const auto is_back = [&](const compose::HeldVolume& one) {  // under a new ID
+      return one.name == volume.name && volumes.agent_names.at(one.agent_id) == agent;
+    };
+    if (volume.owner == open.group && std::ranges::none_of(volumes.held, is_back)) {
+      survey->absent_volumes[volume.name] = agent;
+    }
+  }
+  if (has_volumes && !volumes.listed.ok() && survey->facts.deployed.empty() &&
+      survey->facts.agents.size() > 1) {
     warnings.insert("data from before a `synod down -f` may not be found: " +
                     volumes.listed.error().message);
   }

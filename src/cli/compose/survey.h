@@ -25,6 +25,7 @@ struct Survey {
   json::Value::Array apps;  // of the cluster
   compose::ClusterFacts facts;
   compose::VolumeFacts volumes;
+  std::map<std::string, std::string> absent_volumes;  // the project's, with their agents' names
   std::vector<std::string> warnings;
 };
 

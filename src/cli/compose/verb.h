@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/compose/project.h"
+#include "cli/tasks/logs_command.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
@@ -23,6 +24,8 @@ class ComposeVerb {
   virtual void add_flags(Flags& /*flags*/) {}
   // The exit code.
   virtual Result<int> run(const ComposeCall& call) = 0;
+  // Its exit code is a container's. Otherwise every failure is 1.
+  virtual bool passes_exit_code() const { return false; }
 };
 
 // Each is nullptr for the verbs of the others.
@@ -32,9 +35,15 @@ std::unique_ptr<ComposeVerb> make_container_verb(std::string_view name);  // con
 std::unique_ptr<ComposeVerb> make_config_verb(std::string_view name);     // config_verb.cc
 std::unique_ptr<ComposeVerb> make_run_verb(std::string_view name);        // run_verb.cc
 std::unique_ptr<ComposeVerb> make_copy_verb(std::string_view name);       // copy_verb.cc
+std::unique_ptr<ComposeVerb> make_up_verb(std::string_view name);         // up_verb.cc
+std::unique_ptr<ComposeVerb> make_small_verb(std::string_view name);  // containers/small_verbs.cc
 
-// Dependents first. The exit code.
-Result<int> stop_services(const ComposeCall& call);
+// Dependents first. `grace_seconds`: negative for each service's own. The exit code.
+Result<int> stop_services(const ComposeCall& call, std::int64_t grace_seconds = -1);
+void add_grace_flag(Flags& flags, std::int64_t* seconds);
+
+// As `run --rm --no-deps -T --entrypoint ""`. Precondition: there is no Session.
+Result<int> run_tool(const ComposeCall& call, const std::string& user, bool has_input);
 
 // Without --file, that of the working directory or of one above it. Checks the named services.
 Result<OpenProject> open_called_project(const ComposeCall& call);
@@ -64,8 +73,6 @@ Result<DeployedProject> find_deployed_project(Session& session, const ComposeCal
 // Of the instance "shop/web.2": "web-2".
 std::string container_name(const DeployedService& service, std::string_view instance);
 
-// Follows them until all have exited, or until Ctrl-C. The exit code.
-int follow_service_logs(Session& session, const Target& target,
-                        const std::vector<DeployedService>& services, bool with_prefix);
+MergedLogs logs_of_services(const std::vector<DeployedService>& services, bool with_prefix);
 
 }  // namespace synod::cli

@@ -5,8 +5,10 @@
 #include <memory>
 #include <vector>
 
+#include "cli/tasks/last_lines.h"
 #include "cli/tasks/log_subject.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 
 namespace synod::cli {
@@ -26,6 +28,8 @@ struct LogsOptions {
   std::string only;
   std::int64_t tail = -1;
   LogTimes times;
+  std::set<Launch> skipped;
+  std::function<bool()> is_over;
 
   bool as_json() const { return target.output == "json"; }
 };
@@ -78,10 +82,12 @@ class Printer {
       }
       std::erase(tails_, nullptr);
       if (ended || tails_.empty() || session_.lane().now() - looked >= subject_interval) {
+        const bool is_over = options_.is_over && options_.is_over();
         subject_.look();
         looked = session_.lane().now();
         add(subject_.launches());
-        if (tails_.empty() && !subject_.goes_on()) {
+        if (options_.is_over ? is_over : tails_.empty() && !subject_.goes_on()) {
+          print_new();
           return exit_success;
         }
       }
@@ -94,6 +100,9 @@ class Printer {
  private:
   // --tail is for what exists now; tasks that start later are printed whole.
   Status skip_old_lines() {
+    if (options_.merges_streams && options_.tail > 0) {
+      held_ = std::make_unique<LastLines>();
+    }
     Status all;
     for (const auto& tail : tails_) {
       Status skipped = options_.tail < 0
@@ -108,7 +117,7 @@ class Printer {
 
   void add(const std::map<Launch, std::string>& launches) {
     for (const auto& [launch, name] : launches) {
-      if (!known_.insert(launch).second) {
+      if (options_.skipped.contains(launch) || !known_.emplace(launch, name).second) {
         continue;
       }
       for (const char* stream : {"stdout", "stderr"}) {
@@ -128,6 +137,9 @@ class Printer {
   }
 
   std::FILE* file_of(const LogTail& tail) const {
+    if (held_ != nullptr) {
+      return held_->file_for(known_.at(tail.launch()));
+    }
     return tail.stream() == "stderr" && !options_.as_json() && !options_.merges_streams ? stderr
                                                                                         : stdout;
   }
@@ -139,6 +151,9 @@ class Printer {
         tail->finish_line(file_of(*tail));
       }
     }
+    if (const auto held = std::move(held_)) {
+      print_verbatim(stdout, held->last(static_cast<std::uint64_t>(options_.tail)));
+    }
     return statuses;
   }
 
@@ -147,7 +162,8 @@ class Printer {
   LogSubject& subject_;
   AgentBook& agents_;
   LogMerge merge_;
-  std::set<Launch> known_;
+  std::map<Launch, std::string> known_;
+  std::unique_ptr<LastLines> held_;  // until the old lines are printed
   std::vector<std::unique_ptr<LogTail>> tails_;
 };
 
@@ -196,9 +212,12 @@ int print_merged_logs(Session& session, const Target& target, const MergedLogs& 
   options.times = logs.times;
   options.prefix_of = logs.prefix_of;
   options.merges_streams = true;
+  options.skipped = logs.skipped;
+  options.is_over = logs.is_over;
   AgentBook agents(session, target);
   Printer printer(session, options, subject, agents);
   auto launches = subject.previous_of_stopped(agents);
+  launches.insert(logs.earlier.begin(), logs.earlier.end());
   if (logs.follow) {
     return printer.follow(launches);
   }

@@ -42,7 +42,14 @@ constexpr VerbInfo verbs_of_compose[] = {
     {"up", "[SERVICE...]",
      "create or update services, and follow their logs until Ctrl-C stops them",
      "synod compose up -d\nsynod compose up -d --build web"},
-    {"down", "", "remove the project", "synod compose down -v"},
+    {"down", "[SERVICE...]", "remove the project, or services and those that depend on them",
+     "synod compose down -v"},
+    {"rm", "[SERVICE...]", "remove stopped services", "synod compose rm -fsv web"},
+    {"scale", "SERVICE=N...", "set the number of containers", "synod compose scale web=3"},
+    {"wait", "SERVICE...", "wait until services have exited, and exit as they did",
+     "synod compose wait tests"},
+    {"port", "SERVICE PORT", "print the address at which a port is published",
+     "synod compose port web 80"},
     {"ps", "[SERVICE...]", "list the project's containers", "synod compose ps -a"},
     {"logs", "[SERVICE...]", "print the logs of services",
      "synod compose logs -f --tail 20 web db"},
@@ -65,6 +72,7 @@ constexpr VerbInfo verbs_of_compose[] = {
      "validate the project and print it, with the values of its variables",
      "synod compose config --services"},
     {"ls list", "", "list the cluster's Compose projects", "synod compose ls"},
+    {"version", "", "print the version of Synod", "synod compose version --short"},
 };
 
 constexpr CommandInfo app_commands[] = {

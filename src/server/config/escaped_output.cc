@@ -87,6 +87,9 @@ void escape_standard_streams() {
 }
 
 bool print_verbatim(std::FILE* to, std::string_view bytes) {
+  if (to != stdout && to != stderr) {
+    return std::fwrite(bytes.data(), 1, bytes.size(), to) == bytes.size();
+  }
   return std::fflush(to) == 0 &&
          machine::Console::write(to == stderr ? STDERR_FILENO : STDOUT_FILENO, bytes);
 }

@@ -1,0 +1,129 @@
+// `synod compose rm`, `wait` and `version`.
+#include <fmt/format.h>
+
+#include <cstdio>
+
+#include "cli/client/waiting.h"
+#include "cli/compose/containers/exit_watch.h"
+#include "cli/compose/project_volumes.h"
+#include "cli/compose/remove.h"
+#include "server/config/commands.h"
+
+namespace synod::cli {
+namespace {
+
+class RemoveVerb final : public ComposeVerb {
+ public:
+  void add_flags(Flags& flags) override {
+    flags.toggle("force,-f", &is_forced_, "rm: do not ask");
+    flags.toggle("stop,-s", &stops_, "rm: also remove services that are running");
+    flags.toggle("volumes,-v", &removes_volumes_, "rm: also remove their anonymous volumes");
+  }
+
+  Result<int> run(const ComposeCall& call) override {
+    SYNOD_TRY_ASSIGN(const std::vector<std::string> names, removable(call));
+    if (names.empty()) {
+      fmt::print(" no service is stopped\n");
+      return exit_success;
+    }
+    if (!is_forced_) {
+      fmt::print(stderr, " remove {}? [y/N] ", fmt::join(names, ", "));
+      if (const int answer = std::getchar(); answer != 'y' && answer != 'Y') {
+        return exit_success;
+      }
+    }
+    Session session;
+    SYNOD_TRY_ASSIGN(DeployedProject project, find_deployed_project(session, call));
+    json::Value::Array apps;
+    std::set<std::string> ids;
+    for (const DeployedService& one : project.chosen(names)) {
+      apps.push_back(one.definition);
+      ids.insert(one.app.substr(one.app.rfind('/') + 1));
+    }
+    project.open.project.model.erase("volumes");
+    if (removes_volumes_) {
+      SYNOD_TRY(check_volume_removal(session, project.target, project.open, apps, apps, ids));
+    }
+    SYNOD_TRY(delete_apps(session, project.target, apps, {}, false));
+    if (removes_volumes_) {
+      SYNOD_TRY(remove_volumes(session, project.target, project.open, apps, ids));
+    }
+    return exit_success;
+  }
+
+ private:
+  Result<std::vector<std::string>> removable(const ComposeCall& call) const {
+    Session session;
+    SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
+    std::vector<std::string> names;
+    for (const DeployedService& one : project.chosen(call.project.services)) {
+      if (stops_ || has_ended(session, project.target, one.definition)) {
+        names.push_back(one.service);
+      }
+    }
+    return names;
+  }
+
+  bool is_forced_ = false;
+  bool stops_ = false;
+  bool removes_volumes_ = false;
+};
+
+class WaitVerb final : public ComposeVerb {
+ public:
+  bool passes_exit_code() const override { return true; }
+
+  Result<int> run(const ComposeCall& call) override {
+    Session session;
+    SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
+    const std::vector<DeployedService> services = project.chosen(call.project.services);
+    if (services.empty()) {
+      return Error{ErrorCode::not_found, "there are no containers to wait for"};
+    }
+    ExitWatch watch(session, project.target);
+    Waiting waiting(session);
+    do {
+      SYNOD_TRY_ASSIGN(const ExitWatch::Look seen, watch.look(services));
+      if (seen.have_all_exited) {
+        return seen.exit ? Result<int>(*seen.exit) : watch.exit_code(services.front());
+      }
+    } while (waiting.goes_on());
+    return exit_interrupted;
+  }
+};
+
+class VersionVerb final : public ComposeVerb {
+ public:
+  void add_flags(Flags& flags) override {
+    flags.toggle("short", &is_short_, "version: print only the number");
+    flags.text("format,-f=pretty|json", &format_, "version: the output format");
+  }
+
+  Result<int> run(const ComposeCall& /*call*/) override {
+    if (format_ != "pretty" && format_ != "json") {
+      return Error{ErrorCode::invalid_argument, "--format is pretty or json"};
+    }
+    fmt::print("{}\n", is_short_           ? SYNOD_VERSION
+                       : format_ == "json" ? R"({"version":")" SYNOD_VERSION R"("})"
+                                           : "Synod Compose version " SYNOD_VERSION);
+    return exit_success;
+  }
+
+ private:
+  bool is_short_ = false;
+  std::string format_ = "pretty";
+};
+
+}  // namespace
+
+std::unique_ptr<ComposeVerb> make_small_verb(std::string_view name) {
+  if (name == "rm") {
+    return std::make_unique<RemoveVerb>();
+  }
+  if (name == "wait") {
+    return std::make_unique<WaitVerb>();
+  }
+  return name == "version" ? std::make_unique<VersionVerb>() : nullptr;
+}
+
+}  // namespace synod::cli
