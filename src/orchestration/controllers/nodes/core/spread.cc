@@ -3,9 +3,11 @@
 namespace synod::nodes {
 namespace {
 
-Machine machine_at(const Records& records, const std::string& host) {
+const Machine unknown_machine;
+
+const Machine& machine_at(const Records& records, const std::string& host) {
   const auto found = records.machines.find(host);
-  return found == records.machines.end() ? Machine() : found->second;
+  return found == records.machines.end() ? unknown_machine : found->second;
 }
 
 // Never into another region: every write would wait for the link between them.
@@ -16,12 +18,12 @@ bool may_move_for_zones(const Machine& from, const Machine& to) {
 }  // namespace
 
 Rank rank_among(const Records& records, const Hosts& voters, const std::string& host) {
-  const Machine own = machine_at(records, host);
+  const Machine& own = machine_at(records, host);
   bool is_remote = false;
   bool shares_region = own.region.empty();
   int crowding = own.zone.empty() ? 1 : 0;  // an unknown zone is between an empty and a used one
   for (const std::string& voter : voters) {
-    const Machine other = machine_at(records, voter);
+    const Machine& other = machine_at(records, voter);
     if (voter != host && !other.zone.empty()) {
       (other.region == own.region ? shares_region : is_remote) = true;
       crowding += other.region == own.region && other.zone == own.zone ? 2 : 0;
