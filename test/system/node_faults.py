@@ -38,6 +38,11 @@ def stale_ingress_is_named(rig):
     rig.wait_until_healthy()
 
 
+def probes_are_quiet(rig):
+    count = rig[3].shell('journalctl --since -30s').count('TLS handshake')
+    demand(count == 0, f'{count} warnings')
+
+
 def stays_itself(rig, change):
     def identities():
         return sorted((one['name'], one['id'], one['agent_id']) for one in rig.ask('nodes')['controller']['machines'])
@@ -69,6 +74,7 @@ def test(rig, check):
     check('a master that nobody reaches is replaced', closed_leader_is_replaced, rig, 'masters', '5050')
     check('an app scheduler that nobody reaches is replaced', closed_leader_is_replaced, rig, 'schedulers', '8080')
     check('a stale ingress is named', stale_ingress_is_named, rig)
+    check('probes are not logged', probes_are_quiet, rig)
     check('a control plane node gets another address', stays_itself, rig, change_address)
 
 

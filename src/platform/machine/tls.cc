@@ -253,7 +253,13 @@ class OpenSslTransport final : public TlsTransport {
     ERR_clear_error();
     const int result = SSL_do_handshake(ssl_);
     if (result != 1) {
-      return outcome(result, "TLS handshake");
+      IoResult ended = outcome(result, "TLS handshake");
+      // A port probe or a load balancer's health check.
+      if (ended.kind == IoResult::Kind::failed && context_->role() == TlsRole::server &&
+          BIO_number_read(SSL_get_rbio(ssl_)) == 0) {
+        ended.kind = IoResult::Kind::end_of_file;
+      }
+      return ended;
     }
     note_peer_certificate();
     const auto& hosts = context_->peer_hosts();
