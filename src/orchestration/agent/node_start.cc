@@ -215,9 +215,9 @@ void Node::opened(const std::shared_ptr<Opened>& opened) {
   }
   masters_only_ = opened->masters_only;
   // An agent of a release that asked no master was open to all users of its machine.
-  open_to_ = !opened->open_to.empty()    ? opened->open_to
-             : core_->agent_id().empty() ? access::for_owner
-                                         : access::for_everyone;
+  open_to_ = !opened->open_to.empty()                               ? opened->open_to
+             : core_->agent_id().empty() || options_.keeps_identity ? access::for_owner
+                                                                    : access::for_everyone;
   take_executor_keys(opened->executor_keys);
   opened_ = opened;
   make_writer(opened);
