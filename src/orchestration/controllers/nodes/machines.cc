@@ -100,6 +100,18 @@ void follow_moves(Records& records, const std::map<std::string, const SeenAgent*
   }
 }
 
+// Takes the subnet from a record whose agent the master has forgotten, as after a restore.
+bool release(Records& records, const std::map<std::string, const SeenAgent*>& seen,
+             const std::string& subnet) {
+  for (auto& [host, machine] : records.machines) {
+    if (machine.subnet == subnet && !machine.agent.empty() && !seen.contains(host)) {
+      machine.subnet.clear();
+      return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 std::vector<std::string> track_machines(StoredNodes& stored, const std::vector<SeenAgent>& agents,
@@ -128,7 +140,7 @@ std::vector<std::string> track_machines(StoredNodes& stored, const std::vector<S
     Machine& machine = records.machines[host];
     describe(machine, agent->says);
     const std::string used = subnet_at(stored, host, agent->says.subnet);
-    if (taken.insert(used).second) {
+    if (taken.insert(used).second || (machine.subnet != used && release(records, seen, used))) {
       machine.subnet = used;
     } else if (machine.subnet != used && agent->is_connected) {
       conflicts.push_back(host);

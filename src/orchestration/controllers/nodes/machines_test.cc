@@ -32,6 +32,14 @@ TEST_F(Machines, NodesOfAnEarlierReleaseKeepTheirSubnetsAndAConflictIsNamed) {
   EXPECT_TRUE(track().empty());
 }
 
+TEST_F(Machines, AForgottenAgentCausesNoConflict) {
+  agents = {{"10.1.0.1", {.agent = "a"}, true}};
+  track();
+  agents = {{"10.2.0.1", {.agent = "b"}, true}};
+  EXPECT_TRUE(track().empty());
+  EXPECT_EQ(at("10.2.0.1").subnet, "100.64.1.0/24");
+}
+
 TEST_F(Machines, AnIdOutlivesTheAgentAndTheAddress) {
   agents = {{"10.1.0.1", {.agent = "a"}, true}};
   track();
