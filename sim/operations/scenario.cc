@@ -128,9 +128,15 @@ class Run {
                 : aim == 2 ? std::set{Command::backup, Command::stop}
                            : std::set<Command>();
     for (const std::size_t count = 2 + prng().below(2); commands_.size() < count;) {
-      commands_.insert(static_cast<Command>(prng().below(command_names.size())));
+      commands_.insert(
+          static_cast<Command>(prng().below(static_cast<std::size_t>(Command::promote))));
       if (commands_.contains(Command::stop)) {
         commands_.erase(Command::scale);  // a request that is repeated could overtake the other
+      }
+    }
+    for (const Command extra : {Command::promote, Command::demote}) {
+      if (prng().chance(1, 5)) {
+        commands_.insert(extra);
       }
     }
     has_ensemble_ = commands_.contains(Command::restart) || prng().chance(1, 4);
