@@ -67,6 +67,16 @@ def change_address(rig, node):
     eventually(lambda: demand(node in rig.control_plane(), rig.synod('nodes')), 120, 2)
 
 
+def closed_spare_gets_no_vote(rig):
+    rig.join(rig[4])
+    faults.close(rig, 'h4', '5050,8080')
+    rig.synod('node promote --detach h4')
+    eventually(lambda: demand('5050 of h4' in problem(rig, 'PortBlocked'), 'it is not named'), 90, 2)
+    rig.synod('nodes | grep "h4 .* observer"')
+    faults.repair(rig)
+    rig.synod('node promote h4')
+
+
 def test(rig, check):
     rig.up(control=3, workers=1)
     rig.apply({**apps.DATABASE, 'constraints': [['hostname', 'IS', 'h3']]})
@@ -76,6 +86,7 @@ def test(rig, check):
     check('a stale ingress is named', stale_ingress_is_named, rig)
     check('probes are not logged', probes_are_quiet, rig)
     check('a control plane node gets another address', stays_itself, rig, change_address)
+    check('a spare gets its vote only once its ports are open', closed_spare_gets_no_vote, rig)
 
 
 sys.exit(sandbox.main(test))

@@ -119,6 +119,9 @@ class SlowNodes(Nodes):
         if not set(others) <= self.instances():
             raise Failed('a healthy instance was replaced')
         self.say('a crashed instance is replaced')
+        for log in pathlib.Path(self.directory).glob('*/logs/*.log'):
+            if ' is blocked for ' in log.read_text(errors='replace'):
+                raise Failed(f'{log}: a slow machine was taken for a closed port')
 
     def lose_a_machine(self):
         self.switch.unplug(1)

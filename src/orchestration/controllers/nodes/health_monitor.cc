@@ -90,7 +90,13 @@ void HealthMonitor::update(const master::Picture& picture, View& view) {
   if (view.now >= ask_at_) {
     ask_at_ = view.now + ask_interval;
     paths_.expect(plan_of(picture, view), view.now);
-    blocked_ = paths_.blocked();
+    const auto before = std::exchange(blocked_, paths_.blocked());
+    for (const auto& [target, sources] : blocked_) {
+      if (!before.contains(target)) {
+        host_.lane.log().warning("nodes", "TCP port {} of {} is blocked for {}",
+                                 paths_.plan().ports.at(target), target.host, sources.front());
+      }
+    }
     ask_those_due(
         std::ranges::any_of(view.servers, [this](const Server& one) { return is_unproven(one); }));
     // In this order: after the second, this master may lead no more.
