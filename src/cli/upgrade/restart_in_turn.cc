@@ -7,6 +7,7 @@
 #include "cli/nodes/join_start.h"
 #include "coordination/coordinator/config/zoo_config.h"
 #include "server/config/commands.h"
+#include "server/config/content.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
 #include "server/config/secret_file.h"
@@ -38,7 +39,11 @@ class Turn {
     std::string members;
     // Another machine's restart may be causing an election.
     within(request_time, [&] { return connect_to(connect_.servers) && read_members(&members); });
-    const std::string number = read_secret(std::string(installed_data_dir) + "/myid");
+    const std::string config =
+        read_content(installed_zoo_config(session_.machine().disk())).value_or("");
+    const std::string set = setting_in(config, "myid");
+    const std::string number =
+        set.empty() ? read_secret(setting_in(config, "dataDir") + "/myid") : set;
     const auto servers = coordinator::parse_members(members).value_or({}).servers;
     for (const coordinator::ServerLine& server : servers) {
       const auto& client = connect_.tls.enabled() ? server.secure_client : server.client;
@@ -111,16 +116,23 @@ class Turn {
     return true;
   }
 
+  zkwire::Code create(const std::string& path) {
+    const auto made = ask<zkclient::Created>([&](const auto& done) {
+      connection_->client().create(path, "", zkclient::CreateMode::ephemeral, done);
+    });
+    return !made        ? zkwire::Code::connection_loss
+           : made->ok() ? zkwire::Code::ok
+                        : made->error().code;
+  }
+
   bool lock() {
     if (connection_ == nullptr && !connect_to(others_)) {
       return false;
     }
-    const auto made = ask<zkclient::Created>([this](const auto& done) {
-      connection_->client().create(connect_.path + ".restart", "", zkclient::CreateMode::ephemeral,
-                                   done);
-    });
     using zkwire::Code;
-    const Code code = !made ? Code::connection_loss : made->ok() ? Code::ok : made->error().code;
+    // No client can create the first. Coordinators without masters lack its parent.
+    Code code = create(connect_.path + ".rights/restart");
+    code = code == Code::no_node ? create(connect_.path + ".restart") : code;
     if (code == Code::connection_loss || code == Code::session_expired) {
       leave();  // the znode may be ours
       return false;
