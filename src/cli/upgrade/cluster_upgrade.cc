@@ -89,8 +89,8 @@ class UpgradeCommand {
   }
 
   int follow() {
+    print_news();
     for (bool has_answer = true;;) {
-      print_news();
       const std::string step(state_["step"].as_string());
       if (step == "done" || step == "halted") {
         return conclude();
@@ -113,6 +113,7 @@ class UpgradeCommand {
         return fail("cluster", {ErrorCode::internal, "another upgrade has replaced this one"});
       }
       state_ = next;
+      print_news();
       const std::string why = has_answer    ? std::string(state_["waits_for"].as_string())
                               : answer.ok() ? answer->body
                                             : answer.error().message;

@@ -28,9 +28,9 @@ def nothing_is_installed(rig):
     before = versions(rig)
     rig.laptop.shell('head -c 3000000 synod_new.deb >/srv/short.deb')
     demand('not a Debian package' in rig.synod('cluster upgrade /etc/hosts', code=2), 'no reason')
-    demand('permission' in rig.synod('cluster upgrade /srv/short.deb', user='ann', code=1), 'no reason')
+    demand('may not own' in rig.synod('cluster upgrade /srv/short.deb', user='ann', code=1), 'no reason')
     rig.laptop.copy('/srv/short.deb', rig[4])
-    demand('permission' in rig[4].shell('synod cluster upgrade /srv/short.deb', code=1), 'a worker may upgrade')
+    demand('may not own' in rig[4].shell('synod cluster upgrade /srv/short.deb', code=1), 'a worker may upgrade')
     demand('damaged' in rig.synod('cluster upgrade /srv/short.deb', code=1), 'no reason')
     demand(versions(rig) == before, f'the nodes have {versions(rig)}')
 
