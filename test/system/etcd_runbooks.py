@@ -43,9 +43,10 @@ def the_survivor_of_a_lost_quorum_is_saved_and_continues(cluster):
         revisions.append(cluster.gateway(2).put('other', 'x'))
     assert revisions[1] == revisions[0] + 1, 'a flag that stays must not recover again'
     assert '1 etcd keys at revision 2' in pathlib.Path(cluster.directory, 'm2/recover.log').read_text()
-    assert 'at revision 1002' in subprocess.check_output(
-        [cluster.synod, 'import', '--etcd=saved', '--to=new', '--id=1', '--bump-revision=1000'], text=True,
-        cwd=cluster.directory)
+    plain, raised = (int(subprocess.check_output(
+        [cluster.synod, 'import', '--etcd=saved', f'--to=new{by}', '--id=1', f'--bump-revision={by}'], text=True,
+        cwd=cluster.directory).split('at revision ')[1].split(';')[0]) for by in (0, 1000))
+    assert raised == plain + 1000
 
 
 def a_majority_starts_a_cluster_on_request(cluster):
