@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <climits>
 #include <cstdio>
 #include <cstdlib>
@@ -270,9 +271,16 @@ void Session::reach_members_by(const std::string& tls_file) {
 
 namespace {
 
+// A user who has logged in on a node, and may not read its certificate.
+bool needs_context(Session& session) {
+  const std::string own = own_tls(session.machine().disk());
+  return !own.empty() && ::access(own.c_str(), R_OK) != 0 && errno == EACCES &&
+         read_context().has_value();
+}
+
 // Of a cluster that no cluster.json describes.
 std::string tls_beside(Session& session, const std::string& given) {
-  return given.empty() ? own_tls(session.machine().disk()) : given;
+  return given.empty() && !needs_context(session) ? own_tls(session.machine().disk()) : given;
 }
 
 // Where this machine's servers keep what they know of coordinators.
@@ -386,7 +394,8 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
     if (file.error().code == ErrorCode::not_found) {
       target.zk = named ? "" : installed_zk(session.machine().disk());
       target.zk = with_kept_coordinators(target.zk, installed_work_dirs());
-      if (!target.zk.empty()) {
+      if (!target.zk.empty() &&
+          !(may_use_context && options.tls.empty() && needs_context(session))) {
         if (const Status started = check_started(session); !started.ok()) {
           return may_use_context ? target_of_context(session, options, started.error())
                                  : started.error();
