@@ -148,6 +148,11 @@ std::string tasks_of_agents(Session& session, const Target& target) {
     const std::string name = name_of(target, agent);
     if (!answer.ok()) {
       const std::string found = tasks_by_processes(session, agent);
+      if (found.empty() && answer.error().code == ErrorCode::permission_denied) {
+        text += fmt::format(
+            " {:<8} responds; no task was found among the processes that you can see\n", name);
+        continue;
+      }
       text +=
           found.empty()
               ? fmt::format(" {:<8} does not respond: {}\n", name, answer.error().message)
