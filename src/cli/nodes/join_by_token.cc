@@ -9,9 +9,11 @@
 #include "cli/nodes/node_checks.h"
 #include "cli/nodes/node_role.h"
 #include "orchestration/controllers/nodes/join_token.h"
+#include "platform/access/digest.h"
 #include "platform/machine/crypto/authority.h"
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/machine/posix/socket_address.h"
+#include "server/config/content.h"
 #include "server/config/expiry.h"
 #include "server/config/installed.h"
 #include "server/config/secret_file.h"
@@ -237,11 +239,17 @@ class TokenJoin {
     SYNOD_TRY(bypass_load_balancer());
     const auto names = own_host_names(session_.machine().host(), host_);
     SYNOD_TRY_ASSIGN(const machine::KeyPair pair, machine::make_key());
+    // A machine that had another address keeps its names by this.
+    const std::string signature =
+        machine::sign_text(read_content(paths_.certificate).value_or(""), pair.public_key)
+            .value_or("");
     const auto answer = ask_controller(
         session_, target_, "join",
         json::Value::object({{"token", to_string(*token_)},
                              {"host", host_},
                              {"public_key", pair.public_key},
+                             {"certificates", own_certificates()},
+                             {"signature", access::to_base64url(signature)},
                              {"names", json::Value::Array(names.begin(), names.end())}}));
     SYNOD_TRY(disk_.remove(root_file));
     SYNOD_TRY(answer);

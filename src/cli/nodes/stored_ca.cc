@@ -24,7 +24,7 @@ Result<std::optional<CaRecord>> read_stored_ca(ports::Disk& disk, const NodePath
 Status extend_own_certificate(ports::Disk& disk, const NodePaths& paths, const std::string& path,
                               WallTime now) {
   SYNOD_TRY_ASSIGN(const auto chain, machine::read_certificates(paths.certificate));
-  if (chain.empty() || chain.front().expires > now) {
+  if (chain.empty() || !is_out_of_date(chain.front(), now)) {
     return {};
   }
   SYNOD_TRY_ASSIGN(const std::optional<CaRecord> record, read_stored_ca(disk, paths, path));

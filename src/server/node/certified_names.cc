@@ -72,6 +72,15 @@ bool CertifiedNames::claim(const std::string& address, const std::vector<std::st
   return count != before;
 }
 
+void CertifiedNames::transfer(const std::vector<std::string>& names, const std::string& from,
+                              const std::string& to) {
+  for (auto& [name, owner] : owners) {
+    if (owner == from && std::ranges::count(names, name) != 0) {
+      owner = to;
+    }
+  }
+}
+
 void CertifiedNames::release(const std::string& address) {
   std::erase_if(owners, [&address](const auto& one) { return one.second == address; });
 }

@@ -23,6 +23,9 @@ struct CertifiedNames {
   std::vector<std::string> of_node(const std::string& address) const;
   // Skips names that are invalid, reserved or taken. Returns whether the node has got any.
   bool claim(const std::string& address, const std::vector<std::string>& wanted);
+  // For a node with a new address: those of the names that `from` owns.
+  void transfer(const std::vector<std::string>& names, const std::string& from,
+                const std::string& to);
   // Precondition: the certificates that have the node's names are revoked.
   void release(const std::string& address);
 

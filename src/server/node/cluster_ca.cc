@@ -26,6 +26,7 @@ namespace {
 constexpr std::int64_t node_poll_ms_min = 2000;
 constexpr std::int64_t node_poll_ms_each = 20;
 constexpr Duration node_report_life = Duration::seconds(600);
+constexpr Duration clock_evidence_life = Duration::seconds(10);
 // A machine that is gone for good never learns of its removal.
 constexpr std::int64_t removal_notice_s = 86'400;
 
@@ -95,6 +96,12 @@ class MastersCa final : public MachineCa {
              "give its agent one PEM file with key, certificate and CA that it can replace"});
       }
     }
+    if (is_clock_suspect()) {
+      found.push_back(
+          {"certificate_clock",
+           "by the leading master's clock, the certificates of most running nodes have expired",
+           "check the clock of its machine"});
+    }
     for (const auto& [name, removal] : removals_) {
       if (!removal.is_informed && lane_.wall().millis / 1000 - removal.second < removal_notice_s) {
         found.push_back({"node_removed",
@@ -157,17 +164,22 @@ class MastersCa final : public MachineCa {
     }));
   }
 
-  void enroll(const std::string& address, const std::vector<std::string>& names,
+  void enroll(const std::string& address, const json::Value& request,
               const WithRecord& then) override {
-    with_unused(address, names, [=, this](const std::vector<std::string>& unused) {
-      const auto join = [=](CaRecord record, const CaContext&) {
-        record.names.claim(address, unused);
-        record.removals.erase(nodes::node_certificate_name(true, address));
-        record.removals.erase(nodes::node_certificate_name(false, address));
-        return record;
-      };
-      update(join, then);
-    });
+    const auto former = proven_certificate(request, trusted(), machine::Expiry::checked);
+    with_unused(address, strings_in(request["names"]),
+                [=, this](const std::vector<std::string>& unused) {
+                  const auto join = [=](CaRecord record, const CaContext&) {
+                    if (former.ok() && !machine::is_revoked(record.trust.revoked, *former)) {
+                      record.names.transfer(former->hosts, joined_address(*former), address);
+                    }
+                    record.names.claim(address, unused);
+                    record.removals.erase(nodes::node_certificate_name(true, address));
+                    record.removals.erase(nodes::node_certificate_name(false, address));
+                    return record;
+                  };
+                  update(join, then);
+                });
   }
 
   void note_informed(const std::string& name, const WithRecord& then) override {
@@ -211,6 +223,21 @@ class MastersCa final : public MachineCa {
   };
 
   bool is_recent(const NodeReport& node) const { return lane_.now() - node.at < node_report_life; }
+
+  // Joined nodes replace an expired certificate within seconds, if their clocks agree with ours.
+  // Otherwise they would reject what we issue, including our own node's certificate.
+  bool is_clock_suspect() const {
+    int balance = 0;
+    bool has_any = false;
+    for (const auto& [address, node] : nodes_) {
+      const machine::CertificateFacts& own = node.certificates.front();
+      if (lane_.now() - node.at < clock_evidence_life && !joined_address(own).empty()) {
+        balance += own.expires <= lane_.wall() ? 1 : -1;
+        has_any = true;
+      }
+    }
+    return has_any && balance >= 0;
+  }
 
   std::vector<machine::CertificateFacts> own_certificates() const {
     return machine::read_certificates(tls_.certificate_path, tls_.certificate_password)
@@ -526,7 +553,7 @@ class MastersCa final : public MachineCa {
         {{"next_ms", std::max(node_poll_ms_min,
                               node_poll_ms_each * static_cast<std::int64_t>(nodes_.size()))}});
     if (is_active(record)) {
-      const bool is_due = is_renewal_due(record, own, lane_.wall());
+      const bool is_due = is_renewal_due(record, own, lane_.wall()) && !is_clock_suspect();
       answer.set("trust", trust_to_json(record.trust)).set("renew", is_due);
       answer.set("unnamed", is_unnamed(record, own));
       if (is_due && asked.find("public_key") != nullptr) {

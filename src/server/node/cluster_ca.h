@@ -8,7 +8,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "coordination/zkclient/connect_string.h"
 #include "orchestration/controllers/nodes/cluster_ca.h"
@@ -23,8 +22,9 @@ class MachineCa : public nodes::ClusterCa {
   using WithRecord = std::function<void(const Result<CaRecord>&)>;
 
   virtual void read_record(const WithRecord& then) = 0;
-  // A machine joins at this address, and gets those of the names that are free.
-  virtual void enroll(const std::string& address, const std::vector<std::string>& names,
+  // A machine joins at this address, and gets those of the request's `names` that are free, and
+  // those of a former certificate that it proves to have.
+  virtual void enroll(const std::string& address, const json::Value& request,
                       const WithRecord& then) = 0;
   // The node with this common name is about to be told of its removal.
   virtual void note_informed(const std::string& name, const WithRecord& then) = 0;

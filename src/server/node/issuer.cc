@@ -10,6 +10,10 @@ namespace {
 
 constexpr std::int64_t user_days_max = 36'500;
 
+bool is_postdated(const machine::CertificateFacts& certificate, WallTime now) {
+  return certificate.issued.millis - machine::certificate_backdating_s * 1000 > now.millis;
+}
+
 // Revocations count in whole seconds, and by the clock of whichever master led.
 WallTime date_of_issue(const Issuer& issuer, const std::string& name) {
   const machine::Revocations& revoked = issuer.record.trust.revoked;
@@ -77,12 +81,25 @@ Result<std::string> Issuer::for_user(const std::string& name, const std::string&
 
 Result<std::string> Issuer::renew(const machine::CertificateFacts& former,
                                   const std::string& public_key) const {
+  if (is_postdated(former, now) && record.trust.revoked.contains(former.name)) {
+    return Error{ErrorCode::permission_denied, "its date does not show whether it is revoked"};
+  }
   return sign_again(*this, former, public_key, date_of_issue(*this, former.name));
 }
 
 Result<std::string> Issuer::extend(const machine::CertificateFacts& former,
                                    const std::string& public_key) const {
-  return sign_again(*this, former, public_key, former.issued);
+  const auto ca = machine::certificates_in(record.intermediate);
+  if (!is_postdated(former, now) || ca.empty() || record.removals.contains(former.name)) {
+    return sign_again(*this, former, public_key, former.issued);
+  }
+  // Its true date is unknown, so it gets the earliest possible one.
+  return sign_again(*this, former, public_key,
+                    date_of_issue({record, login, std::min(now, ca.front().issued)}, former.name));
+}
+
+bool is_out_of_date(const machine::CertificateFacts& certificate, WallTime now) {
+  return certificate.expires <= now || is_postdated(certificate, now);
 }
 
 bool is_renewal_due(const CaRecord& record, const machine::CertificateFacts& certificate,

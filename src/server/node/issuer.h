@@ -25,11 +25,13 @@ struct Issuer {
   // These two return the certificate and the intermediate CA. The caller has verified `former`.
   Result<std::string> renew(const machine::CertificateFacts& former,
                             const std::string& public_key) const;
-  // For a record that may be stale: the date of issue stays, so unknown revocations still apply.
+  // For a record that may be stale: the date of issue never rises, so unknown revocations apply.
   Result<std::string> extend(const machine::CertificateFacts& former,
                              const std::string& public_key) const;
 };
 
+// Expired, or not valid yet, because a clock was ahead when it was issued.
+bool is_out_of_date(const machine::CertificateFacts& certificate, WallTime now);
 bool is_renewal_due(const CaRecord& record, const machine::CertificateFacts& certificate,
                     WallTime now);
 

@@ -87,6 +87,22 @@ TEST_F(IssuerTest, NoRenewalEscapesARevocation) {
   EXPECT_TRUE(is_removed(record, leaf(Issuer{stale, "login", now}.extend(own, key.public_key))));
 }
 
+TEST_F(IssuerTest, ACertificateFromTheFutureIsReplacedButEscapesNoRemoval) {
+  now.millis += 15 * day_millis;
+  const auto own = join("control-10.0.0.1");
+  now.millis -= 15 * day_millis;
+  EXPECT_TRUE(is_out_of_date(own, now));
+  EXPECT_FALSE(is_out_of_date(leaf(issuer().renew(own, key.public_key)), now));
+  const CaRecord stale = record;
+  now.millis += 60'000;
+  remove(own.name);
+  now.millis += 60'000;
+  EXPECT_FALSE(issuer().renew(own, key.public_key).ok());
+  const auto extended = leaf(Issuer{stale, "login", now}.extend(own, key.public_key));
+  EXPECT_FALSE(is_out_of_date(extended, now));
+  EXPECT_TRUE(is_removed(record, extended));
+}
+
 TEST_F(IssuerTest, RenewalAddsNamesToJoinedNodesOnly) {
   change(json::Value::object({{"add_name", "LB.example.com"}}));
   change(json::Value::object({{"add_name", "FD00:0::1"}}));

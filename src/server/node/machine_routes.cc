@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/nodes/machines.h"
 #include "orchestration/controllers/nodes/node_requests.h"
 #include "orchestration/controllers/nodes/node_routes.h"
 #include "orchestration/controllers/upgrade/routes.h"
@@ -136,7 +137,7 @@ void MachineRoutes::join(const http::Request& request, const Reply& reply) {
     }
     const std::string name = nodes::node_certificate_name(token->is_control_plane, host);
     const std::string key(body["public_key"].as_string());
-    ca_.enroll(host, strings_in(body["names"]), [=, this](const Result<CaRecord>& record) {
+    ca_.enroll(host, body, [=, this](const Result<CaRecord>& record) {
       const auto issued = record.ok()
                               ? Issuer{*record, login_, lane_.wall()}.for_node(name, host, key)
                               : record.error();
@@ -231,6 +232,8 @@ json::Value MachineRoutes::role_of(const nodes::NodeRound& round, const std::str
         is_eligible || removal != nullptr
             ? role_poll_ms_min
             : std::max(role_poll_ms_min, role_poll_ms_each * std::ssize(controller_.reports))}});
+  role.set("subnet", nodes::assigned_subnet(round.stored, host))
+      .set("subnet_conflict", std::ranges::count(round.subnet_conflicts, host) != 0);
   if (!with_details) {
     return role;
   }

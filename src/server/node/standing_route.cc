@@ -24,11 +24,13 @@ Result<json::Value> standing_of(const StandingRequest& asked, const nodes::Recor
   const std::string address = joined_address(own);
   json::Value answer = json::Value::object({{"key_id", own.key_id}, {"standing", "member"}});
   if (machine::is_revoked(issuer.record.trust.revoked, own)) {
+    // A machine that has moved is not the one that was removed at its former address.
+    const bool must_stop = is_removed(issuer.record, own) && asked.source == address;
     return answer.set("standing", records.removal_of(address) != nullptr ? "leaving"
-                                  : is_removed(issuer.record, own)       ? "removed"
+                                  : must_stop                            ? "removed"
                                                                          : "revoked");
   }
-  if (own.expires > issuer.now) {
+  if (!is_out_of_date(own, issuer.now)) {
     return answer;
   }
   // An old key, as on a discarded disk, is not enough.
@@ -36,8 +38,12 @@ Result<json::Value> standing_of(const StandingRequest& asked, const nodes::Recor
       own.name != nodes::node_certificate_name(records.nodes.contains(address), address)) {
     return answer.set("standing", "expired");
   }
-  SYNOD_TRY_ASSIGN(const std::string renewed, issuer.renew(own, asked.public_key));
-  return answer.set("certificate", renewed).set("trust", trust_to_json(issuer.record.trust));
+  const auto renewed = issuer.renew(own, asked.public_key);
+  if (!renewed.ok() && renewed.error().code == ErrorCode::permission_denied) {
+    return answer.set("standing", "expired");
+  }
+  SYNOD_TRY(renewed);
+  return answer.set("certificate", *renewed).set("trust", trust_to_json(issuer.record.trust));
 }
 
 struct StandingHandler {
@@ -76,7 +82,7 @@ struct StandingHandler {
     }
     const std::string& name = asked.certificate.name;
     if (standing->find("certificate") != nullptr) {
-      lane.log().info("tls", "renewed the expired certificate of {}", name);
+      lane.log().info("tls", "renewed the out-of-date certificate of {}", name);
     }
     const http::Response response = http::json_response(200, json::to_string(*standing));
     if ((*standing)["standing"].as_string() != "removed" || record.removals.at(name).is_informed) {

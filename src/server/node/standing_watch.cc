@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/config/content.h"
+#include "server/node/issuer.h"
 
 namespace synod::cli {
 namespace {
@@ -33,17 +34,18 @@ void StandingWatch::check() {
   const std::string pem = read_content(paths_.certificate).value_or("");
   const auto chain = machine::certificates_in(pem);
   // An open connection outlives the certificate.
-  const bool has_expired = !chain.empty() && chain.front().expires <= lane_.wall();
-  if (is_accepted_ && !has_expired) {
+  const bool is_invalid = !chain.empty() && is_out_of_date(chain.front(), lane_.wall());
+  if (is_accepted_ && !is_invalid) {
     backoff_ = Duration();
     return check_after(standing_interval_max);
   }
-  query_.ask(pem, control_plane(), [this, has_expired](const Standing& standing) {
+  query_.ask(pem, control_plane(), [this, is_invalid](const Standing& standing) {
     const bool has_answer = !standing.key_id.empty();
     if (has_answer) {
       act(standing);
-    } else if (has_expired && disk_.exists(paths_.login).value_or(false)) {
-      run_("extend its expired certificate", "--extend=" + given_.path);
+    } else if (is_invalid && disk_.exists(paths_.login).value_or(false)) {
+      run_("extend its certificate, which is out of date by its own clock",
+           "--extend=" + given_.path);
     }
     backoff_ = std::min(backoff_ + standing_interval, standing_interval_max);
     check_after(backoff_);
@@ -76,16 +78,15 @@ void StandingWatch::act(const Standing& standing) {
     const Status installed =
         install_renewed(paths_.certificate, standing.key_id, standing.trust, *standing.renewed);
     if (installed.ok()) {
-      lane_.log().info("tls", "renewed {}, which had expired", paths_.certificate);
+      lane_.log().info("tls", "renewed {}, which was out of date", paths_.certificate);
     } else {
-      lane_.log().warning("tls", "cannot renew the expired certificate: {}",
+      lane_.log().warning("tls", "cannot use the renewed certificate; check the clocks: {}",
                           installed.error().message);
     }
   } else if (is_news && standing.kind != Kind::member) {
     lane_.log().error(
         "node", "the cluster rejects this node: its certificate {}. Join it again with a token",
-        standing.kind == Kind::revoked ? "is revoked"
-                                       : "has expired, and is for another address or role");
+        standing.kind == Kind::revoked ? "is revoked" : "is out of date, and cannot be renewed");
   }
 }
 
