@@ -177,7 +177,9 @@ class World : public script::Handler {
     } else if (verb == "recovered") {
       Recovered event;
       for (const std::string& id : split(command.text("agents"), ',')) {
-        event.registry.admitted.push_back({{id}, "host", "10.0.0.1", 5051, ""});
+        const auto parts = split(id + "@a1", '@');  // S2@a2 has the address of `agent a2`
+        event.registry.admitted.push_back(
+            {{parts[0]}, "host", "10.0.0." + parts[1].substr(1), 5051, ""});
       }
       for (const std::string& lost : split(command.text("unreachable"), ',')) {
         event.registry.unreachable.push_back(lost_record(lost));
