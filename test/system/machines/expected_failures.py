@@ -3,7 +3,6 @@
 A check that is listed here fails its test if it passes, or if it fails in another way.
 """
 EXPECTED = {
-    'containers reach each other if addresses end alike': ('B2', r'wget'),
     'day job-cut-off': ('V3', r'job ran twice at once'),
 }
 
