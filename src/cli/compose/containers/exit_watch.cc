@@ -47,7 +47,9 @@ Result<ExitWatch::Look> ExitWatch::look(const std::vector<DeployedService>& serv
         seen.exit = code;
       }
     }
-    seen.have_all_exited = seen.have_all_exited && exited >= app["instances"].as_int();
+    seen.have_all_exited =
+        seen.have_all_exited &&
+        exited >= std::max<std::int64_t>(app["instances"].as_int(), count_of_tasks(app));
   }
   return seen;
 }

@@ -37,6 +37,9 @@ class RemoveVerb final : public ComposeVerb {
     json::Value::Array apps;
     std::set<std::string> ids;
     for (const DeployedService& one : project.chosen(names)) {
+      if (!stops_ && !has_ended(session, project.target, one.definition)) {
+        return Error{ErrorCode::busy, one.service + " was started meanwhile; nothing was removed"};
+      }
       apps.push_back(one.definition);
       ids.insert(one.app.substr(one.app.rfind('/') + 1));
     }
