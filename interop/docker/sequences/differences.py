@@ -1,5 +1,6 @@
 """Compares two histories. The intended differences are rows of the table in docs/from-compose.md."""
 
+import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
@@ -57,6 +58,12 @@ INTENDED: dict[str, Callable[[Difference], bool]] = {
         d.aspect == 'config' and d.has_had('edit') and (d.values('shm')[1] != '' or d.steps[-1].action != 'compose')
     ),
     '`up` with a new config, secret or `links` alias, or between one and several replicas': is_restart_in_place,
+    '`start` or `restart` without containers': lambda d: (
+        (d.aspect, *d.values()) == ('exit', '0', '1') and 'has no containers' in d.values('errors')[1]
+    ),
+    'A stopped service after `down` of another': lambda d: (
+        d.values('exit') == ('1', '0') and bool(re.search(r'network \w+ not found', d.values('errors')[0]))
+    ),
     'A stopped service with `restart: always` after a reboot': lambda d: is_by_reboot(d, True),
     'A service without `restart` after a reboot': lambda d: is_by_reboot(d, False),
 }
@@ -72,6 +79,6 @@ def first_unlisted(steps: list[Step], docker: list[Seen], synod: list[Seen]) -> 
                 continue
             if not any(rule(one) for rule in INTENDED.values()):
                 return number, one
-            if aspect == 'running':
+            if aspect == 'running' or one.values('exit') == ('1', '0'):
                 return number, None
     return len(steps), None
