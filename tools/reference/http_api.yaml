@@ -450,6 +450,7 @@ groups:
       volume: string The volume's `path`.
       group: string Keep the volume if it belongs to another Compose project than this.
       dryRun: boolean `true` only checks the permission.
+      forget: boolean Only drop the record that the group's Compose project has the volume on that agent.
       piece: integer The number of this piece, from 0.
       restart: boolean `true` restarts the members.
       adopt: boolean `true` moves the cluster's state onto the ensemble, and creates that if need be.
