@@ -36,11 +36,13 @@ def nothing_is_installed(rig):
 
 
 def a_broken_release_is_undone(rig):
-    before = versions(rig), tasks(rig)
+    before, ran = versions(rig), tasks(rig)
     said = rig.synod(f'cluster upgrade {release(rig.laptop, 90, AGENT_FAILS)}', code=1, timeout=400)
     demand('has returned to' in said and said.count(': installing') == 1, said)
     rig.wait_until_healthy()
-    demand((versions(rig), tasks(rig)) == before, f'{before} became {versions(rig), tasks(rig)}')
+    demand(versions(rig) == before, f'the nodes have {versions(rig)}')
+    # That node has had no agent for long enough to count as unreachable.
+    demand(len(ran - tasks(rig)) <= 1, f'{ran} became {tasks(rig)}')
 
 
 def the_leader_loses_power(rig, page):
