@@ -125,6 +125,7 @@ def expired_cluster_returns(rig):
     """Meanwhile h3 was removed, and extends its certificate from stale data. That of h5 was revoked."""
     removed, revoked = rig[3], rig[5]
     at_once(lambda node: node.power_off(), (removed, revoked))
+    eventually(lambda: demand(rig.control_plane() == [rig[1], rig[2]], 'h3 counts as working'))
     rig.synod('node remove h3')
     rig.synod(f'tls revoke node-{revoked.address} --force')
     demand(f'{removed.address} was removed' in rig.synod('status'), 'status does not name the removed node')
