@@ -3,7 +3,7 @@ import re
 
 from machines import balancer, faults
 from machines.checks import demand, eventually
-from machines.manual import advice, apps, ensemble
+from machines.manual import apps, ensemble
 from machines.rig import at_once
 from machines.router import CLIENTS, LAPTOP
 
