@@ -21,11 +21,13 @@ class VolumeScript final : public ports::StreamHandler {
         arguments_(launch.spec.argv.begin() + 4, launch.spec.argv.end()),
         pipes_(std::move(launch.pipes)) {
     pipes_.begin()->second->attach(self.main_lane(), *this);
+    if (pipes_.contains(0)) {
+      return;  // an upload, which waits for its input
+    }
     switch (arguments_.size()) {
       case 0: finish(list()); break;
       case 1: finish(disk_.remove_tree(path(0))); break;
       case 2: slowly([this] { return download(); }); break;
-      case 5: break;  // an upload, which waits for its input
       default:
         listener.commits(path(0).substr(path(0).find('-') + 1));
         slowly([this] { return commit(); });
