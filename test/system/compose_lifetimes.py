@@ -28,7 +28,7 @@ def running(script, **more):
 
 
 def removing_a_container_frees_its_files(d):
-    compose = project(d, 'free', {'a': BOX, 'b': BOX, 'c': BOX, 'on-c': {**BOX, 'depends_on': ['c']}})
+    compose = project(d, 'free', {'a': BOX, 'b': {**BOX, 'depends_on': ['c']}, 'c': BOX})
 
     def layers():
         return sorted(path.name[6:] for path in pathlib.Path(d.c.directory).glob('a1/provisioner/kept/@free_*'))

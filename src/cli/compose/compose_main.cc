@@ -74,7 +74,7 @@ std::unique_ptr<ComposeVerb> make_verb(const std::string& typed) {
 }
 
 void add_call_flags(Flags& flags, const std::string& verb, ComposeCall* call) {
-  const bool has_own_f = verb == "logs" || verb == "rm" || verb == "version";
+  const bool has_own_f = verb == "logs" || verb == "rm" || verb == "remove" || verb == "version";
   flags.list(has_own_f ? "file=FILE" : "file,-f=FILE", &call->project.files,
              "a Compose file; may be repeated (default: COMPOSE_FILE, or the compose.yaml of this "
              "directory or one above)");

@@ -29,19 +29,6 @@ int stop_within(Session& session, const Target& target, const ChangeOptions& opt
   return std::max(exit, put(one.definition[grace]));
 }
 
-// `names` and all that depend on them.
-std::vector<std::string> with_dependents(const OpenProject& open,
-                                         const std::vector<std::string>& names) {
-  std::vector<std::string> all;
-  for (const compose::Node& service : open.project.model["services"].children) {
-    const std::set<std::string> needs = with_dependencies(open, {service.key});
-    if (std::ranges::any_of(names, [&](const std::string& name) { return needs.contains(name); })) {
-      all.push_back(service.key);
-    }
-  }
-  return all;
-}
-
 class DownVerb final : public ComposeVerb {
  public:
   void add_flags(Flags& flags) override {
@@ -54,7 +41,6 @@ class DownVerb final : public ComposeVerb {
   Result<int> run(const ComposeCall& call) override {
     SYNOD_TRY_ASSIGN(OpenProject open, open_called_project(call));
     open.flags.removes_orphans = removes_orphans_;
-    open.flags.services = with_dependents(open, call.project.services);
     if (grace_seconds_ >= 0) {
       SYNOD_TRY_ASSIGN(const int stopped,
                        stop_services({call.cluster, open.flags, {}}, grace_seconds_));
