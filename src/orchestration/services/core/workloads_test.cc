@@ -588,8 +588,8 @@ TEST_F(Workloads, after_a_power_cut_no_app_gets_the_port_that_another_had) {
     deploy({one});
     pass(1);
   }
-  tasks_.clear();
   fail_over();
+  reboot("a1");
   pass(10);
   for (const char* name : {"shop", "pay"}) {
     ASSERT_EQ(launches_[name].size(), 2U);
