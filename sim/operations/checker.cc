@@ -137,18 +137,21 @@ void Checker::check_cores() {
 }
 
 bool Checker::on_sent(std::uint64_t connection, ByteView piece) {
-  constexpr std::size_t record_size_max = 2000;
+  constexpr std::size_t record_size_max = 4000;
   Bytes& bytes = sent_[connection];
   bytes.erase(0, bytes.size() - std::min(bytes.size(), record_size_max));
   bytes += piece;
   const std::size_t at = bytes.find(R"({"format":1,"managed")");
-  const std::size_t last = bytes.find("{}}", bytes.find("tokens", at));
-  if (last == ByteView::npos) {
-    return false;
+  int depth = 0;
+  for (std::size_t i = at; i < bytes.size(); ++i) {
+    depth += bytes[i] == '{' ? 1 : bytes[i] == '}' ? -1 : 0;
+    if (depth == 0) {
+      writers_[bytes.substr(at, i + 1 - at)] = leading_candidate(cluster_, master_epoch);
+      bytes.clear();
+      return true;
+    }
   }
-  writers_[bytes.substr(at, last + 3 - at)] = leading_candidate(cluster_, master_epoch);
-  bytes.clear();
-  return true;
+  return false;
 }
 
 void Checker::on_start(const std::string& instance) {
