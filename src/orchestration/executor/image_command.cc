@@ -150,6 +150,8 @@ void ImageCommand::hold(Instant until) {
   const std::string pid_path = options_.bundle + "/main.pid";
   if (process_in(disk_, processes_, pid_path).ok()) {
     until = lane_.now() + patience;
+  } else if (disk_.exists(pid_path).value_or(false)) {
+    until = std::min(until, lane_.now() + patience);  // it may have run between two looks
   }
   if (!options_.is_held) {
     return;  // it was stopped
