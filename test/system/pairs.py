@@ -78,16 +78,18 @@ def a_pod_has_a_canary(shop: Shop) -> None:
 
 
 def the_volume_of_a_pod_moves(shop: Shop) -> None:
+    def agent() -> str:  # the master's view may be 100 ms behind the ingress
+        return str(wait_for('status to list it', lambda: shop.tasks('shop_kept'))[0]['agent'])
     shop.api('/v2/pods', shop.pod('kept', '$(echo run >>/data/runs; cat /data/runs)',
                                   ({'name': 'data', 'mountPath': '/data'},),
                                   volumes=[{'name': 'data', 'persistent': {'size': 16}}]))
     wait_for('its first run', lambda: shop.page('kept') == 'run')
-    other = 'a2' if shop.tasks('shop_kept')[0]['agent'] == 'a1' else 'a1'
+    other = 'a2' if agent() == 'a1' else 'a1'
     shop.run('scale', 'shop/kept', '0')
     shop.run('volume', 'move', 'shop/kept', other, who='olga')
     shop.run('scale', 'shop/kept', '1')
     wait_for('its second run', lambda: shop.page('kept') == 'run run')
-    expect('its agent', shop.tasks('shop_kept')[0]['agent'], other)
+    expect('its agent', agent(), other)
 
 
 def a_secret_restarts_its_users_but_promotes_no_canary(shop: Shop) -> None:
