@@ -6,12 +6,12 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "cli/client/rights_client.h"
 #include "cli/cluster/ensemble.h"
 #include "cli/cluster/join_plan.h"
 #include "cli/nodes/join.h"
 #include "cli/nodes/node_checks.h"
 #include "cli/nodes/node_role.h"
+#include "cli/nodes/secure_setup.h"
 #include "cli/nodes/stored_ca.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "orchestration/controllers/nodes/join_token.h"
@@ -27,11 +27,6 @@
 namespace synod::cli {
 namespace {
 
-constexpr int root_ca_days = 3650;
-constexpr int first_certificate_days = 60;  // `status` warns of 30
-constexpr int namespace_secrets_mib = 32;
-constexpr char first_administrator[] = "admin";
-
 class SecureCluster {
  public:
   SecureCluster(Session& session, JoinFlags flags, const NodePaths& paths)
@@ -39,9 +34,7 @@ class SecureCluster {
         disk_(session.machine().disk()),
         flags_(std::move(flags)),
         paths_(paths),
-        authority_(paths.authority, root_ca_days) {
-    master_.masters = {paths.master_socket};
-  }
+        authority_(paths.authority, root_ca_days) {}
 
   Status run() {
     SYNOD_TRY_ASSIGN(const ports::HostPort named,
@@ -64,10 +57,14 @@ class SecureCluster {
     SYNOD_TRY(join_by_address(session_, flags_));
     SYNOD_TRY_ASSIGN(const std::uint32_t number, let_masters_reconfigure());
     session_.reach_members_by("");
-    SYNOD_TRY(install_intermediate());
-    SYNOD_TRY_ASSIGN(const std::string administrator, enable_access_control());
-    SYNOD_TRY(begin_managing());
-    SYNOD_TRY(tell(administrator));
+    SecureSetup setup(session_, paths_, host_);
+    SYNOD_TRY(setup.install_intermediate());
+    SYNOD_TRY_ASSIGN(const std::string administrator, setup.enable_access_control());
+    SYNOD_TRY(begin_managing(setup));
+    SYNOD_TRY(setup.tell("created  a cluster with TLS, access control, hourly backups and " +
+                             (flags_.overlay.empty() ? "no overlay network"
+                                                     : "the overlay network " + flags_.overlay),
+                         administrator));
     return write_node_file(disk_, paths_.node_file, {host_, number});
   }
 
@@ -138,51 +135,7 @@ class SecureCluster {
 
   std::string coordinator() const { return ports::to_string(ports::HostPort{host_, 2181}); }
 
-  Result<json::Value> ask(const std::string& path, const json::Value& body = {}) {
-    return ask_rights(session_, master_, body.is_null() ? "GET" : "POST", path, body);
-  }
-
-  Status install_intermediate() {
-    SYNOD_TRY_ASSIGN(const json::Value state, ask(ca_route));
-    if (state["automatic"].as_bool()) {
-      return {};
-    }
-    SYNOD_TRY(authority_.open(false));
-    SYNOD_TRY_ASSIGN(const std::string unique, machine::make_password());
-    SYNOD_TRY_ASSIGN(
-        const machine::Identity made,
-        machine::make_intermediate(authority_.authority(),
-                                   std::string(cluster_ca_prefix) + unique.substr(0, 8)));
-    SYNOD_TRY(
-        ask(ca_route, json::Value::object(
-                          {{"intermediate", made.certificate + authority_.authority().certificate},
-                           {"key", made.key}})));
-    return {};
-  }
-
-  bool has_authority() { return disk_.exists(authority_.path("authority.key")).value_or(false); }
-
-  // Returns the administrator's token; a restored cluster has its own users.
-  Result<std::string> enable_access_control() {
-    SYNOD_TRY_ASSIGN(const json::Value rights, ask("/synod/v1/rights"));
-    if (rights["state"].as_string() == "on" && !has_authority()) {
-      return std::string();
-    }
-    SYNOD_TRY(ask("/synod/v1/rights/limits",
-                  json::Value::object({{"place", "/"}, {"secrets_mib", namespace_secrets_mib}})));
-    SYNOD_TRY_ASSIGN(const json::Value answer,
-                     ask("/synod/v1/rights/state",
-                         json::Value::object({{"state", "on"}, {"admin", first_administrator}})));
-    const std::string token(answer["token"].as_string());
-    if (const Status kept =
-            keep_proof({coordinator(), ports::to_string(ports::HostPort{host_, 5050})}, token);
-        !kept.ok()) {
-      std::fprintf(stderr, " warning: you are not logged in: %s\n", kept.error().message.c_str());
-    }
-    return token;
-  }
-
-  Status begin_managing() {
+  Status begin_managing(SecureSetup& setup) {
     json::Value body = json::Value::object(
         {{"first", json::Value::object({{"host", host_},
                                         {"super_digest", coordinator::digest_identity(super_)},
@@ -190,45 +143,7 @@ class SecureCluster {
     if (flags_.replace_after != Duration()) {
       body.set("replace_after_s", flags_.replace_after.millis() / 1000);
     }
-    SYNOD_TRY(ask(nodes::nodes_route, body));
-    return {};
-  }
-
-  Result<std::string> command_with_token(bool is_control_plane) {
-    SYNOD_TRY_ASSIGN(const json::Value answer,
-                     ask(std::string(nodes::nodes_route) + "/tokens",
-                         json::Value::object({{"control_plane", is_control_plane}})));
-    return fmt::format("synod join {} --token {}", host_, answer["token"].as_string());
-  }
-
-  Status tell(const std::string& administrator) {
-    SYNOD_TRY_ASSIGN(const std::string control_plane, command_with_token(true));
-    SYNOD_TRY_ASSIGN(const std::string worker, command_with_token(false));
-    std::string text = fmt::format(
-        " created  a cluster with TLS, access control, hourly backups and {}\n"
-        " console  https://{}\n"
-        " others   on two or more machines that may hold the control plane:\n"
-        "            {}\n"
-        "          on each worker:\n"
-        "            {}\n"
-        "          These tokens last 24 hours.\n"
-        " keep     in a safe place, apart from the backups:\n"
-        "            {}, the password that opens them\n",
-        flags_.overlay.empty() ? "no overlay network" : "the overlay network " + flags_.overlay,
-        ports::to_string(ports::HostPort{host_, 5050}), control_plane, worker, paths_.super);
-    if (has_authority()) {
-      text += fmt::format("            {}, the root CA; then delete its authority.key here\n",
-                          paths_.authority);
-    }
-    if (!administrator.empty()) {
-      text += fmt::format(
-          "            the token of the user {0}, which lasts 90 days and is shown only once:\n"
-          "            {1}\n"
-          " next     synod user password {0}\n",
-          first_administrator, administrator);
-    }
-    std::fputs(text.c_str(), stdout);
-    std::fflush(stdout);
+    SYNOD_TRY(setup.ask(nodes::nodes_route, body));
     return {};
   }
 
@@ -237,7 +152,6 @@ class SecureCluster {
   JoinFlags flags_;
   const NodePaths& paths_;
   Certificates authority_;
-  Target master_;
   std::string host_;
   std::string super_;
 };
