@@ -16,6 +16,7 @@ add_subdirectory(data)
 add_subdirectory(cluster)
 add_subdirectory(nodes)
 add_subdirectory(upgrade)
+add_subdirectory(secure)
 add_subdirectory(compose)
 
 add_library(synod_cli STATIC ${sources})

@@ -50,6 +50,7 @@ int master_main(const std::vector<std::string>& arguments);
 int mirror_main(const std::vector<std::string>& arguments);
 int names_main(const std::vector<std::string>& arguments);
 int restart_in_turn_main(const std::vector<std::string>& arguments);
+int secure_node_main(const std::vector<std::string>& arguments);
 int node_role_main(const std::vector<std::string>& arguments);
 int nodes_main(const std::vector<std::string>& arguments);
 int plan_main(const std::vector<std::string>& arguments);
@@ -139,6 +140,7 @@ constexpr Command all_commands[] = {
     {"names", names_main},
     {"restart-in-turn", restart_in_turn_main},
     {"node-role", node_role_main},
+    {"secure-node", secure_node_main},
     {"nodes", nodes_main},
     {"plan", plan_main},
     {"promote", promote_main},

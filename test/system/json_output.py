@@ -34,6 +34,7 @@ volume ls; volume backup db db.tar; volume restore db db.tar --yes; ? volume mov
 ? volume import named db.tar; delete --wipe db
 status; nodes; nodes ls; ? doctor; rebalance --dry-run; rebalance; rebalance --auto off; drain a1; drain a1 --off
 ? cluster upgrade
+? cluster secure
 ? nodes promote a1; ? nodes demote a1
 ? nodes token; ? nodes tokens; ? nodes revoke 1; ? nodes set --size 3; ? nodes remove nobody; ? cluster backup saved
 quota /shop cpus=8; quota /shop; quota; ingress assign a.example.com /shop; ingress routes

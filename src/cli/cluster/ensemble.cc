@@ -80,6 +80,21 @@ Result<std::vector<std::string>> Ensemble::children(const std::string& path) {
   return std::move(found.names);
 }
 
+Status Ensemble::sync() {
+  const auto answer =
+      ask<void>([&](auto done) { connection_.client().sync("/", std::move(done)); });
+  return answer->has_value() && (*answer)->ok()
+             ? Status()
+             : Error{ErrorCode::timed_out, "the coordinator does not respond"};
+}
+
+Status Ensemble::write(const std::vector<zkwire::MultiPart>& parts) {
+  const auto answer = ask<std::vector<zkwire::MultiResult>>(
+      [&](auto done) { connection_.client().multi(parts, std::move(done)); });
+  SYNOD_TRY(result_of(*answer));
+  return {};
+}
+
 Result<bool> Ensemble::change(const std::string& joining, const std::string& leaving,
                               std::int64_t version) {
   const auto answer = ask<zkclient::Data>([&](auto done) {

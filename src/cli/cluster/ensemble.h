@@ -36,6 +36,8 @@ class Ensemble {
   Status check_reconfig_enabled();
   // Lets this digest identity change the members, too.
   Status allow_changes_by(const std::string& identity);
+  Status sync();
+  Status write(const std::vector<zkwire::MultiPart>& parts);
 
  private:
   template <typename T>

@@ -12,6 +12,7 @@
 #include "cli/cluster/stored_cluster.h"
 #include "cli/data/backup_file.h"
 #include "cli/data/new_file.h"
+#include "cli/secure/cluster_secure.h"
 #include "cli/upgrade/cluster_upgrade.h"
 #include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
@@ -547,7 +548,8 @@ int cluster_main(const std::vector<std::string>& arguments) {
   flags.text("ip=ADDRESS", &given.ip, "restore: this machine's address, if it has several");
   flags.number("base-port", &given.base_port,
                "restore: as for `synod up`, if that made the cluster");
-  flags.toggle("yes", &given.yes, "recover: proceed; without it, only say what would be lost");
+  flags.toggle("yes", &given.yes,
+               "recover, secure: proceed; without it, only say what would happen");
   UpgradeFlags upgrade;
   add_upgrade_flags(flags, &upgrade);
   if (const auto exit = flags.parse(arguments)) {
@@ -559,8 +561,10 @@ int cluster_main(const std::vector<std::string>& arguments) {
   given.file = words.back();
   const bool backs_up = words.front() == "backup";
   const bool recovers = words.front() == "recover";
+  const bool secures = words.front() == "secure";
   for (const char* flag :
        backs_up   ? std::vector{"ip", "base-port", "yes"}
+       : secures  ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls"}
        : recovers ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "output"}
                   : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
     if (flags.given().contains(flag)) {
@@ -577,6 +581,7 @@ int cluster_main(const std::vector<std::string>& arguments) {
     return fail("cluster", {ErrorCode::invalid_argument, "--keep must be positive"});
   }
   return backs_up   ? back_up_cluster(given)
+         : secures  ? secure_cluster(given.target, given.yes)
          : recovers ? recover_cluster(given)
                     : restore_cluster(given);
 }

@@ -155,6 +155,8 @@ constexpr VerbInfo verbs_of_cluster[] = {
      "synod cluster restore synod.backup --auth digest:super:PASSWORD"},
     {"recover", "", "continue from this control plane node after a quorum is lost for good",
      "synod cluster recover\nsynod cluster recover --yes"},
+    {"secure", "", "give a joined cluster TLS, access control and join tokens, while tasks run",
+     "synod cluster secure\nsynod cluster secure --yes"},
     {"upgrade", "[FILE]", "install a package on all nodes in turn; without FILE, follow that",
      "synod cluster upgrade synod_0.7.1_amd64.deb\nsynod cluster upgrade --cancel"},
 };
@@ -175,7 +177,7 @@ constexpr CommandInfo cluster_commands[] = {
      "synod drain a1\nsynod drain a1 --off"},
     {"rebalance", "", "move instances so that apps are spread over zones and nodes",
      "synod rebalance --dry-run\nsynod rebalance\nsynod rebalance --auto on"},
-    {"cluster", "", "back up, restore, recover or upgrade the whole cluster",
+    {"cluster", "", "back up, restore, recover, secure or upgrade the whole cluster",
      "synod cluster backup synod.backup", verbs_of_cluster},
     {"doctor", "", "check the cluster against the production checklist", "synod doctor"},
 };

@@ -538,7 +538,7 @@ int serve(const AgentFlags& given) {
     options.keeps_identity = true;
     add_probe_route(machine.network(), &options);
   }
-  const NodeUpkeep upkeep(machine, &options, given.node_file);
+  const NodeUpkeep upkeep(machine, &options, given.node_file, given.names.overlay);
   machine.call(lane, [&] {
     node = std::make_unique<agent::Node>(
         options,

@@ -13,6 +13,7 @@
 #include "server/config/secret_file.h"
 #include "server/node/ca_record.h"
 #include "server/node/host_names.h"
+#include "server/node/securing.h"
 
 namespace synod::cli {
 namespace {
@@ -203,7 +204,7 @@ class NodeUpkeep::Renewal {
 };
 
 NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options,
-                       const std::string& node_file)
+                       const std::string& node_file, const std::string& overlay)
     : machine_(machine) {
   options->also_serves = [others = options->also_serves, &host = machine.host(),
                           work_dir = options->work_dir, is_root = options->is_root](
@@ -215,6 +216,7 @@ NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options,
                });
     return others ? others(lane, router) : nullptr;
   };
+  follow_securing(machine, overlay, options);
   if (options->tls.enabled()) {
     lane_ = &machine.start_lane("agent-tls");
     machine.call(*lane_, [&] {

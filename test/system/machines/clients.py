@@ -61,11 +61,12 @@ class Client(threading.Thread):
 class ZooKeeper:
     """With a user certificate, and the addresses of all nodes."""
 
-    def __init__(self, rig):
-        rig[1].shell('synod tls client writer --dir /etc/synod/ca')
-        rig[1].copy('/etc/synod/ca/writer.pem', rig.laptop, '/root/writer.pem')
+    def __init__(self, rig, by_tls=True):
         own = f'{rig.laptop.root}/root/writer.pem'
-        self.client = KazooClient(','.join(f'{node.address}:2181' for node in rig.nodes), timeout=20, use_ssl=True,
+        if by_tls:
+            rig[1].shell('synod tls client writer --dir /etc/synod/ca')
+            rig[1].copy('/etc/synod/ca/writer.pem', rig.laptop, '/root/writer.pem')
+        self.client = KazooClient(','.join(f'{node.address}:2181' for node in rig.nodes), timeout=20, use_ssl=by_tls,
                                   ca=own, certfile=own, keyfile=own,
                                   connection_retry={'max_tries': -1, 'delay': 0.5, 'backoff': 1})
         self.client.start(60)

@@ -99,8 +99,10 @@ def with_software(options, does):
         return SKIPPED
 
 
-def main(test):
+def main(test, upgrades=False):
     """For a script with one test."""
     parser = argparse.ArgumentParser(description=sys.modules['__main__'].__doc__)
     Software.add_flags(parser)
+    if upgrades:
+        parser.add_argument('--old', type=os.path.abspath, metavar='DEB', help='upgrade from this package')
     return with_software(parser.parse_args(), lambda software: play(software, test))

@@ -12,6 +12,7 @@ synod_tests_of(test/system TESTS machines_test)
 
 synod_machines_test(power_cut 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/power_cut.py")
 synod_machines_test(node_faults 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/node_faults.py")
+synod_machines_test(cluster_life 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_life.py")
 foreach(page install nodes tls backup disaster-recovery upgrades load-balancers production)
   synod_machines_test(page_${page} 1200 ${machines} manual ${page})
 endforeach()

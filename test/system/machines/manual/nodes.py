@@ -5,6 +5,7 @@ import time
 from machines.checks import demand, eventually
 from machines.clients import Client, ZooKeeper, fetch
 from machines.manual import advice, apps
+from machines.manual.securing import securing
 from machines.rig import at_once
 from machines.router import LAPTOP
 
@@ -129,4 +130,4 @@ def without_tokens(rig, page, check):
     apps.runs_a_task(worker)
 
 
-PARTS = a_secure_cluster, without_tokens
+PARTS = a_secure_cluster, without_tokens, securing

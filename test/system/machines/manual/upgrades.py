@@ -47,9 +47,13 @@ def calls_by_name(stack):
     return client
 
 
-def upgrade(rig, page, machine, package):
+def install(page, machine, package):
     shutil.copy(package, f'{machine.root}/root/next.deb')
     machine.shell(page.command('apt install') + ' --reinstall -o Dpkg::Options::=--force-confold ./next.deb')
+
+
+def upgrade(rig, page, machine, package):
+    install(page, machine, package)
     rig.wait_until_healthy()
 
 
