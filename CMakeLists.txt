@@ -125,7 +125,7 @@ set(SYNOD_PURE_FOLDERS
   orchestration/services/jobs orchestration/controllers/ensembles/core network/names/core network/names/dns
   network/names/xds coordination/keyspace orchestration/services/placement
   orchestration/services/forecast orchestration/controllers/nodes/core orchestration/operations/core
-  orchestration/controllers/volumes/core orchestration/controllers/upgrade/core)
+  orchestration/controllers/volumes/core orchestration/controllers/upgrade/core orchestration/controllers/duties/core)
 set(SYNOD_FOLDERS
   platform/base platform/json platform/yaml platform/ports
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
@@ -146,10 +146,11 @@ set(SYNOD_FOLDERS
   orchestration/controllers/ensembles orchestration/controllers/nodes
   orchestration/controllers/apply/core orchestration/controllers/apply
   orchestration/controllers/upgrade/core orchestration/controllers/upgrade
+  orchestration/controllers/duties/core orchestration/controllers/duties
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
   network/ingress network/dockerapi network/dataplane
   orchestration/jvm
-  server/config server/session server/dataplane server/etcd server/node server/main cli)
+  server/config server/session server/dataplane server/etcd server/duties server/node server/main cli)
 if(SYNOD_TESTS)
   add_subdirectory(test/script)
 endif()
