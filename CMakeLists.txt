@@ -120,6 +120,7 @@ endif()
 # The folders, floor by floor (docs/internals/design.md, section 2).
 set(SYNOD_PURE_FOLDERS
   orchestration/controllers/apply/core
+  orchestration/controllers/projects/core
   platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
   orchestration/services/jobs orchestration/controllers/ensembles/core network/names/core network/names/dns
@@ -145,6 +146,7 @@ set(SYNOD_FOLDERS
   orchestration/services/marathon orchestration/services/metronome orchestration/controllers/volumes orchestration/compose
   orchestration/controllers/ensembles orchestration/controllers/nodes
   orchestration/controllers/apply/core orchestration/controllers/apply
+  orchestration/controllers/projects/core orchestration/controllers/projects
   orchestration/controllers/upgrade/core orchestration/controllers/upgrade
   orchestration/controllers/duties/core orchestration/controllers/duties
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services

@@ -1,0 +1,3 @@
+synod_folder(controllers/projects LINKS synod_base synod_json synod_ports synod_access synod_http synod_operations
+  synod_compose synod_controllers_projects_core synod_controllers_apply synod_rights synod_services_core
+  synod_services_jobs synod_services_spec synod_services_explain synod_services_marathon)

@@ -1,0 +1,268 @@
+#include "orchestration/controllers/projects/controller.h"
+
+#include <algorithm>
+
+#include "orchestration/compose/translate.h"
+#include "orchestration/controllers/apply/local_call.h"
+#include "orchestration/controllers/projects/core/operation_json.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/explain/idempotency.h"
+#include "orchestration/services/marathon/author.h"
+#include "orchestration/services/spec/app_json.h"
+#include "platform/access/digest.h"
+#include "platform/access/seal.h"
+
+namespace synod::projects {
+namespace {
+
+using Json = json::Value;
+
+// For a client that follows it, or repeats its request.
+constexpr Duration kept_for = Duration::seconds(300);
+constexpr std::size_t definitions_size_max = 512 << 10;
+constexpr std::size_t record_size_max = 128 << 10;
+constexpr json::Limits unlimited{.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX};
+// No secret: the seal is only the format of a caller here.
+constexpr std::string_view caller_key = "project";
+
+std::string znode_of(const std::string& id) { return "@project:operation:" + id; }
+
+operations::Write write_of(const std::string& id, const ProjectController::Entry& entry) {
+  Operation stored = entry.operation;
+  if (json::to_string(stored.request.deploy).size() > definitions_size_max) {
+    abort(&stored, "the app scheduler's leader has changed; repeat the command");
+  }
+  return {znode_of(id),
+          json::to_string(to_json(stored)
+                              .set("format", 1)
+                              .set("id", id)
+                              .set("author", entry.author)
+                              .set("caller", access::sealed(entry.caller, INT64_MAX, caller_key))
+                              .set("changed_ms", entry.changed_ms))};
+}
+
+Projects in_group(const Projects& all, const std::string& group) {
+  return {all.lower_bound({group, ""}), all.lower_bound({group + '\0', ""})};
+}
+
+bool has_services(const services::core::Core& core, const Key& key) {
+  const std::string prefix = key.group.substr(1) + "/";
+  for (auto it = core.apps().lower_bound(prefix);
+       it != core.apps().end() && it->first.starts_with(prefix); ++it) {
+    const auto& labels = it->second.app.labels;
+    if (const auto name = labels.find(compose::project_label);
+        name != labels.end() && name->second == key.name) {
+      return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+http::Request http_request_of(Call call) {
+  std::string query;
+  for (const auto& [name, value] : call.query) {
+    query += (query.empty() ? "" : "&") + name + "=" + http::percent_encode(value);
+  }
+  http::Request request;
+  request.method = call.method;
+  request.path = call.path;
+  request.target = query.empty() ? call.path : call.path + "?" + query;
+  request.query = http::parse_query(query);
+  request.headers.set("Content-Type", "application/json");
+  request.body = std::move(call.body);
+  return request;
+}
+
+ProjectController::ProjectController(const operations::Host& host, const services::core::Core& core,
+                                     http::Handler routes)
+    : lane_(host.lane), core_(core), routes_(std::move(routes)), runner_(host, "projects", *this) {}
+
+Status ProjectController::load(const std::string& znode, const Bytes& text) {
+  SYNOD_TRY_ASSIGN(const Json json, json::parse(text, unlimited));
+  const std::string id(json["id"].as_string());
+  const auto caller = access::unsealed(json["caller"].as_string(), 0, caller_key);
+  if (json["format"].as_int() != 1 || caller.has_value() != (znode == znode_of(id))) {
+    return Error{ErrorCode::unsupported, "unknown format"};
+  }
+  if (!caller) {
+    projects_.insert(project_from(json));
+    return {};
+  }
+  SYNOD_TRY_ASSIGN(Operation operation, operation_from(json));
+  operations_[id] = {std::move(operation), std::string(json["author"].as_string()), *caller,
+                     json["changed_ms"].as_int()};
+  return {};
+}
+
+void ProjectController::lead(operations::Store& store, const std::map<std::string, Bytes>& znodes) {
+  store_ = &store;
+  for (const auto& [znode, text] : znodes) {
+    if (const Status loaded = load(znode, text); !loaded.ok()) {
+      lane_.log().error("services", "{} cannot be read and is ignored: {}", znode,
+                        loaded.error().message);
+    }
+  }
+  std::vector<std::string> ids;
+  ids.reserve(operations_.size());
+  for (const auto& [id, entry] : operations_) {
+    ids.push_back(id);
+  }
+  runner_.lead(store, ids);
+}
+
+const ProjectController::Entry* ProjectController::find(const std::string& id) const {
+  const auto found = operations_.find(id);
+  return found == operations_.end() ? nullptr : &found->second;
+}
+
+Json::Array ProjectController::apps_for(const Request& request, const access::Pass& pass) const {
+  const std::string group = request.project.group.substr(1);
+  Json::Array apps;
+  for (const auto& [name, entry] : core_.apps()) {
+    const bool may_mount =
+        !request.volumes.empty() && !entry.app.container.empty() &&
+        !name.starts_with(services::core::run_prefix) &&
+        std::ranges::any_of(request.volumes,
+                            [&container = entry.app.container](const std::string& volume) {
+                              return container.find(volume) != std::string::npos;
+                            });
+    // One that an earlier `down` has deleted may still be stopping.
+    if ((!entry.removed || request.remove.contains("/" + name)) &&
+        (services::core::group_of(name) == group ||
+         (may_mount && pass.may(access::Right::read, "/" + name)))) {
+      apps.push_back(services::app_to_json(entry.app));
+    }
+  }
+  return apps;
+}
+
+// A record lasts while it owns something. Writes become durable in order.
+void ProjectController::save(const Key& key, const Projects& changed) {
+  Project project = changed.contains(key) ? changed.at(key) : Project();
+  project.may_have_volumes = project.may_have_volumes || has_services(core_, key);
+  if (json::to_string(list_of(project.volumes)).size() > record_size_max) {
+    project.volumes.clear();
+    project.may_have_volumes = true;
+  }
+  const auto runs = [&key](const auto& one) {
+    return !one.second.operation.steps.empty() && one.second.operation.request.project == key;
+  };
+  operations::Write write{"@project:" + access::to_hex(access::sha256(key.group + " " + key.name)),
+                          std::nullopt};
+  if (project.secrets.empty() && project.volumes.empty() && !project.may_have_volumes &&
+      std::ranges::none_of(operations_, runs)) {
+    if (projects_.erase(key) == 0) {
+      return;
+    }
+  } else if (projects_.contains(key) && projects_.at(key) == project) {
+    return;
+  } else {
+    write.data = json::to_string(to_json(key, project).set("format", 1));
+    projects_[key] = std::move(project);
+  }
+  store_->put(std::move(write), [](const Status&) {});
+}
+
+Status ProjectController::begin(const std::string& id, Request request, const http::Request& from,
+                                std::function<void()> stored) {
+  if (!operations_.contains(id)) {
+    const Key key = request.project;
+    const Json::Array apps = apps_for(request, from.pass);
+    Projects changed = in_group(projects_, key.group);
+    SYNOD_TRY_ASSIGN(Operation operation, projects::begin(std::move(request), apps, &changed));
+    if (json::to_string(to_json(operation.request).set("deploy", list_of(changed[key].secrets)))
+            .size() > record_size_max) {
+      return Error{ErrorCode::full, "the project has too many services, secrets and volumes"};
+    }
+    for (const auto& [other, entry] : operations_) {
+      if (is_superseded(entry.operation, operation.request)) {
+        cancel(other, "superseded by a later command of " + services::author_of(from));
+      }
+    }
+    operations_[id] = {std::move(operation), services::author_of(from), from.pass.who(),
+                       lane_.wall().millis};
+    save(key, changed);
+  }
+  runner_.store(id, write_of(id, operations_.at(id)), std::move(stored));
+  return {};
+}
+
+void ProjectController::cancel(const std::string& id, const std::string& why,
+                               std::function<void()> stored) {
+  Entry& entry = operations_.at(id);
+  if (!entry.operation.steps.empty()) {
+    abort(&entry.operation, why);
+    entry.changed_ms = lane_.wall().millis;
+    save(entry.operation.request.project, projects_);
+  }
+  runner_.store(id, write_of(id, entry), std::move(stored));
+}
+
+operations::Action ProjectController::next_action(const std::string& id, Entry& entry) {
+  return {std::to_string(entry.calls),
+          [this, id, &entry](ports::Scope& scope, const operations::Action::Done& done) {
+            http::Request request = http_request_of(next_call(entry.operation));
+            request.headers.set(services::author_header, entry.author);
+            request.headers.set(services::idempotency_header, id);
+            request.pass = access::Pass(entry.caller, nullptr, 0);
+            entry.call =
+                applies::call_locally(routes_, std::move(request),
+                                      scope.wrap([&entry, done](const http::Response& response) {
+                                        entry.response = response;
+                                        done(Bytes());
+                                      }));
+          }};
+}
+
+operations::Decision ProjectController::decide(const std::string& id,
+                                               const operations::Progress& progress) {
+  if (!operations_.contains(id)) {
+    return {.has_ended = true};
+  }
+  Entry& entry = operations_.at(id);
+  Operation& operation = entry.operation;
+  const Duration age = Duration::millis(lane_.wall().millis - entry.changed_ms);
+  if (operation.steps.empty() && age < kept_for) {
+    return {.again = kept_for - age};
+  }
+  if (operation.steps.empty()) {
+    operations_.erase(id);
+    return {.store = operations::Write{znode_of(id), std::nullopt}};
+  }
+  if (const auto outcome = progress.outcomes.find(std::to_string(entry.calls));
+      outcome == progress.outcomes.end() || !outcome->second.result) {
+    return {.actions = {next_action(id, entry)}};
+  }
+  ++entry.calls;
+  const http::Response response = std::exchange(entry.response, {});
+  Projects changed = in_group(projects_, operation.request.project.group);
+  if (!advance(&operation, &changed, response.status,
+               json::parse(response.body, unlimited).value_or({}))) {
+    return {.again = std::clamp(age / 10, Duration::millis(30), Duration::millis(500))};
+  }
+  entry.changed_ms = lane_.wall().millis;
+  save(operation.request.project, changed);
+  return {.store = write_of(id, entry)};
+}
+
+std::vector<operations::Summary> ProjectController::summaries() const {
+  std::vector<operations::Summary> summaries;
+  for (const auto& [id, entry] : operations_) {
+    if (const Operation& operation = entry.operation; !operation.steps.empty()) {
+      const Json view = view_of(operation);
+      const bool is_down = operation.request.deploy.empty() && operation.deployment.empty();
+      summaries.push_back({.id = id,
+                           .kind = is_down ? "compose down" : "compose up",
+                           .target = operation.request.project.name,
+                           .path = operation.request.project.group,
+                           .author = entry.author,
+                           .step = std::string(view["step"].as_string()),
+                           .waits_for = operation.steps.front().object});
+    }
+  }
+  return summaries;
+}
+
+}  // namespace synod::projects

@@ -1,0 +1,86 @@
+// One `up` or `down` of a project: a list of requests, each of which may be repeated.
+//
+// Invariants  P1 Only what the project owns is deleted, and only while nothing else uses it.
+//             P2 Nothing is deleted if the caller may not remove one of the volumes.
+//             P3 No step undoes what a later operation has asked for.
+// Purity      Functions of their arguments.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <vector>
+
+#include "orchestration/controllers/projects/core/project.h"
+#include "platform/base/result.h"
+
+namespace synod::projects {
+
+struct Request {
+  Key project;
+  json::Value::Array deploy = {};
+  bool spans = false;
+  Names remove = {};        // IDs of apps
+  Names secrets = {};       // that are the project's from now on
+  Names external = {};      // secrets that no longer are
+  bool prunes = false;      // its secrets that nothing uses are removed
+  Names volumes = {};       // named ones to remove
+  Names anonymous_of = {};  // IDs of apps whose anonymous volumes are removed
+};
+
+struct Step {
+  enum class Kind : std::uint8_t {
+    check_volumes,
+    check_volume,
+    delete_app,
+    await_deletion,
+    deploy,
+    await_deployment,
+    remove_secret,
+    list_volumes,
+    remove_volume,
+    forget_volume,
+  };
+
+  Kind kind = Kind::deploy;
+  std::string object = {};
+  std::string agent_id = {};
+  std::string agent = {};
+};
+
+// It has ended once it has no steps, and succeeded if it has no failure then.
+struct Operation {
+  Request request;
+  std::deque<Step> steps = {};
+  Names in_use = {};  // volumes of apps that stay
+  std::string deployment = {};
+  std::vector<std::string> notes = {};
+  std::string failure = {};
+  json::Value rejection = {};  // of the deployment: {"status", "body"}
+};
+
+// It would replace or delete no app of anybody else.
+Status check_ownership(const Request& request, const json::Value::Array& apps);
+
+// `apps`: those of the group, and all that mount one of the request's volumes.
+Result<Operation> begin(Request request, const json::Value::Array& apps, Projects* projects);
+
+// To the app scheduler; that for a secret is refused with 409 and its `users` while it has any.
+struct Call {
+  std::string method;
+  std::string path;
+  std::map<std::string, std::string> query = {};
+  std::string body = {};
+};
+// Precondition: it has not ended.
+Call next_call(const Operation& operation);
+
+// Takes the answer to next_call(). False: nothing has changed, and it is to be repeated later.
+bool advance(Operation* operation, Projects* projects, int status, const json::Value& body);
+
+void abort(Operation* operation, std::string why);
+bool is_superseded(const Operation& earlier, const Request& later);
+
+// Removes those that no other depends on from `apps`, and returns their names.
+std::vector<std::string> take_unneeded(json::Value::Array* apps);
+
+}  // namespace synod::projects
