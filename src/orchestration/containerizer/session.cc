@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/containerizer/lend_tar.sh.h"
 #include "orchestration/containerizer/userns/setup.h"
 #include "orchestration/mesos/task_setup.h"
 #include "orchestration/mesos/v1.h"
@@ -74,7 +75,12 @@ Status enter_container(const Options& options, const Request& task, const Sessio
     spec.argv = {argv[0], argv[1], "kill", container, std::to_string(*number)};
     return {};
   }
-  if (spec.argv.front() == held_command) {
+  if (spec.argv.front() == tar_command) {
+    argv.insert(argv.begin(), {"/bin/sh", "-c", lend_tar_sh, bundle});
+    if (std::ranges::count(spec.argv, "-") != 0) {  // a held container lasts while data flows
+      argv.push_back("--pid-file=" + bundle + "/main.pid");
+    }
+  } else if (spec.argv.front() == held_command) {
     argv.insert(argv.begin(), {"/bin/sh", bundle + "/main"});  // which adds the arguments
     argv.push_back("--pid-file=" + bundle + "/main.pid");
     spec.argv.clear();

@@ -26,9 +26,10 @@ struct SessionWish {
 };
 
 // In place of a program in a container: sends its first process the signal that follows; runs the
-// command of one that is held.
+// command of one that is held; runs the agent's tar.
 inline constexpr char signal_command[] = "synod:signal";
 inline constexpr char held_command[] = "synod:main";
+inline constexpr char tar_command[] = "synod:tar";
 
 // invalid_argument, unsupported: what of the wish cannot be given, by name.
 Result<ports::ProcessSpec> plan_session(const Options& options, const Request& task,
