@@ -1,3 +1,4 @@
+#include "cli/duties/ingress_setting.h"
 #include "server/config/commands.h"
 
 #include "cli/apps/ingress_hosts.h"
@@ -88,6 +89,9 @@ namespace {
 
 // With a verb it is a client's command, without one the server.
 int ingress_command(const std::vector<std::string>& arguments) {
+  if (const auto exit = ingress_setting_main(arguments)) {
+    return *exit;
+  }
   const auto exit = ingress_hosts_main(arguments);
   return exit ? *exit : ingress_main(arguments);
 }

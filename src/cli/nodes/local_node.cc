@@ -13,6 +13,7 @@
 #include "platform/machine/posix/proc.h"
 #include "server/config/commands.h"
 #include "server/config/installed.h"
+#include "server/duties/node_ingress.h"
 
 namespace synod::cli {
 namespace {
@@ -79,7 +80,8 @@ int stop_local_node(Session& session, const NodePaths& paths) {
   const Status stopped = run_program(
       session, {"systemctl", "--quiet", "disable", "--now", "synod.target", "synod-agent.service",
                 "synod-services.service", "synod-master.service", "synod-coordinator.service"});
-  return stopped.ok() ? end_installed_tasks(session) : fail("leave", stopped.error());
+  const Status all = stopped.ok() ? run_program(session, ingress_off_command()) : stopped;
+  return all.ok() ? end_installed_tasks(session) : fail("leave", all.error());
 }
 
 Status set_local_state_aside(ports::Disk& disk, const NodePaths& paths) {

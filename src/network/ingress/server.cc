@@ -8,6 +8,7 @@ namespace {
 constexpr Duration listen_retry_interval = Duration::seconds(1);
 constexpr Duration drain_poll_interval = Duration::millis(50);
 constexpr Duration drained_within = Duration::seconds(10);
+constexpr char readiness_path[] = "/.well-known/synod/ready";
 
 }  // namespace
 
@@ -102,6 +103,10 @@ void Server::on_change(const names::core::Change& change) {
 }
 
 Result<proxy::Destination, http::Response> Server::route(const http::ProxiedRequest& request) {
+  if (request.target == readiness_path) {
+    return is_ready() ? http::text_response(200, "Ready.\n")
+                      : http::text_response(503, "Stopping.\n");
+  }
   const std::string& host = request.host;
   const Route* found = routes_.find(host, request.target);
   if (found == nullptr) {

@@ -47,6 +47,9 @@ class Server final : public names::DirectoryListener, public proxy::Router {
 
   // Whether all endpoints can be listened at. They are opened once it is known what runs.
   Status start();
+  bool is_ready() const { return !listeners_.empty() && !is_stopping_; }
+  // The readiness URL fails from now on; all else is still served.
+  void announce_stop() { is_stopping_ = true; }
   // Accepts no more connections; `done` once all requests are answered, or after a while.
   void drain(std::function<void()> done);
   // For Prometheus.
@@ -71,6 +74,7 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   Counts counts_;
   proxy::Proxy proxy_;
   std::vector<std::unique_ptr<ports::Listener>> listeners_;
+  bool is_stopping_ = false;
   std::uint64_t turned_away_ = 0;
   std::function<void()> drained_;
   ports::TimerId timer_;

@@ -337,6 +337,10 @@ constexpr CommandInfo zookeeper_commands[] = {
 };
 
 constexpr VerbInfo verbs_of_ingress[] = {
+    {"enable", "", "run it on the control plane nodes, optionally at one address",
+     "synod ingress enable --address 10.0.0.200"},
+    {"disable", "", "undo that", "synod ingress disable"},
+    {"status", "", "show these nodes, and which holds the address", "synod ingress status"},
     {"routes hosts ls list", "", "list the routes of all apps", "synod ingress routes"},
     {"assign", "HOST NAMESPACE", "reserve a host name for the apps of a namespace",
      "synod ingress assign shop.example.com /shop"},

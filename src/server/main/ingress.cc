@@ -5,6 +5,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <fstream>
 #include <memory>
 #include <optional>
 
@@ -14,6 +15,7 @@
 #include "platform/machine/datagrams.h"
 #include "platform/machine/posix/descriptor.h"
 #include "platform/machine/server_ports.h"
+#include "platform/ports/scope.h"
 #include "server/config/commands.h"
 #include "server/config/coordinators_file.h"
 #include "server/config/flags.h"
@@ -33,9 +35,11 @@ struct IngressFlags {
   std::string zone;
   std::vector<std::string> groups;
   std::string work_dir;
+  std::string run_dir;
   std::string access_log;
   bool is_behind_proxy = false;
   Duration timeout = Duration::seconds(60);
+  Duration shutdown_delay;
 };
 
 void add_ingress_flags(Flags& flags, IngressFlags* out) {
@@ -58,6 +62,9 @@ void add_ingress_flags(Flags& flags, IngressFlags* out) {
                "trust X-Forwarded-For and similar headers; use only behind another proxy");
   flags.duration("timeout", &out->timeout,
                  "how long to wait for the next data of an app's response");
+  flags.duration("shutdown_delay", &out->shutdown_delay,
+                 "after SIGTERM, keep serving for this long while the readiness URL fails");
+  flags.text("run_dir=DIR", &out->run_dir, "where it shows keepalived that it works; on a tmpfs");
 }
 
 Result<ingress::ServerOptions> ingress_options_of(const IngressFlags& given) {
@@ -127,6 +134,18 @@ std::unique_ptr<http::Server> serve_metrics(Session& session, const ingress::Ser
   return server;
 }
 
+// keepalived removes the heartbeat each second, and gives the address up if there is none.
+void keep_beating(ports::Lane& lane, ports::Scope& scope, const ingress::Server& server,
+                  const IngressFlags& given) {
+  if (server.is_ready()) {
+    const std::ofstream listening(given.run_dir + "/listening");
+    if (given.ip == "0.0.0.0" || given.ip == "::") {
+      const std::ofstream heartbeat(given.run_dir + "/heartbeat");
+    }
+  }
+  lane.after(Duration::millis(300), scope.wrap([&] { keep_beating(lane, scope, server, given); }));
+}
+
 int serve(Session& session, const zkclient::ConnectString& connect, const IngressFlags& given,
           ingress::ServerOptions options) {
   machine::Machine& machine = session.machine();
@@ -173,7 +192,17 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
   if (!status.ok()) {
     return fail("ingress", status.error());
   }
+  ports::Scope beats;
+  if (!given.run_dir.empty()) {
+    keep_beating(session.lane(), beats, server, given);
+  }
   session.turn();
+  server.announce_stop();
+  if (given.shutdown_delay > Duration()) {
+    ports::Scope delay;
+    session.lane().after(given.shutdown_delay, delay.wrap([&machine] { machine.stop(); }));
+    session.turn();
+  }
   server.drain([&machine] { machine.stop(); });
   session.turn();
   access_log.reset();

@@ -71,9 +71,10 @@ MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& 
       controller_(controller),
       ca_(ca),
       upgrade_(host, options, controller),
+      duties_(host, options, controller),
       client_(host.lane, network, {.tls = options.tls}) {
   upgrade::add_routes(host, controller, upgrade_);
-  controller.other_operations = &upgrade_;
+  controller.other_operations.push_back(&upgrade_);
   // Callers show a join token or a node certificate, which the handlers check.
   const access::Need open{access::Right::see, access::Where::open};
   const std::string nodes = nodes::nodes_route;
@@ -180,6 +181,7 @@ void MachineRoutes::serve_node(const http::Request& request, const Reply& reply)
   json::Value role = role_of(*round, host, body["details"].as_bool());
   if (body["report"].is_object()) {
     role.set("upgrade", upgrade_.exchange(host, body["upgrade"]));
+    role.set("duties", duties_.exchange(host, body["duties"]));
   } else {
     role.set("registered",
              controller_.reports.contains(host) && has_agent_at(*round->picture, host));

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "orchestration/controllers/duties/all.h"
 #include "orchestration/controllers/nodes/node_controller.h"
 #include "orchestration/controllers/upgrade/controller.h"
 #include "orchestration/master/model/options.h"
@@ -45,6 +46,7 @@ class MachineRoutes {
   nodes::Controller& controller_;
   MachineCa& ca_;
   upgrade::Controller upgrade_;
+  duties::Duties duties_;
   http::Client client_;
   std::map<std::uint64_t, std::unique_ptr<http::Call>> probes_;
   std::uint64_t probes_made_ = 0;

@@ -68,8 +68,10 @@ void RoleFollower::ask() {
   request.method = "POST";
   request.target = std::string(nodes::nodes_route) + "/self";
   request.headers.set("content-type", "application/json");
-  request.body = json::to_string(json::Value::object(
-      {{"host", own->host}, {"report", report}, {"upgrade", installer_.report()}}));
+  request.body = json::to_string(json::Value::object({{"host", own->host},
+                                                      {"report", report},
+                                                      {"upgrade", installer_.report()},
+                                                      {"duties", duties_.report()}}));
   call_ = client_.request(
       *master_, std::move(request), {.timeout = Duration::seconds(5)},
       [this, own = *own](const Result<http::Response>& answer) { ask_after(take(own, answer)); });
@@ -83,6 +85,7 @@ Duration RoleFollower::take(const NodeFile& own, const Result<http::Response>& a
   }
   const json::Value role = json::parse(answer->body).value_or({});
   installer_.follow(role["upgrade"], *master_);
+  duties_.follow(role["duties"], own.host);
   if (role["removed"].as_bool() || role["number"].as_int(own.number) != own.number) {
     run("change its role",
         {"node-role", "--node_file=" + paths_.node_file, "--master=" + ports::to_string(*master_)},

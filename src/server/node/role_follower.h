@@ -12,6 +12,7 @@
 #include "orchestration/agent/model/options.h"
 #include "platform/http/client.h"
 #include "platform/machine/machine.h"
+#include "server/duties/node_duties.h"
 #include "server/node/installer.h"
 #include "server/node/node_file.h"
 #include "server/node/standing_watch.h"
@@ -42,6 +43,7 @@ class RoleFollower {
   const std::string backups_;
   http::Client client_;
   Installer installer_{machine_, lane_, client_, paths_.has_units()};
+  NodeDuties duties_{{machine_, lane_, paths_.has_units(), paths_.node_file, paths_.super}};
   std::optional<ports::HostPort> master_;
   std::unique_ptr<http::Call> call_;
   ports::TimerId timer_;

@@ -19,6 +19,8 @@ def rules():
             accepted.append(f'{from_nodes} tcp dport {port}')
     overlay = re.search(r'(?m)^\| (\d+)/udp \|.*VXLAN', page)[1]
     accepted.append(f'{from_nodes} udp dport {overlay}')
+    vrrp = re.search(r'(?m)^\| IP protocol (\d+)', page)[1]
+    accepted.append(f'{from_nodes} ip protocol {vrrp}')
     ports = '\n    '.join(f'{rule} accept' for rule in accepted)
     # The rules for containers' interfaces are those of containers.md and service-discovery.md.
     return f'''table inet filter {{

@@ -97,14 +97,20 @@ class Rig:
 
     # ---- the cluster
 
-    def up(self, control=3, workers=0, flags=''):
-        """The first `control` machines get a control plane token. Each node runs an ingress."""
+    def up(self, control=3, workers=0, flags='', flat=False):
+        """The first `control` machines get a control plane token. Each node runs an ingress.
+
+        `flat`: all nodes are on 10.0.0.0/24, and wait for `synod ingress enable`.
+        """
+        if flat:
+            self.router.flatten(range(1, MACHINES_MAX + 1))
         at_once(self.boot, [*range(1, control + workers + 1), LAPTOP])
         first, *others = self.nodes
         self.note_tokens(first.shell(f'synod join --first {first.address} --secure {flags}', timeout=180))
         for group in others[:2], others[2:]:  # so that the control plane is h1 to h3
             at_once(lambda machine: self.join(machine, 'control' if machine.number <= control else 'worker'), group)
-        at_once(lambda machine: machine.shell('systemctl enable --now synod-ingress; sync -f /'), self.nodes)
+        ingress = '' if flat else 'systemctl enable --now synod-ingress; '
+        at_once(lambda machine: machine.shell(f'{ingress}sync -f /'), self.nodes)
         self.log_in()
         self.wait_until_healthy()
         for user, team in TEAMS.items():

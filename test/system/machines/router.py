@@ -44,6 +44,10 @@ class Router:
     def address(self, number):
         return self.addresses.get(number, f'{ZONES[self.zone(number)]}.{number}')
 
+    def flatten(self, numbers):
+        """Before they boot: these machines share the first subnet, whatever their zones."""
+        self.addresses |= {number: f'{ZONES["a"]}.{number}' for number in numbers}
+
     def add(self, number):
         run('ip', 'netns', 'add', self.name(number))
         run(*self.on(number), 'sh', '-c', 'echo 0 >/proc/sys/net/ipv4/ip_forward')  # inherited from the host

@@ -148,8 +148,8 @@ std::set<std::string> Controller::moving(const std::string& key) const {
 std::vector<operations::Summary> Controller::summaries() const {
   const NodeRound* round = last_round();
   auto all = round == nullptr ? std::vector<operations::Summary>() : summaries_of(*this, *round);
-  if (other_operations != nullptr) {
-    std::ranges::move(other_operations->summaries(), std::back_inserter(all));
+  for (const operations::Controller* other : other_operations) {
+    std::ranges::move(other->summaries(), std::back_inserter(all));
   }
   return all;
 }

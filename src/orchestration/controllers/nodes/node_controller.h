@@ -69,8 +69,9 @@ class Controller final : public operations::Controller {
   // Why the last reconfiguration failed for good; empty if it did not.
   const std::string& reconfiguration_problem() const { return reconfiguration_problem_; }
 
-  std::map<std::string, NodeReport> reports;                 // by host
-  const operations::Controller* other_operations = nullptr;  // are listed with its own
+  std::map<std::string, NodeReport> reports;                    // by host
+  std::vector<const operations::Controller*> other_operations;  // are listed with its own
+  std::vector<const master::Extension*> extensions;  // and their warnings, metrics and problems
 
  private:
   struct Waiting {

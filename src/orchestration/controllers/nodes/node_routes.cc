@@ -84,25 +84,36 @@ class NodeRoutes final : public master::Extension {
   }
 
   std::vector<Warning> warnings() const override {
-    return ca_ == nullptr ? std::vector<Warning>() : ca_->warnings();
+    return gather(&Extension::warnings, ca_ == nullptr ? std::vector<Warning>() : ca_->warnings());
   }
 
-  std::string metrics() const override { return ca_ == nullptr ? "" : ca_->metrics(); }
+  std::string metrics() const override {
+    return gather(&Extension::metrics, ca_ == nullptr ? "" : ca_->metrics());
+  }
 
   std::vector<master::Problem> problems() const override {
     const NodeRound* round = controller_.last_round();
     if (round == nullptr) {
       return {};
     }
-    return {{"ControlPlaneDegraded", control_plane_problem(controller_, *round)},
-            {"PortBlocked", controller_.health().blocked_ports(round->stored.records)},
-            {"ServiceTableStale", controller_.health().stale_tables(round->stored.records)},
-            {"SubnetConflict", subnet_problem(*round)}};
+    return gather(&Extension::problems,
+                  {{"ControlPlaneDegraded", control_plane_problem(controller_, *round)},
+                   {"PortBlocked", controller_.health().blocked_ports(round->stored.records)},
+                   {"ServiceTableStale", controller_.health().stale_tables(round->stored.records)},
+                   {"SubnetConflict", subnet_problem(*round)}});
   }
 
  private:
   using Reply = Controller::Reply;
   using Work = void (NodeRoutes::*)(const http::Request&, const json::Value&, const Reply&);
+
+  template <typename List>
+  List gather(List (Extension::*part)() const, List all) const {
+    for (const Extension* one : controller_.extensions) {
+      std::ranges::move((one->*part)(), std::back_inserter(all));
+    }
+    return all;
+  }
 
   void serve(Work work, const http::Request& request, const Reply& reply) {
     const auto body = request.body.empty() ? json::Value::object() : json::parse(request.body);

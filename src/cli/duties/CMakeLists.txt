@@ -1,0 +1,2 @@
+synod_folder(cli/duties LINKS synod_base synod_json synod_ports synod_machine synod_http synod_server_config
+  synod_server_session synod_cli_client)

@@ -1,0 +1,24 @@
+#include "orchestration/controllers/duties/all.h"
+
+#include "orchestration/controllers/duties/ingress_duty.h"
+
+namespace synod::duties {
+
+Duties::Duties(const master::ExtensionHost& host, const master::Options& options,
+               nodes::Controller& nodes) {
+  all_.push_back(std::make_unique<IngressDuty>(host, options, nodes));
+  for (const auto& duty : all_) {
+    nodes.other_operations.push_back(duty.get());
+    nodes.extensions.push_back(duty.get());
+  }
+}
+
+json::Value Duties::exchange(const std::string& host, const json::Value& reports) {
+  json::Value orders;
+  for (const auto& duty : all_) {
+    orders.set(duty->name(), duty->exchange(host, reports[duty->name()]));
+  }
+  return orders;
+}
+
+}  // namespace synod::duties

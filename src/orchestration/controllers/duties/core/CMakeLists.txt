@@ -1,0 +1,1 @@
+synod_folder(controllers/duties/core LINKS synod_base)

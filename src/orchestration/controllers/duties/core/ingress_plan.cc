@@ -1,0 +1,136 @@
+#include "orchestration/controllers/duties/core/ingress_plan.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "platform/base/text/strings.h"
+
+namespace synod::duties {
+namespace {
+
+// Without leading zeros, which other programs read as octal.
+std::optional<std::uint32_t> decimal(std::string_view text, std::uint32_t most) {
+  std::uint32_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number <= most && std::to_string(number) == text ? std::optional(number) : std::nullopt;
+}
+
+std::optional<std::uint32_t> parse_ipv4(std::string_view address) {
+  const auto parts = text::split(address, '.');
+  std::uint32_t bits = 0;
+  for (const std::string_view part : parts) {
+    const auto byte = decimal(part, 255);
+    if (!byte || parts.size() != 4) {
+      return std::nullopt;
+    }
+    bits = (bits << 8U) | *byte;
+  }
+  return bits;
+}
+
+}  // namespace
+
+bool is_ipv4(std::string_view address) { return parse_ipv4(address).has_value(); }
+
+bool is_in_network(std::string_view address, std::string_view network) {
+  const auto parts = text::split(network, '/');
+  const auto bits = parse_ipv4(address);
+  const auto own = parse_ipv4(parts.front());
+  const auto length = decimal(parts.back(), 30);
+  if (!bits || !own || !length) {
+    return false;
+  }
+  const std::uint32_t hosts = UINT32_MAX >> *length;
+  return (*bits | hosts) == (*own | hosts) && (*bits & hosts) != 0 && (*bits & hosts) != hosts;
+}
+
+IngressSetting choose_hosts(IngressSetting setting, const IngressNodes& nodes) {
+  const auto is_removed = [&nodes](const std::string& host) { return !nodes.contains(host); };
+  std::erase_if(setting.hosts, is_removed);
+  std::erase_if(setting.peers, is_removed);
+  for (const auto& [host, node] : nodes) {
+    const bool matches = setting.attribute.empty() ? node.is_control_plane
+                         : node.attributes         ? node.attributes->contains(setting.attribute)
+                                                   : setting.hosts.contains(host);
+    if (setting.is_enabled && matches && !node.is_leaving) {
+      setting.hosts.insert(host);
+    } else {
+      setting.hosts.erase(host);
+    }
+    // A spare hears the holder from the moment of its promotion.
+    if (setting.is_enabled && (matches || (node.is_spare && setting.attribute.empty()))) {
+      setting.peers.insert(host);
+    }
+  }
+  return setting;
+}
+
+std::string why_cannot_hold(const std::string& address, const IngressReport& report) {
+  if (!report.has_keepalived) {
+    return "lacks keepalived (apt install keepalived)";
+  }
+  const bool is_near = std::ranges::any_of(
+      report.networks, [&address](const auto& network) { return is_in_network(address, network); });
+  return is_near ? "" : "is on no network that contains " + address;
+}
+
+std::string why_refused(const IngressSetting& setting, const IngressNodes& nodes) {
+  std::vector<std::string> reasons;
+  for (const auto& [host, node] : nodes) {
+    const IngressReport report = node.report.value_or(IngressReport());
+    const auto is_own = [&setting](const auto& one) {
+      return one.starts_with(setting.address + "/");
+    };
+    if (host == setting.address || std::ranges::any_of(report.networks, is_own)) {
+      return fmt::format("{} belongs to {}: choose an unused address", setting.address, node.name);
+    }
+    const std::string why = !setting.hosts.contains(host) ? ""
+                            : !node.report                ? "is down or runs an earlier release"
+                            : !report.has_units           ? "was not installed from the package"
+                            : setting.address.empty()     ? ""
+                                                      : why_cannot_hold(setting.address, report);
+    if (!why.empty()) {
+      reasons.push_back(node.name + " " + why);
+    }
+  }
+  return setting.hosts.empty() ? "no node has the attribute " + setting.attribute
+                               : fmt::to_string(fmt::join(reasons, "; "));
+}
+
+std::string ingress_problem(const IngressSetting& setting, const IngressNodes& nodes) {
+  std::vector<std::string> holders;
+  bool is_any_silent = false;
+  for (const auto& [host, node] : nodes) {
+    const bool is_chosen = setting.hosts.contains(host);
+    if (!node.report) {
+      is_any_silent |= is_chosen;
+      continue;
+    }
+    if (!node.report->problem.empty()) {
+      return fmt::format("the ingress node {} {}", node.name, node.report->problem);
+    }
+    if (is_chosen && !node.report->serves) {
+      return fmt::format("the ingress of {} is down (there: journalctl -u synod-ingress)",
+                         node.name);
+    }
+    if (node.report->holds_address) {
+      holders.push_back(node.name);
+    }
+  }
+  if (setting.is_enabled && setting.hosts.empty()) {
+    return "no node runs the ingress";
+  }
+  if (holders.size() > 1) {
+    return fmt::format("{} each hold {}: allow VRRP (IP protocol 112) between them",
+                       fmt::join(holders, " and "), setting.address);
+  }
+  return holders.empty() && !setting.address.empty() && !is_any_silent
+             ? fmt::format("no node holds {} (on one: journalctl -u synod-address)",
+                           setting.address)
+             : "";
+}
+
+}  // namespace synod::duties

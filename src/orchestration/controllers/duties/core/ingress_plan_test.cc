@@ -1,0 +1,70 @@
+#include "orchestration/controllers/duties/core/ingress_plan.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace synod::duties {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+IngressNodes two_and_a_spare() {
+  IngressNodes nodes;
+  for (const std::string n : {"1", "2", "3"}) {
+    nodes[n] = {.name = "h" + n, .is_control_plane = n != "3", .is_spare = n == "3"};
+    nodes[n].report = {true, true, true, n == "1", {"10.0.0." + n + "/24"}};
+  }
+  return nodes;
+}
+
+TEST(IngressPlan, AReplacedNodeStaysAPeerUntilItIsRemoved) {
+  IngressNodes nodes = two_and_a_spare();
+  IngressSetting setting = choose_hosts({true, "10.0.0.200"}, nodes);
+  EXPECT_THAT(setting.hosts, ElementsAre("1", "2"));
+  nodes["1"] = {"h1"};
+  nodes["3"].is_control_plane = true;
+  setting = choose_hosts(setting, nodes);
+  EXPECT_THAT(setting.hosts, ElementsAre("2", "3"));
+  EXPECT_THAT(setting.peers, ElementsAre("1", "2", "3"));
+  nodes.erase("1");
+  EXPECT_THAT(choose_hosts(setting, nodes).peers, ElementsAre("2", "3"));
+}
+
+TEST(IngressPlan, ANodeWithoutAnAgentKeepsItsIngress) {
+  IngressNodes nodes = two_and_a_spare();
+  nodes["3"].attributes = std::set<std::string>{"edge:yes"};
+  const IngressSetting setting = choose_hosts({true, "", "edge:yes"}, nodes);
+  nodes["3"].attributes.reset();
+  EXPECT_THAT(choose_hosts(setting, nodes).hosts, ElementsAre("3"));
+  nodes["3"].attributes.emplace();
+  EXPECT_THAT(choose_hosts(setting, nodes).hosts, ElementsAre());
+}
+
+TEST(IngressPlan, RefusesWhatCannotWork) {
+  IngressNodes nodes = two_and_a_spare();
+  const auto why = [&nodes](const char* address) {
+    return why_refused(choose_hosts({true, address}, nodes), nodes);
+  };
+  EXPECT_EQ(why("10.0.0.200"), "");
+  EXPECT_THAT(why("10.0.0.3"), HasSubstr("belongs to h3"));
+  for (const char* address : {"10.0.1.9", "10.0.0.0", "10.0.0.255", "10.0.0.010", "10.0.0", "x"}) {
+    EXPECT_THAT(why(address), HasSubstr("is on no network")) << address;
+  }
+  nodes["2"].report->has_keepalived = false;
+  EXPECT_THAT(why("10.0.0.200"), HasSubstr("h2 lacks keepalived"));
+  EXPECT_EQ(why(""), "");
+}
+
+TEST(IngressPlan, ExactlyOneNodeHoldsTheAddress) {
+  IngressNodes nodes = two_and_a_spare();
+  const IngressSetting setting = choose_hosts({true, "10.0.0.200"}, nodes);
+  EXPECT_EQ(ingress_problem(setting, nodes), "");
+  nodes["2"].report->holds_address = true;
+  EXPECT_THAT(ingress_problem(setting, nodes), HasSubstr("h1 and h2 each hold"));
+  nodes["1"].report->holds_address = nodes["2"].report->holds_address = false;
+  EXPECT_THAT(ingress_problem(setting, nodes), HasSubstr("no node holds"));
+}
+
+}  // namespace
+}  // namespace synod::duties

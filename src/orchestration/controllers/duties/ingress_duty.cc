@@ -1,0 +1,144 @@
+#include "orchestration/controllers/duties/ingress_duty.h"
+
+namespace synod::duties {
+namespace {
+
+// Reports are some seconds apart, so a move looks like no holder, or two.
+constexpr Duration problem_delay = Duration::seconds(10);
+constexpr std::size_t ingress_problem_size_max = 300;
+
+template <typename Texts>
+Texts texts_in(const json::Value& array) {
+  Texts texts;
+  for (const json::Value& one : array.items()) {
+    texts.insert(texts.end(), std::string(one.as_string()));
+  }
+  return texts;
+}
+
+IngressSetting setting_from(const json::Value& record) {
+  return {record["enabled"].as_bool(), std::string(record["address"].as_string()),
+          std::string(record["attribute"].as_string()),
+          texts_in<std::set<std::string>>(record["hosts"]),
+          texts_in<std::set<std::string>>(record["peers"])};
+}
+
+json::Value record_of(const IngressSetting& setting) {
+  return json::Value::object(
+      {{"format", 1},
+       {"enabled", setting.is_enabled},
+       {"address", setting.address},
+       {"attribute", setting.attribute},
+       {"hosts", json::Value::Array(setting.hosts.begin(), setting.hosts.end())},
+       {"peers", json::Value::Array(setting.peers.begin(), setting.peers.end())}});
+}
+
+}  // namespace
+
+IngressDuty::IngressDuty(const master::ExtensionHost& host, const master::Options& options,
+                         const nodes::Controller& nodes)
+    : Duty(host, options, nodes, "ingress") {
+  add_route("PUT", json::Value::object({{"address", ""}, {"attribute", ""}}),
+            std::bind_front(&IngressDuty::enable, this));
+  add_route("DELETE", {}, [](const json::Value& stored, const auto&, const auto&) {
+    return record_of(IngressSetting{.peers = setting_from(stored).peers});
+  });
+}
+
+// A field that is absent keeps its value.
+Result<json::Value> IngressDuty::enable(const json::Value& stored, const json::Value& body,
+                                        const nodes::NodeRound& round) const {
+  json::Value merged = stored;
+  for (const auto& [name, value] : body.members()) {
+    merged.set(name, value);
+  }
+  if (merged["attribute"] != stored["attribute"]) {
+    merged.set("hosts", {});
+  }
+  const IngressNodes nodes = nodes_of(round);
+  const IngressSetting setting = choose_hosts(setting_from(merged.set("enabled", true)), nodes);
+  if (!setting.address.empty() && !is_ipv4(setting.address)) {
+    return Error{ErrorCode::invalid_argument, "the address must be IPv4, such as 10.0.0.200"};
+  }
+  if (const std::string why = why_refused(setting, nodes); !why.empty()) {
+    return Error{ErrorCode::refused, "nothing was changed: " + why};
+  }
+  return record_of(setting);
+}
+
+IngressNodes IngressDuty::nodes_of(const nodes::NodeRound& round) const {
+  const nodes::Records& records = round.stored.records;
+  IngressNodes all;
+  for (const auto& [host, machine] : records.machines) {
+    IngressNode& node = all[host] = {name_at(round, host)};
+    if (const auto eligible = records.nodes.find(host); eligible != records.nodes.end()) {
+      (eligible->second.number == 0 ? node.is_spare : node.is_control_plane) = true;
+    }
+    node.is_leaving = records.removal_of(host) != nullptr;
+    if (const json::Value said = report_of(host); !said.is_null()) {
+      node.report = {said["units"].as_bool(),
+                     said["keepalived"].as_bool(),
+                     said["serves"].as_bool(),
+                     said["holds"].is_string() && said["holds"] == record()["address"],
+                     texts_in<std::vector<std::string>>(said["networks"]),
+                     std::string(said["problem"].as_string().substr(0, ingress_problem_size_max))};
+    }
+  }
+  for (const auto& agent : round.picture->view->agents) {
+    const auto node = all.find(agent->info->ip);
+    if (node != all.end() && agent->state == master::core::AgentView::State::connected) {
+      std::set<std::string>& attributes = node->second.attributes.emplace();
+      for (const auto& attribute : agent->info->attributes) {
+        attributes.insert(to_string(attribute));
+      }
+    }
+  }
+  return all;
+}
+
+json::Value IngressDuty::advance(const nodes::NodeRound& round) {
+  const IngressNodes nodes = nodes_of(round);
+  const IngressSetting setting = choose_hosts(setting_from(record()), nodes);
+  if (std::exchange(problem_, ingress_problem(setting, nodes)).empty()) {
+    problem_since_ = lane().now();
+  }
+  return record_of(setting);
+}
+
+std::vector<master::Problem> IngressDuty::problems() const {
+  return {{"IngressDegraded", lane().now() - problem_since_ < problem_delay ? "" : problem_}};
+}
+
+json::Value IngressDuty::order_for(const std::string& host) const {
+  if (!setting_from(record()).hosts.contains(host)) {
+    return json::Value::object({{"run", false}});
+  }
+  return json::Value::object(
+      {{"run", true}, {"address", record()["address"]}, {"peers", record()["peers"]}});
+}
+
+json::Value IngressDuty::document(const nodes::NodeRound& round, const access::Pass& pass) const {
+  const IngressSetting setting = setting_from(record());
+  json::Value all =
+      json::Value::object({{"enabled", setting.is_enabled}, {"address", setting.address}});
+  if (!pass.may(access::Right::see, "/")) {
+    return all;
+  }
+  const IngressNodes nodes = nodes_of(round);
+  json::Value listed = json::Value::array();
+  for (const auto& [host, node] : nodes) {
+    if (setting.hosts.contains(host)) {
+      const char* state = !node.report ? "unknown" : node.report->serves ? "up" : "down";
+      listed.push(
+          json::Value::object({{"name", node.name},
+                               {"host", host},
+                               {"state", state},
+                               {"holds_address", node.report && node.report->holds_address}}));
+    }
+  }
+  return all.set("attribute", setting.attribute)
+      .set("nodes", std::move(listed))
+      .set("problem", ingress_problem(setting, nodes));
+}
+
+}  // namespace synod::duties

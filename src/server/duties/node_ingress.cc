@@ -1,0 +1,189 @@
+#include "server/duties/node_ingress.h"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <cstring>
+
+#include "orchestration/agent/io/piped_program.h"
+#include "orchestration/controllers/duties/core/ingress_plan.h"
+#include "server/duties/ingress_units.sh.h"
+#include "server/session/session.h"
+
+namespace synod::cli {
+namespace {
+
+// The check succeeds if the ingress has made the file anew since the last one. The address is a
+// /32, so that it is never the source of the node's own connections.
+constexpr char keepalived_template[] = R"(# Written by the agent, for `synod ingress enable`.
+global_defs {{
+  enable_script_security
+  max_auto_priority -1
+  dynamic_interfaces
+}}
+vrrp_script ingress {{
+  script "/bin/rm /run/synod-ingress/heartbeat"
+  user synod
+  interval 1
+  fall 2
+  init_fail
+}}
+vrrp_instance synod {{
+  version 3
+  state BACKUP
+  nopreempt
+  interface {0}
+  virtual_router_id {1}
+  priority {2}
+  advert_int 0.8
+  garp_master_delay 1
+  garp_master_refresh 3
+  unicast_src_ip {3}
+  check_unicast_src
+  unicast_peer {{
+{4}  }}
+  virtual_ipaddress {{
+    {5}/32 dev {6}
+  }}
+  track_script {{
+    ingress
+  }}
+}}
+)";
+
+in_addr ipv4_in(const sockaddr* address) {
+  sockaddr_in copy{};
+  std::memcpy(&copy, address, sizeof(copy));
+  return copy.sin_addr;
+}
+
+// The interface of each "10.0.0.1/24", without those of containers.
+std::map<std::string, std::string> own_networks() {
+  std::map<std::string, std::string> networks;
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0) {
+    return networks;
+  }
+  for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
+    const std::string name = one->ifa_name;
+    if (one->ifa_addr != nullptr && one->ifa_addr->sa_family == AF_INET &&
+        (one->ifa_flags & IFF_LOOPBACK) == 0 && !name.starts_with("synod")) {
+      std::array<char, INET_ADDRSTRLEN> text{};
+      const in_addr address = ipv4_in(one->ifa_addr);
+      ::inet_ntop(AF_INET, &address, text.data(), text.size());
+      networks[fmt::format("{}/{}", text.data(), std::popcount(ipv4_in(one->ifa_netmask).s_addr))] =
+          name.substr(0, name.find(':'));
+    }
+  }
+  ::freeifaddrs(all);
+  return networks;
+}
+
+// The error completes a sentence about this node.
+Result<std::string> keepalived_config(const json::Value& order, const std::string& host) {
+  const std::string address(order["address"].as_string());
+  duties::IngressReport own{.has_keepalived = is_installed("keepalived")};
+  std::string to_peers;
+  std::string to_clients;
+  for (const auto& [network, interface] : own_networks()) {
+    own.networks.push_back(network);
+    to_peers = network.starts_with(host + "/") ? interface : to_peers;
+    to_clients = duties::is_in_network(address, network) ? interface : to_clients;
+  }
+  const std::string why = to_peers.empty() ? "has no IPv4 interface with the address " + host
+                                           : duties::why_cannot_hold(address, own);
+  if (!why.empty()) {
+    return Error{ErrorCode::unsupported, why};
+  }
+  std::string peers;
+  int rank = 0;
+  for (const json::Value& peer : order["peers"].items()) {
+    if (peer.as_string() != host && duties::is_ipv4(peer.as_string())) {
+      peers += fmt::format("    {}\n", peer.as_string());
+      rank += peer.as_string() < host ? 1 : 0;
+    }
+  }
+  // Nodes of different priorities take over at different times.
+  const int priority = 250 - 30 * (rank % 8);
+  const int router = std::max(1, std::stoi(address.substr(address.rfind('.') + 1)));
+  return fmt::format(keepalived_template, to_peers, router, priority, host, peers, address,
+                     to_clients);
+}
+
+class NodeIngress final : public NodeDuty {
+ public:
+  explicit NodeIngress(Node node) : node_(std::move(node)) {}
+
+  json::Value report() const override {
+    json::Value all = json::Value::object(
+        {{"units", node_.has_units},
+         {"keepalived", is_installed("keepalived")},
+         {"serves", node_.machine.disk().exists("/run/synod-ingress/listening").value_or(false)},
+         {"problem", failure_.empty() ? obstacle_ : failure_}});
+    json::Value networks = json::Value::array();
+    for (const auto& [network, interface] : own_networks()) {
+      if (network == address_ + "/32") {
+        all.set("holds", address_);
+      } else if (!network.ends_with("/32")) {
+        networks.push(network);
+      }
+    }
+    return all.set("networks", std::move(networks));
+  }
+
+  void follow(const json::Value& order, const std::string& host) override {
+    address_ = order["address"].as_string();
+    const auto config = address_.empty() ? std::string() : keepalived_config(order, host);
+    obstacle_ = config.ok() ? "" : config.error().message;
+    const std::vector<std::string> command =
+        order["run"].as_bool() ? std::vector<std::string>{"sh", "-c", ingress_units_sh,
+                                                          "sh", "on", config.ok() ? *config : ""}
+                               : ingress_off_command();
+    if (node_.has_units && command != applied_ && (script_ == nullptr || !script_->is_busy())) {
+      apply(command);
+    }
+  }
+
+ private:
+  void apply(const std::vector<std::string>& command) {
+    const auto end = [this, command](const Result<Bytes>& outcome) {
+      failure_ = outcome.ok() ? "" : "cannot change its units: " + outcome.error().message;
+      applied_ = outcome.ok() ? command : std::vector<std::string>();
+    };
+    ports::ProcessSpec spec;
+    spec.argv = command;
+    spec.env = own_environment();
+    spec.directory = "/";
+    auto started = agent::PipedProgram::start(node_.lane, node_.machine.processes(), spec,
+                                              agent::PipedProgram::Direction::reads_output);
+    if (!started.ok()) {
+      return end(started.error());
+    }
+    script_ = *std::move(started);
+    script_->read(end);
+  }
+
+  const Node node_;
+  std::string address_;
+  std::string obstacle_;  // to holding the address
+  std::string failure_;   // of the script
+  std::vector<std::string> applied_;
+  std::unique_ptr<agent::PipedProgram> script_;
+};
+
+}  // namespace
+
+std::unique_ptr<NodeDuty> make_node_ingress(const NodeDuty::Node& node) {
+  return std::make_unique<NodeIngress>(node);
+}
+
+std::vector<std::string> ingress_off_command() {
+  return {"sh", "-c", ingress_units_sh, "sh", "off"};
+}
+
+}  // namespace synod::cli
