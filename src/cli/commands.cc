@@ -1,5 +1,5 @@
-#include "cli/duties/ingress_setting.h"
 #include "server/config/commands.h"
+#include "cli/duties/ingress_setting.h"
 
 #include "cli/apps/ingress_hosts.h"
 #include "server/config/catalog.h"
@@ -11,6 +11,7 @@ int apply_main(const std::vector<std::string>& arguments);
 int attach_main(const std::vector<std::string>& arguments);
 int audit_main(const std::vector<std::string>& arguments);
 int backup_main(const std::vector<std::string>& arguments);
+int backups_main(const std::vector<std::string>& arguments);
 int bind_main(const std::vector<std::string>& arguments);
 int filter_layer_main(const std::vector<std::string>& arguments);
 int userns_main(const std::vector<std::string>& arguments);
@@ -52,6 +53,7 @@ int mirror_main(const std::vector<std::string>& arguments);
 int names_main(const std::vector<std::string>& arguments);
 int restart_in_turn_main(const std::vector<std::string>& arguments);
 int secure_node_main(const std::vector<std::string>& arguments);
+int node_backup_main(const std::vector<std::string>& arguments);
 int node_role_main(const std::vector<std::string>& arguments);
 int nodes_main(const std::vector<std::string>& arguments);
 int plan_main(const std::vector<std::string>& arguments);
@@ -104,6 +106,7 @@ constexpr Command all_commands[] = {
     {"attach", attach_main},
     {"audit", audit_main},
     {"backup", backup_main},
+    {"backups", backups_main},
     {"bind", bind_main},
     {"cluster", cluster_main},
     {"complete", complete_main},
@@ -143,6 +146,7 @@ constexpr Command all_commands[] = {
     {"mirror", mirror_main},
     {"names", names_main},
     {"restart-in-turn", restart_in_turn_main},
+    {"node-backup", node_backup_main},
     {"node-role", node_role_main},
     {"secure-node", secure_node_main},
     {"nodes", nodes_main},

@@ -51,10 +51,13 @@ def moves(rig, fault, repair=None):
 
 
 def refuses(rig):
+    def says(reason):
+        printed = rig.synod('ingress enable --address 10.9.9.9', code=1)
+        demand(reason in printed, printed)
     rig[2].shell('mv /usr/sbin/keepalived /root')
-    eventually(lambda: demand('h2 lacks keepalived' in rig.synod('ingress enable --address 10.9.9.9', code=1), 'unnamed'))
+    eventually(lambda: says('h2 lacks keepalived'))
     rig[2].shell('mv /root/keepalived /usr/sbin')
-    eventually(lambda: demand('h2 is on no network' in rig.synod('ingress enable --address 10.9.9.9', code=1), 'unnamed'))
+    eventually(lambda: says('h2 is on no network'))
     rig.synod(f'ingress enable --address {rig[4].address}', code=1)
     rig.synod('ingress enable --attribute edge:true', code=1)
     rig.synod('ingress enable --address fd00::1', code=2)

@@ -39,6 +39,8 @@ status; nodes; nodes ls; ? doctor; rebalance --dry-run; rebalance; rebalance --a
 ? nodes token; ? nodes tokens; ? nodes revoke 1; ? nodes set --size 3; ? nodes remove nobody; ? cluster backup saved
 quota /shop cpus=8; quota /shop; quota; ingress assign a.example.com /shop; ingress routes
 ingress unassign a.example.com; ? ingress enable; ? ingress status; ? ingress disable
+? backups status; ? backups enable; ? backups now; ? backups disable; ? backups list /r; ? backups restore /r
+? backups restore-cluster /r
 ensemble create zk --members 1 --cpus 0.01 --mem 64 --disk 64; ensemble list; ensemble show zk; ensemble scale zk 1
 ensemble restart zk; ? ensemble release zk; ? ensemble adopt zk; ensemble delete --wipe zk
 zk create /a 1; zk set /a 2; zk get /a; zk ls /; zk stat /a; zk quota /a --nodes 5; zk quota /a; zk config

@@ -126,8 +126,10 @@ json::Value gather_notices(Session& session, const Target& target, const Cluster
 std::string notice_lines(const json::Value& notices) {
   std::string lines;
   for (const json::Value& notice : notices.items()) {
-    lines += fmt::format(" security {}:  {}\n", http::printable(notice["text"].as_string()),
-                         as_typed(std::string(notice["step"].as_string())));
+    lines +=
+        fmt::format(" {:8} {}:  {}\n", notice["id"].as_string() == "backup" ? "backup" : "security",
+                    http::printable(notice["text"].as_string()),
+                    as_typed(std::string(notice["step"].as_string())));
   }
   return lines;
 }

@@ -55,7 +55,7 @@ class Checklist {
       // Nothing can be done for a removed node that is gone for good.
       if (!is_about(notice, "certificate_") && !is_about(notice, "root_") &&
           !is_about(notice, "node_removed")) {
-        add_notice("security", notice);
+        add_notice(is_about(notice, "backup") ? "backup" : "security", notice);
       }
     }
     for (const std::string& why : facts_.unanswered) {

@@ -16,6 +16,7 @@
 #include "cli/data/recover.h"
 #include "cli/nodes/join.h"
 #include "cli/nodes/join_start.h"
+#include "orchestration/controllers/duties/backup_record.h"
 #include "orchestration/controllers/nodes/stored_nodes.h"
 #include "orchestration/rights/keeper.h"
 #include "platform/machine/crypto/certificate_facts.h"
@@ -187,6 +188,17 @@ class ClusterRestore {
                      : "by which address do the others reach this machine? Pass --ip ADDRESS"};
   }
 
+  Status pause_scheduled_backups() {
+    const std::string path = masters_path() + rights::records_path + "/" + duties::backups_name;
+    const znode::Node* stored = backup_.state.tree().find(path);
+    if (stored == nullptr) {
+      return {};
+    }
+    SYNOD_TRY_ASSIGN(const json::Value record, json::parse(stored->data()));
+    return replace_data(backup_.state, path, json::to_string(duties::paused_record(record)),
+                        session_.lane().wall());
+  }
+
   Result<RestoredStart> restore_joined() {
     const std::string tls = own_tls(disk_);
     const std::string nodes_path = masters_path() + rights::records_path + "/" + nodes::nodes_node;
@@ -205,6 +217,7 @@ class ClusterRestore {
       SYNOD_TRY(replace_data(backup_.state, nodes_path, nodes::encode_nodes(nodes),
                              session_.lane().wall()));
     }
+    SYNOD_TRY(pause_scheduled_backups());
     const std::string data = units_ ? installed_data_dir : directory_ + "/c1";
     SYNOD_TRY(write_data({data}));
     SYNOD_TRY(write_secret(units_ ? joined_super_path : directory_ + "/super", credentials_));

@@ -148,6 +148,20 @@ constexpr VerbInfo verbs_of_nodes[] = {
      "synod node set --size 5 --replace-after 30m"},
 };
 
+constexpr VerbInfo verbs_of_backups[] = {
+    {"status", "", "show the schedule, and the last backup of each app", "synod backups status"},
+    {"enable", "[REPOSITORY]", "store or change the schedule, and make a backup",
+     "synod backups enable sftp:nas:/synod --password-file restic.pw --every 6h"},
+    {"now", "", "make a backup, and wait for it", "synod backups now"},
+    {"disable", "", "stop the schedule", "synod backups disable"},
+    {"list ls", "REPOSITORY", "list the backups in a repository",
+     "synod backups list sftp:nas:/synod --password-file restic.pw"},
+    {"restore-cluster", "REPOSITORY", "start the cluster again on this new machine",
+     "synod backups restore-cluster sftp:nas:/synod --password-file restic.pw"},
+    {"restore", "REPOSITORY [APP...]", "restore the volumes that were lost with their nodes",
+     "synod backups restore sftp:nas:/synod --password-file restic.pw"},
+};
+
 constexpr VerbInfo verbs_of_cluster[] = {
     {"backup", "FILE", "save apps, jobs, users, secrets and all znodes in an encrypted file",
      "synod cluster backup synod.backup\nsynod cluster backup /srv/backups/ --keep 72"},
@@ -179,6 +193,8 @@ constexpr CommandInfo cluster_commands[] = {
      "synod rebalance --dry-run\nsynod rebalance\nsynod rebalance --auto on"},
     {"cluster", "", "back up, restore, recover, secure or upgrade the whole cluster",
      "synod cluster backup synod.backup", verbs_of_cluster},
+    {"backups", "", "schedule backups of the cluster and its volumes, and restore them",
+     "synod backups status", verbs_of_backups, "status"},
     {"doctor", "", "check the cluster against the production checklist", "synod doctor"},
 };
 

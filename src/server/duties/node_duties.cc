@@ -5,12 +5,16 @@
 #include <algorithm>
 
 #include "platform/base/text/strings.h"
+#include "server/duties/node_backups.h"
 #include "server/duties/node_ingress.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
 
-NodeDuties::NodeDuties(const NodeDuty::Node& node) { all_["ingress"] = make_node_ingress(node); }
+NodeDuties::NodeDuties(const NodeDuty::Node& node) {
+  all_["ingress"] = make_node_ingress(node);
+  all_["backups"] = make_node_backups(node);
+}
 
 json::Value NodeDuties::report() const {
   json::Value reports;

@@ -1,5 +1,6 @@
 #include "orchestration/controllers/duties/all.h"
 
+#include "orchestration/controllers/duties/backup_duty.h"
 #include "orchestration/controllers/duties/ingress_duty.h"
 
 namespace synod::duties {
@@ -7,6 +8,7 @@ namespace synod::duties {
 Duties::Duties(const master::ExtensionHost& host, const master::Options& options,
                nodes::Controller& nodes) {
   all_.push_back(std::make_unique<IngressDuty>(host, options, nodes));
+  all_.push_back(std::make_unique<BackupDuty>(host, options, nodes));
   for (const auto& duty : all_) {
     nodes.other_operations.push_back(duty.get());
     nodes.extensions.push_back(duty.get());

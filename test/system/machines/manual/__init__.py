@@ -4,7 +4,8 @@ import importlib
 from machines.manual.page import Page
 from machines.sandbox import save_journals
 
-PAGES = ('install', 'nodes', 'tls', 'backup', 'disaster-recovery', 'upgrades', 'load-balancers', 'production')
+PAGES = ('install', 'nodes', 'tls', 'backup', 'disaster-recovery', 'upgrades', 'load-balancers', 'production',
+         'scheduled-backups')
 
 
 def test(name, rig, check):

@@ -1,0 +1,222 @@
+// `synod node-backup`: one run of the schedule, on a control plane node. The app scheduler suspends
+// and resumes the instances, so this process may die at any time.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "cli/client/services_client.h"
+#include "cli/client/waiting.h"
+#include "cli/cluster/join_plan.h"
+#include "cli/data/cluster_backup.h"
+#include "cli/data/volume_copy.h"
+#include "cli/duties/repository.h"
+#include "cli/duties/stateful_apps.h"
+#include "server/config/flags.h"
+#include "server/config/secret_file.h"
+#include "server/duties/node_backups.h"
+#include "server/node/node_file.h"
+
+namespace synod::cli {
+namespace {
+
+// One app must not hold up the others for ever.
+constexpr Duration app_wait_max = Duration::seconds(600);
+constexpr Duration command_time_max = Duration::seconds(3600);
+
+class BackupRun {
+ public:
+  BackupRun(Session& session, const Target& target, const NodePaths& paths, Repository& repository)
+      : session_(session), target_(target), paths_(paths), repository_(repository) {}
+
+  // The cluster comes first: what an app keeps in the coordinators, such as its log position, is
+  // then never ahead of its volumes.
+  Result<json::Value> run(const json::Value& order) {
+    SYNOD_TRY(prepare(order["create"].as_bool()));
+    SYNOD_TRY(save_cluster());
+    SYNOD_TRY_ASSIGN(const auto apps, apps_with_volumes(session_, target_));
+    json::Value problems = json::Value::object();
+    for (const auto& [name, volumes] : apps) {
+      const auto app = app_definition(session_, target_, name);
+      if (std::ranges::count(order["skip"].items(), json::Value("/" + name)) != 0) {
+        problems.set("/" + name, "");
+      } else if (!app.ok() || (*app)["labels"]["backup.mode"].as_string() != "off") {
+        problems.set("/" + name,
+                     problem_line(app.ok() ? save_app(name, volumes, *app) : app.error()));
+      }
+    }
+    // The newest three outlive a clock that jumps ahead.
+    const Status pruned = repository_.restic(
+        {"forget", "--quiet", "--prune", "--host=synod", "--tag=synod", "--group-by=tags",
+         "--keep-last=3",
+         fmt::format("--keep-within={}h", (order["keep_s"].as_int() + 3599) / 3600)});
+    return json::Value::object({{"apps", problems}, {"retention_problem", problem_line(pruned)}});
+  }
+
+ private:
+  Status run_synod(std::vector<std::string> arguments) {
+    ports::ProcessSpec spec;
+    arguments.insert(arguments.begin(), own_path());
+    spec.argv = std::move(arguments);
+    spec.env = own_environment();
+    return run_quietly(session_, std::move(spec), command_time_max);
+  }
+
+  // Stages the super user's password. Only the first node has it, so each snapshot takes it from
+  // the one before. That also tells this cluster's repository from another's.
+  Status prepare(bool may_create) {
+    auto snapshots = repository_.snapshots();
+    if (!snapshots.ok() && may_create && repository_.restic({"init"}).ok()) {
+      snapshots = std::vector<Repository::Snapshot>();
+    }
+    SYNOD_TRY(snapshots);
+    const std::string staged = repository_.path_of(super_member);
+    const auto last = std::ranges::find(*snapshots, "", &Repository::Snapshot::app);
+    SYNOD_TRY(last == snapshots->end() ? write_secret(staged, read_secret(paths_.super))
+                                       : repository_.fetch(*last, super_member));
+    if (registry_login(credentials_in(read_secret(staged))) != read_secret(paths_.login)) {
+      return Error{ErrorCode::refused,
+                   last == snapshots->end()
+                       ? "the first backup needs this cluster's password in " + paths_.super
+                       : "the repository has the backups of another cluster"};
+    }
+    return repository_.restic({"unlock"});  // only stale locks
+  }
+
+  Status save_cluster() {
+    std::vector<std::string> arguments = {"cluster", "backup", repository_.path_of(cluster_member),
+                                          "--auth=file://" + paths_.login};
+    if (!paths_.has_units()) {
+      arguments.push_back("--dir=" + paths_.directory);
+    }
+    SYNOD_TRY(run_synod(std::move(arguments)));
+    return repository_.save(cluster_tag, {cluster_member, super_member});
+  }
+
+  Status save_app(const std::string& name, const AppVolumes& volumes, const json::Value& app) {
+    const std::string_view mode = app["labels"]["backup.mode"].as_string();
+    if (mode == "one") {
+      SYNOD_TRY_ASSIGN(const std::string replica, choose_replica(name, volumes, app));
+      return save_copy(name, volumes, app, replica, "any");
+    }
+    if (!mode.empty() && mode != "each") {
+      return Error{ErrorCode::invalid_argument, "the label backup.mode must be each, one or off"};
+    }
+    if (volumes.has_named) {
+      return save_copy(name, volumes, app, "", "all");
+    }
+    Status all;
+    for (const auto& [number, instance] : volumes.instances) {
+      const Status saved = save_copy(name, volumes, app, number, number);
+      // After other failures this instance may be down, and the next must not be stopped too.
+      SYNOD_TRY(instance.is_lost ? Status() : saved);
+      all = all.ok() ? saved : all;
+    }
+    return all;
+  }
+
+  Result<std::string> choose_replica(const std::string& name, const AppVolumes& volumes,
+                                     const json::Value& app) {
+    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
+    for (const json::Value& task : state["tasks"].items()) {
+      const std::string whole(task["name"].as_string());
+      const auto own = volumes.instances.find(whole.substr(whole.rfind('.') + 1));
+      if (own != volumes.instances.end() && own->second.is_in_use &&
+          task["phase"].as_string() == "running" &&
+          task["healthy"].as_bool(app["healthChecks"].items().empty()) &&
+          (!task["primary"].as_bool() || app["instances"].as_int() == 1)) {
+        return own->first;
+      }
+    }
+    return Error{ErrorCode::busy, "it has no healthy replica"};
+  }
+
+  // `instance`: empty for all.
+  Status save_copy(const std::string& name, const AppVolumes& volumes, const json::Value& app,
+                   const std::string& instance, const std::string& tag) {
+    const std::string command(app["labels"]["backup.command"].as_string());
+    for (const auto& [number, one] : volumes.instances) {
+      if (!command.empty() && one.is_in_use && (instance.empty() || instance == number)) {
+        const Status ran =
+            run_synod({"exec", "--master=" + paths_.master_socket,
+                       fmt::format("{}.{}", name, number), "--", "sh", "-c", command});
+        SYNOD_TRY(ran.ok() ? ran : with_context("backup.command", ran.error()));
+      }
+    }
+    SYNOD_TRY(check_space(name, instance));
+    VolumeOperation operation(session_, target_, app_wait_max);
+    const Status copied = back_up_volumes(
+        session_, operation, volume_request("backup", name, instance).set("live", !command.empty()),
+        repository_.path_of(volumes_member));
+    const Status resumed = operation.finish(copied, instance);
+    SYNOD_TRY(copied);
+    SYNOD_TRY(repository_.save(fmt::format("app=/{},instance={}", name, tag), {volumes_member}));
+    SYNOD_TRY(resumed);
+    return await_health(name, app["tasksHealthy"].as_int());
+  }
+
+  // A coordinator shares this disk. The sizes are read anew: the command may have written a dump.
+  Status check_space(const std::string& name, const std::string& instance) {
+    SYNOD_TRY_ASSIGN(auto apps, apps_with_volumes(session_, target_));
+    SYNOD_TRY_ASSIGN(const ports::Space space,
+                     session_.machine().host().disk_space(repository_.path_of("")));
+    std::uint64_t needed = std::min<std::uint64_t>(space.total_bytes / 10, std::uint64_t{4} << 30U);
+    for (const auto& [number, one] : apps[name].instances) {
+      needed += instance.empty() || instance == number ? one.size_bytes : 0;
+    }
+    if (needed > space.available_bytes) {
+      return Error{
+          ErrorCode::full,
+          fmt::format("{} on {} needs {} MiB free; SYNOD_STAGING_DIR names another place",
+                      repository_.path_of(""), session_.machine().host().name(), needed >> 20U)};
+    }
+    return {};
+  }
+
+  Status await_health(const std::string& name, std::int64_t before) {
+    Waiting waiting(session_, app_wait_max);
+    do {
+      SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
+      if (app["tasksHealthy"].as_int() >= std::min(before, app["instances"].as_int())) {
+        return {};
+      }
+    } while (waiting.goes_on() && session_.wait(Duration::millis(500)));
+    return Error{ErrorCode::timed_out, "it has not become healthy again: synod explain " + name};
+  }
+
+  Session& session_;
+  const Target& target_;
+  const NodePaths& paths_;
+  Repository& repository_;
+};
+
+Result<json::Value> run_ordered_backup(const NodePaths& paths, const json::Value& order) {
+  Session session(LogLevel::error, machine::Others::nothing);
+  TargetOptions options;
+  options.master = paths.master_socket;
+  SYNOD_TRY_ASSIGN(const Target target, find_target(session, options));
+  SYNOD_TRY_ASSIGN(const auto repository, Repository::open(session, order, paths.backups));
+  return BackupRun(session, target, paths, *repository).run(order);
+}
+
+}  // namespace
+
+int node_backup_main(const std::vector<std::string>& arguments) {
+  std::string node_file;
+  Flags flags("node-backup", "make a scheduled backup (internal; started by agents)");
+  flags.path("node_file=FILE", &node_file, "as the agent has it");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  const auto order = json::parse(own_environment()[scheduled_backup_variable]);
+  if (node_file.empty() || !order.ok()) {
+    return fail("node-backup", {ErrorCode::invalid_argument, "use: synod backups now"});
+  }
+  const auto done = run_ordered_backup(NodePaths::of_node_file(node_file), *order);
+  const json::Value outcome =
+      done.ok() ? *done : json::Value::object({{"problem", problem_line(done.error())}});
+  std::puts(json::to_string(outcome).c_str());
+  return exit_success;
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,34 @@
+// /synod/v1/backups: the schedule of `synod backups enable`.
+//
+// Invariant  The repository's credentials are stored encrypted, and go only to the control plane
+//            node that makes a backup.
+#pragma once
+
+#include "orchestration/controllers/duties/backup_record.h"
+#include "orchestration/controllers/duties/duty.h"
+
+namespace synod::duties {
+
+class BackupDuty final : public Duty {
+ public:
+  BackupDuty(const master::ExtensionHost& host, const master::Options& options,
+             const nodes::Controller& nodes);
+
+  std::vector<operations::Summary> summaries() const override;
+  std::vector<Warning> warnings() const override;
+  std::string metrics() const override;
+
+ private:
+  json::Value advance(const nodes::NodeRound& round) override;
+  json::Value order_for(const std::string& host) const override;
+  json::Value document(const nodes::NodeRound& round, const access::Pass& pass) const override;
+  Result<json::Value> enable(json::Value stored, const json::Value& body,
+                             const nodes::NodeRound& round) const;
+  Status set_repository(json::Value& stored, const json::Value& body) const;
+  BackupView view_of(const nodes::NodeRound& round) const;
+
+  const Bytes key_;
+  std::optional<Instant> waits_since_;
+};
+
+}  // namespace synod::duties
