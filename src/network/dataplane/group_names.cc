@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "network/names/core/primary.h"
 #include "network/names/dns/local_names.h"
 
 namespace synod::dataplane {
@@ -117,7 +118,8 @@ void GroupNames::update(const std::string& group) {
           rules.callers.insert(address);
         }
       }
-      if (is_reached) {
+      if (is_reached && (instance.state == names::core::State::healthy ||
+                         !names::core::follows_primary(row->app))) {
         by_state[instance.state].insert(address);
       }
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "network/names/core/primary.h"
 #include "platform/ports/sockets/tcp_controls.h"
 
 namespace synod::proxy {
@@ -68,16 +69,21 @@ bool LossWatch::has_agent(const Watched& watched) const {
 
 void LossWatch::judge(const std::string& id, Watched& watched) {
   const names::core::Row* row = cluster_.table.find(watched.app);
-  if (row != nullptr && row->instances.contains(id)) {
+  const auto reset = [&](const char* why) {
+    cluster_.lane.log().info("proxy", "resetting {} connections to {} at {}: {}",
+                             watched.streams.size(), id, watched.address.host, why);
+    for (ports::Stream* stream : std::exchange(watched.streams, {})) {
+      ports::reset(*stream);
+    }
+  };
+  if (row != nullptr && names::core::is_former_primary(*row, id)) {
+    reset("it is no longer the primary");
+  } else if (row != nullptr && row->instances.contains(id)) {
     watched.probe.reset();  // it may have come back with its agent
     watched.is_silent = false;
     watched.had_agent = watched.had_agent || has_agent(watched);
   } else if (watched.is_silent || (watched.had_agent && !has_agent(watched))) {
-    cluster_.lane.log().info("proxy", "resetting {} connections to {} at {}: its node is lost",
-                             watched.streams.size(), id, watched.address.host);
-    for (ports::Stream* stream : std::exchange(watched.streams, {})) {
-      ports::reset(*stream);
-    }
+    reset("its node is lost");
   } else if (watched.probe == nullptr) {
     // A machine that has restarted refuses the probe, and resets a connection that it hears of.
     for (ports::Stream* stream : watched.streams) {

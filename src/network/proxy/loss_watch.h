@@ -6,6 +6,8 @@
 // sent last must still be delivered. So it counts as lost only if its port does not even refuse a
 // connection, or once its agent has left the table as well.
 //
+// Connections to an app's former primary are reset too.
+//
 // Threads  Confined to its Lane.
 // Cost     Four times a second, a lookup for each instance that has connections.
 #pragma once

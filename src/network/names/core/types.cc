@@ -32,12 +32,13 @@ const char* to_string(State state) {
     case State::healthy: return "healthy";
     case State::unhealthy: return "unhealthy";
     case State::draining: return "draining";
+    case State::replica: return "replica";
   }
   return "?";
 }
 
 State state_of(std::string_view word) {
-  for (const State state : {State::healthy, State::unhealthy, State::draining}) {
+  for (const State state : {State::healthy, State::unhealthy, State::draining, State::replica}) {
     if (word == to_string(state)) {
       return state;
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "network/names/core/primary.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::names::dns {
@@ -95,9 +96,12 @@ void add_containers(const LocalView& view, const core::Row& row, const Meaning& 
       return;
     }
   }
+  const bool wants_primary =
+      core::follows_primary(row.app) && !meaning.is_of_tasks && meaning.number.empty();
   for (const auto& [id, instance] : row.instances) {
     const std::string address = instance.container_address.value_or("");
-    if (!meaning.number.empty() && meaning.number != instance_number_of(id)) {
+    if ((!meaning.number.empty() && meaning.number != instance_number_of(id)) ||
+        (wants_primary && instance.state != core::State::healthy)) {
       continue;
     }
     if (address.empty() || !view.reaches(instance)) {

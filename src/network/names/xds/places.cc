@@ -19,8 +19,9 @@ bool may_stand_in_name(char c) {
 }
 
 bool is_reachable(const Instance& instance, std::size_t port) {
-  return instance.state != State::starting && instance.weight != 0 && !instance.address.empty() &&
-         port < instance.ports.size() && instance.ports[port] != 0;
+  return instance.state != State::starting && instance.state != State::replica &&
+         instance.weight != 0 && !instance.address.empty() && port < instance.ports.size() &&
+         instance.ports[port] != 0;
 }
 
 }  // namespace
