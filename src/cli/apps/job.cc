@@ -36,6 +36,7 @@ struct JobFlags {
   bool no_overlap = false;
   bool retry = false;
   Duration run_timeout;
+  Duration stop_after;
   std::string cpus = "0.1";
   std::string mem = "128";
   std::vector<std::string> env;
@@ -253,6 +254,9 @@ Result<Json> JobCommand::whole_job() const {
   }
   run.set("env", env);
   run.set("restart", Json::object({{"policy", flags_.retry ? "ON_FAILURE" : "NEVER"}}));
+  if (flags_.given.contains("stop-after")) {
+    run.set("stopAfterSeconds", (flags_.stop_after.millis() + 999) / 1000);
+  }
   if (flags_.run_timeout != Duration()) {
     run.set("timeoutSeconds", (flags_.run_timeout.millis() + 999) / 1000);
   }
@@ -302,10 +306,11 @@ int JobCommand::start() {
     return told(typed.error());
   }
   const bool defines = !flags_.command.empty() || !flags_.image.empty();
-  for (const std::string flag : {"retry", "timezone", "no-overlap"}) {
-    if (flags_.given.contains(flag) && (flag == "retry" ? !defines : flags_.cron.empty())) {
+  for (const std::string flag : {"retry", "stop-after", "timezone", "no-overlap"}) {
+    const bool is_of_run = flag == "retry" || flag == "stop-after";
+    if (flags_.given.contains(flag) && (is_of_run ? !defines : flags_.cron.empty())) {
       std::fprintf(stderr, "warning: --%s has no effect without %s\n", flag.c_str(),
-                   flag == "retry" ? "a command" : "--cron");
+                   is_of_run ? "a command" : "--cron");
     }
   }
   if (defines) {
@@ -524,6 +529,8 @@ int job_main(const std::vector<std::string>& arguments) {
   flags.toggle("retry", &job.retry, "run: retry a failed run");
   flags.duration("run-timeout", &job.run_timeout,
                  "run: kill a run that takes longer, and count it as failed");
+  flags.duration("stop-after", &job.stop_after,
+                 "run: stop a run whose node has had no contact with a master for this long");
   flags.text("cpus=NUMBER", &job.cpus, "run: CPUs");
   flags.text("mem=SIZE", &job.mem, "run: memory: MiB, or with a unit such as 2GB");
   flags.list("env=NAME=VALUE", &job.env, "run: an environment variable; may be repeated");

@@ -24,7 +24,7 @@ json::Value updated_job(json::Value stored, const json::Value& typed,
     }
   }
   for (const auto& [name, value] : named.members()) {
-    if (name == "cmd" || name == "args" || name == "timeoutSeconds" ||
+    if (name == "cmd" || name == "args" || name == "timeoutSeconds" || name == "stopAfterSeconds" ||
         ((name == "cpus" || name == "mem") && given.contains(name))) {
       run.set(name, value);
     } else if (name == "docker" && run["ucr"].is_object()) {

@@ -268,12 +268,8 @@ bool ExecutorApi::has_lease(const core::Executor& executor) const {
   return mesos::lease_of(task).has_value();
 }
 
-void ExecutorApi::renew_leases() {
-  // One renewal a second is enough, however much the master says.
-  if (master_heard_ && lane_.now() - *master_heard_ < Duration::seconds(1)) {
-    return;
-  }
-  master_heard_ = lane_.now();
+void ExecutorApi::renew_leases(Instant asked) {
+  master_heard_ = std::max(asked, master_heard_.value_or(asked));
   for (const core::ExecutorKey& key : leased_) {
     renew_lease(key);
   }
@@ -283,6 +279,9 @@ void ExecutorApi::renew_lease(const core::ExecutorKey& key) {
   if (master_heard_) {
     Event event;
     event.set_type(Event::MESSAGE);
+    event.mutable_message()->set_data(mesos::lease_renewal_from(*master_heard_));
+    send(key, event);
+    // For an executor of 0.6.0, which outlives the upgrade of its agent.
     event.mutable_message()->set_data(mesos::lease_renewal(lane_.now() - *master_heard_));
     send(key, event);
   }

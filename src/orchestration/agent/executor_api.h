@@ -50,8 +50,8 @@ class ExecutorApi {
   void handle(http::Request request, http::Responder responder);
   // Performs what the core says to an executor.
   void perform(const core::ToExecutor& effect);
-  // The master with which we are registered has just been heard (mesos/lease.h).
-  void renew_leases();
+  // A master has answered what was asked at that time (mesos/lease.h).
+  void renew_leases(Instant asked);
 
  private:
   struct Subscriber;

@@ -3,6 +3,7 @@
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/internal.h"
+#include "orchestration/mesos/lease.h"
 
 namespace synod::agent {
 
@@ -51,6 +52,7 @@ void MasterLink::connect(const ports::HostPort& master, const AgentCall& subscri
   subscribe_ = mesos::encode_protobuf(call);
   master_ = master;
   redirects_ = 0;
+  subscribed_at_ = lane_.now();
   stream_scope_.reset();
   stream_id_.clear();
   subscription_.subscribe(master_, subscribe_);
@@ -84,6 +86,10 @@ void MasterLink::handle(ByteView record) {
     identity_ = identity_from(event.epoch());
   }
   handler_.on_event(event);
+  // Unless the agent has just rejected that master.
+  if (event.type() == MasterEvent::REGISTERED && registered()) {
+    handler_.on_answered(subscribed_at_);
+  }
 }
 
 void MasterLink::disconnect(const std::string& reason) {
@@ -113,18 +119,34 @@ Bytes MasterLink::abandoned_call() const {
   return mesos::encode_protobuf(call);
 }
 
+void MasterLink::request_lease() {
+  if (unanswered_pongs_ == 0) {
+    AgentCall call;
+    call.set_type(AgentCall::PONG);
+    call.mutable_pong()->set_number(mesos::lease_request_number);
+    send(std::move(call));
+  }
+}
+
 void MasterLink::send(AgentCall call) {
   if (!registered()) {
     return;
   }
   address(call);
-  subscription_.post(mesos::encode_protobuf(call),
-                     [this](mesosclient::Outcome outcome, const std::string& why) {
-                       if (outcome == mesosclient::Outcome::refused) {
-                         lane_.log().warning("agent", "the master rejected a call: {}", why);
-                       }
-                     },
-                     {.concurrent = true, .key = task_of(call)});
+  const bool is_pong = call.type() == AgentCall::PONG;
+  unanswered_pongs_ += is_pong ? 1 : 0;
+  subscription_.post(
+      mesos::encode_protobuf(call),
+      [this, is_pong, asked = lane_.now()](mesosclient::Outcome outcome, const std::string& why) {
+        unanswered_pongs_ -= is_pong ? 1 : 0;
+        if (is_pong && outcome == mesosclient::Outcome::taken) {
+          handler_.on_answered(asked);
+        }
+        if (outcome == mesosclient::Outcome::refused) {
+          lane_.log().warning("agent", "the master rejected a call: {}", why);
+        }
+      },
+      {.concurrent = true, .key = task_of(call)});
 }
 
 }  // namespace synod::agent

@@ -28,6 +28,8 @@ struct MasterLinkHandler {
   std::function<void(const mesos::internal::MasterEvent&)> on_event;
   // The stream is over, or never was. Nothing follows until the next connect().
   std::function<void(const std::string& reason)> on_lost;
+  // The master has answered a SUBSCRIBE or PONG of that time, which renews leases.
+  std::function<void(Instant asked)> on_answered = [](Instant) {};
 };
 
 class MasterLink {
@@ -47,6 +49,8 @@ class MasterLink {
   // Queues a call of the registered stream; type and body are given, the rest is filled in. Dropped
   // if there is no such stream.
   void send(mesos::internal::AgentCall call);
+  // Unless such a request is unanswered (mesos/lease.h).
+  void request_lease();
   // ABANDONED for the registered stream, which somebody else sends if we are gone.
   Bytes abandoned_call() const;
 
@@ -70,6 +74,8 @@ class MasterLink {
   ports::HostPort master_;
   Bytes subscribe_;  // of the attempt under way, for a redirect
   int redirects_ = 0;
+  Instant subscribed_at_;
+  int unanswered_pongs_ = 0;
   std::string stream_id_;
   std::string agent_id_;
   core::MasterIdentity identity_;

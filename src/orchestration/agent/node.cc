@@ -73,10 +73,12 @@ void Node::perform(const core::Effect& effect) {
       group = {group_limits_of(launcher_->options(), *core_, of->container),
                group_volumes_of(options_.work_dir, *core_, of->container)};
     }
+    leases_->watch(spawn->container);
     launcher_->spawn(*spawn, core_->agent_id(), group);
   } else if (const auto* release = std::get_if<core::Release>(&effect)) {
     launcher_->release(release->container);
   } else if (const auto* watch = std::get_if<core::Watch>(&effect)) {
+    leases_->watch(watch->container);
     launcher_->watch(
         watch->container, watch->process,
         sandbox_key(core_->agent_id(), core_->find(watch->container)->spec, watch->container));
@@ -295,9 +297,6 @@ void Node::on_event(const MasterEvent& event) {
   }
   const bool was_registered = core_->registered();
   step(core::MasterSaid{from, std::move(*command)});
-  if (link_->registered()) {
-    executor_api_->renew_leases();
-  }
   if (event.message().executor_id().value() == mesos::members_executor && core_->registered() &&
       core_->master() == from) {
     if (const auto order = mesos::member_order_from(event.message().data())) {
@@ -312,6 +311,13 @@ void Node::on_event(const MasterEvent& event) {
       options_.keep_abandoned_call) {
     options_.keep_abandoned_call(link_->master(), link_->abandoned_call());
   }
+}
+
+void Node::renew_leases(Instant asked) {
+  const Instant start =
+      options_.planted == PlantedBug::lease_from_receipt ? ports_.lane.now() : asked;
+  leases_->renew(start);
+  executor_api_->renew_leases(start);
 }
 
 void Node::end(const Status& why) {

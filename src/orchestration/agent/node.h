@@ -30,6 +30,7 @@
 #include "orchestration/agent/meter.h"
 #include "orchestration/agent/model/options.h"
 #include "orchestration/agent/runner/launcher.h"
+#include "orchestration/agent/runner/leases.h"
 #include "orchestration/agent/runner/sandboxes.h"
 #include "orchestration/agent/runner/volumes.h"
 #include "orchestration/agent/runner/warden.h"
@@ -136,6 +137,7 @@ class Node {
   void on_master(std::optional<ports::HostPort> master);
   void warn_if_unreachable();  // precondition: a master is known
   void on_event(const mesos::internal::MasterEvent& event);
+  void renew_leases(Instant asked);
   void end(const Status& why);
 
   // node_report.cc
@@ -185,6 +187,7 @@ class Node {
   Duration recovery_time_;
   std::unique_ptr<ExecutorApi> executor_api_;
   std::unique_ptr<MasterLink> link_;
+  std::unique_ptr<Leases> leases_;
   std::unique_ptr<Members> members_;
   std::unique_ptr<MasterSource> source_;
   std::unique_ptr<http::Server> server_;

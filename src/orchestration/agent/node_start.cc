@@ -76,8 +76,12 @@ Node::Node(const Options& options, const NodePorts& ports, NodeHandler handler)
                             source_->refresh();
                           }
                           step(core::MasterLost{reason, master_.has_value()});
-                        }},
+                        },
+                        [this](Instant asked) { renew_leases(asked); }},
       options_.tls);
+  leases_ = std::make_unique<Leases>(
+      ports_.lane, *core_, [this] { link_->request_lease(); },
+      [this](core::LimitReached expired) { step(std::move(expired)); });
   if (options_.credential) {
     link_->show(access::basic_of(*options_.credential));
   }

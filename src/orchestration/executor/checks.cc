@@ -195,6 +195,19 @@ Checks::Checks(const v1::TaskInfo& task, const CheckPlace& place, CheckHandler h
 
 Checks::~Checks() = default;
 
+void Checks::add_primary_check(const v1::HealthCheck& check, const CheckPlace& place,
+                               std::function<void(bool)> heard) {
+  primary_asker_ =
+      std::make_unique<Asker>(lane_, times_of(check, std::nullopt), question_of(check, place),
+                              [heard = std::move(heard), most = check.consecutive_failures(),
+                               failures = std::uint64_t{0}](const Answer& answer, bool) mutable {
+                                failures = answer.passed ? 0 : failures + 1;
+                                if (answer.passed || failures >= most) {
+                                  heard(answer.passed);
+                                }
+                              });
+}
+
 void Checks::heard_health(HealthProbe& probe, const Answer& answer, bool is_startup_probe) {
   probe.passes = answer.passed;
   probe.failure = answer.passed ? "" : probe_failure(probe.check, answer);

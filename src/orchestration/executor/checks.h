@@ -48,6 +48,10 @@ class Checks {
   Checks(const Checks&) = delete;
   Checks& operator=(const Checks&) = delete;
 
+  // `heard` is told of each pass, and of each failure once there are enough in a row.
+  void add_primary_check(const ::mesos::v1::HealthCheck& check, const CheckPlace& place,
+                         std::function<void(bool passes)> heard);
+
  private:
   class Asker;
 
@@ -63,6 +67,7 @@ class Checks {
   std::unique_ptr<::mesos::v1::CheckStatusInfo> none_;  // without a result
   std::optional<int> result_;                           // the last one
   std::unique_ptr<Asker> check_asker_;
+  std::unique_ptr<Asker> primary_asker_;
 };
 
 // What is said of a check that has no result yet.

@@ -117,6 +117,7 @@ void Node::start() { link_.start(); }
 void Node::on_event(const v1::executor::Event& event) {
   switch (event.type()) {
     case v1::executor::Event::SUBSCRIBED:
+      agent_tells_start_ = false;
       for (const auto& capability : event.subscribed().framework_info().capabilities()) {
         wants_killing_ = wants_killing_ ||
                          capability.type() == v1::FrameworkInfo::Capability::TASK_KILLING_STATE;
@@ -128,11 +129,7 @@ void Node::on_event(const v1::executor::Event& event) {
         kill(grace_of(event.kill().kill_policy(), grace_of(task_->kill_policy(), kill_grace)));
       }
       break;
-    case v1::executor::Event::MESSAGE:
-      if (const auto age = mesos::age_in_renewal(event.message().data())) {
-        master_heard_ = lane_.now() - *age;
-      }
-      break;
+    case v1::executor::Event::MESSAGE: renew_lease(event.message().data()); break;
     case v1::executor::Event::ACKNOWLEDGED: finish_when_settled(); break;
     case v1::executor::Event::SHUTDOWN: shutdown(); break;
     default: break;
@@ -252,9 +249,22 @@ void Node::run_command() {
   on_running(child_->id());
 }
 
+void Node::renew_lease(const std::string& message) {
+  if (task_ != nullptr) {
+    watch_lease();  // after a pause this may come before the timer
+  }
+  if (const auto start = mesos::start_in_renewal(message)) {
+    agent_tells_start_ = true;
+    master_heard_ = std::min(*start, lane_.now());
+  } else if (const auto age = mesos::age_in_renewal(message); age && !agent_tells_start_) {
+    master_heard_ = lane_.now() - *age;
+  }
+}
+
 void Node::watch_lease() {
+  lane_.cancel(lease_timer_);
   const auto lease = mesos::lease_of(*task_);
-  if (!lease || phase_ == Phase::ended) {
+  if (!lease || phase_ == Phase::ended || !lease_expired_.empty()) {
     return;
   }
   if (master_heard_ && lane_.now() < *master_heard_ + *lease) {
@@ -265,7 +275,9 @@ void Node::watch_lease() {
   lease_expired_ = "Stopped because its node had no contact with a master for " +
                    std::to_string(lease->seconds()) + " s";
   lane_.log().warning("executor", "{}", lease_expired_);
-  kill(grace_of(task_->kill_policy(), kill_grace));
+  // The grace period began when the lease expired, however late that is noticed.
+  const Duration late = master_heard_ ? lane_.now() - (*master_heard_ + *lease) : Duration();
+  kill(std::max(grace_of(task_->kill_policy(), kill_grace) - late, Duration()));
 }
 
 void Node::launch_in_image() {
@@ -453,6 +465,9 @@ v1::TaskStatus Node::make_status(v1::TaskState state, const std::string& message
   if (healthy_ && (state == v1::TASK_RUNNING || !unhealthy_.empty())) {
     status.set_healthy(*healthy_);
   }
+  if (!setup_.primary_check.empty()) {
+    mesos::set_primary_since(primary_since_ms_, &status);
+  }
   if (!probe_failure_.empty()) {
     mesos::set_probe_result(probe_failure_, &status);
   } else if (status.healthy() && !options_.image_check.empty() && !task_->has_check() &&
@@ -502,7 +517,7 @@ void Node::describe_container(v1::TaskStatus& status) const {
 }
 
 void Node::start_checks() {
-  if (!task_->has_health_check() && !task_->has_check()) {
+  if (!task_->has_health_check() && !task_->has_check() && setup_.primary_check.empty()) {
     return;
   }
   std::string address = address_;
@@ -514,7 +529,7 @@ void Node::start_checks() {
   checks_ = std::make_unique<Checks>(
       *task_,
       CheckPlace{lane_, network_, address,
-                 [this](const v1::CommandInfo& command) { return ask_by(command); }},
+                 [this](const v1::CommandInfo& command) { return ask_by(command, "check"); }},
       CheckHandler{[this](const Health::Verdict& verdict, const std::string& why) {
                      on_health(verdict, why);
                    },
@@ -526,6 +541,23 @@ void Node::start_checks() {
                        lane_.after(probe_report_delay, scope_.wrap([this] { report_probe(); }));
                      }
                    }});
+  if (v1::HealthCheck check;
+      !setup_.primary_check.empty() && check.ParseFromString(setup_.primary_check)) {
+    checks_->add_primary_check(
+        check,
+        {lane_, network_, address,
+         [this](const v1::CommandInfo& command) { return ask_by(command, "primary-check"); }},
+        [this](bool passes) { on_primary(passes); });
+  }
+}
+
+void Node::on_primary(bool passes) {
+  if (phase_ == Phase::running && !killed_ && passes != (primary_since_ms_ != 0)) {
+    primary_since_ms_ = passes ? lane_.wall().millis : 0;
+    v1::TaskStatus status = make_status(v1::TASK_RUNNING, "");
+    status.set_reason(v1::TaskStatus::REASON_TASK_CHECK_STATUS_UPDATED);
+    link_.send(status);
+  }
 }
 
 // On a later turn: it may be the one that speaks.
@@ -536,7 +568,7 @@ void Node::stop_checks() {
 }
 
 // What it prints is nobody's; its complaints stand beside the task's own.
-Ask Node::ask_by(const v1::CommandInfo& command) {
+Ask Node::ask_by(const v1::CommandInfo& command, const char* pid_file) {
   using Kind = ports::Descriptor::Kind;
   const std::vector<ports::Descriptor> descriptors = {
       {2, Kind::append_file, options_.sandbox + "/stderr"}};
@@ -547,7 +579,7 @@ Ask Node::ask_by(const v1::CommandInfo& command) {
   }
   ImageExec exec;
   exec.argv = argv_of(command);
-  exec.pid_file = "check";
+  exec.pid_file = pid_file;
   for (const auto& variable : command.environment().variables()) {
     exec.environment[variable.name()] = variable.value();
   }

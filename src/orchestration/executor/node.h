@@ -94,13 +94,15 @@ class Node {
   void initialize(std::function<void()> then);
   std::vector<InitSteps::Step> init_steps() const;
   void signal_step(ports::ProcessId process, int number);
+  void renew_lease(const std::string& message);
   void watch_lease();
   Status on_connected(const std::string& address);
   Status join_network();
   void on_running(ports::ProcessId command);
   void start_checks();
   void stop_checks();
-  Ask ask_by(const ::mesos::v1::CommandInfo& command);
+  Ask ask_by(const ::mesos::v1::CommandInfo& command, const char* pid_file);
+  void on_primary(bool passes);
   void on_health(const Health::Verdict& verdict, const std::string& why);
   void report_probe();
   void send_health(const std::string& message);
@@ -140,6 +142,7 @@ class Node {
   std::unique_ptr<Checks> checks_;           // while it runs and nobody ends it
   std::unique_ptr<::mesos::v1::CheckStatusInfo> check_status_;
   std::optional<bool> healthy_;
+  std::int64_t primary_since_ms_ = 0;
   std::string probe_failure_;  // of the last probe, if the task asks for that
   std::string reported_probe_failure_;
   bool is_probe_report_due_ = false;
@@ -151,6 +154,7 @@ class Node {
   ports::TimerId kill_timer_;
   ports::TimerId overtime_timer_;
   std::optional<Instant> master_heard_;  // by the agent (mesos/lease.h)
+  bool agent_tells_start_ = false;       // of each renewal; one of 0.6.0 tells only its age
   ports::TimerId lease_timer_;
   std::string lease_expired_;  // in words; empty: it has not
   bool link_gone_ = false;

@@ -1,10 +1,11 @@
-// A task with a lease runs only while its agent hears from a master. The agent renews the lease by
-// a MESSAGE to our executor, which stops the task when it expires: so also when the agent is dead.
+// A task with a lease runs only while a master answers its agent. The agent passes each renewal on
+// by a MESSAGE to our executor. Both stop the task when the lease expires, so either may hang.
 //
-// Source   docs/nodes.md.
+// Source   docs/decisions/3240-leases-are-counted-by-the-master.md.
 // Threads  plain functions.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,7 +14,8 @@
 
 namespace mesos::v1 {
 class TaskInfo;
-}
+class TaskStatus;
+}  // namespace mesos::v1
 
 namespace synod::mesos {
 
@@ -21,7 +23,18 @@ void request_lease(Duration length, ::mesos::v1::TaskInfo* task);
 // Its length; nullopt if the task has none.
 std::optional<Duration> lease_of(const ::mesos::v1::TaskInfo& task);
 
-// The data of the MESSAGE: the agent heard from a master `age` ago.
+// A PONG that answers no PING asks for a renewal. Agents of 0.6.0 send none.
+inline constexpr std::uint64_t lease_request_number = 0;
+
+// Of a task whose agent is not registered: no master has renewed its leases for so long.
+void set_lease_age(Duration age, ::mesos::v1::TaskStatus* status);
+std::optional<Duration> lease_age_of(const ::mesos::v1::TaskStatus& status);
+
+// The data of the MESSAGE: the lease counts from this time of the machine's clock.
+std::string lease_renewal_from(Instant start);
+std::optional<Instant> start_in_renewal(std::string_view data);
+
+// The same as 0.6.0 has it, where a delay of the message extends the lease.
 std::string lease_renewal(Duration age);
 // nullopt for any other message.
 std::optional<Duration> age_in_renewal(std::string_view data);

@@ -9,6 +9,7 @@ namespace synod::mesos {
 namespace {
 
 constexpr char health_check_label[] = "synod.health_check";
+constexpr char primary_since_label[] = "synod.primary_since";
 constexpr char check_scheme_label[] = "synod.check_scheme";
 
 void add_probe_label(const char* key, const std::string& value, ::mesos::v1::Labels* labels) {
@@ -75,6 +76,18 @@ void request_https_check(::mesos::v1::TaskInfo* task) {
 
 bool has_https_check(const ::mesos::v1::TaskInfo& task) {
   return probe_label(task.labels(), check_scheme_label) == "https";
+}
+
+void set_primary_since(std::int64_t since_ms, ::mesos::v1::TaskStatus* status) {
+  add_probe_label(primary_since_label, std::to_string(since_ms), status->mutable_labels());
+}
+
+std::optional<std::int64_t> primary_since_of(const ::mesos::v1::TaskStatus& status) {
+  const std::string text = probe_label(status.labels(), primary_since_label);
+  std::int64_t millis = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), millis);
+  return error == std::errc() && millis >= 0 && millis < INT64_MAX / 2 ? std::optional(millis)
+                                                                       : std::nullopt;
 }
 
 void set_probe_result(const std::string& result, ::mesos::v1::TaskStatus* status) {

@@ -30,6 +30,10 @@ std::vector<::mesos::v1::HealthCheck> health_checks_of(const ::mesos::v1::TaskIn
 void request_https_check(::mesos::v1::TaskInfo* task);
 bool has_https_check(const ::mesos::v1::TaskInfo& task);
 
+// The WallTime since which its primary check passes; 0: it does not.
+void set_primary_since(std::int64_t since_ms, ::mesos::v1::TaskStatus* status);
+std::optional<std::int64_t> primary_since_of(const ::mesos::v1::TaskStatus& status);
+
 void set_probe_result(const std::string& result, ::mesos::v1::TaskStatus* status);
 // "GET /health returned 503"; "" unless the last probe of its health check failed.
 std::string probe_result_of(const ::mesos::v1::TaskStatus& status);

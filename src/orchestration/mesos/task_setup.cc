@@ -86,6 +86,9 @@ Value setup_to_json(const TaskSetup& setup) {
   if (!setup.stop_signal.empty()) {
     all.set("stopSignal", setup.stop_signal);
   }
+  if (!setup.primary_check.empty()) {
+    all.set("primaryCheck", text::to_base64(setup.primary_check));
+  }
   if (setup.ignores_image_cmd) {
     all.set("ignoreImageCmd", true);
   }
@@ -165,6 +168,13 @@ Status read_setup_feature(const std::string& name, const Value& value, TaskSetup
   if (name == "stopSignal") {
     setup->stop_signal = value.as_string();
     return signal_number(setup->stop_signal) ? Status() : malformed_setup("no such stop signal");
+  }
+  if (name == "primaryCheck") {
+    setup->primary_check = text::from_base64(value.as_string()).value_or("");
+    ::mesos::v1::HealthCheck check;
+    return check.ParseFromString(setup->primary_check) && check.has_type()
+               ? Status()
+               : malformed_setup("the primary check is no health check");
   }
   if (name == "ignoreImageCmd") {
     setup->ignores_image_cmd = value.as_bool();

@@ -78,6 +78,7 @@ struct TaskSetup {
   bool ignores_image_cmd = false;
   std::vector<PortBinding> ports;
   std::optional<ImageCheck> image_check;
+  std::string primary_check;  // a serialized HealthCheck; empty: none
 
   friend bool operator==(const TaskSetup&, const TaskSetup&) = default;
 };

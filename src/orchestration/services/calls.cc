@@ -4,6 +4,7 @@
 
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/last_line.h"
+#include "orchestration/mesos/lease.h"
 #include "orchestration/mesos/master_extras.h"
 #include "orchestration/mesos/no_check.h"
 #include "orchestration/mesos/probe_labels.h"
@@ -305,6 +306,10 @@ core::Update update_from(const v1::TaskStatus& status, Instant now) {
       }
     }
   }
+  if (update.state == core::TaskState::lost && status.source() == v1::TaskStatus::SOURCE_MASTER) {
+    update.lease_age = mesos::lease_age_of(status);
+  }
+  update.primary_since_ms = mesos::primary_since_of(status);
   update.may_have_volumes = mesos::may_have_volumes(status);
   update.last_lines = mesos::last_lines_of(status);
   return update;

@@ -4,6 +4,8 @@
 #include <numeric>
 
 #include "network/names/core/members.h"
+#include "network/names/core/primary.h"
+#include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/names.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"
@@ -77,6 +79,34 @@ Weights weights_of(const core::Core::Entry& entry) {
   return {std::max(weights.next / parts, 1U), std::max(weights.former / parts, 1U)};
 }
 
+// Leaves one instance healthy. Those of a version without the check serve until there is a primary,
+// and so does the last leader's primary while nobody has reported its task.
+void demote_replicas(const core::Core::Entry& entry, names::core::Instances* told) {
+  const core::Instance* primary = core::primary_of(entry);
+  for (const auto& [index, instance] : entry.instances) {
+    const auto one = told->find(instance.task_id);
+    const bool is_replica = primary != nullptr
+                                ? &instance != primary
+                                : instance.phase == core::Phase::running &&
+                                      !core::Core::ran(entry, instance).primary_check.empty();
+    if (is_replica && one != told->end() && one->second.state == names::core::State::healthy) {
+      one->second.state = names::core::State::replica;
+    }
+  }
+}
+
+void put_replicas(const std::string& app, const core::Core& core, names::Directory& directory) {
+  const std::string name = names::core::replicas_name(app);
+  const names::core::Row* row = directory.table().find(app);
+  const names::core::Row* before = directory.table().find(name);
+  if (row != nullptr && names::core::follows_primary(row->app) && !core.apps().contains(name)) {
+    names::core::Row replicas = names::core::replicas_of(*row);
+    directory.edit().put(std::move(replicas.app), std::move(replicas.instances));
+  } else if (before != nullptr && before->app.labels.contains(names::core::replicas_label)) {
+    directory.edit().remove(name);
+  }
+}
+
 }  // namespace
 
 names::core::App table_app(const core::App& app) {
@@ -88,6 +118,8 @@ names::core::App table_app(const core::App& app) {
   told.labels = app.labels;
   // Only the field opens a port on every machine: access control limits that, and not labels.
   told.labels.erase("discovery.published");
+  told.labels.erase(names::core::primary_label);
+  told.labels.erase(names::core::replicas_label);
   for (std::size_t i = 0; i < app.ports.size(); ++i) {
     if (app.ports[i].published && !core::holds_published(app.ports[i], app)) {
       std::string& indexes = told.labels["discovery.published"];
@@ -141,7 +173,8 @@ void NamesFeed::lead(const election::Leadership& leadership, std::set<std::strin
     while (known != stale_.end() && *known < name) {
       ++known;
     }
-    if (!names::core::is_other(name) && (known == stale_.end() || *known != name)) {
+    if (!names::core::is_other(name) && !row.app.labels.contains(names::core::replicas_label) &&
+        (known == stale_.end() || *known != name)) {
       stale_.insert(known, name);
     }
   }
@@ -247,6 +280,7 @@ void NamesFeed::refresh() {
   while (!stale_.empty() && instances < turn_max) {
     const std::string app = std::move(stale_.extract(stale_.begin()).value());
     instances += 1 + refresh(app);
+    put_replicas(app, core_, directory_);
   }
   directory_.tell(stale_.empty() && core_.knows_what_runs(lane_.now()));
   if (!stale_.empty()) {
@@ -325,6 +359,11 @@ std::size_t NamesFeed::refresh(const std::string& app) {
   told.labels.erase(names::core::members_label);
   if (it->second.app.stable_identity) {
     told.labels[names::core::members_label] = std::to_string(it->second.app.instances);
+  }
+  if (!it->second.app.primary_check.empty()) {
+    told.labels[names::core::primary_label] = "true";
+    told.labels.erase("discovery.panic");
+    demote_replicas(it->second, &instances);
   }
   directory_.edit().put(std::move(told), std::move(instances));
   return it->second.instances.size();

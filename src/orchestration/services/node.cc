@@ -444,7 +444,8 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
                     history_.newest_ms(),
                     std::move(content.unreadable),
                     std::move(content.intents),
-                    lane_.wall().millis});
+                    lane_.wall().millis,
+                    leadership.epoch.value()});
   quotas_ = std::make_unique<QuotaFeed>(
       lane_, network_, election_->client(),
       QuotaFeedOptions{options_.zk.path + ".synod", options_.tls, doors_.voucher(),

@@ -103,6 +103,7 @@ void fill_container_task(const core::App& pod, const PodContainer& container,
   own.task_id = container_task(launch.task_id, container.name);
   own.name = launch.name + "." + container.name;
   own.index = launch.index;
+  own.fencing_token = launch.fencing_token;
   for (const PodEndpoint& endpoint : container.endpoints) {
     if (endpoint.place) {
       own.ports.push_back(launch.ports.at(*endpoint.place));

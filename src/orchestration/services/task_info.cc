@@ -177,6 +177,9 @@ std::map<std::string, std::string> environment_of(const core::App& app,
   if (app.stable_identity) {
     all["SYNOD_INSTANCE_NAME"] = all["SYNOD_INSTANCE"] + "." + reversed(app.name) + ".synod";
   }
+  if (core::is_fenced(app)) {
+    all["SYNOD_FENCING_TOKEN"] = std::to_string(launch.fencing_token);
+  }
   const auto container = json::parse(app.container);
   if (container.ok()) {
     all["MARATHON_APP_DOCKER_IMAGE"] = std::string((*container)["docker"]["image"].as_string());

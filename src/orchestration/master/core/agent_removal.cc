@@ -58,6 +58,8 @@ void Core::forget_lost_agents() {
       if (find(id) == nullptr) {  // else it is just coming back
         drains_.erase(id);
         ask_registry(RemoveAgent{id, true}, {});
+        unknown_leases_renewed_ =
+            std::max(unknown_leases_renewed_, lost_agents_.at(id).leases_renewed);
         lost_agents_.erase(id);
       }
     }
@@ -68,7 +70,11 @@ void Core::removed(const Pending& done) {
   if (done.kind != Pending::Kind::remove) {
     LostAgentRecord lost{done.agent, done.since};
     const auto recovered = recovered_agents_.find(done.agent);
+    const auto before = lost_agents_.find(done.agent);
+    Instant renewed = before == lost_agents_.end() ? recovered_at_ : before->second.leases_renewed;
     if (const Agent* agent = find(done.agent)) {
+      // An agent of 0.6.0 takes all that it hears for a renewal.
+      renewed = agent->asks_for_leases ? agent->heard : now_;
       lost.name = shown_name(*agent->info);
       lost.hostname = agent->info->hostname;
       lost.ip = agent->info->ip;
@@ -80,7 +86,9 @@ void Core::removed(const Pending& done) {
       lost.ip = record.ip;
       lost.port = record.port;
     }
-    lost_agents_[done.agent] = {std::move(lost), done.kind == Pending::Kind::gone};
+    lost_agents_[done.agent] = {std::move(lost), done.kind == Pending::Kind::gone, renewed};
+  } else {
+    unknown_leases_renewed_ = now_;
   }
   if (done.kind != Pending::Kind::unreachable) {
     drains_.erase(done.agent);
@@ -155,6 +163,7 @@ void Core::forget_agent(Agent& agent, TaskState aware, TaskState unaware, std::i
     const bool is_aware = framework.info.capabilities.partition_aware;
     TaskStatus status = status_of(task, is_aware ? aware : unaware, why);
     status.unreachable_time = unreachable_since;
+    status.lease_age = unreachable_since ? now_ - lost_agents_.at(id).leases_renewed : Duration();
     status.message = message;
     log_update(task, status, status.state);
     release_task(agent, task);
@@ -163,9 +172,8 @@ void Core::forget_agent(Agent& agent, TaskState aware, TaskState unaware, std::i
     }
     if (unreachable_since) {
       // It may come back with its agent, so its id stays taken.
-      TaskView view = task.view;
-      view.state = status.state;
-      framework.unreachable[task.view.id] = std::make_shared<const TaskView>(std::move(view));
+      task.view.state = status.state;
+      framework.unreachable[task.view.id] = std::make_shared<const TaskView>(task.view);
       if (framework.unreachable.size() > options_.unreachable_tasks_per_framework_max) {
         framework.unreachable.erase(framework.unreachable.begin());
       }

@@ -132,6 +132,7 @@ void Core::remove_replaced(const AgentInfo& info) {
                           lost.hostname == info.hostname && find(one.first) == nullptr;
     if (replaced) {
       drains_.erase(one.first);
+      unknown_leases_renewed_ = std::max(unknown_leases_renewed_, one.second.leases_renewed);
       ask_registry(RemoveAgent{one.first, true}, {});
     }
     return replaced;
@@ -221,6 +222,7 @@ void Core::registered(Agent& agent) {
   agent.state = AgentState::connected;
   agent.registered_by = report.stream;
   agent.heard = agent.pinged = now_;
+  agent.asks_for_leases = false;
   set_silent(agent, false);
   agent.accepts_tasks = report.accepts_tasks;
   agent.why_not = report.why_not;
@@ -315,7 +317,11 @@ void Core::update_offerable(Agent& agent) {
   changed(agent);
 }
 
-void Core::on(const AgentPong& event) { speaking(event.stream); }
+void Core::on(const AgentPong& event) {
+  if (Agent* agent = speaking(event.stream); agent != nullptr && event.number == 0) {
+    agent->asks_for_leases = true;  // pings count from 1
+  }
+}
 
 void Core::on(const AgentAcceptsTasks& event) {
   Agent* agent = speaking(event.stream);

@@ -45,10 +45,10 @@ void Core::on(const Recovered& event) {
     recovered_addresses_.emplace(std::pair(record.ip, record.port), record.id);
   }
   for (const LostAgentRecord& record : event.registry.unreachable) {
-    lost_agents_[record.id] = {record, false};
+    lost_agents_[record.id] = {record, false, now_};
   }
   for (const LostAgentRecord& record : event.registry.gone) {
-    lost_agents_[record.id] = {record, true};
+    lost_agents_[record.id] = {record, true, now_};
   }
   drains_ = event.registry.drains;
   unverified_agents_ = event.registry.unverified_agents;
@@ -70,7 +70,7 @@ void Core::on(const Recovered& event) {
     recover_framework(record);
   }
   set_timer(forget_at_, now_ + options_.lost_agents_interval, TimerKind::forget, 0);
-  recovered_at_ = now_;
+  recovered_at_ = unknown_leases_renewed_ = now_;
   if (!recovered_agents_.empty()) {
     set_timer(reregister_end_, now_ + options_.agent_reregister_timeout, TimerKind::reregister, 0);
   }

@@ -157,8 +157,9 @@ class Core {
     WallTime registered_at;
     WallTime reregistered_at;
     std::uint64_t pings = 0;
-    Instant heard;   // the last sign of life
-    Instant pinged;  // when the last ping was sent
+    bool asks_for_leases = false;  // so none of them counts from later than `heard`
+    Instant heard;                 // the last sign of life
+    Instant pinged;                // when the last ping was sent
     // It has no stream, or left a ping unanswered: it gets nothing new. Counted in silent_.
     bool silent = false;
     Instant next_ping = Instant::max();    // of its timer
@@ -215,6 +216,7 @@ class Core {
   struct LostAgent {
     LostAgentRecord record;
     bool gone = false;
+    Instant leases_renewed = {};  // at the latest
   };
   // What a registry operation was for.
   struct Pending {
@@ -529,6 +531,7 @@ class Core {
   std::set<Timer> timers_;
   Instant reregister_end_ = Instant::max();
   Instant recovered_at_;                // when this master began to wait for agents
+  Instant unknown_leases_renewed_;      // at the latest, of agents that it does not know
   std::size_t silent_ = 0;              // of agents_
   std::optional<Instant> outage_seen_;  // when most agents were silent last
   Instant allocator_wake_ = Instant::max();

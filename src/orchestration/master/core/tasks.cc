@@ -388,6 +388,10 @@ std::optional<TaskStatus> Core::not_known(const Framework& framework,
   } else {
     status.state = aware ? TaskState::unknown : TaskState::lost;
   }
+  if (agent == nullptr && !item.agent.empty()) {
+    status.lease_age =
+        now_ - (lost == lost_agents_.end() ? unknown_leases_renewed_ : lost->second.leases_renewed);
+  }
   status.message = "Reconciliation: the task is not known to the master";
   return status;
 }

@@ -116,6 +116,7 @@ struct TaskStatus {
   // Without `bytes`: mesos.v1.TaskStatus, the newest that its agent sent. Answers about a task
   // repeat its health, its check and its container.
   Bytes known;
+  std::optional<Duration> lease_age = {};  // mesos/lease.h
 
   friend bool operator==(const TaskStatus&, const TaskStatus&) = default;
 };

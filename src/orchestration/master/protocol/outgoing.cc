@@ -1,6 +1,7 @@
 #include "orchestration/master/protocol/outgoing.h"
 
 #include "orchestration/mesos/internal.h"
+#include "orchestration/mesos/lease.h"
 #include "orchestration/mesos/master_extras.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/splice.h"
@@ -339,6 +340,9 @@ void repeat_known(const mesos::v1::TaskStatus& known, bool has_ended, mesos::v1:
   if (const std::string result = mesos::probe_result_of(known); !result.empty()) {
     mesos::set_probe_result(result, &out);
   }
+  if (const auto since = mesos::primary_since_of(known)) {
+    mesos::set_primary_since(*since, &out);
+  }
   if (known.has_check_status()) {
     *out.mutable_check_status() = known.check_status();
   }
@@ -378,6 +382,9 @@ void fill(const core::TaskStatus& status, mesos::v1::TaskStatus& out) {
   }
   if (status.healthy) {
     out.set_healthy(*status.healthy);
+  }
+  if (status.lease_age) {
+    mesos::set_lease_age(*status.lease_age, &out);
   }
   if (status.unreachable_time) {
     out.mutable_unreachable_time()->set_nanoseconds(status.unreachable_time->millis * 1'000'000);

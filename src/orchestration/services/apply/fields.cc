@@ -23,7 +23,8 @@ const Json& resetting_values() {
       "args": [], "cmd": "", "resourceLimits": {}, "role": "", "acceptedResourceRoles": [],
       "uris": [], "readinessChecks": [], "secrets": {}, "user": "", "files": [], "initSteps": [],
       "stopSignal": "", "check": {}, "mode": "replicated", "stableIdentity": false,
-      "colocate": false, "rebalance": true, "restartPolicy": "always", "container": {}})")
+      "colocate": false, "rebalance": true, "restartPolicy": "always", "container": {},
+      "primaryCheck": {}})")
                    .value_or({});
     const Json defaults = app_to_json(new_app());
     for (const auto& [name, value] : defaults.members()) {

@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "orchestration/services/core/eviction/rule.h"
+#include "orchestration/services/core/failover/lost_nodes.h"
+#include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 #include "platform/base/checksum.h"
@@ -31,10 +33,11 @@ std::tuple<bool, int, std::int64_t, std::uint32_t> expendable(const App& app,
         app.keeps_result && instance != nullptr && instance->phase == Phase::finished;
     return {false, is_done && app.completes ? -1 : 4, 0, place};
   }
-  const int rank = instance->phase == Phase::running || was_suspended ? 0
-                   : instance->phase == Phase::launching              ? 1
-                   : instance->phase == Phase::storing                ? 2
-                                                                      : 3;
+  const int rank = claims_primary(*instance)                            ? -1
+                   : instance->phase == Phase::running || was_suspended ? 0
+                   : instance->phase == Phase::launching                ? 1
+                   : instance->phase == Phase::storing                  ? 2
+                                                                        : 3;
   const std::int64_t age = instance->staged_ms;
   return {chosen.contains(instance->task_id), rank, app.oldest_end_first ? -age : age, place};
 }
@@ -90,6 +93,8 @@ Instance restored(const App& app, Instance instance) {
   if (!instance.task_id.empty()) {
     instance.home_is_new = !app.volumes.empty() && (instance.home_is_new || instance.home.empty());
   }
+  instance.home_watch = {};
+  instance.primary.reset();
   if (instance.eviction == Eviction::storing) {
     instance.eviction = Eviction::stored;
   }
@@ -231,6 +236,7 @@ void Core::on(const Lead& event, Effects& effects) {
   learning_ = false;
   leading_ = true;
   token_ = event.token;
+  fencing_token_ = event.epoch << 32;
   wall_ahead_ms_ = event.at_ms - event.now.millis();
   take_up(event, effects);
   for (const Place& nominee : nominees_) {
@@ -293,13 +299,12 @@ void Core::take_in(Entry& entry, const Instance& stored, Instant now,
   if (!instance.task_id.empty()) {
     // It was launched, or its launch was cut short: only the master can tell.
     take_task(entry, instance);
+    if (instance.stop_time == Duration()) {  // 0.6.0 did not store it
+      instance.stop_time = self_stop_time(ran(entry, instance));
+    }
     untold_.insert(instance.task_id);
     entry.tracking.is_unconfirmed = true;
     set_phase(entry, instance, Phase::launching, now);
-  } else if (is_in_doubt(entry.app, instance) && entry.app.stops_after != Duration()) {
-    set_phase(entry, instance, Phase::restarting, now);
-    instance.until = now + self_stop_time(entry.app);
-    watch(entry, instance);
   } else {
     const bool stays = is_over(stored.phase) || (stored.phase == Phase::resting && !entry.removed);
     set_phase(entry, instance, stays ? stored.phase : Phase::waiting, now);
@@ -519,13 +524,11 @@ void Core::on(const Tick& event, Effects& effects) {
 }
 
 void Core::alarm(Entry& entry, Instance& instance, Instant now, Effects& effects) {
+  if (instance.home_watch.asks_at <= now) {
+    return LostNodes(*this, effects).ask(entry, instance, now);
+  }
   switch (instance.phase) {
-    case Phase::restarting:
-      if (is_in_doubt(entry.app, instance) && entry.app.stops_after != Duration()) {
-        end_doubt(entry, instance);  // its task has stopped by itself
-      }
-      set_phase(entry, instance, Phase::waiting, now);
-      return;
+    case Phase::restarting: set_phase(entry, instance, Phase::waiting, now); return;
     case Phase::waiting:
       if (entry.app.global) {
         wait_for_node(entry, instance, now);

@@ -19,8 +19,8 @@
 //                agent until there is an answer, and every few minutes.
 //             I8 a change is taken whole or not at all, also if its leader falls: one of several
 //                apps is stored as an intent first, and the next leader does what it finds undone.
-//             I9 an instance with a stable identity gets no task while one that was lost with its
-//                agent may still run, and a global app has at most one place on an agent.
+//             I9 an instance with a stable identity or a lease gets no task while one that was lost
+//                with its agent may still run, and a global app has at most one place on an agent.
 //             I10 a task is preempted only after the preemptor's record names it and the agent, so
 //                the next leader holds the same capacity and stops the same victims.
 // Cost        An event touches what it is about: the index of what waits, of what runs on an agent,
@@ -218,6 +218,7 @@ class Core {
 
  private:
   friend class Draft;
+  friend class LostNodes;
   using Pending = OfferCycle::Pending;
 
   // What waits for a record to be durable.
@@ -345,7 +346,6 @@ class Core {
   void ended(Entry& entry, Instance& instance, const Update& event, Effects& effects);
   void ended_by_itself(Entry& entry, Instance& instance, const Update& event, bool recovered,
                        bool by_others, Effects& effects);
-  void end_doubt(Entry& entry, Instance& instance);
   void begin_anew(Entry& entry, Instance& instance, const Update& event, bool asked, bool moves);
   void blame(const Entry& entry, const Instance& instance, const Update& event);
   void wait_for_begin(Entry& entry, Instance& instance, Instant now, Effects& effects);
@@ -521,6 +521,7 @@ class Core {
 
   std::string token_;
   std::uint64_t launches_ = 0;
+  std::uint64_t fencing_token_ = 0;
   std::uint64_t serial_ = 0;
   std::uint64_t revisions_ = 0;
   std::uint64_t document_ = 1ULL << 32;  // the same, of what lies beside the records of apps

@@ -211,10 +211,6 @@ void Core::surely_ended(const Update& event) {
   if (event.state == TaskState::lost && instance.home.empty()) {
     return;  // it may come back, and go on
   }
-  if (is_in_doubt(entry.app, instance)) {
-    end_doubt(entry, instance);
-    return;
-  }
   instance.lost_task.clear();
   instance.home_is_new &= event.unknown;
   if (runs_at_most_once(entry.app) && instance.phase != Phase::resting &&

@@ -38,7 +38,8 @@ struct Lead {
   std::set<std::string> unreadable = {};
   // Changes that a leader before had begun.
   std::vector<Intent> intents = {};
-  std::int64_t at_ms = 0;  // WallTime
+  std::int64_t at_ms = 0;   // WallTime
+  std::uint64_t epoch = 0;  // higher than that of every leader before
 };
 struct Subscribed {
   Instant now;
@@ -77,6 +78,9 @@ struct Update {
   std::string address = {};       // IPv4, of its container
   std::string exposed = {};       // the ports that its image declares
   bool may_have_volumes = false;  // anonymous ones, which only its agent knows
+  // Lost, on an agent that is not registered: no master has renewed its leases for so long.
+  std::optional<Duration> lease_age = {};
+  std::optional<std::int64_t> primary_since_ms = {};  // 0: its primary check fails
 };
 // The master gave the agent up. What ran there may be lost, whoever was told of it.
 struct AgentLost {
@@ -242,7 +246,8 @@ struct TaskLaunch {
   std::int64_t generation = 0;  // of these
   std::set<std::uint32_t> unoffered = {};  // of `ports`: published, and no resources of the offer
   ReservedShare reserved = {};
-  std::vector<Disk> disks = {};  // for each of the volumes that are to be made
+  std::vector<Disk> disks = {};     // for each of the volumes that are to be made
+  std::uint64_t fencing_token = 0;  // higher than that of every launch before
 };
 struct AppLaunch {
   App app;  // what all of `tasks` run

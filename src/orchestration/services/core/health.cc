@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "orchestration/services/core/eviction/rule.h"
+#include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
@@ -151,6 +152,9 @@ Health observed_health(const Core::Entry& entry, const Census& census) {
   const bool is_changing =
       (is_deploying(entry.status) && !has_converged) || entry.former || entry.waits();
   if (!is_changing && census.unready == 0) {
+    if (auto problem = census.ready == 0 ? std::nullopt : primary_problem(entry)) {
+      return {HealthState::degraded, std::move(*problem)};
+    }
     return census.desired == 0 && entry.app.global
                ? Health{HealthState::stopped, {reasons::no_matching_nodes, "no node matches"}}
            : census.desired == 0
@@ -234,8 +238,10 @@ Cause placement_cause(const Core::Entry& entry, const Instance& instance) {
   std::string text = placement::summarize(rejected_offers(entry));
   const std::string name = instance_name(entry, instance);
   if (is_in_doubt(entry.app, instance)) {
-    return {reasons::unschedulable, name + " may still run on " + instance.home_name +
-                                        ", which was lost, and is not started a second time"};
+    return {reasons::unschedulable,
+            name + " may still run on " + instance.home_name + ", which was lost, and " +
+                (app.stops_after == Duration() ? "is not started a second time"
+                                               : "waits for the end of its lease")};
   }
   if (!instance.preempted_by.empty()) {
     return {reasons::preempted, name + " was " + preemption_text(entry.app, instance.preempted_by)};

@@ -4,6 +4,8 @@
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/eviction/at_most_once.h"
 #include "orchestration/services/core/eviction/rule.h"
+#include "orchestration/services/core/failover/lost_nodes.h"
+#include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
@@ -166,6 +168,7 @@ void Core::watch(Entry& entry, Instance& instance) {
       instance.alarm = std::min(instance.alarm, instance.since + instance.crashes.forgotten_after);
     }
   }
+  instance.alarm = std::min(instance.alarm, plan_question(entry, instance));
   if (instance.alarm != Instant::max()) {
     alarms_.insert({instance.alarm, entry.app.name, instance.index});
   }
@@ -208,7 +211,7 @@ void Core::take_task(Entry& entry, Instance& instance) {
   }
   tasks_[instance.task_id] = {entry.app.name, instance.index};
   ++entry.tasks_on[instance.agent_id];
-  if (is_in_doubt(entry.app, instance)) {
+  if (entry.app.keeps != Keeps::volumes && !instance.lost_task.empty()) {
     instance.home.clear();  // its task is back
   }
   lost_.erase(instance.lost_task);
@@ -339,7 +342,8 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
   // The next of a place is of use while a change is rolled out; what it is to replace is ended by
   // roll_out().
   work_left_ -= settle_cost;
-  if (entry.app.min_healthy > Duration() && proof_due(entry, instance)) {
+  if ((entry.app.min_healthy > Duration() && proof_due(entry, instance)) ||
+      plan_question(entry, instance) < instance.alarm) {
     watch(entry, instance);  // the setting may be newer than the instance
   }
   const bool suspended = is_suspended(entry, instance.index);
@@ -363,7 +367,7 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
   } else if (surplus && instance.task_id.empty()) {
     if (has_volumes(entry, instance) || keeps_named_volumes(entry, instance)) {
       rest(entry, instance, now);
-    } else {
+    } else if (!holds_place(entry, instance)) {
       erase(entry, instance.index);
     }
   } else if (has_outdated_result(entry, instance) ||
@@ -468,7 +472,9 @@ void Core::on(const Update& event, Effects& effects) {
     effects.push_back(Acknowledge{event.task_id, event.agent_id, event.uuid});
   }
   if (is_terminal(event.state)) {
-    surely_ended(event);
+    if (!LostNodes(*this, effects).hear(event)) {
+      surely_ended(event);
+    }
     return;
   }
   if (instance != nullptr && event.state == TaskState::running) {
@@ -527,6 +533,9 @@ void Core::hear_checks(Entry& entry, Instance& instance, const Update& event, Ef
   }
   if (event.answered) {
     hear_readiness(entry, instance, *event.answered, effects);
+  }
+  if (hear_primary_check(entry, instance, event, effects)) {
+    unsettled_.insert({entry.app.name, instance.index});
   }
   const bool is_passing = passes(app, instance);
   if (is_passing != passed) {
@@ -603,13 +612,14 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   if (instance.next_generation != 0) {
     abandon_volumes(entry, instance);
   }
+  const bool is_final = !asked && is_lost_for_good(entry.app, instance, event);
+  LostNodes(*this, effects).begin_doubt(entry, instance, event);
   if (!instance.home.empty()) {
     store(entry);  // the next leader is to know where its volumes are
   }
   const bool given_up = event.state == TaskState::lost && !asked &&
                         planted_ == PlantedTaskBug::lost_instance_not_replaced;
-  if (std::exchange(instance.ends_for_good, false) || given_up ||
-      (!asked && is_lost_for_good(entry.app, instance, event))) {
+  if (std::exchange(instance.ends_for_good, false) || given_up || is_final) {
     set_phase(entry, instance, Phase::failed, event.now);
     return;
   }
@@ -672,11 +682,6 @@ void Core::blame(const Entry& entry, const Instance& instance, const Update& eve
 void Core::begin_anew(Entry& entry, Instance& instance, const Update& event, bool asked,
                       bool moves) {
   set_phase(entry, instance, Phase::waiting, event.now);
-  if (entry.app.stable_identity && event.agent_gone && instance.home.empty()) {
-    instance.home = instance.agent_id;  // until it is sure that its task has ended (end_doubt)
-    instance.home_name = instance.agent_name;
-    store(entry);
-  }
   // Also of one that was asked to end, if it has volumes: it may not have heard that.
   const bool writes_on = !instance.home.empty() && event.agent_gone;
   // One with volumes that nobody has seen run has written nothing: whatever comes back is ended.
@@ -686,13 +691,9 @@ void Core::begin_anew(Entry& entry, Instance& instance, const Update& event, boo
     instance.lost_task = event.task_id;
     lost_[event.task_id] = {entry.app.name, instance.index};
   }
-  // A task that stops by itself is never replaced sooner, whoever asked for it.
-  const Duration stopped_after = std::max(
-      self_stop_time(entry.app), entry.former ? self_stop_time(*entry.former) : Duration());
   const bool waits_at_home = is_in_doubt(entry.app, instance) && entry.app.replaced_after == never;
-  const Duration replaced_after = std::max(
-      stopped_after, asked || moves || waits_at_home ? Duration() : entry.app.replaced_after);
-  if ((asked || moves) && (!event.agent_gone || replaced_after == Duration())) {
+  const Duration replaced_after = waits_at_home ? Duration() : entry.app.replaced_after;
+  if (asked || moves) {
     return;
   }
   if (event.agent_gone && replaced_after > Duration()) {
@@ -707,16 +708,6 @@ void Core::begin_anew(Entry& entry, Instance& instance, const Update& event, boo
     instance.until = event.now + pause_after(entry.app, instance.losses - 1);
     watch(entry, instance);
   }
-}
-
-// The task that was lost with its agent runs no more: the instance may start anywhere.
-void Core::end_doubt(Entry& entry, Instance& instance) {
-  lost_.erase(std::exchange(instance.lost_task, ""));
-  instance.home.clear();
-  mark(entry, instance.index);
-  store(entry);
-  unsettled_.insert({entry.app.name, instance.index});
-  offers_.want_again();
 }
 
 Duration Core::patience_with(const App& app, const Instance& instance) {

@@ -39,7 +39,7 @@ Kept kept_for(const Offer& offer, const App& app, const Instance& instance) {
 }
 
 std::optional<Need> Need::of(const App& app) {
-  if (!app.constraints.empty() || is_bound_to_home(app) || demands_ports(app) || app.global ||
+  if (!app.constraints.empty() || may_have_home(app) || demands_ports(app) || app.global ||
       app.colocated || !reserved_role(app).empty()) {
     return std::nullopt;
   }

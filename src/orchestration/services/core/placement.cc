@@ -235,7 +235,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     }
     // Where one fits nowhere the others do not either, but for those that have their volumes
     // elsewhere, or capacity held for them.
-    bool goes_on = best || is_bound_to_home(app) || app.global || has_nominee(*this, app.name);
+    bool goes_on = best || may_have_home(app) || app.global || has_nominee(*this, app.name);
     if (best && ++in_line.begun == begun_max) {
       goes_on = false;
       offers_.want_again();  // the others have the next round
@@ -307,6 +307,8 @@ void Core::assign(Entry& entry, Instance& instance, Room& room,
   instance.version = app.version;
   instance.staged_ms = at_ms;
   instance.started_ms = 0;
+  instance.stop_time = self_stop_time(app);
+  instance.primary.reset();
   instance.traits.clear();
   for (const Constraint& constraint : app.constraints) {
     const auto value = room.offer->traits.find(constraint.field);
@@ -353,10 +355,11 @@ void Core::launch(const Pending& pending, Instant now, Effects& effects) {
       group->app.mem_max_milli = quotas_.memory_limit_of(app);
     }
     const auto own = pending.kept.find(task);
-    group->tasks.push_back(TaskLaunch{
-        task, app.name + "." + std::to_string(place), place, instance->ports,
-        own == pending.kept.end() ? Kept() : own->second, instance->generation,
-        instance->allotment.unoffered, instance->allotment.reserved, instance->allotment.disks});
+    group->tasks.push_back(
+        TaskLaunch{task, app.name + "." + std::to_string(place), place, instance->ports,
+                   own == pending.kept.end() ? Kept() : own->second, instance->generation,
+                   instance->allotment.unoffered, instance->allotment.reserved,
+                   instance->allotment.disks, ++fencing_token_});
     instance->allotment = {};
   }
   if (accept.apps.empty()) {

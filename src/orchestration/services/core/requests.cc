@@ -32,7 +32,7 @@ placement::Request request_for(const App& app, const Instance& instance) {
   request.constraints = app.constraints;
   request.uses_unreserved = uses_unreserved(app);
   request.priority = app.priority;
-  if (is_bound_to_home(app)) {
+  if (is_bound_to_home(app) || is_in_doubt(app, instance)) {
     request.home = instance.home;
     // Without a home a lost task is one that its agent has reported as ended.
     request.has_lost_task =

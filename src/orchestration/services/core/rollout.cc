@@ -11,6 +11,7 @@
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/eviction/drain.h"
 #include "orchestration/services/core/eviction/rule.h"
+#include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 
@@ -200,6 +201,8 @@ bool runs_the_same(App a, const App& b) {
   a.oldest_end_first = b.oldest_end_first;
   a.replaced_after = b.replaced_after;
   a.forgotten_after = b.forgotten_after;
+  a.stops_after_written = b.stops_after_written;
+  a.replaces_lost_after = b.replaces_lost_after;
   return a == b;
 }
 
@@ -494,7 +497,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
   const auto [one_less, in_turn, serving_min, most] = pace_of(entry);
   Allowance allowance(*this, entry);
   bool done = true;
-  for (const std::uint32_t place : std::set<std::uint32_t>(entry.places)) {
+  for (const std::uint32_t place : places_with_primary_last(entry)) {
     Instance& old = entry.instances.at(place);
     const auto next = entry.instances.find(place + next_place);
     const bool replaced = next != entry.instances.end() && serves(entry, next->second);
@@ -506,11 +509,12 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
         drop_next(entry, next->second, now, effects);
       }
     } else {
+      const bool is_too_early = !done && claims_primary(old) && &old == primary_of(entry);
       done = false;
       const bool alive = is_alive(old) && old.eviction == Eviction::none;
       const std::uint32_t less = serves(entry, old) ? 1 : 0;
       // What the leader before has left may serve well: nobody has told yet.
-      if (!alive || entry.on_hold || untold_.contains(old.task_id)) {
+      if (!alive || is_too_early || entry.on_hold || untold_.contains(old.task_id)) {
         continue;
       }
       const bool begins =

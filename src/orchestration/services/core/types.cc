@@ -97,7 +97,8 @@ std::string ensemble_of(const App& app) {
 }
 
 Duration self_stop_time(const App& app) {
-  constexpr Duration margin = Duration::seconds(2);  // for the last renewal's way, and SIGKILL
+  // For SIGKILL, and for clocks that run at different rates.
+  const Duration margin = std::max(Duration::seconds(2), app.stops_after / 50);
   return app.stops_after == Duration() ? Duration() : app.stops_after + app.kill_grace + margin;
 }
 

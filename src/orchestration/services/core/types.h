@@ -145,6 +145,7 @@ struct App {
   std::string setup;    // as text: its files, init steps and stop signal, which only agents need
   Duration init_time;   // the longest that its init steps may take together
   std::string health_checks;  // as text; if empty, an instance that runs is taken to serve
+  std::string primary_check;  // as text; if set, only the instance that passes gets traffic
   // As text: asked until the first of these answers, during a deployment; without any an instance
   // is ready at once.
   std::string readiness;
@@ -171,6 +172,11 @@ struct App {
   Duration forgotten_after;
   // Its tasks stop when their agent has not heard from a master for so long; 0: they keep running.
   Duration stops_after;
+  std::optional<Duration> stops_after_written;  // by the user; without it there may be a default
+  bool writes_network_volume = false;           // as its container says
+  // An instance whose agent is lost for so long starts elsewhere with empty volumes; 0: never.
+  Duration replaces_lost_after;
+  bool forbids_overlap = false;  // of a run: it is not over while its task may run on a lost agent
   // While a change is rolled out, in thousandths of `instances`: so many serve at least, and so
   // many more may run meanwhile.
   std::uint32_t serving_min_milli = 1000;
@@ -242,10 +248,16 @@ inline bool is_bound_to_home(const App& app) {
   return app.keeps == Keeps::volumes || app.stable_identity;
 }
 
+// Whether a task that is lost with its agent is waited for until it has certainly stopped.
+inline bool is_fenced(const App& app) {
+  return !app.global && (app.stops_after != Duration() || app.forbids_overlap);
+}
+// Whether one of its instances may have to wait where another one could start.
+inline bool may_have_home(const App& app) { return is_bound_to_home(app) || is_fenced(app); }
+
 Duration progress_deadline_of(const App& app);
 
-// From the report that its agent is unreachable until a task has stopped by itself; 0: it never
-// does.
+// From the last renewal of its lease until a task has stopped by itself; 0: it never does.
 Duration self_stop_time(const App& app);
 
 // Of an app that holds the resources of a member of a managed ensemble: the ensemble's name.
@@ -345,6 +357,23 @@ struct Nomination {
 // would take a task in its grace period for a ready one.
 enum class Eviction : std::uint8_t { none, storing, stored };
 
+// What this leader knows of an instance's home, while it has no task (failover/lost_nodes.h).
+struct HomeWatch {
+  Instant since;                     // its task was lost then at the latest
+  Instant asks_at = Instant::max();  // the master, next
+  bool is_lost = false;              // by the last answer
+
+  friend bool operator==(const HomeWatch&, const HomeWatch&) = default;
+};
+
+// What this leader has heard of a task's primary check (failover/primary.h).
+struct PrimaryClaim {
+  std::int64_t since_ms = 0;  // by its agent's clock; 0: the check fails
+  std::int64_t rank = 0;      // the highest one wins
+
+  friend bool operator==(const PrimaryClaim&, const PrimaryClaim&) = default;
+};
+
 // Place N of an app. The name a user sees is "<app>.<index>"; every launch has its own task id.
 struct Instance {
   std::uint32_t index = 0;  // from 1; of a next one N + next_place
@@ -396,6 +425,9 @@ struct Instance {
   std::string preempted_by;              // an app; until it has its next task
   Eviction eviction = Eviction::none;
   bool is_forced_out = false;  // must_move, even below the app's minAvailable
+  Duration stop_time;  // self_stop_time() of its latest task, which the app may no longer have
+  HomeWatch home_watch;
+  std::optional<PrimaryClaim> primary;
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };
@@ -410,7 +442,7 @@ inline bool is_evicted(const Instance& instance) {
 
 // Its task was lost with its agent and may still run. It has a home only to wait for that agent.
 inline bool is_in_doubt(const App& app, const Instance& instance) {
-  return app.keeps != Keeps::volumes && app.stable_identity && !instance.home.empty() &&
+  return app.keeps != Keeps::volumes && may_have_home(app) && !instance.home.empty() &&
          !instance.lost_task.empty();
 }
 

@@ -49,6 +49,7 @@ std::string changed_parts(const core::App& before, const core::App& after) {
   add("its downloads", before.fetch != after.fetch);
   add("its files or init steps", before.setup != after.setup);
   add("its health checks", before.health_checks != after.health_checks);
+  add("its primary check", before.primary_check != after.primary_check);
   add("its constraints", before.constraints != after.constraints);
   add("its user", before.user != after.user);
   add_changed("labels.", before.labels, after.labels, parts);

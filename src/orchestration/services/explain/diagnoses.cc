@@ -30,7 +30,7 @@ const std::vector<placement::RejectedNode>* Diagnoses::of(const core::Core::Entr
     return nullptr;
   }
   const core::App& app = core::Core::definition(entry, instance.index);
-  const bool is_alike = !app.global && !core::is_bound_to_home(app);
+  const bool is_alike = !app.global && !core::may_have_home(app);
   Key key(app.name, entry.revision, app.version, is_alike ? 0 : instance.index);
   auto found = known_.find(key);
   if (found == known_.end()) {

@@ -191,6 +191,10 @@ Why why_waiting(const Entry& entry, const core::Instance& instance, const Surrou
   if (app.keeps == core::Keeps::volumes && !instance.home.empty()) {
     return why_waiting_at_home(entry, app, instance, around.now);
   }
+  if (core::is_in_doubt(entry.app, instance) && core::is_fenced(entry.app)) {
+    return {"excluded", true, core::placement_cause(entry, instance).message,
+            "starts once its task there has certainly stopped"};
+  }
   if (core::is_in_doubt(entry.app, instance)) {
     return {"excluded", true, core::placement_cause(entry, instance).message,
             "starts once that node is back; if it is surely off: synod volume rm " +

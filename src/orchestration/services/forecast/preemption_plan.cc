@@ -95,7 +95,7 @@ bool PreemptionPlan::step(Instant now, std::optional<core::Preempt>* decided) {
     hopeless_.push_back(*need);
   }
   // Where one fits nowhere the others do not either, unless each has an agent of its own.
-  index_ = best || core::is_bound_to_home(entry.app) || entry.app.global ? index_ + 1 : UINT32_MAX;
+  index_ = best || core::may_have_home(entry.app) || entry.app.global ? index_ + 1 : UINT32_MAX;
   return true;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/requests.h"
 
 namespace synod::services::forecast {
@@ -55,7 +56,9 @@ bool RebalancePlan::load(const core::Core::Entry& entry) {
       return false;
     }
     peers_.add(entry.app.constraints, *node);
-    unmoved_[node->id].push_back(index);
+    if (!core::claims_primary(instance)) {  // a failover costs more than an uneven spread
+      unmoved_[node->id].push_back(index);
+    }
   }
   return true;
 }

@@ -119,9 +119,9 @@ void Core::see_run(Record& record, std::size_t index, const Seen& event, Effects
     case Sight::refused: end(record, index, false, event.why, false, effects); return;
     case Sight::failed: end(record, index, false, event.why, false, effects); return;
     case Sight::finished: end(record, index, true, "", false, effects); return;
-    case Sight::waiting: run.why = event.why; return;
+    case Sight::waiting:
     case Sight::launching:
-    case Sight::running: run.why.clear(); return;
+    case Sight::running: run.why = event.why; return;
   }
 }
 

@@ -44,8 +44,9 @@ std::size_t text_size_of(const core::App& app) {
   };
   std::size_t size = app.name.size() + app.command.size() + app.container.size() + of(app.env) +
                      app.pod.size() + app.secrets.size() + of(app.labels) + app.fetch.size() +
-                     app.health_checks.size() + app.readiness.size() + app.user.size() +
-                     app.plain_container.size() + app.named_network.size() + app.setup.size();
+                     app.health_checks.size() + app.primary_check.size() + app.readiness.size() +
+                     app.user.size() + app.plain_container.size() + app.named_network.size() +
+                     app.setup.size();
   for (const auto* words : {&app.argv, &app.dependencies, &app.accepted_roles}) {
     for (const std::string& word : *words) {
       size += word.size() + 4;

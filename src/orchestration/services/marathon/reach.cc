@@ -131,6 +131,9 @@ Json as_seen(const Json& definition) {
   if (!checks.items().empty()) {
     shown.set("healthChecks", std::move(checks));
   }
+  if (const Json* check = definition.find("primaryCheck")) {
+    shown.set("primaryCheck", without(*check, {"command"}));
+  }
   Json names = Json::array();
   for (const std::string& name : hidden) {
     names.push(name);

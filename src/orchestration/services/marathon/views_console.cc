@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/core/requests.h"
@@ -314,6 +315,9 @@ Json instance_row(const Entry& entry, const core::Instance& instance, const Surr
                     {"next_try_at_ms", tries_again ? around.wall_of(instance.until) : 0},
                     {"last", instance.last}});
   add_instance_status(entry, instance, &row);
+  if (!entry.app.primary_check.empty()) {
+    row.set("primary", core::claims_primary(instance) && &instance == core::primary_of(entry));
+  }
   Json health;
   if (const Heard* heard = heard_of(entry, instance, around)) {
     health = Json::object(

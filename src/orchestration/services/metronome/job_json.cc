@@ -182,6 +182,7 @@ void read_run(const Json& json, jobs::Job* job, JobFaults* faults) {
                  "secrets", "placement", "artifacts", "restart", "taskKillGracePeriodSeconds",
                  "priority"});
   (void)reader.seconds("maxLaunchDelay", 1);
+  (void)reader.seconds("stopAfterSeconds", 0);
   if (!says_nothing_at_all((*said)[timeout_field])) {
     job->timeout = reader.seconds(timeout_field, 1);
   }

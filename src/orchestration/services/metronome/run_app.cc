@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 
+#include "orchestration/services/core/failover/lost_nodes.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/app_limits.h"
+#include "orchestration/services/spec/failover/fields.h"
 #include "orchestration/translate/output.h"
 
 namespace synod::services {
@@ -87,10 +89,22 @@ std::string path_in_run(const std::string& path, const Json& run) {
   if (path.starts_with("/container/volumes")) {
     return "/run/volumes";
   }
+  if (field == "unreachableStrategy") {
+    return "/run/stopAfterSeconds";
+  }
   if (field == "container") {
     return run.find("docker") != nullptr ? "/run/docker" : "/run/ucr";
   }
   return run.find(field) != nullptr ? "/run" + path : "/run";
+}
+
+// The scheduler cannot enforce a timeout on a lost node. A lease that is a little longer does, and
+// stops no run that the timeout would not have stopped.
+void lease_for_timeout(Duration timeout, core::App* app) {
+  const Duration lease = timeout + lease_min;
+  if (!app->stops_after_written && app->stops_after == Duration() && lease <= lease_max) {
+    app->stops_after_written = app->stops_after = lease;
+  }
 }
 
 }  // namespace
@@ -108,6 +122,7 @@ core::App app_of_run(const Json& run, const std::string& name, JobFaults* faults
     }
   }
   app.set("maxLaunchDelaySeconds", run["maxLaunchDelay"]);
+  app.set("unreachableStrategy", Json::object({{"stopAfterSeconds", run["stopAfterSeconds"]}}));
   if (!run["docker"].is_null() || !run["ucr"].is_null() || !is_empty(run["volumes"])) {
     app.set("container", container_of(run, faults));
   }
@@ -142,6 +157,10 @@ core::App app_of_run(const jobs::Job& job, const std::string& name) {
   app.name = name;
   app.keeps_all_output = job.keeps_all_output;
   app.labels[core::job_label] = job.id;
+  app.forbids_overlap = job.schedule && job.schedule->forbid;
+  if (app.forbids_overlap && job.timeout) {
+    lease_for_timeout(*job.timeout, &app);
+  }
   if (const auto label = job.labels.find(translate::output_label); label != job.labels.end()) {
     app.labels.insert(*label);
   }
@@ -174,6 +193,15 @@ jobs::Seen seen_from(const core::Core::Entry* app) {
   if (app->app.keeps == core::Keeps::volumes && !instance.home_is_new) {
     seen.home = instance.home;
     seen.home_name = instance.home_name;
+  }
+  if (core::awaits_fence(app->app, instance)) {
+    seen.sight = jobs::Sight::running;
+    seen.task_id = instance.lost_task;
+    seen.why = "may still run on " + instance.home_name + ", which is unreachable";
+    return seen;
+  }
+  if (!instance.task_id.empty() && instance.phase != core::Phase::storing) {
+    seen.why.clear();
   }
   switch (instance.phase) {
     case core::Phase::waiting:

@@ -150,6 +150,9 @@ Json instance_to_json(const core::Instance& instance) {
     json.set("wiped", wiped_to_json(instance.wiped));
   }
   write_eviction(instance, json);
+  if (instance.stop_time != Duration()) {
+    json.set("stop_ms", instance.stop_time.millis());
+  }
   if (instance.failures != 0) {
     json.set("failures", instance.failures);
   }
@@ -194,6 +197,7 @@ core::Instance instance_from_json(const Json& json) {
     instance.wiped.push_back(
         {std::string(one["agent_id"].as_string()), one["generation"].as_int()});
   }
+  instance.stop_time = Duration::millis(json["stop_ms"].as_int());
   instance.must_move = json["must_move"].as_bool();
   instance.failures = static_cast<std::uint32_t>(json["failures"].as_int());
   instance.crashes = crashes_from_json(json["crashes"]);
@@ -256,6 +260,9 @@ void write_upgrade_beside(const core::App& app, const std::string& prefix, Json*
   if (app.min_available != 0) {
     json->set(prefix + "min_available", app.min_available);
   }
+  if (app.forbids_overlap) {
+    json->set(prefix + "forbids_overlap", true);
+  }
   if (app.requeues) {
     json->set(prefix + "requeues", true);
   }
@@ -288,6 +295,7 @@ void read_upgrade_beside(const Json& json, const std::string& prefix, core::App*
   read_upgrade_policy(json[prefix + "upgrade"], app, &ignored);
   app->priority = static_cast<std::uint32_t>(json[prefix + "priority"].as_int(app->priority));
   app->min_available = static_cast<std::uint32_t>(json[prefix + "min_available"].as_int());
+  app->forbids_overlap = json[prefix + "forbids_overlap"].as_bool();
   app->requeues = json[prefix + "requeues"].as_bool();
   const std::set<std::string> fields = words(json[prefix + "applied_fields"]);
   app->applied_fields.assign(fields.begin(), fields.end());

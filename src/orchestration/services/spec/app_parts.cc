@@ -213,6 +213,31 @@ std::string health_checks_from(const Json& checks, std::size_t ports, Faults* fa
   return all.items().empty() ? "" : json::to_string(all);
 }
 
+// A health check's defaults would follow a failover minutes late.
+std::string primary_check_from(const Json& check, std::size_t ports, Faults* faults) {
+  if (says_nothing(check)) {
+    return "";
+  }
+  if (check["protocol"].as_string() == "IMAGE") {
+    faults->push_back(not_allowed("/primaryCheck/protocol", "HTTP, HTTPS, TCP, COMMAND"));
+    return "";
+  }
+  Json read = check_from(check, ports, "/primaryCheck", faults);
+  for (const auto& [name, value] : {std::pair("intervalSeconds", 1),
+                                    {"timeoutSeconds", 5},
+                                    {"maxConsecutiveFailures", 1},
+                                    {"gracePeriodSeconds", 0},
+                                    {"delaySeconds", 0}}) {
+    if (check[name].is_null()) {
+      read.set(name, value);
+    }
+  }
+  if (read["maxConsecutiveFailures"].as_int() == 0) {
+    faults->push_back({"/primaryCheck/maxConsecutiveFailures", "must be at least 1"});
+  }
+  return json::to_string(read);
+}
+
 std::string fetch_from(const Json& fetch, Faults* faults) {
   Json all = Json::array();
   for (std::size_t i = 0; i < fetch.items().size(); ++i) {
@@ -329,6 +354,18 @@ void fill_health_checks(const std::string& text, const std::vector<std::uint32_t
     fill_health_check(check, ports, &filled);
     mesos::add_health_check(filled, task);
   }
+}
+
+std::string primary_check_message(const std::string& text,
+                                  const std::vector<std::uint32_t>& ports) {
+  if (text.empty()) {
+    return "";
+  }
+  const Json check = json::parse(text).value_or({});
+  v1::HealthCheck filled;
+  fill_health_check(check, ports, &filled);
+  filled.set_delay_seconds(check["delaySeconds"].as_double());
+  return filled.SerializeAsString();
 }
 
 // Stored checks have their defaults filled in, so the default cannot be told from a 15 that was

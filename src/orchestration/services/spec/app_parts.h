@@ -27,6 +27,7 @@ json::Value sorted(const json::Value& value);
 
 // "" if there are none.
 std::string health_checks_from(const json::Value& checks, std::size_t ports, Faults* faults);
+std::string primary_check_from(const json::Value& check, std::size_t ports, Faults* faults);
 std::string fetch_from(const json::Value& fetch, Faults* faults);
 // The older form: bare addresses, unpacked if their names say so.
 std::string fetch_from_uris(const json::Value& uris, Faults* faults);
@@ -42,6 +43,8 @@ std::optional<Duration> labelled_time(const core::App& app, const std::string& n
 // Precondition: `text` is of the above.
 void fill_health_checks(const std::string& text, const std::vector<std::uint32_t>& ports,
                         ::mesos::v1::TaskInfo* task);
+// As a serialized HealthCheck; "" of "".
+std::string primary_check_message(const std::string& text, const std::vector<std::uint32_t>& ports);
 // When the first startup probe is made: at once, unless the check asks for a delay. `text` may be
 // "".
 Duration startup_probe_delay(const std::string& text);

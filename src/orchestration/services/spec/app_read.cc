@@ -11,6 +11,7 @@
 #include "orchestration/services/spec/app_setup.h"
 #include "orchestration/services/spec/canary.h"
 #include "orchestration/services/spec/container.h"
+#include "orchestration/services/spec/failover/fields.h"
 #include "orchestration/services/spec/field_types.h"
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/quantities.h"
@@ -62,6 +63,7 @@ class AppReader {
                   &app_, &faults_);
     refuse_others();
     read_kept_data();
+    app_.stops_after = lease_length(app_);
     app_.image = image_of(app_);
     app_.lingers = lingers_of(app_).value_or(Duration());
     app_.keeps_all_output = false;
@@ -307,7 +309,7 @@ class AppReader {
     }
   }
   void read_unreachable(const Json& json) {
-    read_stop_after(json["stopAfterSeconds"].as_int());
+    read_failover(json, &app_, &faults_);
     if (json.as_string() == "disabled") {
       app_.replaced_after = app_.forgotten_after = core::never;
       return;
@@ -325,14 +327,6 @@ class AppReader {
     }
   }
 
-  // A shorter time would stop tasks during a failover of the masters.
-  void read_stop_after(std::int64_t seconds) {
-    if (seconds != 0 && (seconds < 15 || seconds > 86'400)) {
-      return rule("unreachableStrategy/stopAfterSeconds", "must be from 15 to 86400");
-    }
-    app_.stops_after = Duration::seconds(seconds);
-  }
-
   void read_files() {
     const Json* fetch = given("fetch");
     const Json* uris = given("uris");
@@ -347,6 +341,9 @@ class AppReader {
     }
     if (const Json* checks = given("healthChecks")) {
       app_.health_checks = health_checks_from(*checks, app_.ports.size(), &faults_);
+    }
+    if (const Json* check = given("primaryCheck")) {
+      app_.primary_check = primary_check_from(*check, app_.ports.size(), &faults_);
     }
     if (const Json* checks = given("readinessChecks")) {
       read_readiness(*checks, &app_, &faults_);
@@ -476,6 +473,7 @@ void check_rules(const core::App& app, Faults* faults) {
   check_role(app, faults);
   check_workload(app, faults);
   check_readiness(app, faults);
+  check_failover(app, faults);
   check_canary(app, faults);
   check_upgrade_policy(app, faults);
   check_secrets(app, faults);

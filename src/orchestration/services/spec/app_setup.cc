@@ -454,6 +454,7 @@ void fill_setup(const core::App& app, const InstanceFacts& instance, v1::TaskInf
   if (app.bridged) {
     fill_port_bindings(app, instance, &setup);
   }
+  setup.primary_check = primary_check_message(app.primary_check, instance.inside_ports);
   mesos::attach_setup(setup, task->mutable_command());
   if (const Json* check = given.find("check")) {
     fill_general_check(*check, instance.inside_ports, task);

@@ -58,8 +58,11 @@ Json unreachable_of(const core::App& app) {
   }
   Json strategy = Json::object({{"inactiveAfterSeconds", app.replaced_after.seconds()},
                                 {"expungeAfterSeconds", app.forgotten_after.seconds()}});
-  if (app.stops_after != Duration()) {
-    strategy.set("stopAfterSeconds", app.stops_after.seconds());
+  if (app.stops_after_written) {
+    strategy.set("stopAfterSeconds", app.stops_after_written->seconds());
+  }
+  if (app.replaces_lost_after != Duration()) {
+    strategy.set("replaceLostAfterSeconds", app.replaces_lost_after.seconds());
   }
   return strategy;
 }
@@ -127,6 +130,9 @@ Json app_without_canary(const core::App& app) {
   write_ports(app, &json);
   write_secrets(app, &json);
   write_setup(app, &json);
+  if (const auto check = json::parse(app.primary_check); check.ok()) {
+    json.set("primaryCheck", *check);
+  }
   if (!app.readiness.empty()) {
     json.set("readinessChecks", list_of(app.readiness));
   }

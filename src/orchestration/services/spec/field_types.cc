@@ -81,6 +81,11 @@ constexpr FieldRule app_field_rules[] = {
     {"unreachableStrategy/inactiveAfterSeconds", whole_number},
     {"unreachableStrategy/expungeAfterSeconds", whole_number},
     {"unreachableStrategy/stopAfterSeconds", whole_number},
+    {"unreachableStrategy/replaceLostAfterSeconds", whole_number},
+    {"primaryCheck", object},
+    {"primaryCheck/path", string},
+    {"primaryCheck/ipProtocol", string, " IPv4 IPv6 "},
+    {"primaryCheck/ignoreHttp1xx", boolean},
     {"uris", array},
     {"fetch", array},
     {"fetch/*/extract", boolean},
@@ -233,9 +238,11 @@ void check_app_types(const json::Value& app, Faults* faults) {
   apply_field_rules(app, app_field_rules, faults);
   // It may also be the word "disabled".
   if (const json::Value& strategy = app["unreachableStrategy"]; strategy.is_object()) {
-    check_field(strategy,
-                {"", object, " inactiveAfterSeconds expungeAfterSeconds stopAfterSeconds "},
-                "/unreachableStrategy", faults);
+    check_field(
+        strategy,
+        {"", object,
+         " inactiveAfterSeconds expungeAfterSeconds stopAfterSeconds replaceLostAfterSeconds "},
+        "/unreachableStrategy", faults);
   }
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/eviction/rule.h"
+#include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/requests.h"
 
 namespace synod::services::core {
@@ -37,11 +38,13 @@ std::vector<std::uint32_t> evictable_on(const Core& core, const Core::Entry& ent
     return indices;
   }
   Availability left(core, entry, nominated_victims(core));
-  for (const auto& [index, instance] : entry.instances) {
-    if (has_task_on(instance, agent_id) && is_alive(instance) && !is_evicted(instance) &&
-        left.allows(instance, Purpose::required)) {
-      left.take(instance.task_id);
-      indices.push_back(index);
+  for (const bool is_primary : {false, true}) {
+    for (const auto& [index, instance] : entry.instances) {
+      if (claims_primary(instance) == is_primary && has_task_on(instance, agent_id) &&
+          is_alive(instance) && !is_evicted(instance) && left.allows(instance, Purpose::required)) {
+        left.take(instance.task_id);
+        indices.push_back(index);
+      }
     }
   }
   return indices;

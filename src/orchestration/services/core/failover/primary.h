@@ -1,0 +1,29 @@
+// Which instance of an app with a primary check is its primary.
+//
+// Source  docs/decisions/3241-traffic-follows-the-primary.md.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "orchestration/services/core/core.h"
+
+namespace synod::services::core {
+
+// True if the update changes what the instance claims.
+bool hear_primary_check(const Core::Entry& entry, Instance& instance, const Update& event,
+                        Effects& effects);
+
+inline bool claims_primary(const Instance& instance) {
+  return instance.phase == Phase::running && instance.primary && instance.primary->since_ms != 0;
+}
+// Of those that claim it, the one that began last; nullptr: none does.
+const Instance* primary_of(const Core::Entry& entry);
+
+// In the order in which they are updated.
+std::vector<std::uint32_t> places_with_primary_last(const Core::Entry& entry);
+
+// nullopt if the app has no primary check, or exactly one instance passes it.
+std::optional<Cause> primary_problem(const Core::Entry& entry);
+
+}  // namespace synod::services::core
