@@ -2,6 +2,7 @@
 #include "platform/base/text/strings.h"
 #include "platform/base/text/utc.h"
 #include "server/config/escaped_output.h"
+#include "server/session/relaying_master.h"
 
 #include <fmt/format.h>
 
@@ -44,7 +45,7 @@ Status AgentBook::look() {
   for (const Json& agent : view.json["agents"].items()) {
     addresses_[std::string(agent["id"].as_string())] = agent["address"].as_string();
   }
-  master_ = view.master_leader();
+  master_ = relaying_master(target_, view);
   return {};
 }
 
@@ -68,7 +69,8 @@ Result<http::Response> AgentBook::get(const std::string& agent_id, const std::st
   http::Request request;
   request.target = path;
   // With access control an agent answers only masters, and would log a denial.
-  const bool may_be_denied = !session_.proof().token.empty() || session_.tls().enabled();
+  const bool may_be_denied =
+      !session_.proof().token.empty() || session_.tls().enabled() || ports::is_socket_path(master_);
   if (!may_be_denied && !by_master_.contains(agent_id)) {
     auto answer = session_.call(address->second, request, log_timeout);
     if (answer.ok() && answer->status != 403) {

@@ -9,6 +9,7 @@
 #include "cli/client/services_client.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/v1/agent.pb.h"
+#include "server/session/relaying_master.h"
 
 namespace synod::cli {
 namespace {
@@ -83,6 +84,10 @@ Result<Json> find_meant_task(Session& session, const Target& target, const Clust
   }
   const bool is_of_app = begun.ok() && (*begun)["framework"].as_string() == "synod-services";
   return is_of_app ? Result<Json>(is_whole.error()) : begun;
+}
+
+std::string address_to_call(const ports::HostPort& endpoint) {
+  return ports::is_socket_path(endpoint.host) ? endpoint.host : to_string(endpoint);
 }
 
 }  // namespace
@@ -177,7 +182,9 @@ Result<TaskAgent> TaskAgent::reach(Session& session, const Target& target, const
     return Error{ErrorCode::unreachable, "the agent of the task is not registered"};
   }
   const auto try_way = [&](const std::string& at, const std::string& prefix) -> Result<TaskAgent> {
-    SYNOD_TRY_ASSIGN(const ports::HostPort endpoint, ports::parse_host_port(at, 80));
+    SYNOD_TRY_ASSIGN(const ports::HostPort endpoint,
+                     ports::is_socket_path(at) ? Result<ports::HostPort>(ports::HostPort{at, 0})
+                                               : ports::parse_host_port(at, 80));
     http::Request request;
     request.target = prefix + "/version";
     SYNOD_TRY_ASSIGN(const http::Response answer,
@@ -188,7 +195,7 @@ Result<TaskAgent> TaskAgent::reach(Session& session, const Target& target, const
     return TaskAgent(session, endpoint, prefix, std::string(task["id"].as_string()),
                      std::string(task["framework_id"].as_string()));
   };
-  const auto by_master = try_way(view.master_leader(), "/synod/v1/agents/" + id);
+  const auto by_master = try_way(relaying_master(target, view), "/synod/v1/agents/" + id);
   // With rights on agents leave it to their masters who may ask them.
   if (by_master.ok() || by_master.error().code == ErrorCode::permission_denied) {
     return by_master;
@@ -211,7 +218,7 @@ std::string TaskAgent::path_of(const std::string& target) const {
 }
 
 Result<Json> TaskAgent::get(const std::string& target) const {
-  return session_->get(to_string(endpoint_), path_of(target), agent_timeout);
+  return session_->get(address_to_call(endpoint_), path_of(target), agent_timeout);
 }
 
 http::Request TaskAgent::request_of(const ::mesos::v1::agent::Call& call) const {
@@ -225,7 +232,7 @@ http::Request TaskAgent::request_of(const ::mesos::v1::agent::Call& call) const 
 
 Result<::mesos::v1::agent::Response> TaskAgent::call(const ::mesos::v1::agent::Call& call) const {
   SYNOD_TRY_ASSIGN(const http::Response answer,
-                   session_->call(to_string(endpoint_), request_of(call), agent_timeout));
+                   session_->call(address_to_call(endpoint_), request_of(call), agent_timeout));
   if (answer.status != 200) {
     return error_of_answer(answer.status, answer.body);
   }

@@ -53,6 +53,7 @@ def all_machines_are_lost(rig, page, check):
     print(enable(rig, page, server))
     check('only what is copied cold is restarted', have_logs, rig, each_1='1 1', each_2='2 2', one_1='1 1', one_2='2',
           off_1='1', live_1='1 dumped')
+    check('logs through the socket', rig[1].shell, 'synod logs shop/live --master /var/lib/synod/master/master.sock')
     demand('hush' not in page.type(laptop, 'synod backups status'), 'the password is shown')
     demand('/shop' not in rig.synod('backups', user='pia'), "another team's apps are shown")
 
