@@ -1,0 +1,86 @@
+"""Scheduled backups on three control plane nodes, while things go wrong."""
+import sys
+
+from machines import faults, restic_server, sandbox
+from machines.checks import demand, eventually
+from machines.manual import apps
+from machines.manual.scheduled_backups import stateful
+
+
+def fails(rig, words, reason):
+    printed = rig.synod(f'backups {words}', code=1)
+    demand(reason in printed, printed)
+
+
+def names_a_missing_program(rig, repository):
+    rig[2].shell('mv /usr/bin/restic /root; systemctl restart synod-agent')
+    rig.wait_until_healthy()
+    try:
+        fails(rig, f'enable {repository}', 'h2 lacks restic')
+        demand(not rig.ask('backups')['enabled'], 'a refusal has changed the setting')
+    finally:
+        rig[2].shell('mv /root/restic /usr/bin')
+
+
+def retains(rig, repository):
+    rig.laptop.shell(f'for host in synod other; do restic -r {repository} backup --host $host '
+                     '--tag synod,app=/shop/live,instance=1 --time "2020-01-01 00:00:00" pw; done')
+    rig.synod('backups now')
+    old = rig.laptop.shell(f'restic -r {repository} snapshots | grep 2020-').splitlines()
+    demand(len(old) == 1 and 'other' in old[0], old)
+
+
+def a_vanished_repository(rig, server):
+    files, server.files = server.files, {}
+    try:
+        fails(rig, 'now', 'restic')
+        demand(not server.files, 'it was made anew')
+        demand('the backup of the cluster failed' in rig.laptop.attempt('synod doctor').stdout, 'doctor is silent')
+        metrics = ''.join(node.shell('curl -s --unix-socket /var/lib/synod/master/master.sock localhost/metrics')
+                          for node in rig.control_plane())
+        demand('synod_scheduled_backup_failing{app="/"} 1' in metrics, 'no metric says so')
+    finally:
+        server.files = files
+
+
+def a_disk_is_nearly_full(rig):
+    faults.fill(rig, '1,2,3', '91')
+    try:
+        fails(rig, 'now', 'SYNOD_STAGING_DIR')
+    finally:
+        faults.repair(rig)
+
+
+def its_node_dies(rig):
+    rig.apply({**apps.DATABASE, 'constraints': [['hostname', 'LIKE', 'h4|10.0.0.4']]})
+    rig.synod('backups now --timeout 1ms', code=4)
+    eventually(lambda: demand(rig.running('sleep 6'), 'the database is not being suspended'), 90, 0.2)
+    name = rig.ask('backups')['running_on']
+    next(node for node in rig.nodes if name in (str(node), node.address)).lose_power()
+
+    def is_saved():
+        saved = {app['id']: app['last_backup_at_ms'] for app in rig.ask('backups').get('apps', [])}
+        demand(saved.get('/shop/db'), saved)
+    eventually(is_saved, 240, 3)
+    demand(apps.database_log(rig)[-1] == 'started', 'the database was not resumed')
+
+
+def test(rig, check):
+    rig.up(control=3, workers=1)
+    server = restic_server.serve(rig)
+    rig.laptop.shell('echo right >pw; echo wrong >wrong')
+    repository = f'{server.url} --password-file pw'
+    rig.apply(stateful('live', command='head -c 20000000 /dev/zero >data/dump'), user='ann')
+    check('a missing program is named', names_a_missing_program, rig, repository)
+    eventually(lambda: rig.synod(f'backups enable {repository}'))
+    check('the other nodes take their turns', rig.synod, 'backups now; synod backups now')
+    check("old backups are removed, but not others'", retains, rig, repository)
+    check('a repository that vanishes', a_vanished_repository, rig, server)
+    check('a disk is not filled up', a_disk_is_nearly_full, rig)
+    check('a wrong password', fails, rig, f'enable {server.url} --password-file wrong', 'wrong password')
+    rig.synod(f'backups enable {repository}')
+    check('its node dies while an app is suspended', its_node_dies, rig)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
