@@ -50,6 +50,7 @@ int logout_main(const std::vector<std::string>& arguments);
 int logs_main(const std::vector<std::string>& arguments);
 int master_main(const std::vector<std::string>& arguments);
 int mirror_main(const std::vector<std::string>& arguments);
+int mount_share_main(const std::vector<std::string>& arguments);
 int names_main(const std::vector<std::string>& arguments);
 int restart_in_turn_main(const std::vector<std::string>& arguments);
 int secure_node_main(const std::vector<std::string>& arguments);
@@ -144,6 +145,7 @@ constexpr Command all_commands[] = {
     {"logs", logs_main},
     {"master", master_main},
     {"mirror", mirror_main},
+    {"mount-share", mount_share_main},
     {"names", names_main},
     {"restart-in-turn", restart_in_turn_main},
     {"node-backup", node_backup_main},

@@ -14,12 +14,14 @@ import subprocess
 import sys
 import time
 
+import network_volumes
 from cluster import Cluster, Failed, wait_for
 from compose_rig import Hub, expect, expect_in
 from emulated_agent import emulated_agent, fetch_kernel
+from file_servers import file_servers
 from user_namespaces import STAY, Teams, push_images
 
-CHECKS = ['sysctls', 'apparmor', 'swap',
+CHECKS = ['sysctls', 'apparmor', 'swap', *network_volumes.CHECKS,
           # Those of user_namespaces.py that do not look at the agent's machine.
           'a_new_namespace', 'files_and_init_steps', 'earlier_volumes', 'opting_out',
           'out_of_memory']  # last: the guest then swaps for minutes
@@ -39,7 +41,7 @@ def fill(megabytes):
     return f'dd if=/dev/zero bs={megabytes}M count=1 | sleep 600'
 
 
-class OnDebian(Teams):
+class OnDebian(Teams, network_volumes.ShareChecks):
     console = None
 
     def check_sysctls(self):
@@ -81,7 +83,8 @@ def main():
     parser.add_argument('--only', default=','.join(CHECKS))
     options = parser.parse_args()
     os.environ['PATH'] += ':/usr/sbin:/sbin'
-    needed = ('qemu-system-x86_64', 'modprobe', 'mkfs.ext4', 'runc', 'skopeo', 'umoci', 'busybox', 'nft')
+    needed = ('qemu-system-x86_64', 'modprobe', 'mkfs.ext4', 'runc', 'skopeo', 'umoci', 'busybox', 'nft',
+              'ganesha.nfsd', 'smbd')
     if os.geteuid() != 0 or os.uname().machine != 'x86_64' or not all(map(shutil.which, needed)):
         print(f'skipped: it needs root on x86-64, and {", ".join(needed)}')
         return 77
@@ -97,9 +100,10 @@ def main():
     with Cluster(options.synod, secure='true', coordinators=1, masters=1, agents=1, services=1) as cluster:
         cluster.run('drain', '--keep', 'a1')
         cluster.run = functools.partial(cluster.run, timeout=400)
-        with emulated_agent(cluster, hub, *kernel) as console:
+        with file_servers() as servers, emulated_agent(cluster, hub, *kernel) as console:
             checks = OnDebian(cluster, hub)
             checks.console = console
+            checks.export, checks.nfs_server = servers
             for name in options.only.split(','):
                 began = time.monotonic()
                 try:

@@ -6,6 +6,7 @@
 #include "orchestration/agent/io/volume_api.h"
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node.h"
+#include "orchestration/agent/os/file_systems.h"
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/paths.h"
@@ -241,7 +242,8 @@ void Views::add_pull_routes() {
       node_.ports_.lane,
       PullApi::Host{
           node_.options_.default_registry, [this]() -> Images& { return *node_.images_; },
-          [this](const http::Request& request) { return refuse_all_but_owners(request); }});
+          [this](const http::Request& request) { return refuse_all_but_owners(request); },
+          [this](std::string_view name) { return has_file_system(node_.ports_.disk, name); }});
   pulls_->serve(router_);
 }
 

@@ -301,7 +301,8 @@ constexpr Key rows[] = {
     {"volumes.*", section},
     {"volumes.*.driver", text, honored, "`local`."},
     {"volumes.*.driver_opts", pairs, honored,
-     "`o: bind` with a `device` is a bind mount. `type: tmpfs` starts empty, for one container."},
+     "`o: bind` with a `device` is a bind mount. `type: tmpfs` starts empty, for one container. "
+     "`nfs`, `nfs4` and `cifs` are [network volumes](volumes.md#network-volumes)."},
     {"volumes.*.external", boolean, honored,
      "Not prefixed, and not removed by `down -v`. Created, with a warning, if it is missing."},
     {"volumes.*.labels", opaque, ignored},

@@ -21,6 +21,8 @@ Node with_full_source(const Project& project, Node mount) {
   } else if (options["type"].text == "tmpfs") {
     mount.set("type", "tmpfs");
     mount.member("tmpfs").set("o", options["o"].text);
+  } else if (!options["device"].text.empty()) {
+    mount.set("type", "network");
   } else {
     mount.set("source", volume["name"].text);
   }

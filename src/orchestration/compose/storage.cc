@@ -92,7 +92,49 @@ void add_tmpfs(const Node& mount, Draft* draft) {
   draft->parameter("tmpfs", value);
 }
 
-void add_mounts(Draft* draft) {
+// A password among the options becomes a secret, so that the app's definition does not show it.
+std::string without_password(const Node& volume, Draft* draft, Json* files, Json* secrets) {
+  std::string options = "," + volume["driver_opts"]["o"].text;
+  const std::size_t begin = std::min(options.find(",password="), options.find(",pass="));
+  if (begin == std::string::npos) {
+    return options.substr(1);
+  }
+  std::string password;
+  std::size_t end = options.find('=', begin) + 1;
+  // Two commas stand for one.
+  while (end < options.size() && (options[end] != ',' || options[end + 1] == ',')) {
+    password += options[end];
+    end += options[end] == ',' ? 2 : 1;
+  }
+  const std::string name = "volume-" + id_of(volume.key) + "-password";
+  const std::string path = draft->site.group + "/" + name;
+  if (!password.empty() && secrets->find(name) == nullptr) {
+    draft->translation.secrets[path] = password;
+    secrets->set(name, Json::object({{"source", path.substr(1)}}));
+    files->push(
+        Json::object({{"path", "/run/secrets/" + name}, {"mode", "0400"}, {"secret", name}}));
+  }
+  options.replace(begin, end - begin, password.empty() ? "" : ",passwordfile=/run/secrets/" + name);
+  return options.erase(0, 1);
+}
+
+void add_network_volume(const Node& mount, Draft* draft, Json* files, Json* secrets) {
+  const Node& volume = draft->project.model["volumes"][mount["source"].text];
+  std::string value = fmt::format(R"(type=volume,"target={}"{}{})", mount["target"].text,
+                                  is_true(mount["read_only"]) ? ",readonly" : "",
+                                  is_true(mount["volume"]["nocopy"]) ? ",volume-nocopy" : "");
+  if (volume["driver_opts"].children.empty()) {
+    draft->reject(mount, "volumes.type", "must be bind, volume or tmpfs");
+  }
+  for (const Node& option : volume["driver_opts"].children) {
+    value += fmt::format(
+        R"(,"volume-opt={}={}")", option.key,
+        option.key == "o" ? without_password(volume, draft, files, secrets) : option.text);
+  }
+  draft->parameter("mount", value);
+}
+
+void add_mounts(Draft* draft, Json* files, Json* secrets) {
   const Node& from = draft->service["volumes_from"];
   for (const Node& entry : from.children) {
     const Node& other =
@@ -113,6 +155,8 @@ void add_mounts(Draft* draft) {
       add_bind(mount, draft, &volumes);
     } else if (type == "volume") {
       add_volume(mount, draft);
+    } else if (type == "network") {
+      add_network_volume(mount, draft, files, secrets);
     } else if (type == "tmpfs") {
       add_tmpfs(mount, draft);
     } else {
@@ -168,9 +212,9 @@ Json file_of(const Node& use, const std::string& kind, Draft* draft, Json* secre
 }  // namespace
 
 void add_storage(Draft* draft) {
-  add_mounts(draft);
   Json files = Json::array();
   Json secrets = Json::object();
+  add_mounts(draft, &files, &secrets);
   for (const std::string kind : {"secrets", "configs"}) {
     for (const Node& use : draft->service[kind].children) {
       files.push(file_of(use, kind, draft, &secrets));

@@ -50,12 +50,13 @@ void judge_resources(const Node& model, Verdicts* verdicts) {
       verdicts->reject(volume["driver"], "volumes." + volume.key + ".driver", "must be local");
     }
     const Node& options = volume["driver_opts"];
-    if (!options.children.empty() && options["type"].text != "tmpfs" &&
-        (options["o"].text != "bind" || options["device"].text.empty())) {
+    const std::string& type = options["type"].text;
+    const bool is_network = type == "nfs" || type == "nfs4" || type == "cifs";
+    if (!options.children.empty() && type != "tmpfs" &&
+        ((options["o"].text != "bind" && !is_network) || options["device"].text.empty())) {
       verdicts->reject(options, "volumes." + volume.key + ".driver_opts",
-                       "only `type: tmpfs`, and `o: bind` with a device, are supported; mount "
-                       "other file systems on "
-                       "the node, and bind them");
+                       "only `type: tmpfs`, and nfs, nfs4, cifs or `o: bind` with a device, are "
+                       "supported; mount other file systems on the node, and bind them");
     }
   }
 }

@@ -6,6 +6,7 @@
 
 #include "orchestration/containerizer/preparation.h"
 #include "orchestration/containerizer/seccomp/profiles.h"
+#include "orchestration/containerizer/shares/mounting.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/json/value.h"
 
@@ -255,6 +256,11 @@ void add_wished(const Container& container, const Surroundings& around, Json& mo
       one.set("options", Json(one["options"]).push("nodev"));
     }
     wished.push_back(std::move(one));
+  }
+  for (std::size_t i = 0; i < container.shares.size(); ++i) {
+    // With "rw" or "ro" the runtime would set all flags anew.
+    wished.push_back(
+        bind_mount(share_source(around.bundle, i), container.shares[i].target, "rprivate"));
   }
   for (const MemoryMount& wish : container.memory_mounts) {
     std::vector<std::string> options = {"nosuid", "nodev", "noexec"};

@@ -61,6 +61,11 @@ bool is_of_host(const Mount& mount) {
 
 void confine_host_paths(const access::Walls& walls, Container* container) {
   confine_image(walls, container);
+  for (Share& share : container->shares) {
+    const std::string allowed = allowed_directory(walls, share.host_path(), share.read_only);
+    const std::string path = "/" + path_below("/net/" + share.server, allowed).value_or("");
+    share.confined_to = path == "/" || path == share.path ? "" : path;
+  }
   for (Mount& mount : container->mounts) {
     if (mount.image) {
       confine_image(walls, &*mount.image);

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "orchestration/containerizer/images/reference.h"
+#include "orchestration/containerizer/shares/share.h"
 #include "orchestration/containerizer/userns/id_map.h"
 #include "platform/base/result.h"
 
@@ -128,6 +129,7 @@ struct Container : ImageWish {
   std::vector<Mount> mounts;
   std::vector<Mount> anonymous_volumes;  // without a source, until they become `mounts`
   std::vector<MemoryMount> memory_mounts;
+  std::vector<Share> shares;
   std::vector<Device> devices;
   std::map<std::string, std::string> kernel_settings;  // sysctl(8)'s, of its own namespaces
   // A first process that is not the task's: it reaps what the task leaves, and the task's own

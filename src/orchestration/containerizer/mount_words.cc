@@ -67,6 +67,42 @@ Result<bool> switch_of(const std::string& text, const std::string& value) {
   return yes.contains(text);
 }
 
+// A line of CSV, as for docker: a field in double quotes may hold commas.
+std::vector<std::string> mount_fields(const std::string& value) {
+  std::vector<std::string> fields;
+  bool is_quoted = false;
+  for (std::string_view part : text::split(value, ',')) {
+    if (is_quoted) {
+      fields.back() += ',';
+    } else {
+      fields.emplace_back();
+      is_quoted = part.starts_with('"');
+      part.remove_prefix(is_quoted ? 1 : 0);
+    }
+    if (is_quoted && part.ends_with('"')) {
+      is_quoted = false;
+      part.remove_suffix(1);
+    }
+    fields.back() += part;
+  }
+  return fields;
+}
+
+Status add_share(const std::map<std::string, std::string>& driver_options, const Mount& mount,
+                 bool is_volume, Container& container) {
+  SYNOD_TRY_ASSIGN(Share share, share_from(driver_options));
+  if (!is_volume || mount.source.starts_with('/') || !mount.target.starts_with('/') ||
+      path_below("/", mount.target).value_or("").empty()) {
+    return Error{ErrorCode::invalid_argument,
+                 "a network volume needs type=volume, and an absolute target other than /"};
+  }
+  share.target = mount.target;
+  share.read_only |= mount.read_only;
+  share.is_filled = mount.is_filled;
+  container.shares.push_back(std::move(share));
+  return {};
+}
+
 }  // namespace
 
 Status read_volume(const std::string& value, Container& container) {
@@ -97,7 +133,8 @@ Status read_mount(const std::string& value, Container& container) {
   std::string type = "volume";
   Mount mount;
   MemoryMount memory;
-  for (const std::string& part : text::to_strings(text::split(value, ','))) {
+  std::map<std::string, std::string> driver_options;
+  for (const std::string& part : mount_fields(value)) {
     const std::size_t equals = std::min(part.find('='), part.size());
     const std::string name = part.substr(0, equals);
     const std::string said = part.substr(std::min(equals + 1, part.size()));
@@ -114,10 +151,17 @@ Status read_mount(const std::string& value, Container& container) {
       mount.is_filled = !stays_empty;
     } else if (name == "tmpfs-size" || name == "tmpfs-mode") {
       memory.options.push_back(name.substr(6) + "=" + said);
-    } else if (name != "consistency" && part != "bind-propagation=rprivate") {
+    } else if (const std::size_t end = said.find('=');
+               name == "volume-opt" && end != std::string::npos) {
+      driver_options[said.substr(0, end)] = said.substr(end + 1);
+    } else if (name != "consistency" && part != "volume-driver=local" &&
+               part != "bind-propagation=rprivate") {
       return Error{ErrorCode::unsupported, "\"" + part + "\" of the docker parameter mount=" +
                                                value + " is not supported by this agent"};
     }
+  }
+  if (!driver_options.empty()) {
+    return add_share(driver_options, mount, type == "volume" && memory.options.empty(), container);
   }
   if (type == "tmpfs" && mount.source.empty() && mount.target.starts_with('/')) {
     memory.target = mount.target;

@@ -6,6 +6,7 @@
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/fill_volume.sh.h"
 #include "orchestration/containerizer/paths.h"
+#include "orchestration/containerizer/shares/mounting.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "platform/access/limits.h"
 
@@ -235,7 +236,7 @@ std::string preparation(const Container& container, const PreparationPlace& plac
                device_mark(place.container_id, i, "") + "\n";
   }
   std::string text = owned_volumes(container, place) + filled_volumes(container, place) +
-                     persistent_volumes(container);
+                     persistent_volumes(container) + mounted_shares(container, place.program);
   text.insert(0, text.empty() ? "" : in_image_script);
   const std::string files = own_files(container);
   const std::string sources = confined_sources(container, place);

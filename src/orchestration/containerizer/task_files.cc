@@ -104,6 +104,7 @@ bool is_in_a_mount(const Container& container, const std::string& path) {
     return mount.target.starts_with('/') && path_below(mount.target, path);
   };
   return std::ranges::any_of(container.mounts, covers) ||
+         std::ranges::any_of(container.shares, covers) ||
          std::ranges::any_of(container.memory_mounts, covers) ||
          std::ranges::any_of(container.anonymous_volumes, covers);
 }

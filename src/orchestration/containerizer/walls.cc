@@ -49,6 +49,14 @@ std::optional<std::string> mount_beyond(const Walls& walls, const Mount& mount) 
                       "host_paths+=" + mount.source + (mount.read_only ? ":ro" : ""));
 }
 
+std::optional<std::string> share_beyond(const Walls& walls, const Share& share) {
+  if (access::covers(walls.host_paths, share.host_path(), share.read_only)) {
+    return std::nullopt;
+  }
+  return beyond_walls(walls, "may not mount " + share.path + " of the server " + share.server,
+                      "host_paths+=" + share.host_path() + (share.read_only ? ":ro" : ""));
+}
+
 // The agent reads it with its own rights.
 std::optional<std::string> image_beyond(const Walls& walls, const ImageReference& image) {
   return image.file.empty() || access::covers(walls.host_paths, image.file, true)
@@ -110,6 +118,7 @@ std::optional<std::string> hardening_beyond(const Walls& walls, const Container&
 std::optional<std::string> group_beyond(const Walls& walls, const Container& container,
                                         bool userns_helps) {
   const bool sees_host = container.share_ipc || container.share_pid || !container.devices.empty() ||
+                         !container.shares.empty() ||
                          std::any_of(container.mounts.begin(), container.mounts.end(), is_of_host);
   for (const std::string& group : container.groups) {
     if (!walls.root && (group != "0" || sees_host)) {
@@ -175,6 +184,9 @@ std::optional<std::string> why_beyond(const Walls& walls, const std::string& use
   for (const Mount& mount : container->mounts) {
     why = why ? why : mount_beyond(walls, mount);
     why = why || !mount.image ? why : image_beyond(walls, mount.image->image);
+  }
+  for (const Share& share : container->shares) {
+    why = why ? why : share_beyond(walls, share);
   }
   const std::vector<std::string> all = container->capabilities.value_or(std::vector<std::string>());
   for (const auto* names : {&container->capabilities_added, &all}) {

@@ -8,6 +8,7 @@
 
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/placement/filters.h"
+#include "orchestration/services/spec/shares/network_volumes.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"
 #include "platform/ports/lane.h"
@@ -69,6 +70,7 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
         key_(pull_key(entry)),
         app_(entry.app.name),
         image_(entry.app.image),
+        modules_(network_volumes_of(entry.app.container).modules),
         is_awaited_(entry.status.awaits_image),
         needs_all_(core::replaces_in_turn(entry.app)) {
     begin_after(delay);
@@ -134,8 +136,9 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
     if (image.is_pinned && image.digest.empty()) {
       image.digest = attempt_.digest.value_or("");
     }
-    return fmt::format("image={}&refresh={}", http::percent_encode(core::reference_of(image)),
-                       image.refreshes && image.digest.empty());
+    return fmt::format("image={}&refresh={}&modules={}",
+                       http::percent_encode(core::reference_of(image)),
+                       image.refreshes && image.digest.empty(), modules_);
   }
 
   // `id`: of the agent's pull; empty: it is to begin one.
@@ -212,6 +215,7 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
   const std::string key_;
   const std::string app_;
   const core::Image image_;
+  const std::string modules_;
   const bool is_awaited_;
   const bool needs_all_;  // an instance stops before its successor starts, likely on the same agent
   Attempt attempt_;

@@ -1,5 +1,6 @@
 #include "orchestration/agent/images/pull_api.h"
 
+#include "platform/base/text/strings.h"
 #include "platform/json/value.h"
 #include "platform/ports/entropy.h"
 
@@ -82,6 +83,14 @@ http::Response PullApi::begin(const http::Request& request) {
   const std::string id = "pull-" + std::to_string(lane_.entropy().next());
   pulls_[id] = {lane_.now()};
   expire_later(id);
+  const std::string modules = pull_parameter(request, "modules");
+  for (const std::string_view name : text::fields(modules, ",")) {
+    if (!host_.has_module(name)) {
+      pulls_[id].digest = Error{ErrorCode::unsupported,
+                                "a network volume needs the kernel module " + std::string(name)};
+      return report(id);
+    }
+  }
   const bool refreshes = pull_parameter(request, "refresh") == "true";
   // To ask for the digest of a known tag does not keep its image from being collected.
   const bool only_asks = !refreshes && !host_.images().digest_of(image->name).empty();

@@ -24,6 +24,7 @@ class PullApi {
     std::function<Images&()> images;
     // Why the caller may not pull.
     std::function<std::optional<std::string>(const http::Request&)> refusal;
+    std::function<bool(std::string_view)> has_module;
   };
 
   PullApi(ports::Lane& lane, Host host) : lane_(lane), host_(std::move(host)) {}

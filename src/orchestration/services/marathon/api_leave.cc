@@ -9,14 +9,18 @@
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/reach.h"
+#include "orchestration/services/spec/container.h"
 
 namespace synod::services {
 namespace {
 
 // Volumes stay with an instance, running or not. Directories of the host are known only by a task.
 bool has_data_on(const core::Core::Entry& entry, const std::string& agent) {
+  const bool may_be_remote =
+      entry.app.writes_network_volume && entry.app.keeps == core::Keeps::folders;
+  const core::Keeps local = may_be_remote ? kept_by(entry.app.container) : entry.app.keeps;
   return entry.home.first == agent ||
-         (entry.app.keeps != core::Keeps::nothing && entry.tasks_on.contains(agent)) ||
+         (local != core::Keeps::nothing && entry.tasks_on.contains(agent)) ||
          std::any_of(entry.instances.begin(), entry.instances.end(),
                      [&](const auto& one) { return one.second.home == agent; });
 }

@@ -13,6 +13,7 @@
 #include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/failover/fields.h"
 #include "orchestration/services/spec/field_types.h"
+#include "orchestration/services/spec/shares/network_volumes.h"
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/readiness.h"
@@ -377,6 +378,10 @@ class AppReader {
     app_.keeps = app_.volumes.empty() ? std::max(kept_by(app_.container, keeps_anonymous),
                                                  kept_by(app_.plain_container))
                                       : core::Keeps::volumes;
+    app_.writes_network_volume = network_volumes_of(app_.container).is_written;
+    if (app_.writes_network_volume) {  // an old instance stops before its replacement starts
+      app_.keeps = std::max(app_.keeps, core::Keeps::folders);
+    }
     if (app_.keeps == core::Keeps::volumes && !had_volumes &&
         json_.find("taskKillGracePeriodSeconds") == nullptr) {
       app_.kill_grace = std::max(app_.kill_grace, stateful_kill_grace);

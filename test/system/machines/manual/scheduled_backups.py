@@ -66,7 +66,7 @@ def all_machines_are_lost(rig, page, check):
     rig.synod('delete --wipe shop/each shop/one shop/named')
     page.type(laptop, 'synod backups enable')
 
-    rig.apply(stateful('off', command='echo no dump >&2; false'), user='ann')
+    rig.apply(stateful('off', command='echo no dump >&2; false'))
     demand('no dump' in page.type(laptop, 'synod backups now', 1), 'the reason is not shown')
     demand('the backup of /shop/off failed' in laptop.attempt('synod status').stdout, 'status does not say so')
     page.type(laptop, 'synod backups disable')

@@ -37,6 +37,12 @@ bool has_same_bytes(const Core::Entry& entry) {
          runs_the_same(entry.app, *entry.former);
 }
 
+// The pull then also checks the agent's kernel. A false match only costs that question.
+bool may_add_network_volume(const App& former, const App& app) {
+  return former.container != app.container &&
+         app.container.find("volume-opt=") != std::string::npos;
+}
+
 }  // namespace
 
 void inherit_digest(const App& before, Core::Entry* entry) {
@@ -62,8 +68,9 @@ void await_image(const App* before, Core::Entry* entry) {
 }
 
 bool insists_on_image(const Core::Entry& entry) {
-  return entry.app.image.refreshes ||
-         (entry.former && entry.held != 0 && entry.former->image != entry.app.image);
+  return entry.app.image.refreshes || (entry.former && entry.held != 0 &&
+                                       (entry.former->image != entry.app.image ||
+                                        may_add_network_volume(*entry.former, entry.app)));
 }
 
 bool lacks_digest(const App& app) { return app.image.is_pinned && app.image.digest.empty(); }
