@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orchestration/agent/images/layers.h"
+#include "orchestration/agent/images/without_policy.sh.h"
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/images/manifest.h"
 #include "platform/access/digest.h"
@@ -266,19 +267,43 @@ void ImagePull::use(const Manifest& manifest,
       [read, stored = stored_(image_.layers)](ports::Disk& disk, const std::string& directory) {
         return remove_wrong_stand_ins(disk, directory, read, stored);
       },
-      [this, failure, text = manifest.text](const Result<bool>& lacks_blobs) {
-        if (failure) {
+      [this, failure, text = manifest.text,
+       mixed = containerizer::with_docker_layer_types(read)](const Result<bool>& lacks_blobs) {
+        if (failure && !mixed.empty()) {
+          download_blobs_of(mixed);
+        } else if (failure) {
           try_again(*failure, [this] { mend(); });
         } else if (*lacks_blobs && !std::exchange(has_lacked_blobs_, true)) {
           download();
         } else {
-          on_disk(
-              [text](ports::Disk& disk, const std::string& directory) {
-                return finish_download(disk, directory, text);
-              },
-              [this](const Status&) { copy(0); });
+          convert(text);
         }
       });
+}
+
+void ImagePull::download_blobs_of(const std::string& manifest) {
+  const json::Value read = json::parse(manifest).value_or({});
+  std::vector<std::string> blobs = layers_;
+  blobs.emplace_back(read["config"]["digest"].as_string());
+  std::vector<std::string> argv =
+      containerizer::layers_program(wish_.reference, blobs, wish_.stall_timeout);
+  argv.insert(argv.begin(), {"/bin/sh", "-c", without_policy_sh, "download"});
+  run(std::move(argv), [this, manifest](const ProgramEnd& end) {
+    if (end.well()) {
+      return convert(manifest);
+    }
+    try_again({"its download failed: " + containerizer::without_secrets(last_words(end.errors)),
+               containerizer::passes(end.status.code.value_or(0))},
+              [this, manifest] { download_blobs_of(manifest); });
+  });
+}
+
+void ImagePull::convert(const std::string& manifest) {
+  on_disk(
+      [manifest](ports::Disk& disk, const std::string& directory) {
+        return finish_download(disk, directory, manifest);
+      },
+      [this](const Status&) { copy(0); });
 }
 
 void ImagePull::copy(std::size_t source) {

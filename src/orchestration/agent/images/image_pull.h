@@ -88,6 +88,8 @@ class ImagePull {
   void copied(const ProgramEnd& end, std::size_t source);
   void open_archive(const ProgramEnd& refused);
   void mend();
+  void download_blobs_of(const std::string& manifest);
+  void convert(const std::string& manifest);
   void read_config(const std::string& source);
   void describe();
   void unpack();

@@ -29,4 +29,20 @@ bool is_sha256_digest(std::string_view digest) {
          digest.find_first_not_of("0123456789abcdef", 7) == std::string_view::npos;
 }
 
+std::string with_docker_layer_types(const json::Value& manifest) {
+  json::Value::Array layers = manifest["layers"].items();
+  for (json::Value& layer : layers) {
+    const std::string type(layer["mediaType"].as_string());
+    if (type == "application/vnd.oci.image.layer.v1.tar+gzip") {
+      layer.set("mediaType", "application/vnd.docker.image.rootfs.diff.tar.gzip");
+    } else if (type == "application/vnd.oci.image.layer.v1.tar") {
+      layer.set("mediaType", "application/vnd.docker.image.rootfs.diff.tar");
+    }
+  }
+  const bool is_mixed =
+      manifest["mediaType"].as_string() == "application/vnd.docker.distribution.manifest.v2+json" &&
+      layers != manifest["layers"].items();
+  return is_mixed ? json::to_string(json::Value(manifest).set("layers", layers)) : "";
+}
+
 }  // namespace synod::containerizer

@@ -29,4 +29,8 @@ std::vector<std::string> layer_digests(const json::Value& manifest);
 
 bool is_sha256_digest(std::string_view digest);
 
+// Of a manifest of Docker's kind that has layers of OCI's, which skopeo rejects: the same with
+// Docker's media types. Otherwise "".
+std::string with_docker_layer_types(const json::Value& manifest);
+
 }  // namespace synod::containerizer
