@@ -10,6 +10,8 @@
 #include "orchestration/services/core/words.h"
 #include "platform/base/checksum.h"
 
+#include "orchestration/services/core/containers/restarts.h"
+
 namespace synod::services::core {
 namespace {
 
@@ -535,6 +537,12 @@ void Core::alarm(Entry& entry, Instance& instance, Instant now, Effects& effects
       }
       unsettled_.insert({entry.app.name, instance.index});
       offers_.want_again(!machines_.avoided(entry.app.name, now).empty());
+      offers_.want_again(!entry.app.layer.empty() ||
+                         may_be_delayed(entry.app, instance, instance.since));
+      if (may_be_delayed(entry.app, instance, now)) {
+        instance.alarm = now + restart_check_interval;
+        alarms_.insert({instance.alarm, entry.app.name, instance.index});
+      }
       return;
     case Phase::leaving: end(entry, instance, now, effects); return;
     case Phase::resting:

@@ -525,7 +525,7 @@ std::string Core::check_catalog() const {
 // looked at first: so a thousand that start one after the other cost a look each.
 bool is_there(Core::Entry& entry) {
   const auto rests = [](const auto& one) { return one.second.phase == Phase::resting; };
-  const auto resting = entry.app.keeps != Keeps::volumes
+  const auto resting = entry.app.keeps != Keeps::volumes && entry.app.layer.empty()
                            ? 0
                            : std::count_if(entry.instances.begin(), entry.instances.end(), rests);
   if (entry.removed || entry.waits() || entry.former || entry.discovers_until ||

@@ -1,6 +1,7 @@
 // Instances: their phases, their tasks' ends, and the indices that know them by both.
 #include <algorithm>
 
+#include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/eviction/at_most_once.h"
 #include "orchestration/services/core/eviction/rule.h"
@@ -154,6 +155,9 @@ void Core::watch(Entry& entry, Instance& instance) {
   } else if (instance.phase == Phase::waiting && is_next(instance.index) &&
              demands_ports(entry.app)) {
     instance.alarm = instance.since + port_patience;
+  } else if (instance.phase == Phase::waiting &&
+             may_be_delayed(entry.app, instance, instance.since)) {
+    instance.alarm = instance.since + restart_check_interval;
   } else if (instance.phase == Phase::waiting && instance.home.empty() &&
              !machines_.avoided(entry.app.name, instance.since).empty() &&
              machines_.has_other(entry.app.name, instance.since)) {
@@ -365,7 +369,8 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
       stop(entry, instance, now, effects);
     }
   } else if (surplus && instance.task_id.empty()) {
-    if (has_volumes(entry, instance) || keeps_named_volumes(entry, instance)) {
+    if (has_volumes(entry, instance) || keeps_named_volumes(entry, instance) ||
+        (!entry.removed && returns_to_its_files(entry.app, instance))) {
       rest(entry, instance, now);
     } else if (!holds_place(entry, instance)) {
       erase(entry, instance.index);
@@ -606,6 +611,8 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   }
   record_end(entry, instance, event, lived);
   const bool drained = event.drained || (is_evicted(instance) && instance.must_move);
+  const bool leaves_agent =
+      drained || instance.must_move || is_evicted(instance) || event.agent_gone;
   drop_task(entry, instance);
   instance.is_late = false;
   review_home(entry.app, event, token_, &instance);
@@ -642,6 +649,10 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   if (asked || moves || elsewhere || event.state == TaskState::lost) {
     // Ours to end, or not the app's fault: it starts again at once if it is still wanted.
     begin_anew(entry, instance, event, asked, moves);
+    if (leaves_agent && instance.phase == Phase::waiting &&
+        returns_to_its_files(entry.app, instance)) {
+      instance.until = event.now;
+    }
     return;
   }
   ended_by_itself(entry, instance, event, recovered, by_others, effects);

@@ -6,6 +6,7 @@
 // comes meanwhile has the next round.
 #include <algorithm>
 
+#include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
@@ -177,7 +178,8 @@ void Core::join(Round* round, Instant now, Reconcile* asked) {
   in_line.app = round->joined.app;
   in_line.looked_at = next_waiting(entry, 0, *round);
   if (in_line.looked_at == 0 || !takes_offers_of(entry, round->folder) || is_held_back(entry) ||
-      !waits_for_quota(entry).empty()) {
+      !waits_for_quota(entry).empty() ||
+      awaits_dependency(*this, entry.app, entry.instances.at(in_line.looked_at), now)) {
     return;
   }
   in_line.takes_any =
@@ -216,12 +218,15 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     Instance& instance = entry.instances.at(in_line.looked_at);
     const placement::Request request = request_in(in_line, entry, strays_);
     const placement::Query query{request, in_line.peers, occupancy_, matches_};
+    const bool returns =
+        returns_to_its_files(app, instance) && now < instance.until && !instance.nomination;
     // Agents on which the app has just failed are the last choice.
     const auto avoids = [&](const placement::Node& node) {
-      return machines_.avoids(in_line.app, node.id, now);
+      return returns ? node.id != instance.agent_id : machines_.avoids(in_line.app, node.id, now);
     };
-    const auto [best, examined, skipped] = round->select(
-        query, plain_need(app, instance), {avoids, !in_line.takes_any && instance.home.empty()});
+    const auto [best, examined, skipped] =
+        round->select(query, plain_need(app, instance),
+                      {avoids, returns || (!in_line.takes_any && instance.home.empty())});
     work_left_ -= examined;
     if (best) {
       Room& room = round->rooms[*best];
@@ -235,7 +240,8 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     }
     // Where one fits nowhere the others do not either, but for those that have their volumes
     // elsewhere, or capacity held for them.
-    bool goes_on = best || may_have_home(app) || app.global || has_nominee(*this, app.name);
+    bool goes_on =
+        best || returns || may_have_home(app) || app.global || has_nominee(*this, app.name);
     if (best && ++in_line.begun == begun_max) {
       goes_on = false;
       offers_.want_again();  // the others have the next round

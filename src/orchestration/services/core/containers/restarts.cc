@@ -1,0 +1,51 @@
+#include "orchestration/services/core/containers/restarts.h"
+
+#include <algorithm>
+
+namespace synod::services::core {
+namespace {
+
+constexpr Duration dependency_patience = Duration::seconds(120);
+
+bool may_await_dependency(const App& app, const Instance& instance, Instant now) {
+  const auto needs_health = [](const auto& one) { return one.second == Condition::healthy; };
+  return std::ranges::any_of(app.conditions, needs_health) && !app.global &&
+         app.labels.contains("compose.project") && now - instance.since < dependency_patience;
+}
+
+bool is_coming_up(const Core::Entry& entry, Instant now) {
+  bool starts = false;
+  for (const auto& [index, one] : entry.instances) {
+    if (Core::is_good(entry, one)) {
+      return false;
+    }
+    const bool is_cut_off = !one.lost_task.empty() && !one.home.empty();
+    starts = starts || (entry.places.contains(index) && !is_over(one.phase) && !is_cut_off &&
+                        one.phase != Phase::resting && now - one.since < dependency_patience);
+  }
+  return starts;
+}
+
+}  // namespace
+
+bool returns_to_its_files(const App& app, const Instance& instance) {
+  return !app.layer.empty() && !instance.agent_id.empty() && !is_next(instance.index) &&
+         !app.global && app.keeps != Keeps::volumes && !app.labels.contains("compose.agent") &&
+         !app.labels.contains("compose.oneoff");
+}
+
+bool may_be_delayed(const App& app, const Instance& instance, Instant now) {
+  return (returns_to_its_files(app, instance) && now < instance.until) ||
+         may_await_dependency(app, instance, now);
+}
+
+bool awaits_dependency(const Core& core, const App& app, const Instance& instance, Instant now) {
+  return may_await_dependency(app, instance, now) &&
+         std::ranges::any_of(app.conditions, [&](const auto& need) {
+           const auto other = core.apps().find(need.first);
+           return need.second == Condition::healthy && other != core.apps().end() &&
+                  is_coming_up(other->second, now);
+         });
+}
+
+}  // namespace synod::services::core

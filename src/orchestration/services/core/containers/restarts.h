@@ -1,0 +1,23 @@
+// Where and when the container of a Compose service starts again. Both waits are bounded, so that
+// a service still moves when its machine is lost.
+//
+// Source  docs/decisions/3221-a-container-returns-to-its-files.md.
+#pragma once
+
+#include "orchestration/services/core/core.h"
+
+namespace synod::services::core {
+
+inline constexpr Duration restart_check_interval = Duration::seconds(1);
+
+// Its files are on its last agent, and nothing else ties it to that.
+bool returns_to_its_files(const App& app, const Instance& instance);
+
+// Whether a waiting instance may still be kept from starting: for that agent, up to its `until`,
+// or for a dependency.
+bool may_be_delayed(const App& app, const Instance& instance, Instant now);
+
+// A service that is to be healthy first is starting too, as after a reboot.
+bool awaits_dependency(const Core& core, const App& app, const Instance& instance, Instant now);
+
+}  // namespace synod::services::core

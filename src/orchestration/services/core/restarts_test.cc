@@ -1,0 +1,49 @@
+#include "orchestration/services/core/workloads_test.h"
+
+namespace synod::services::core {
+namespace {
+
+TEST_F(Workloads, a_container_returns_to_its_files_unless_their_agent_is_lost) {
+  App web = app("web");
+  web.layer = "1-key";
+  web.stops_first = true;
+  web.instances = 1;
+  deploy({web});
+  pass(3);
+  const std::string first = where("web");
+  set_free(agents_[first.substr(2)], "cpus", 1000);  // the others are better now
+  reboot(first.substr(2));
+  pass(5);
+  EXPECT_EQ(where("web"), first);
+  for (const std::uint32_t count : {0, 1}) {
+    web.instances = count;
+    deploy({web});
+    pass(5);
+    EXPECT_TRUE(outcome("web").starts_with("succeeded"));
+    fail_over();
+  }
+  EXPECT_EQ(where("web"), first);
+  lose(first.substr(2));
+  pass(1);
+  EXPECT_EQ(launches_["web"].size(), 4U);
+}
+
+TEST_F(Workloads, a_service_waits_only_so_long_for_a_dependency_after_a_reboot) {
+  App db = app("db");
+  db.constraints = {{"name", Constraint::Operator::is, "a1"}};
+  App web = after(app("web"), "db", Condition::healthy);
+  web.labels["compose.project"] = "shop";
+  deploy({db, web});
+  pass(5);
+  agents_.erase("a1");
+  for (const char* agent : {"a1", "a2", "a3"}) {
+    reboot(agent);
+  }
+  pass(100);
+  EXPECT_EQ(where("web"), "");
+  pass(30);
+  EXPECT_NE(where("web"), "");
+}
+
+}  // namespace
+}  // namespace synod::services::core
