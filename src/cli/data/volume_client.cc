@@ -72,10 +72,10 @@ void print_step(const std::string& line) {
 }  // namespace
 
 Result<json::Value> list_stored_volumes(Session& session, const Target& target,
-                                        const std::string& app) {
-  return as_json(
-      call_volumes(session, target, "GET",
-                   fmt::format("{}?app={}", stored_volumes_route, http::percent_encode(app))));
+                                        const std::string& app, bool measures) {
+  return as_json(call_volumes(session, target, "GET",
+                              fmt::format("{}?app={}&sizes={}", stored_volumes_route,
+                                          http::percent_encode(app), measures)));
 }
 
 Result<json::Value> remove_stored_volume(Session& session, const Target& target,

@@ -12,7 +12,7 @@ namespace synod::cli {
 
 // `app`: only the volumes of this one, unless it is empty.
 Result<json::Value> list_stored_volumes(Session& session, const Target& target,
-                                        const std::string& app = "");
+                                        const std::string& app = "", bool measures = true);
 // With a group, the answer's `kept_for` names another project that owns it.
 Result<json::Value> remove_stored_volume(Session& session, const Target& target,
                                          const std::string& agent_id, const std::string& path,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "orchestration/agent/io/commit_volume.sh.h"
+#include "orchestration/agent/io/list_volumes.sh.h"
 #include "orchestration/agent/io/volume_owners.h"
 #include "orchestration/containerizer/userns/id_map.h"
 #include "orchestration/containerizer/volume_seeds.h"
@@ -21,17 +22,6 @@ constexpr std::size_t transfers_max = 1000;
 constexpr Duration transfer_idle_max = Duration::seconds(std::int64_t{6} * 3600);
 
 // All scripts run in the work directory.
-constexpr char list_script[] = R"sh(
-for volume in volumes/* persistent/*/*; do
-  [ -d "$volume" ] || continue
-  usage=$(du -sxB1 --time=ctime --time-style=+%s%3N -- "$volume" 2>/dev/null)
-  printf '%s\0%s\0%s\0%s\0' "$volume" "$(echo "$usage" | cut -f1,2)" \
-    "$(cat "meta/volume_namespaces/${volume#volumes/}" 2>/dev/null)" \
-    "$(stat -L -c %u:%g -- "$volume" 2>/dev/null)"
-  printf '%s\0' "$(cat "meta/volume_owners/${volume#volumes/}" 2>/dev/null)" \
-    "$(cat "meta/volume_projects/${volume#volumes/}" 2>/dev/null)"
-done
-)sh";
 
 // $1 the volume, $2 the highest exit status that counts as success: 1 is "files have changed".
 constexpr char download_script[] = R"sh(
@@ -202,8 +192,8 @@ bool VolumeApi::refuse_if_mounted(const std::string& volume, http::Responder& re
   return is_mounted;
 }
 
-void VolumeApi::list(const http::Request& /*request*/, http::Responder responder) {
-  run(list_script, {}, std::move(responder), volumes_document);
+void VolumeApi::list(const http::Request& request, http::Responder responder) {
+  run(list_volumes_sh, {query_value(request, "sizes")}, std::move(responder), volumes_document);
 }
 
 void VolumeApi::remove(const http::Request& request, http::Responder responder) {

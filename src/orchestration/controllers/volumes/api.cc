@@ -120,10 +120,12 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
     return to->respond(
         failure_response({ErrorCode::not_found, "there is no app \"" + only + "\" with volumes"}));
   }
-  agents_.look([this, to, only, pass = request.pass](Result<Facts> facts) {
+  agents_.look([this, to, only, pass = request.pass,
+                sizes = flag(request, "sizes", true)](Result<Facts> facts) {
     if (!facts.ok()) {
       return to->respond(refusal(503, facts.error().message));
     }
+    facts->has_sizes = sizes;
     std::set<std::string> ids;
     for (const AgentFacts& agent : facts->agents) {
       ids.insert(agent.id);
@@ -153,6 +155,9 @@ void VolumeApi::remove_volume(const http::Request& request, const Reply& to) {
     return to->respond(answer(200, json::Value::object()));
   }
   const auto remove = [=, this, pass = request.pass](const Facts& facts) {
+    if (const AgentFacts* its = facts.find(agent); its != nullptr && !its->volumes.ok()) {
+      return to->respond(failure_response({ErrorCode::io, its->volumes.error().message}));
+    }
     const json::Value listed =
         volumes_document(stateful_apps(core_), facts, {}, access::Pass::to_all(), "");
     const auto& rows = listed["volumes"].items();
@@ -190,7 +195,7 @@ void VolumeApi::remove_volume(const http::Request& request, const Reply& to) {
         });
   };
   agents_.look([this, to, agent, remove](Result<Facts> facts) {
-    facts.ok() ? agents_.list(*std::move(facts), {agent}, remove)
+    facts.ok() ? agents_.list({facts->agents, false}, {agent}, remove)
                : to->respond(refusal(503, facts.error().message));
   });
 }

@@ -194,21 +194,40 @@ void Agents::list_next(const std::shared_ptr<Listing>& listing) {
   for (; !listing->left.empty() && listing->running < listings_at_once; listing->left.pop_back()) {
     ++listing->running;
     AgentFacts& agent = listing->facts.agents[listing->left.back()];
-    ask(agent.id, "GET", "", {}, [this, listing, &agent](const Result<Bytes>& listed) {
-      ask_master("GET", "/slaves?slave_id=" + http::percent_encode(agent.id), {}, "",
-                 [this, listing, &agent, listed](const Result<Bytes>& page) {
-                   if (listed.ok() && page.ok()) {
-                     agent.volumes =
-                         volumes_in(parsed(listed), reservations_in(parsed(page), agent.id));
-                   } else {
-                     agent.volumes = with_context("agent " + agent.name,
-                                                  listed.ok() ? page.error() : listed.error());
-                   }
-                   --listing->running;
-                   list_next(listing);
-                 });
-    });
+    if (listing->facts.has_sizes) {
+      list_one(listing, agent);
+      continue;
+    }
+    // The listing itself has no short timeout: an agent of 0.6.0 always measures.
+    ask_master("GET", "/synod/v1/agents/" + agent.id + "/synod/v1/agent", {}, "",
+               [this, listing, &agent](const Result<Bytes>& about) {
+                 if (about.ok()) {
+                   const json::Value page = parsed(about);
+                   agent.has_overlay = page["overlay"].as_bool();
+                   return list_one(listing, agent);
+                 }
+                 --listing->running;
+                 list_next(listing);
+               });
   }
+}
+
+void Agents::list_one(const std::shared_ptr<Listing>& listing, AgentFacts& agent) {
+  ask(agent.id, "GET", listing->facts.has_sizes ? "" : "?sizes=false", {},
+      [this, listing, &agent](const Result<Bytes>& listed) {
+        ask_master("GET", "/slaves?slave_id=" + http::percent_encode(agent.id), {}, "",
+                   [this, listing, &agent, listed](const Result<Bytes>& page) {
+                     if (listed.ok() && page.ok()) {
+                       agent.volumes =
+                           volumes_in(parsed(listed), reservations_in(parsed(page), agent.id));
+                     } else {
+                       agent.volumes = with_context("agent " + agent.name,
+                                                    listed.ok() ? page.error() : listed.error());
+                     }
+                     --listing->running;
+                     list_next(listing);
+                   });
+      });
 }
 
 }  // namespace synod::services::volume_ops

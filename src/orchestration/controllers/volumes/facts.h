@@ -26,6 +26,7 @@ struct AgentFacts {
   // Not asked, or the reason why it has not answered, if it is an error.
   Result<std::vector<StoredVolume>> volumes = Error{ErrorCode::unreachable, "it cannot be reached"};
   std::optional<Duration> registered_for = {};  // unknown to a master of 0.6.0
+  std::optional<bool> has_overlay = {};         // if it was probed, and has answered
 
   bool is_reachable() const {
     return state == "active" || state == "draining" || state == "deactivated";
@@ -34,6 +35,8 @@ struct AgentFacts {
 
 struct Facts {
   std::vector<AgentFacts> agents;  // without those that are gone
+
+  bool has_sizes = true;  // false: a listing is quick, and passes over agents that are silent
 
   const AgentFacts* find(const std::string& id) const;
   bool is_reachable(const std::string& id) const;
@@ -73,6 +76,7 @@ class Agents {
                   const std::string& agent, Answered answered);
   void watch_calls();
   void end_lost_calls(const Result<Facts>& facts, Instant asked_at);
+  void list_one(const std::shared_ptr<Listing>& listing, AgentFacts& agent);
   void list_next(const std::shared_ptr<Listing>& listing);
 
   ports::Lane& lane_;

@@ -132,7 +132,11 @@ json::Value volumes_document(const std::vector<StatefulApp>& apps, const Facts& 
                              const Records& records, const access::Pass& pass,
                              const std::string& only) {
   json::Value unlisted = json::Value::array();
+  json::Value overlays = json::Value::object();
   for (const AgentFacts& agent : facts.agents) {
+    if (agent.has_overlay) {
+      overlays.append_member(agent.id, *agent.has_overlay);
+    }
     if (!agent.volumes.ok()) {
       json::Value recorded = json::Value::array();
       for (const auto& [key, volume] : records.project_volumes) {
@@ -149,6 +153,7 @@ json::Value volumes_document(const std::vector<StatefulApp>& apps, const Facts& 
   }
   return json::Value::object({{"volumes", Listing(apps, facts, records, pass, only).rows()},
                               {"unlisted", std::move(unlisted)},
+                              {"overlays", std::move(overlays)},
                               {"sees_all", pass.may_everywhere(access::Right::read)}});
 }
 
