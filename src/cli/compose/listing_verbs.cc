@@ -40,41 +40,15 @@ Json::Array containers_of(const Json& app) {
   return app["tasks"].items();
 }
 
-// A port without a fixed number on its machine listens there, and at 127.0.0.1.
-class AgentAddresses {
- public:
-  AgentAddresses(Session& session, const Target& target) : session_(session), target_(target) {}
-
-  std::string of(const Json& instance) {
-    if (agents_.is_null()) {
-      const auto view = read_cluster_view(session_, target_);
-      agents_ = view.ok() ? view->json["agents"] : Json::array();
-    }
-    for (const Json& agent : agents_.items()) {
-      if (const std::string_view address = agent["address"].as_string();
-          agent["id"] == instance["agent_id"] && !address.empty()) {
-        return std::string(address.substr(0, address.rfind(':')));
-      }
-    }
-    return "127.0.0.1";
-  }
-
- private:
-  Session& session_;
-  const Target& target_;
-  Json agents_;
-};
-
-Json publishers_of(const Json& definition, const Json& instance, AgentAddresses& addresses) {
+Json publishers_of(const Json& definition, const Json& instance) {
   Json publishers = Json::array();
   const Json::Array& mappings = definition["container"]["portMappings"].items();
   const Json::Array& ports = instance["ports"].items();
   for (std::size_t i = 0; i < std::min(mappings.size(), ports.size()); ++i) {
     const Json& mapping = mappings[i];
     const bool is_on_all_nodes = mapping["publish"].as_bool() && mapping["hostPort"].as_int() == 0;
-    const std::string host = mapping["hostPort"].as_int() == 0 ? addresses.of(instance) : "0.0.0.0";
     publishers.push(
-        Json::object({{"URL", mapping["hostIp"].is_null() ? Json(host) : mapping["hostIp"]},
+        Json::object({{"URL", mapping["hostIp"].is_null() ? Json("0.0.0.0") : mapping["hostIp"]},
                       {"TargetPort", mapping["containerPort"]},
                       {"PublishedPort", is_on_all_nodes ? mapping["servicePort"] : ports[i]},
                       {"Protocol", mapping["protocol"]}}));
@@ -99,7 +73,7 @@ std::string publishers_in_words(const Json& publishers) {
 }
 
 Json container_row(const std::string& project, const DeployedService& service, const Json& app,
-                   const Json& instance, AgentBook& agents, AgentAddresses& addresses) {
+                   const Json& instance, AgentBook& agents) {
   const std::string name(instance["name"].as_string());
   const std::string state = container_state(instance);
   const Launch launch = newest_launch(app, name);
@@ -119,7 +93,7 @@ Json container_row(const std::string& project, const DeployedService& service, c
         (state == "exited" ? "Exited" : "Restarting") + (code ? fmt::format(" ({})", *code) : "");
   }
   const Json publishers =
-      state == "running" ? publishers_of(service.definition, instance, addresses) : Json::array();
+      state == "running" ? publishers_of(service.definition, instance) : Json::array();
   const std::string_view id = instance["task_id"].as_string();
   std::string_view image = service.definition["container"]["docker"]["image"].as_string();
   if (!service.definition["labels"][compose::digest_label].is_null()) {
@@ -196,14 +170,12 @@ class PsVerb final : public ComposeVerb {
     SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
     const std::vector<std::string>& named = call.project.services;
     AgentBook agents(session, project.target);
-    AgentAddresses addresses(session, project.target);
     Json::Array rows;
     for (const DeployedService& one : named.empty() ? project.services : project.chosen(named)) {
       SYNOD_TRY_ASSIGN(const Json app, find_app(session, project.target, one.app));
       for (const Json& instance : containers_of(app)) {
         if (is_shown(container_state(instance))) {
-          rows.push_back(
-              container_row(project.open.project.name, one, app, instance, agents, addresses));
+          rows.push_back(container_row(project.open.project.name, one, app, instance, agents));
         }
       }
     }
@@ -255,9 +227,8 @@ class PortVerb final : public ComposeVerb {
                      running_containers(session, project, call.project.services[0], index_));
     const DeployedService service = project.chosen(call.project.services).front();
     SYNOD_TRY_ASSIGN(const Json app, find_app(session, project.target, service.app));
-    AgentAddresses addresses(session, project.target);
     for (const Json& instance : app["tasks"].items()) {
-      const Json publishers = publishers_of(service.definition, instance, addresses);
+      const Json publishers = publishers_of(service.definition, instance);
       for (const Json& one : publishers.items()) {
         if (instance["task_id"].as_string() == tasks.front() &&
             std::to_string(one["TargetPort"].as_int()) == port &&

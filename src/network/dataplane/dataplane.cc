@@ -19,22 +19,30 @@ Dataplane::Dataplane(const DataplanePorts& ports, names::Directory& directory,
       gateway_(ports.lane, ports.datagrams, directory, ports.workers, ports.counts, ports.finder,
                options_.gateway),
       forwarder_(ports.lane, ports.network, ports.datagrams) {
-  refresh_addresses();
   if (options_.virtual_ips) {
     start_virtual_ips(ports, directory);
   }
+  refresh_addresses();
   if (options_.overlay) {
     overlay_ = std::make_unique<Overlay>(lane_, ports.processes, directory, *options_.overlay,
                                          options_.address, options_.overlay_subnet);
     overlay_probe_ = std::make_unique<OverlayProbe>(lane_, network_, directory.table(), *overlay_);
   }
   start_dns(ports, directory);
+  if (steering_ != nullptr) {
+    firewall_probe_ =
+        std::make_unique<FirewallProbe>(lane_, ports.processes, directory.table(),
+                                        std::bind_front(&Gateway::hosts_container, &gateway_));
+  }
 }
 
 void Dataplane::refresh_addresses() {
   std::set<std::string> addresses{options_.address};
   for (const ports::Address& own : network_.local_addresses()) {
     addresses.insert(own.host);
+  }
+  if (virtual_ips_ != nullptr) {
+    virtual_ips_->set_addresses(addresses);
   }
   gateway_.set_machine_addresses(std::move(addresses));
   timer_ = lane_.after(addresses_refresh_interval, [this] { refresh_addresses(); });
@@ -150,6 +158,10 @@ std::vector<names::PortFailure> Dataplane::failures(std::size_t count_max) const
     const auto more = overlay_probe_->failures(count_max - all.size());
     all.insert(all.end(), more.begin(), more.end());
   }
+  if (firewall_probe_ != nullptr) {
+    const auto more = firewall_probe_->failures(count_max - all.size());
+    all.insert(all.end(), more.begin(), more.end());
+  }
   return all;
 }
 
@@ -165,6 +177,7 @@ void Dataplane::retire(const Successor& successor) {
     successor.has_overlay ? overlay_->freeze() : overlay_->uninstall([] {});
   }
   overlay_probe_.reset();
+  firewall_probe_.reset();
   gateway_.drain();
 }
 

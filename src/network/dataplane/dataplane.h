@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "network/dataplane/firewall_probe.h"
 #include "network/dataplane/gateway.h"
 #include "network/dataplane/group_names.h"
 #include "network/dataplane/overlay.h"
@@ -87,6 +88,7 @@ class Dataplane {
   std::unique_ptr<VirtualIps> virtual_ips_;
   std::unique_ptr<Overlay> overlay_;
   std::unique_ptr<OverlayProbe> overlay_probe_;
+  std::unique_ptr<FirewallProbe> firewall_probe_;
   std::unique_ptr<GroupNames> group_names_;
   std::unique_ptr<StandbyAddresses> standby_addresses_;
   std::unique_ptr<names::DnsServer> dns_;

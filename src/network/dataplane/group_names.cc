@@ -27,7 +27,7 @@ void GroupNames::on_replaced() {
   for (const std::string& group : groups) {
     update(group);
   }
-  isolate();
+  isolate(groups);
 }
 
 void GroupNames::on_change(const names::core::Change& change) {
@@ -46,7 +46,7 @@ void GroupNames::on_change(const names::core::Change& change) {
     update(group);
   }
   if (!groups.empty() || !networks_) {
-    isolate();
+    isolate(groups);
   }
 }
 
@@ -54,8 +54,22 @@ const names::core::Networks& GroupNames::networks() const {
   return networks_ ? *networks_ : networks_.emplace(directory_.table());
 }
 
-// Only addresses that the table knows are kept out, so a new container never waits for its rules.
-void GroupNames::isolate() {
+void GroupNames::remember(const std::map<std::string, std::set<std::string>>& addresses) {
+  constexpr std::size_t gone_max = 256;
+  std::set<std::string> listed;
+  for (const auto& [id, on_it] : addresses) {
+    listed.insert(on_it.begin(), on_it.end());
+  }
+  auto before = std::exchange(recent_, addresses);
+  for (auto& [id, on_it] : recent_) {
+    std::erase_if(before[id], [&listed](const std::string& one) { return listed.contains(one); });
+    if (before[id].size() <= gone_max) {
+      on_it.merge(before[id]);
+    }
+  }
+}
+
+void GroupNames::isolate(const std::set<std::string>& changed) {
   std::map<std::set<std::string>, IsolationRule> by_networks;
   for (const auto& [group, containers] : containers_) {
     for (const Container& one : containers) {
@@ -77,22 +91,26 @@ void GroupNames::isolate() {
       }
     }
   }
+  remember(addresses);
   std::vector<IsolationRule> rules;
   for (auto& [own, rule] : by_networks) {
     for (const auto& [id, on_it] : addresses) {
       rule.strangers.insert(on_it.begin(), on_it.end());
     }
     for (const std::string& id : own) {
+      if (directory_.covers(names::all_names)) {
+        rule.neighbors.insert(recent_[id].begin(), recent_[id].end());
+      }
       std::erase_if(rule.strangers, [&on_it = addresses[id]](const std::string& one) {
         return on_it.contains(one);
       });
     }
-    if (!rule.strangers.empty()) {
+    if (!rule.strangers.empty() || !rule.neighbors.empty()) {
       rules.push_back(std::move(rule));
     }
   }
   if (steering_ != nullptr) {
-    steering_->set_isolation(std::move(rules));
+    steering_->set_isolation(std::move(rules), changed);
   }
 }
 
@@ -145,15 +163,12 @@ std::optional<names::dns::Answer> GroupNames::answer_as(
   if (asker == nullptr) {
     return std::nullopt;
   }
-  bool is_pending = false;
-  const auto virtual_ip = [&](const names::core::Row& row) {
-    is_pending = steering_ != nullptr && steering_->trouble().empty() &&
-                 steering_->is_pending(std::string(names::dns::group_of(app)));
-    return virtual_ip_of(row);
-  };
+  const bool is_pending = steering_ != nullptr && steering_->trouble().empty() &&
+                          steering_->is_pending(std::string(names::dns::group_of(app)));
+  const auto virtual_ip = [this](const names::core::Row& row) { return virtual_ip_of(row); };
   const auto made = names::dns::answer_locally(
       {directory_.table(), networks(), *asker, machine_.reaches_container, virtual_ip}, question);
-  return is_pending ? names::dns::Answer{.code = names::dns::Code::failed} : made;
+  return made && is_pending ? names::dns::Answer{.code = names::dns::Code::failed} : made;
 }
 
 std::optional<names::dns::Answer> GroupNames::answer(const std::string& source,

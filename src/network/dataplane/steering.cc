@@ -108,9 +108,11 @@ void Steering::set_group(const std::string& group, const GroupRules& rules) {
   apply_later(Duration());
 }
 
-void Steering::set_isolation(std::vector<IsolationRule> rules) {
+void Steering::set_isolation(std::vector<IsolationRule> rules,
+                             const std::set<std::string>& groups) {
   if (rules != isolation_ && is_available_ && !is_frozen_ && slot(0) != 0) {
     isolation_ = std::move(rules);
+    pending_.insert(groups.begin(), groups.end());
     groups_changed_ = true;
     apply_later(Duration());
   }

@@ -54,7 +54,8 @@ class Steering {
   void set(const std::string& app, const Translations& translations);
   // In place of the group's earlier ones. is_pending() takes its name too.
   void set_group(const std::string& group, const GroupRules& rules);
-  void set_isolation(std::vector<IsolationRule> rules);
+  // The `groups`, whose containers have changed, are pending until then.
+  void set_isolation(std::vector<IsolationRule> rules, const std::set<std::string>& groups);
   // Even if no app has a port.
   void install();
   bool is_pending(const std::string& app) const {

@@ -118,8 +118,20 @@ std::string isolation_update(std::uint16_t id, const std::vector<IsolationRule>&
   std::string text = "flush chain " + chain + "\n";
   text += rules.empty() ? "" : "add rule " + chain + " ct status dnat return\n";
   for (const IsolationRule& rule : rules) {
-    text += fmt::format("add rule {} ip daddr {{ {} }} ip saddr {{ {} }} drop\n", chain,
-                        fmt::join(rule.containers, ", "), fmt::join(rule.strangers, ", "));
+    const std::string own = fmt::format("{{ {} }}", fmt::join(rule.containers, ", "));
+    if (!rule.strangers.empty()) {
+      text += fmt::format("add rule {} ip daddr {} ip saddr {{ {} }} drop\n", chain, own,
+                          fmt::join(rule.strangers, ", "));
+    }
+    // Their interfaces have these groups from the start (containerizer/network.cc).
+    if (!rule.neighbors.empty()) {
+      text += fmt::format(
+          "add rule {0} ct state new iifgroup {{ 87, 88 }} ip daddr {1} ip saddr != {{ {2} }} "
+          "drop\n"
+          "add rule {0} ct state new oifgroup {{ 87, 88 }} ip saddr {1} ip daddr != {{ {2} }} "
+          "drop\n",
+          chain, own, fmt::join(rule.neighbors, ", "));
+    }
   }
   return text;
 }

@@ -52,6 +52,8 @@ std::string groups_update(std::uint16_t id, const std::map<std::string, GroupRul
 struct IsolationRule {
   std::set<std::string> containers;
   std::set<std::string> strangers;
+  // An isolated container that is not among these is kept out before the table has its address.
+  std::set<std::string> neighbors = {};
 
   friend bool operator==(const IsolationRule&, const IsolationRule&) = default;
 };

@@ -128,6 +128,10 @@ VirtualIps::Layout VirtualIps::layout_of(const names::core::Row& row) {
   Layout layout;
   const std::string address = address_of(row);
   const auto published = published_indexes(row.app);
+  std::set<std::string> hosts = {localhost, options_.machine};
+  if (!published.empty() && row.app.labels.contains("compose.project")) {
+    hosts.insert(options_.all_addresses.begin(), options_.all_addresses.end());
+  }
   for (std::size_t i = 0; i < row.app.ports.size() && !address.empty(); ++i) {
     const names::core::Port& port = row.app.ports[i];
     const auto number = static_cast<std::uint16_t>(port.number);
@@ -138,7 +142,7 @@ VirtualIps::Layout VirtualIps::layout_of(const names::core::Row& row) {
       } else if (carries(port, protocol)) {
         layout.listeners[{target.dialed, protocol}] = target;
       }
-      for (const std::string& host : {std::string(localhost), options_.machine}) {
+      for (const std::string& host : hosts) {
         if (carries(port, protocol) && !host.empty() && published.contains(std::to_string(i))) {
           layout.listeners[{{host, number}, protocol}] = {target.destination, {host, number}};
         }
@@ -268,6 +272,14 @@ const std::string* VirtualIps::reserved_by(const Endpoint& endpoint) const {
 void VirtualIps::reserve(const ServerAddresses& reserved) {
   if (reserved != options_.reserved) {
     options_.reserved = reserved;
+    on_replaced();
+  }
+}
+
+void VirtualIps::set_addresses(std::set<std::string> all) {
+  std::erase_if(all, [](const std::string& host) { return host.find(':') != std::string::npos; });
+  if (all != options_.all_addresses) {
+    options_.all_addresses = std::move(all);
     on_replaced();
   }
 }

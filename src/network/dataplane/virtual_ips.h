@@ -48,7 +48,8 @@ struct VirtualIpOptions {
   // Whether a port is given to tasks of this machine, which need it themselves.
   std::function<bool(std::uint32_t)> is_of_tasks = {};
   ServerAddresses reserved = {};
-  std::string machine = {};  // its address, where published ports are open
+  std::string machine = {};                  // its address, where published ports are open
+  std::set<std::string> all_addresses = {};  // where those of Compose services are
   // Beyond it, apps with many ports get no more sockets: the others need descriptors too.
   std::size_t sockets_max = SIZE_MAX;
 };
@@ -80,6 +81,7 @@ class VirtualIps final : public names::DirectoryListener {
 
   // In place of those before: closes and opens what that changes.
   void reserve(const ServerAddresses& reserved);
+  void set_addresses(std::set<std::string> all);
   std::vector<names::PortFailure> failures(std::size_t count_max) const;
 
   void on_change(const names::core::Change& change) override;

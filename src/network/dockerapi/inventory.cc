@@ -135,7 +135,7 @@ Result<bool> matches(const Described& object, const Filters& filters) {
 
 Inventory::Inventory(const names::core::Table& table, const std::string& asker) : networks_(table) {
   std::set<std::string> apps = networks_.neighbors_of(asker);
-  const std::string top = asker.substr(0, asker.find('/')) + "/";
+  const std::string top = asker == "*" ? "" : asker.substr(0, asker.find('/')) + "/";
   for (auto row = table.rows().lower_bound(top);
        row != table.rows().end() && row->first.starts_with(top); ++row) {
     apps.insert(row->first);
@@ -149,7 +149,9 @@ Inventory::Inventory(const names::core::Table& table, const std::string& asker) 
 
 Described Inventory::container_of(const Row& row, const Instance& instance) const {
   const std::string name =
-      fmt::format("{}-{}-{}", project_of(row), service_of(row), number_of(instance));
+      label_or(row, "compose.container_name",
+               fmt::format("{}-{}-{}", project_of(row), service_of(row), number_of(instance)));
+  const std::string image = label_or(row, "compose.image", row.app.name);
   const std::string health = instance.state == State::healthy     ? "healthy"
                              : instance.state == State::unhealthy ? "unhealthy"
                                                                   : "starting";
@@ -183,7 +185,7 @@ Described Inventory::container_of(const Row& row, const Instance& instance) cons
   const std::string since = text::utc_millis(WallTime{instance.since_ms});
   one.listed = Json::object({{"Id", one.id},
                              {"Names", Json::array().push("/" + name)},
-                             {"Image", row.app.name},
+                             {"Image", image},
                              {"Created", instance.since_ms / 1000},
                              {"State", "running"},
                              {"Status", "Up (" + health + ")"},
@@ -195,7 +197,7 @@ Described Inventory::container_of(const Row& row, const Instance& instance) cons
                                    {"Running", true},
                                    {"StartedAt", since},
                                    {"Health", Json::object({{"Status", health}})}});
-  const Json config = Json::object({{"Image", row.app.name},
+  const Json config = Json::object({{"Image", image},
                                     {"Env", Json::array()},
                                     {"Labels", object_of(one.labels)},
                                     {"ExposedPorts", exposed}});

@@ -32,6 +32,7 @@ Result<bool> matches(const Described& object, const Filters& filters);
 
 class Inventory {
  public:
+  // The asker "*" sees all.
   Inventory(const names::core::Table& table, const std::string& asker);
 
   // Those that are about to stop are left out, so that proxies stop using them in time.

@@ -32,6 +32,7 @@ void PortReports::look() {
     list.push(json::Value::object({{"app", "/" + one.app},
                                    {"address", address},
                                    {"reason", one.reason},
+                                   {"firewall", one.is_by_firewall},
                                    {"overlay_peer", one.overlay_peer}}));
   }
   http::Request request;

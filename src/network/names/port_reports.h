@@ -27,6 +27,7 @@ struct PortFailure {
   ports::Address at;
   std::string reason;
   std::string overlay_peer = {};  // the machine that the overlay does not reach, if that is why
+  bool is_by_firewall = false;
 
   friend bool operator==(const PortFailure&, const PortFailure&) = default;
 };

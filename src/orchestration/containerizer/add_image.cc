@@ -311,7 +311,7 @@ void add_network(const Options& options, const Request& request, const std::stri
   const std::string name = request.tasks.empty() ? "" : request.tasks.front().name();
   plan.files.push_back(
       {directory + "/connect",
-       (container.is_internal ? "internal=yes\n" : "") + wanted_mtu(container) +
+       link_group(request, container) + wanted_mtu(container) +
            connect_script(request.key.container_id, addresses, container.hostname, name)});
   plan.process.env["SYNOD_PORTS"] = ports_text(container.ports, options.agent_ip);
 }

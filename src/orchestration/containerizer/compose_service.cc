@@ -25,6 +25,15 @@ std::string exposed_by(const ImageFiles& image) {
 
 }  // namespace
 
+std::string link_group(const Request& request, const Container& container) {
+  const auto isolates = [](const auto& label) {
+    return label.key() == "discovery.isolated" && label.value() == "true";
+  };
+  const bool is_isolated = !request.tasks.empty() &&
+                           std::ranges::any_of(request.tasks.front().labels().labels(), isolates);
+  return container.is_internal ? "link_group=87\n" : is_isolated ? "link_group=88\n" : "";
+}
+
 void add_docker_socket(const Request& request, const mesos::VolumeLabels& labels,
                        const std::string& directory, Plan& plan) {
   Container& container = *plan.container;
@@ -34,7 +43,9 @@ void add_docker_socket(const Request& request, const mesos::VolumeLabels& labels
   // Any framework can write the label; only a master gives the limits.
   const auto walls = access::walls_from(request.walls);
   const std::string place = walls.ok() ? walls->place : labels.app;
-  plan.process.env["SYNOD_DOCKER_API"] = place.size() > 1 ? place.substr(1) : "-";
+  // Without access control, a proxy on the host's network serves all projects, as under Docker.
+  const bool sees_all = request.walls.empty() && container.network == Container::Network::host;
+  plan.process.env["SYNOD_DOCKER_API"] = sees_all ? "*" : place.size() > 1 ? place.substr(1) : "-";
   plan.directories.push_back(directory + private_directory);
   Mount mount;
   mount.source = directory + private_directory + docker_socket_file;
@@ -73,9 +84,10 @@ void add_service_files(const Options& options, const ImageFiles& image, const Bu
     const std::string owner = container.id_map ? "-" + container.volumes_owner : "";
     const std::string version = key->second + "-" + image.id + owner;
     const std::string suffix = labels.may_overlap ? "@" + std::to_string(crc32c(0, version)) : "";
-    plan.files.push_back({directory + "/layer", std::string(keep_layer_sh) + "keep_layer " +
-                                                    quoted(layer) + " " + quoted(version) + " " +
-                                                    quoted(suffix) + "\n"});
+    plan.files.push_back({directory + "/layer",
+                          std::string(keep_layer_sh) +
+                              (container.is_held ? "borrow_layer " : "keep_layer ") +
+                              quoted(layer) + " " + quoted(version) + " " + quoted(suffix) + "\n"});
   }
 }
 

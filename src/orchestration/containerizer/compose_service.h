@@ -12,6 +12,9 @@
 
 namespace synod::containerizer {
 
+// For the script that connects it: the group of its interface, by which filters know it at once.
+std::string link_group(const Request& request, const Container& container);
+
 // Before its bundle is made.
 void add_docker_socket(const Request& request, const mesos::VolumeLabels& labels,
                        const std::string& directory, Plan& plan);

@@ -21,6 +21,17 @@ collect_layers() {
   done
 }
 
+# As keep_layer, for a container that copies the files of a stopped one. It replaces nothing.
+borrow_layer() {
+  for layer in "$1" "$1"@*; do
+    [ "$(cat "$layer/key" 2>/dev/null)" = "$2" ] || continue
+    rm -rf upper && ln -s -- "$layer/upper" upper
+    return
+  done
+  echo "this agent does not have the files of that container" >&2
+  return 1
+}
+
 # $1 the instance's layer, $2 its key: another one starts afresh. $3 is appended to $1 where two
 # versions of the instance may run at once.
 keep_layer() {

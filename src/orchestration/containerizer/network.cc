@@ -120,7 +120,7 @@ mtu=${wanted_mtu:-$mtu}
 ip -batch - <<LINK
 link add $name mtu $mtu type veth peer name eth0 mtu $mtu netns $pid
 addr add $net.0.1/32 dev $name
-link set $name ${internal:+group 87} up
+link set $name ${link_group:+group $link_group} up
 LINK
 )sh";
   // This mostly waits for the kernel. With the interface there, nobody removes the rules again.
@@ -145,10 +145,12 @@ link set eth0 up
 route add $net.0.1 dev eth0
 route add default via $net.0.1
 INSIDE
-  # As under Docker, unless the container has set it. A user namespace may refuse the range.
+  # As under Docker, unless the container has set it. A user namespace has fewer groups.
   ping=/proc/sys/net/ipv4/ping_group_range
   set -- \$(cat \$ping)
-  [ \$1 -le \$2 ] || (echo 0 2147483647 >\$ping) 2>/dev/null || :"
+  [ \$1 -le \$2 ] || (echo 0 2147483647 >\$ping) 2>/dev/null ||
+    nsenter -t $pid --user --preserve-credentials \
+      /bin/sh -c 'echo 0 65535 >'\$ping 2>/dev/null || :"
 )sh";
   script += addresses.resolver.empty() ? machines_name_servers
                                        : "resolver=" + addresses.resolver + "\n" + own_name_server;

@@ -36,6 +36,7 @@ class IngressHosts final : public ExposureRules {
   std::vector<std::string> warnings(const core::App& app) const override;
   std::vector<std::string> obstacles(const core::App& app) const override;
   std::string overlay_failure() const override { return ports_.overlay_failure(); }
+  std::string firewall_failure() const override { return ports_.firewall_failure(); }
 
  private:
   using Work = void (IngressHosts::*)(const http::Request&, http::Responder);

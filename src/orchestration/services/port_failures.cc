@@ -41,6 +41,9 @@ http::Response PortFailures::take(const http::Request& request) {
           failure["app"].as_string(),
           fmt::format("on {} requests to {} do not reach this app: {}", machine,
                       failure["address"].as_string(), failure["reason"].as_string()));
+      if (failure["firewall"].as_bool()) {
+        report.firewall = fmt::format("on {} {}", machine, failure["reason"].as_string());
+      }
       if (const std::string_view peer = failure["overlay_peer"].as_string(); !peer.empty()) {
         report.broken_paths.insert(fmt::format("from {} to {}", machine, peer.substr(0, 253)));
       }
@@ -69,6 +72,15 @@ std::vector<std::string> PortFailures::of(const std::string& app) const {
     shown.push_back(fmt::format("{} more addresses are not open", texts.size() - shown_max));
   }
   return shown;
+}
+
+std::string PortFailures::firewall_failure() const {
+  for (const auto& [reporter, report] : reports_) {
+    if (report.expires > lane_.now() && !report.firewall.empty()) {
+      return report.firewall;
+    }
+  }
+  return "";
 }
 
 std::string PortFailures::overlay_failure() const {

@@ -25,12 +25,15 @@ class PortFailures {
   std::vector<std::string> of(const std::string& app) const;
   // Between which machines the overlay fails, in words; empty if it works.
   std::string overlay_failure() const;
+  // Likewise, of one machine whose firewall blocks its containers.
+  std::string firewall_failure() const;
 
  private:
   struct Report {
     Instant expires;
     std::multimap<std::string, std::string> by_app;
     std::set<std::string> broken_paths = {};  // of the overlay: "from A to B"
+    std::string firewall = {};
   };
   http::Response take(const http::Request& request);
 

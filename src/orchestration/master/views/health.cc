@@ -125,6 +125,7 @@ std::string schedulers_away(const Picture& picture) {
 std::size_t check_apps(const AppHealth& health, Problems& problems) {
   problems.add("SchedulerUnresponsive", health.trouble);
   problems.add("OverlayBroken", health.overlay_failure);
+  problems.add("PortBlocked", health.firewall_failure);
   std::size_t progressing = 0;
   std::size_t unhealthy = 0;
   for (const AppHealth::App& app : health.apps) {
@@ -157,6 +158,7 @@ AppHealth app_health_from(const Result<Bytes>& response) {
   }
   health.is_known = true;
   health.overlay_failure = (*page)["overlay"].as_string();
+  health.firewall_failure = (*page)["firewall"].as_string();
   for (const json::Value& app : (*page)["apps"].items()) {
     const auto member = [&app](const char* name) { return std::string(app[name].as_string()); };
     health.apps.push_back({member("id"), member("state"), member("reason"), member("message")});

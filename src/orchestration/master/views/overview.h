@@ -34,6 +34,7 @@ struct AppHealth {
   std::vector<App> apps;  // those that are neither Healthy nor Stopped
   std::string trouble;    // why the scheduler could not be asked
   std::string overlay_failure = {};
+  std::string firewall_failure = {};
 };
 
 // All that is shown, as it was at a moment. Nothing in it changes: any Lane may render it.

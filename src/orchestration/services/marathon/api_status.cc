@@ -55,8 +55,10 @@ void Api::app_health(const http::Request& request, http::Responder responder) {
                                                   {"message", status["message"]}}));
     };
     const std::string overlay = exposure_ == nullptr ? "" : exposure_->overlay_failure();
+    const std::string firewall = exposure_ == nullptr ? "" : exposure_->firewall_failure();
     const std::string tail =
-        overlay.empty() ? "]}" : "],\"overlay\":" + json::to_string(overlay) + "}";
+        "]" + (overlay.empty() ? "" : ",\"overlay\":" + json::to_string(overlay)) +
+        (firewall.empty() ? "" : ",\"firewall\":" + json::to_string(firewall)) + "}";
     answer_in_turns({"{\"apps\":[", ",", tail, std::move(text_of)}, http::json_response(200, ""),
                     std::move(*to));
   });

@@ -27,6 +27,7 @@ class ExposureRules {
   virtual std::vector<std::string> obstacles(const core::App& app) const = 0;
   // Where the container overlay is broken; empty if nowhere.
   virtual std::string overlay_failure() const = 0;
+  virtual std::string firewall_failure() const = 0;
 };
 
 }  // namespace synod::services

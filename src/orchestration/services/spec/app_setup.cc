@@ -370,11 +370,14 @@ void fill_port_bindings(const core::App& app, const InstanceFacts& instance,
   for (std::size_t i = 0; i < app.ports.size() && i < instance.host_ports.size(); ++i) {
     const core::Port& port = app.ports[i];
     const bool is_published = core::holds_published(port, app);
+    // Compose opens a port at all addresses, also if it chooses the number.
+    const bool is_open = !port.published && port.host_ip.empty() && app.bridged &&
+                         app.labels.contains("compose.project");
     for (const std::string_view protocol : {"tcp", "udp"}) {
-      if ((is_published || !port.host_ip.empty()) &&
+      if ((is_published || is_open || !port.host_ip.empty()) &&
           port.protocol.find(protocol) != std::string::npos) {
-        setup->ports.push_back(
-            {instance.host_ports[i], protocol == "udp", port.host_ip, is_published});
+        setup->ports.push_back({instance.host_ports[i], protocol == "udp",
+                                is_open ? "0.0.0.0" : port.host_ip, is_published});
       }
     }
   }
