@@ -3,7 +3,10 @@
 import contextlib
 import glob
 import os
+import pathlib
+import socket
 import subprocess
+import threading
 from typing import Self
 
 from cluster import wait_for
@@ -53,6 +56,23 @@ def enter_machine(kept: str) -> None:
         run('ip', *line.split())
 
 
+def deny_other_names() -> None:
+    """Gives the machine a name server that knows no name, so that no lookup waits for a timeout."""
+    server = socket.socket(type=socket.SOCK_DGRAM)
+    server.bind(('192.0.2.1', 53))
+    settings = pathlib.Path('/run/resolv.conf')
+    settings.write_text('nameserver 192.0.2.1\n')
+    run('mount', '--bind', str(settings), '/etc/resolv.conf')
+
+    def answer() -> None:
+        while True:
+            query, client = server.recvfrom(512)
+            with contextlib.suppress(OSError):
+                server.sendto(query[:2] + b'\x81\x83' + query[4:], client)
+
+    threading.Thread(target=answer, daemon=True).start()
+
+
 def image_files(scratch: str) -> dict[str, str]:
     """BusyBox and Debian's nginx."""
     files = {
@@ -72,6 +92,7 @@ class Dockerd:
 
     def __enter__(self) -> Self:
         flags = [f'--data-root={self.root}', f'--cgroup-parent=/{CGROUP}', '--exec-opt=native.cgroupdriver=cgroupfs']
+        flags.append('--default-address-pool=base=172.20.0.0/16,size=26')
         with open(self.log, 'ab') as log:
             self.daemon = subprocess.Popen(['/usr/sbin/dockerd', *flags], stdout=log, stderr=log)
         try:

@@ -6,6 +6,7 @@ What Docker did is kept in FOLDER/played, so a second run of a seed costs only S
 
 import argparse
 import contextlib
+import ctypes
 import hashlib
 import json
 import multiprocessing
@@ -19,62 +20,87 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE / '../../test/system'))
 from cluster import Cluster  # noqa: E402
 from compose_rig import Hub, busybox_files, image_of  # noqa: E402
-from day import Engine  # noqa: E402
-from docker_machine import Dockerd, enter_machine  # noqa: E402
+from docker_machine import Dockerd, deny_other_names, enter_machine  # noqa: E402
+from machines import sandbox  # noqa: E402
+from machines.rig import Rig  # noqa: E402
+from machines.software import Software  # noqa: E402
 from oracle import documented  # noqa: E402
 from sequences.differences import INTENDED, Difference, first_unlisted  # noqa: E402
-from sequences.player import MAIN, Player  # noqa: E402
-from sequences.scripts import Step, generate, simpler  # noqa: E402
+from sequences.engines import Docker, Engine, Synod  # noqa: E402
+from sequences.player import MAIN, PROBE, Seen, play_together  # noqa: E402
+from sequences.scripts import TEAM_SEEDS, Step, generate, simpler  # noqa: E402
+from sequences.team import Team  # noqa: E402
+
+PR_SET_CHILD_SUBREAPER = 36
+BATCH = 20  # scripts that share their reboots
 
 
-def serve(kept: str, is_docker: bool, pipe: Connection) -> None:
-    enter_machine(kept)
+def box(scratch: str) -> object:
+    files = {'/bin/': '0:0:755', **busybox_files(scratch), '/image/': '70:70:700'}
+    return image_of(files, Cmd=['sh', '-c', MAIN], Volumes={'/image': {}})
+
+
+def serve_on_rig(options: argparse.Namespace, pipe: Connection) -> None:
+    def play(rig: Rig, _: object) -> None:
+        engine = Team(rig, box('/run'))
+        while scripts := pipe.recv():
+            pipe.send(play_together(engine, scripts, options.jobs))
+
+    sandbox.with_software(options, lambda software: sandbox.play(software, play))
+
+
+def serve(name: str, options: argparse.Namespace, pipe: Connection) -> None:
+    if name == 'rig':
+        serve_on_rig(options, pipe)
+        return
+    enter_machine(options.folder)
+    deny_other_names()
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1)
     with contextlib.ExitStack() as stack:
         hub = stack.enter_context(contextlib.closing(Hub()))
-        files = {'/bin/': '0:0:755', **busybox_files(hub.directory), '/bin/tar': 'link:sh', '/image/': '70:70:700'}
-        hub.push('box', image_of(files, Cmd=['sh', '-c', MAIN], Volumes={'/image': {}}))
-        variables = {'IMAGE': f'{hub.registry.host}/library/box'}
-        if is_docker:
-            daemon = stack.enter_context(Dockerd(hub.directory))
-            engine = Engine([f'{kept}/bin/docker-compose'], f'{hub.directory}/work', variables, daemon.restart)
+        hub.push('box', box(hub.directory))
+        place = f'{hub.directory}/work', f'{hub.registry.host}/library/box'
+        engine: Engine
+        if name == 'docker':
+            engine = Docker(stack.enter_context(Dockerd(hub.directory)), f'{options.folder}/bin/docker-compose', *place)
         else:
-            cluster = stack.enter_context(Cluster(os.environ['SYNOD'], coordinators=1, masters=1, agents=1, services=1))
-
-            def restart() -> None:
-                cluster.run('down')
-                cluster.up()
-
-            variables['SYNOD_DIR'] = cluster.directory
-            engine = Engine([cluster.synod, 'compose'], f'{hub.directory}/work', variables, restart)
-        while steps := pipe.recv():
-            pipe.send(Player(engine).play(steps))
+            cluster = Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1)
+            engine = Synod(stack.enter_context(cluster), *place)
+        while scripts := pipe.recv():
+            pipe.send(play_together(engine, scripts, options.jobs))
 
 
 class Engines:
-    def __init__(self, kept: str) -> None:
-        self.played = pathlib.Path(kept, 'played')
-        self.played.mkdir(exist_ok=True)
-        self.pipes = []
-        for is_docker in True, False:
-            ours, theirs = multiprocessing.Pipe()
-            multiprocessing.get_context('spawn').Process(target=serve, args=(kept, is_docker, theirs)).start()
-            theirs.close()
-            self.pipes.append(ours)
+    """Each starts when it is first needed."""
+
+    def __init__(self, options: argparse.Namespace) -> None:
+        self.options = options
+        self.pipes: dict[str, Connection] = {}
 
     def close(self) -> None:
-        for pipe in self.pipes:
+        for pipe in self.pipes.values():
             with contextlib.suppress(OSError):
                 pipe.send(None)
 
-    def compare(self, steps: list[Step]) -> tuple[int, Difference | None]:
-        docker, synod = self.pipes
-        what = json.dumps(steps) + (HERE / 'sequences/player.py').read_text()
-        record = self.played / hashlib.sha256(what.encode()).hexdigest()
-        synod.send(steps)
-        if not record.exists():
-            docker.send(steps)
-            record.write_text(json.dumps(docker.recv()))
-        return first_unlisted(steps, json.loads(record.read_text()), synod.recv())
+    def record(self, name: str, steps: list[Step]) -> pathlib.Path:
+        digest = hashlib.sha256(json.dumps([steps, MAIN, PROBE]).encode()).hexdigest()
+        return pathlib.Path(self.options.folder, 'played', name, digest)
+
+    def play(self, name: str, scripts: list[list[Step]]) -> list[list[Seen]]:
+        reuses = name == 'docker' or self.options.resume
+        if new := [steps for steps in scripts if not (reuses and self.record(name, steps).exists())]:
+            if name not in self.pipes:
+                self.pipes[name], theirs = multiprocessing.Pipe()
+                multiprocessing.get_context('spawn').Process(target=serve, args=(name, self.options, theirs)).start()
+                theirs.close()
+            self.pipes[name].send(new)
+            for steps, history in zip(new, self.pipes[name].recv(), strict=True):
+                self.record(name, steps).parent.mkdir(parents=True, exist_ok=True)
+                self.record(name, steps).write_text(json.dumps(history))
+        return [json.loads(self.record(name, steps).read_text()) for steps in scripts]
+
+    def compare(self, scripts: list[list[Step]]) -> list[tuple[int, Difference | None]]:
+        return list(map(first_unlisted, scripts, self.play('docker', scripts), self.play(self.options.on, scripts)))
 
     def shrink(self, found: Difference, tries: int) -> Difference:
         position = 0
@@ -82,7 +108,7 @@ class Engines:
             candidates = simpler(found.steps)
             if position >= len(candidates):
                 break
-            other = self.compare(candidates[position])[1]
+            other = self.compare([candidates[position]])[0][1]
             if other and other.aspect == found.aspect:
                 found = other
             else:
@@ -105,16 +131,28 @@ def main() -> int:
     parser.add_argument('--count', type=int, default=10)
     parser.add_argument('--steps', type=int, default=15)
     parser.add_argument('--shrink', type=int, default=25, help='how many simpler scripts to try for a difference')
+    parser.add_argument('--jobs', type=int, default=4, help='scripts at once')
+    parser.add_argument('--on', choices=('synod', 'rig', 'docker'), default='synod',
+                        help="rig: every tenth seed, as a team's user; docker: only record")
+    parser.add_argument('--resume', action='store_true', help="keep what is recorded of Synod's half too")
+    Software.add_flags(parser)
+    parser.set_defaults(synod=os.environ['SYNOD'])
     options = parser.parse_args()
-    failed = 0
-    with contextlib.closing(Engines(options.folder)) as engines:
-        for seed in range(options.seed, options.seed + options.count):
-            agreed, found = engines.compare(generate(seed, options.steps))
-            print(f'seed {seed}: {agreed} steps agree' + (', then WRONG' if found else ''), flush=True)
-            if found:
-                failed += 1
-                report(engines.shrink(found, options.shrink))
-    print(f'{options.count - failed} of {options.count} sequences show no unlisted difference')
+    every = TEAM_SEEDS if options.on == 'rig' else 1
+    seeds = [seed for seed in range(options.seed, options.seed + options.count) if seed % every == 0]
+    alike = [[seed for seed in seeds[i:i + 2 * BATCH] if seed % 2 == odd]
+             for i in range(0, len(seeds), 2 * BATCH) for odd in (0, 1)]
+    failed = compared = 0
+    with contextlib.closing(Engines(options)) as engines:
+        for batch in alike:
+            outcomes = engines.compare([generate(seed, options.steps) for seed in batch])
+            for seed, (agreed, found) in zip(batch, outcomes, strict=True):
+                print(f'seed {seed}: {agreed} steps agree' + (', then WRONG' if found else ''), flush=True)
+                compared += agreed
+                if found:
+                    failed += 1
+                    report(engines.shrink(found, options.shrink))
+    print(f'{len(seeds) - failed} of {len(seeds)} sequences show no unlisted difference; {compared} steps agree')
     if missing := set(INTENDED) - documented():
         print(f'the manual does not list {sorted(missing)}')
     return 1 if failed or missing else 0

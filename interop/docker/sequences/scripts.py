@@ -7,6 +7,8 @@ from typing import Any, NamedTuple
 Services = dict[str, dict[str, Any]]
 PROJECTS = ('my_app', 'my-app')
 NAMES = ('a', 'b', 'c')
+FAULTS = ('power cut', 'clean')
+TEAM_SEEDS = 10  # a multiple of this has no bind mounts, which a team's user cannot have
 CHOICES: dict[str, list[Any]] = {
     'restart': ['no', 'always', 'unless-stopped', 'unless-stopped', None],
     'volumes': [None, ['/anonymous'], ['data:/named'], ['./bind:/bind'], ['data:/named', '/anonymous']],
@@ -16,12 +18,14 @@ CHOICES: dict[str, list[Any]] = {
     'secrets': [None, None, ['secret']],
     'networks': [None, None, ['back'], ['default', 'back']],
     'environment': [None, {'V': '1'}, {'V': '2'}],
+    'ports': [None, None, None, ['80']],
 }
 # The first service is never left out, so others may depend on it.
 OF_LATER: dict[str, list[Any]] = {
     'depends_on': [None, ['a']],
     'profiles': [None, None, None, ['extra']],
     'links': [None, None, None, ['a:alias']],
+    'ports': [None, None, ['80'], ['FIXED:80']],  # the player chooses the number
 }
 COMMANDS = (
     *['up -d'] * 6,
@@ -80,9 +84,13 @@ def generate(seed: int, length: int) -> list[Step]:
         elif luck < 0.31:
             steps.append(Step(project, 'crash', service))
         elif luck < 0.33:
-            steps.append(Step(project, 'reboot'))
+            steps.append(Step(project, 'reboot', FAULTS[seed % 2]))
         else:
             steps.append(Step(project, 'compose', dice.choice(COMMANDS).replace('@', service)))
+    for step in steps:
+        for one in step.detail.values() if step.action == 'file' and seed % TEAM_SEEDS == 0 else ():
+            if one.get('volumes') == ['./bind:/bind']:
+                del one['volumes']
     return steps[:length]
 
 
