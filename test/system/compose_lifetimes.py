@@ -100,7 +100,9 @@ def copies_keep_owners_and_reach_stopped_services(d):
     compose('stop')
     compose('cp', '-a', 'a:/data/.', 'out')
     expect('the backup', (out.stat().st_uid, (out / '.rows').read_text()), (7, 'rows'))
-    expect_in(compose('cp', 'dump', 'a:/data/../tmp', code=1), 'only its named volumes')
+    compose('cp', 'dump', 'a:/own')
+    compose('start')
+    expect('its own files', inside(compose, 'a', 'cat /own/.rows'), ['rows'])
     compose('down', '-v')
 
 
@@ -133,8 +135,8 @@ def addresses_are_the_real_ones(d):
     expect_in(compose('up', '-d'), 'every other address')
     expect('a fixed port', compose('port', 'b', '80'), '0.0.0.0:8093\n')
     address = compose('port', 'a', '80').strip()
-    expect_in(address, '127.0.0.1:')
-    wait_for('the chosen port', lambda: fetch(f'http://{address}') == 'a')
+    expect_in(address, '0.0.0.0:')
+    wait_for('the chosen port', lambda: fetch(f'http://127.0.0.9:{address[8:]}') == 'a')
     wait_for('SERVICE.NETWORK', lambda: inside(compose, 'a', 'wget -qO- b.net_default') == ['b'])
     expect('the volume', inside(compose, 'a', 'stat -fc %T /m; stat -c %u /m'), ['tmpfs', '9'])
     expect_in(compose('scale', 'a=2', code=1), 'cannot share a tmpfs volume')
@@ -173,7 +175,7 @@ def main():
         return SKIPPED
     hub = Hub()
     try:
-        files = {'/bin/sh': f'file:{shutil.which("busybox")}', '/bin/tar': 'link:sh'}
+        files = {'/bin/sh': f'file:{shutil.which("busybox")}'}
         hub.push('box', image_of(files, Cmd=['sh', '-c', MAIN]))
         with Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):

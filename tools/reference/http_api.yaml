@@ -26,9 +26,18 @@ ports: {master: 5050, scheduler: 8080, agent: 5051, coordinator: 8081}
 # A master forwards every request below these paths to the leading app scheduler.
 forwarded: [/v2, /v1/jobs, /v0/scheduled-jobs, /synod/v1/services, /synod/v1/plan, /synod/v1/jobs, /synod/v1/quotas,
             /synod/v1/endpoints, /synod/v1/calls, /synod/v1/deployments, /synod/v1/health, /synod/v1/ensembles,
-            /synod/v1/stored-volumes, /synod/v1/volume-operations, /synod/v1/applies]
+            /synod/v1/stored-volumes, /synod/v1/volume-operations, /synod/v1/applies, /synod/v1/projects]
 
 schemas:
+  ProjectOperation:
+    id!: string
+    state!: running|succeeded|failed
+    step!: string
+    object!: string Of that step.
+    deployment!: string Empty until it has begun.
+    notes!: [string]
+    failure!: string
+    rejection: any The `status` and `body` with which the deployment was rejected.
   Error:
     message: string What went wrong. Some routes call it `error`.
     error: string
@@ -274,6 +283,19 @@ groups:
       GET /synod/v1/applies/{id}:
         {at: {scheduler: read}, does: Get an apply, note: '`?step=N` leaves out the other steps.', gives: {200: Apply}}
       DELETE /synod/v1/applies/{id}: {at: {scheduler: change}, does: Cancel an apply, gives: {200: Apply}}
+      GET /synod/v1/projects:
+        at: {scheduler: see}
+        does: List the records of Compose projects
+        note: '`?like=NAME` gives those whose names make the same IDs.'
+        gives: {200: {projects!: [object]}}
+      POST /synod/v1/projects/operations:
+        at: {scheduler: change}
+        does: Begin an `up` or `down` of a Compose project
+        body: {name!: string, group!: string, deploy: [object], spans: boolean, remove: [string], secrets: [string],
+               external: [string], prune: boolean, volumes: [string], anonymous_of: [string]}
+        gives: {201: ProjectOperation}
+      GET /synod/v1/projects/operations/{id}: {at: {scheduler: read}, does: Get it, gives: {200: ProjectOperation}}
+      DELETE /synod/v1/projects/operations/{id}: {at: {scheduler: change}, does: Cancel it, gives: {200: ProjectOperation}}
       POST /synod/v1/prune/apps:
         at: {scheduler: read}
         does: Delete the apps and pods that have left a set of files
@@ -473,7 +495,7 @@ groups:
         query: [restart, adopt, release]
         note: 'Adopting, and every change of an adopted ensemble, needs `own` on `/`. `synod ensemble adopt` prepares the coordinators, and sends `login`, `super_digest`, `coordinators` and `definition` as JSON.'
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
-      GET /synod/v1/stored-volumes: {at: {scheduler: read}, does: List volumes with their owners, query: [app]}
+      GET /synod/v1/stored-volumes: {at: {scheduler: read}, does: List volumes with their owners, query: [app, sizes]}
       DELETE /synod/v1/stored-volumes:
         at: {scheduler: change}
         does: Delete a volume that no instance has

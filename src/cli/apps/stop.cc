@@ -94,6 +94,7 @@ int for_each_app(const std::vector<std::string>& arguments, const std::string& c
 }  // namespace
 
 bool has_had_instances(const Json& app) { return instances_before(app) != 0; }
+std::int64_t instances_to_start(const Json& app) { return instances_before(app); }
 
 int stop_app(Session& session, const Target& target, const ChangeOptions& change,
              const std::string& name, const Json& app) {

@@ -7,8 +7,8 @@ Repetition::Repetition(const http::Request& request)
       starts_run_(method_ != "GET" && request.target.starts_with("/v1/jobs/") &&
                   request.target.ends_with("/runs")),
       is_idempotent_(method_ != "POST" || request.target == "/synod/v1/volume-operations") {
-  for (const char* route :
-       {"/v2/", "/v0/", "/synod/v1/applies", "/synod/v1/plan", "/synod/v1/prune"}) {
+  for (const char* route : {"/v2/", "/v0/", "/synod/v1/applies", "/synod/v1/plan",
+                            "/synod/v1/prune", "/synod/v1/projects"}) {
     is_idempotent_ = is_idempotent_ || request.target.starts_with(route);
   }
 }

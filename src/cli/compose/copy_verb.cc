@@ -1,6 +1,5 @@
-// `synod compose cp`. The archive is made and unpacked by the container's own `tar`, so that no
-// link in the container can lead to the machine's files. A stopped service's volumes are reached
-// from a one-off container.
+// `synod compose cp`. The archive is made and unpacked inside the container, so that no link there
+// can lead to the machine's files. A stopped container's files are reached from a one-off.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -8,11 +7,16 @@
 #include <filesystem>
 #include <fstream>
 
+#include "cli/apps/stop.h"
+#include "cli/client/services_client.h"
 #include "cli/compose/container_io.h"
+#include "cli/compose/operation.h"
+#include "cli/compose/survey.h"
 #include "cli/nodes/join_start.h"
 #include "cli/tasks/exec.h"
-#include "orchestration/compose/scalars.h"
-#include "orchestration/compose/service.h"
+#include "orchestration/compose/deployed/containers.h"
+#include "orchestration/containerizer/session.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {
@@ -72,24 +76,8 @@ Result<std::vector<std::string>> entries_of(const std::string& directory) {
   return session.machine().disk().list(directory);
 }
 
-bool is_in_shared_mount(const compose::Project& project, const CopyEnd& end) {
-  const std::string path = compose::absolute_in("/", end.path);
-  bool is_within = false;
-  for (const compose::Node& mount :
-       compose::mounts_of(project, project.model["services"][end.service])) {
-    const std::string target = compose::absolute_in("/", mount["target"].text);
-    const bool is_shared = !mount["source"].text.empty() && mount["type"].text != "tmpfs";
-    if (!is_shared && (compose::is_within(target, path) || compose::is_within(path, target))) {
-      return false;
-    }
-    is_within = is_within || compose::is_within(target, path);
-  }
-  return is_within;
-}
-
 class Copier {
  public:
-  // `task` "": the service of `call` is stopped.
   Copier(ComposeCall call, std::string task, bool keeps_owners)
       : call_(std::move(call)), task_(std::move(task)), keeps_owners_(keeps_owners) {}
 
@@ -98,19 +86,22 @@ class Copier {
     if (scratch_.path().empty()) {
       return machine::last_error("make a temporary directory");
     }
-    for (const char* user : {"0:0", ""}) {
-      user_ = user;
-      if (succeeds({"tar", "-cf", "/dev/null", "/dev/null"})) {
-        return {};
+    for (const char* tar : {containerizer::tar_command, "tar"}) {  // an agent of 0.6.0 lends none
+      for (const char* user : {"0:0", ""}) {
+        tar_ = tar;
+        user_ = user;
+        if (has_directory("/")) {
+          return {};
+        }
       }
     }
     return Error{ErrorCode::unsupported,
-                 "cp needs `tar` in the container, and the permission for exec"};
+                 "cp needs the permission for exec, and `tar` on the agent or in the container"};
   }
 
   Status copy_out(const CopyEnd& from, const std::string& to) {
     const std::vector<std::string> pack = {
-        "tar", "-cf", "-", "-C", from.directory(), "./" + from.name()};
+        tar_, "-cf", "-", "-C", from.directory(), "./" + from.name()};
     if (to == "-") {
       return in_container(pack, STDOUT_FILENO, false);
     }
@@ -130,9 +121,9 @@ class Copier {
 
   Status copy_in(const CopyEnd& from, const CopyEnd& to) {
     if (from.path == "-") {
-      return in_container({"tar", "-xf", "-", "-C", to.path}, STDIN_FILENO, true);
+      return in_container({tar_, "-xf", "-", "-C", to.path}, STDIN_FILENO, true);
     }
-    const bool is_directory = succeeds({"sh", "-c", R"(test -d "$0")", to.path});
+    const bool is_directory = has_directory(to.path);
     if (std::error_code ignored; !is_directory && to.path.ends_with('/') &&
                                  !std::filesystem::is_directory(from.path, ignored)) {
       return Error{ErrorCode::not_found, "the container has no directory " + to.path};
@@ -163,7 +154,7 @@ class Copier {
     }
     SYNOD_TRY(run_here(pack));
     const machine::Descriptor file(::open(archive().c_str(), O_RDONLY | O_CLOEXEC));
-    return in_container({"tar", "-xf", "-", "-C", is_directory ? to.path : to.directory()},
+    return in_container({tar_, "-xf", "-", "-C", is_directory ? to.path : to.directory()},
                         file.get(), true);
   }
 
@@ -179,19 +170,16 @@ class Copier {
   std::string archive() const { return scratch_.path() + "/archive.tar"; }
 
   Result<int> execute(const std::vector<std::string>& command, bool has_input) const {
-    if (task_.empty()) {
-      return run_tool({call_.cluster, call_.project, command}, user_, has_input);
-    }
     Session session;
     SYNOD_TRY_ASSIGN(const Target target, find_target(session, call_.cluster));
     return exec_in(session, target, task_, {command, has_input, false, {}, user_});
   }
 
-  bool succeeds(const std::vector<std::string>& command) const {
+  bool has_directory(const std::string& path) const {
     const machine::Descriptor nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
     const Redirection output(STDOUT_FILENO, nowhere.get());
     const Redirection errors(STDERR_FILENO, nowhere.get());
-    return execute(command, false).value_or(1) == 0;
+    return execute({tar_, "-cf", "/dev/null", "-C", path, "/dev/null"}, false).value_or(1) == 0;
   }
 
   Status in_container(const std::vector<std::string>& command, int file, bool is_input) {
@@ -205,6 +193,7 @@ class Copier {
   const bool keeps_owners_;
   const ScratchDirectory scratch_;
   std::string user_;
+  std::string tar_;
 };
 
 class CopyVerb final : public ComposeVerb {
@@ -222,33 +211,78 @@ class CopyVerb final : public ComposeVerb {
     }
     ComposeCall of_service = call;
     of_service.project.services = {from.service + to.service};
-    SYNOD_TRY_ASSIGN(auto tasks, find_tasks(of_service, to.service.empty() ? from : to));
-    tasks.resize(to.service.empty() || from.path == "-" ? 1 : tasks.size());
-    for (const std::string& task : tasks) {
-      Copier copier(of_service, task, keeps_owners_);
-      SYNOD_TRY(copier.prepare());
-      SYNOD_TRY(to.service.empty() ? copier.copy_out(from, to.path) : copier.copy_in(from, to));
+    const Status copied = copy(of_service, from, to);
+    if (!stand_ins_.remove.empty()) {
+      Session session;
+      SYNOD_TRY_ASSIGN(const Target target, find_target(session, call.cluster));
+      SYNOD_TRY(ProjectOperation(session, target, {}, true).run(stand_ins_));
     }
+    SYNOD_TRY(copied);
     return exit_success;
   }
 
  private:
-  Result<std::vector<std::string>> find_tasks(const ComposeCall& call, const CopyEnd& end) const {
-    Session session;
-    SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
-    auto tasks = running_containers(session, project, end.service, index_);
-    if (tasks.ok() || tasks.error().code != ErrorCode::not_found || index_ > 1 ||
-        project.chosen({end.service}).empty()) {
-      return tasks;
+  Status copy(const ComposeCall& call, const CopyEnd& from, const CopyEnd& to) {
+    const bool is_one = to.service.empty() || from.path == "-";
+    SYNOD_TRY_ASSIGN(auto tasks, find_tasks(call, is_one));
+    tasks.resize(is_one ? 1 : tasks.size());
+    for (const std::string& task : tasks) {
+      Copier copier(call, task, keeps_owners_);
+      SYNOD_TRY(copier.prepare());
+      SYNOD_TRY(to.service.empty() ? copier.copy_out(from, to.path) : copier.copy_in(from, to));
     }
-    if (!is_in_shared_mount(project.open.project, end)) {
-      return Error{
-          ErrorCode::unsupported,
-          tasks.error().message + ", so only its named volumes and bind mounts can be reached"};
-    }
-    return std::vector<std::string>{""};
+    return {};
   }
 
+  Result<std::vector<std::string>> find_tasks(const ComposeCall& call, bool is_one) {
+    Session session;
+    SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
+    const auto services = project.chosen(call.project.services);
+    auto running = running_containers(session, project, call.project.services[0], index_);
+    if (running.ok() || running.error().code != ErrorCode::not_found || services.empty() ||
+        compose::layer_of(services[0].definition).empty() ||
+        !ask_scheduler(session, project.target, "GET", "/synod/v1/projects").ok()) {
+      return running;
+    }
+    SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, project.target, services[0].app));
+    SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session, project.target));
+    const std::int64_t count =
+        app["instances"].as_int() != 0 ? app["instances"].as_int() : instances_to_start(app);
+    stand_ins_.project = {project.open.group, project.open.project.name};
+    projects::Request request{.project = stand_ins_.project, .spans = project.open.spans};
+    std::vector<std::string> tasks;
+    for (auto n = std::max<std::int64_t>(index_, 1);
+         n <= count && (tasks.empty() || (!is_one && index_ == 0)); ++n) {
+      request.deploy.push_back(compose::stand_in_for(services[0].definition, n,
+                                                     last_agent(view, app, n),
+                                                     std::to_string(session.lane().wall().millis)));
+      tasks.push_back(
+          stand_ins_.remove.emplace(std::as_const(request.deploy.back())["id"].as_string())
+              .first->substr(1) +
+          ".1");
+    }
+    ProjectOperation operation(session, project.target);
+    SYNOD_TRY(tasks.empty() ? running.error() : operation.run(request));
+    const Redirection progress(STDOUT_FILENO, STDERR_FILENO);
+    const auto exit = follow_deployment(session, project.target, {"compose", {}, call.cluster},
+                                        std::string(operation.view()["deployment"].as_string()));
+    return exit == exit_success ? Result<std::vector<std::string>>(tasks) : running;
+  }
+
+  static std::optional<compose::Pin> last_agent(const ClusterView& view, const json::Value& app,
+                                                std::int64_t number) {
+    for (const json::Value& instance : app["tasks"].items()) {
+      for (const json::Value& agent : view.json["agents"].items()) {
+        if (instance["name"].as_string().ends_with("." + std::to_string(number)) &&
+            agent["id"] == instance["agent_id"]) {
+          return pin_of(agent);
+        }
+      }
+    }
+    return std::nullopt;
+  }
+
+  projects::Request stand_ins_;  // their removal
   std::int64_t index_ = 0;
   bool keeps_owners_ = false;
 };

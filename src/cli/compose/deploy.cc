@@ -10,6 +10,7 @@
 #include "cli/client/services_client.h"
 #include "cli/compose/builder.h"
 #include "cli/compose/limits_advice.h"
+#include "cli/compose/operation.h"
 #include "cli/compose/preflight.h"
 #include "cli/compose/project_secrets.h"
 #include "cli/compose/project_volumes.h"
@@ -18,6 +19,8 @@
 #include "orchestration/compose/deployed/containers.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
+#include "orchestration/controllers/projects/core/networks.h"
+#include "orchestration/controllers/projects/core/removal.h"
 #include "server/config/port_ranges.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
@@ -84,9 +87,8 @@ class Deployer {
 
   // Finds out where the project would run, and with what.
   Status locate() {
-    SYNOD_TRY(identify_project(session_, target_, &open_));
+    SYNOD_TRY_ASSIGN(survey_, survey_cluster(session_, target_, &open_));
     site_ = open_.site();
-    SYNOD_TRY_ASSIGN(survey_, survey_cluster(session_, target_, open_));
     site_.former_volumes = compose::name_volumes(&open_.project, open_.group, survey_.volumes,
                                                  compose::Unowned::adopt);
     SYNOD_TRY_ASSIGN(site_.placement, compose::place(open_.project, site_.is_stack, survey_.facts));
@@ -126,7 +128,7 @@ class Deployer {
     }
     SYNOD_TRY(check_agents_are_root(session_, target_));
     SYNOD_TRY(check_absent_volumes(survey_, translation_));
-    SYNOD_TRY(check_ownership(open_, survey_, translation_));
+    SYNOD_TRY(projects::check_ownership(request(), survey_.apps));
     SYNOD_TRY(check_published_ports(session_, open_, survey_, site_, translation_));
     auto planned = ask_for_plan(session_, target_, specs_for_plan(), true);
     if (!planned.ok()) {
@@ -154,7 +156,7 @@ class Deployer {
   }
 
   // The id of the deployment.
-  Result<std::string> submit(Duration limit) {
+  Result<std::string> submit(ProjectOperation& operation) {
     for (const compose::Node* service : built_services()) {
       SYNOD_TRY(provide_image(*service));
     }
@@ -168,26 +170,15 @@ class Deployer {
       site_.reruns[service] = site_.reruns[service] % INT32_MAX + 1;
     }
     SYNOD_TRY(store_secrets());
-    if (open_.flags.removes_orphans) {
-      SYNOD_TRY(delete_apps(session_, target_, orphans(), limit, as_json_));
+    const Status begun = operation.run(request());
+    if (const Json& rejection = operation.view()["rejection"]; !rejection.is_null()) {
+      const auto response = http::json_response(static_cast<int>(rejection["status"].as_int()),
+                                                json::to_string(rejection["body"]));
+      return open_.for_others({code_of_rejection(response),
+                               rejection_of_list(response, specs_of(open_, translation_))});
     }
-    Json apps = Json::array();
-    for (const compose::ServiceApp& one : translation_.apps) {
-      apps.push(one.app);
-    }
-    http::Request request;
-    request.method = "PUT";
-    request.target = "/v2/apps?force=true&partialUpdate=false";
-    request.headers.set("content-type", "application/json");
-    request.body = json::to_string(apps);
-    SYNOD_TRY_ASSIGN(const http::Response response,
-                     call_services(session_, target_, std::move(request)));
-    if (response.status / 100 != 2) {
-      return open_.for_others(
-          {response.status / 100 == 4 ? ErrorCode::invalid_argument : ErrorCode::internal,
-           rejection_of_list(response, specs_of(open_, translation_))});
-    }
-    return std::string(response.headers.get("marathon-deployment-id"));
+    SYNOD_TRY(begun);
+    return std::string(operation.view()["deployment"].as_string());
   }
 
   // Whether an image has a HEALTHCHECK is known only once an agent has run it.
@@ -247,9 +238,8 @@ class Deployer {
       say(fmt::format("{} is published at {}:{}{}{}", port.service, address_of(port),
                       run.from(port.port), port.protocol == "udp" ? "/udp" : "",
                       port.is_on_all_nodes && site_.placement.spans ? ", and on every other node"
-                      : !port.is_on_all_nodes && port.address.empty()
-                          ? ", and at every other address of its machine"
-                          : ""));
+                      : port.address.empty() ? ", and at every other address of its machine"
+                                             : ""));
     }
   }
 
@@ -368,18 +358,38 @@ class Deployer {
     return specs;
   }
 
-  Json::Array orphans() const { return find_orphans(session_, target_, open_, survey_.apps); }
+  projects::Names orphans() const { return find_orphans(session_, target_, open_, survey_.apps); }
+
+  projects::Request request() const {
+    projects::Request asked{.project = {open_.group, open_.project.name},
+                            .spans = site_.placement.spans,
+                            .remove = open_.flags.removes_orphans ? orphans() : projects::Names(),
+                            .external = projects::secrets_in(open_.project, open_.group, true),
+                            .prunes = open_.flags.removes_orphans};
+    for (const compose::ServiceApp& one : translation_.apps) {
+      asked.deploy.push_back(one.app);
+    }
+    for (const auto& [path, value] : translation_.secrets) {
+      asked.secrets.insert(path);
+    }
+    return asked;
+  }
 
   void announce() const {
     std::vector<std::string> warnings = warnings_of(open_, translation_);
     warnings.insert(warnings.end(), survey_.warnings.begin(), survey_.warnings.end());
+    for (std::string& warning : projects::ambiguous_networks(request(), survey_.apps)) {
+      warnings.push_back(std::move(warning));
+    }
     if (!site_.isolates_networks && open_.project.model["networks"].children.size() > 1) {
       warnings.emplace_back(
           "networks separate the names of services, but not their traffic; --isolate-networks "
           "changes that");
     }
-    for (const Json& app : open_.flags.removes_orphans ? Json::Array() : orphans()) {
-      if (app["labels"][compose::oneoff_label].as_string() != "held") {
+    const projects::Names kept = open_.flags.removes_orphans ? projects::Names() : orphans();
+    for (const Json& app : survey_.apps) {
+      if (kept.contains(std::string(app["id"].as_string())) &&
+          app["labels"][compose::oneoff_label].as_string() != "held") {
         warnings.push_back(fmt::format("{} has no service in the file; --remove-orphans deletes it",
                                        app["id"].as_string()));
       }
@@ -401,6 +411,10 @@ class Deployer {
   }
 
   Status store_secrets() {
+    if (!new_secrets_.empty()) {  // they have an owner before they exist
+      SYNOD_TRY(ProjectOperation(session_, target_)
+                    .run({.project = {open_.group, open_.project.name}, .secrets = new_secrets_}));
+    }
     for (const auto& [path, value] : translation_.secrets) {
       if (new_secrets_.contains(path) || changed_secrets_.contains(path)) {
         SYNOD_TRY_ASSIGN(site_.secret_revisions[path],
@@ -448,7 +462,8 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
     const int exit = fail(options.command, pulled.error());
     return session.interrupted() ? exit_interrupted : exit;
   }
-  const auto id = deployer.submit(options.limit);
+  ProjectOperation operation(session, target, options.limit, options.as_json());
+  const auto id = deployer.submit(operation);
   if (!id.ok()) {
     return fail(options.command, id.error());
   }
@@ -465,6 +480,10 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
                 "synod ps");
   }
   if (*exit == exit_success) {
+    if (const Status pruned = open.flags.removes_orphans ? operation.follow(true) : Status();
+        !pruned.ok()) {
+      fmt::print(stderr, " warning: unused secrets may remain: {}\n", pruned.error().message);
+    }
     deployer.finish();
     if (const Status checked = deployer.check_awaited_health(); !checked.ok()) {
       static_cast<void>(fail(options.command, checked.error()));

@@ -81,22 +81,6 @@ Status check_absent_volumes(const Survey& survey, const compose::Translation& tr
   return {};
 }
 
-Status check_ownership(const OpenProject& open, const Survey& survey,
-                       const compose::Translation& translation) {
-  for (const json::Value& app : survey.apps) {
-    const auto has_its_id = [&app](const compose::ServiceApp& one) {
-      return one.app["id"] == app["id"];
-    };
-    if (!is_of_project(app, open) && std::ranges::any_of(translation.apps, has_its_id)) {
-      return Error{ErrorCode::already_exists,
-                   fmt::format("the app {} is not of this project; delete it, or give another "
-                               "--project-name or --group",
-                               app["id"].as_string())};
-    }
-  }
-  return {};
-}
-
 Status check_published_ports(Session& session, const OpenProject& open, const Survey& survey,
                              const compose::Site& site, const compose::Translation& translation) {
   for (const compose::PublishedPort& port : translation.ports) {

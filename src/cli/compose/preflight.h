@@ -5,10 +5,6 @@
 
 namespace synod::cli {
 
-// No app of the project would replace one that is not the project's.
-Status check_ownership(const OpenProject& open, const Survey& survey,
-                       const compose::Translation& translation);
-
 // No new app would start on an empty volume, while its data is on an agent that is away.
 Status check_absent_volumes(const Survey& survey, const compose::Translation& translation);
 

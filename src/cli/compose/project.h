@@ -50,6 +50,7 @@ struct OpenProject {
   compose::Project project;
   std::string group;        // "/shop"
   std::string why_a_stack;  // "": it is none
+  bool spans = false;       // as it is deployed
 
   compose::Site site() const { return {group, !why_a_stack.empty()}; }
   // Without the values of variables.

@@ -10,7 +10,7 @@
 #include "cli/compose/container_io.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/machine_cluster.h"
-#include "cli/compose/remove.h"
+#include "cli/compose/operation.h"
 #include "cli/compose/survey.h"
 #include "cli/tasks/exec.h"
 #include "orchestration/compose/normalize.h"
@@ -38,12 +38,6 @@ class RunVerb final : public ComposeVerb {
     flags_ = &flags;
   }
 
-  void make_tool(const std::string& user, bool has_input) {
-    process_.user = user;
-    process_.interactive = has_input;
-    process_.no_terminal = no_dependencies_ = true;
-  }
-
   Result<int> run(const ComposeCall& call) override {
     if (call.project.services.empty() || (detaches_ && flags_->given().contains("rm"))) {
       return Error{ErrorCode::invalid_argument, "run needs a service, and takes --rm or --detach"};
@@ -69,15 +63,13 @@ class RunVerb final : public ComposeVerb {
     }
     Session session;  // the first one stays interrupted
     SYNOD_TRY_ASSIGN(const Target target, find_target(session, call.cluster));
-    SYNOD_TRY(delete_apps(session, target, {json::Value::object({{"id", app}})}, {}, true));
+    SYNOD_TRY(ProjectOperation(session, target, {}, true)
+                  .run({.project = {open.group, open.project.name}, .remove = {app}}));
     return exit;
   }
 
  private:
-  // A tool has no flags, and an empty one.
-  bool has_entrypoint() const {
-    return flags_ == nullptr || flags_->given().contains("entrypoint");
-  }
+  bool has_entrypoint() const { return flags_->given().contains("entrypoint"); }
 
   Result<OpenProject> with_copy(OpenProject open, const ComposeCall& call,
                                 const std::string& name) const {
@@ -197,12 +189,6 @@ class RunVerb final : public ComposeVerb {
 };
 
 }  // namespace
-
-Result<int> run_tool(const ComposeCall& call, const std::string& user, bool has_input) {
-  RunVerb verb;
-  verb.make_tool(user, has_input);
-  return verb.run(call);
-}
 
 std::unique_ptr<ComposeVerb> make_run_verb(std::string_view name) {
   return name == "run" ? std::make_unique<RunVerb>() : nullptr;

@@ -9,6 +9,7 @@
 #include "cli/compose/project_volumes.h"
 #include "orchestration/compose/deployed/identity.h"
 #include "orchestration/compose/scalars.h"
+#include "orchestration/controllers/projects/core/project.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -47,7 +48,18 @@ Result<ClusterView> view_after_recovery(Session& session, const Target& target) 
   }
 }
 
-// Asks each active agent through the master, which needs permissions on the whole cluster.
+// Of several copies of a volume, the newest counts.
+HeldVolumes list_with_ages(Session& session, const Target& target, const OpenProject& open) {
+  HeldVolumes volumes = list_held_volumes(session, target);
+  std::set<std::string> names;
+  const bool has_copies = std::ranges::any_of(volumes.held, [&](const compose::HeldVolume& one) {
+    return one.owner.find(':') == std::string::npos && !names.insert(one.name).second;
+  });
+  return has_copies && !open.project.model["volumes"].children.empty()
+             ? list_held_volumes(session, target, true)
+             : volumes;
+}
+
 void ask_agents(Session& session, const Target& target, const OpenProject& open,
                 const ClusterView& view, Survey* survey) {
   std::set<std::string> machines;
@@ -62,8 +74,9 @@ void ask_agents(Session& session, const Target& target, const OpenProject& open,
         return !survey->facts.deployed.contains(one.key) &&
                one["labels"][compose::oneoff_label].is_null();
       });
-  const HeldVolumes volumes =
-      has_volumes || has_new ? list_held_volumes(session, target) : HeldVolumes();
+  const HeldVolumes volumes = has_volumes || has_new || machines.size() > 1
+                                  ? list_with_ages(session, target, open)
+                                  : HeldVolumes();
   survey->volumes.held = volumes.held;
   survey->volumes.is_complete = !has_volumes || volumes.is_complete;
   for (const compose::HeldVolume& volume : volumes.absent) {
@@ -80,6 +93,10 @@ void ask_agents(Session& session, const Target& target, const OpenProject& open,
     warnings.insert("data from before a `synod down -f` may not be found: " +
                     volumes.listed.error().message);
   }
+  const bool is_new = survey->facts.deployed.empty() &&
+                      std::ranges::none_of(volumes.held, [&](const compose::HeldVolume& one) {
+                        return one.owner.starts_with(open.group + ":");
+                      });
   for (std::size_t i = 0; i < survey->facts.agents.size(); ++i) {
     compose::Agent& agent = survey->facts.agents[i];
     const Json& row = view.json["agents"].items()[i];
@@ -89,7 +106,12 @@ void ask_agents(Session& session, const Target& target, const OpenProject& open,
     if (state != "active" && state != "draining" && state != "deactivated") {
       continue;
     }
-    if (machines.size() > 1 && !agent.has_overlay) {
+    if (!volumes.overlays.empty()) {
+      // Up to 0.6.0 a team's project stayed on one machine, which now has its files.
+      const bool may_span = volumes.sees_all || open.spans || is_new;
+      agent.is_active = agent.is_active && volumes.overlays.contains(id);
+      agent.has_overlay |= may_span && agent.is_active && volumes.overlays.at(id);
+    } else if (machines.size() > 1 && !agent.has_overlay) {
       const auto about = ask_master(session, target, "/synod/v1/agents/" + id + "/synod/v1/agent");
       agent.has_overlay = about.ok() && (*about)["overlay"].as_bool();
       if (!about.ok()) {
@@ -155,32 +177,40 @@ Result<Json::Array> list_apps(Session& session, const Target& target) {
 }
 
 bool is_of_project(const Json& app, const OpenProject& open) {
-  return compose::directory_of(std::string(app["id"].as_string())) == open.group &&
-         app["labels"][compose::project_label].as_string() == open.project.name;
+  return projects::key_of(app) == projects::Key{open.group, open.project.name};
 }
 
-Status identify_project(Session& session, const Target& target, OpenProject* open) {
-  SYNOD_TRY_ASSIGN(Json::Array apps, list_apps(session, target));
-  if (open->flags.group.empty()) {
-    const std::string& name = open->project.name;
-    const auto deployed = compose::deployed_group(name, apps);
-    open->group = deployed
-                      ? *deployed
-                      : compose::free_group(name, {apps, list_held_volumes(session, target).held});
+Result<Json::Array> identify_project(Session& session, const Target& target, OpenProject* open) {
+  SYNOD_TRY_ASSIGN(Json::Array all, list_apps(session, target));
+  const std::string& name = open->project.name;
+  const auto stored = ask_scheduler(session, target, "GET",
+                                    "/synod/v1/projects?like=" + http::percent_encode(name));
+  if (!stored.ok() && stored.error().code != ErrorCode::not_found) {
+    return stored.error();
   }
-  std::erase_if(apps, [open](const Json& app) { return !is_of_project(app, *open); });
+  projects::Projects known;
+  for (const Json& row : stored.ok() ? (*stored)["projects"].items() : Json::Array()) {
+    known.insert(projects::project_from(row));
+  }
+  projects::adopt(all, &known);
+  open->group = open->flags.group.empty() ? projects::group_for(known, name) : open->group;
+  open->spans = known[{open->group, name}].spans;
+  Json::Array apps;
+  std::ranges::copy_if(all, std::back_inserter(apps),
+                       [open](const Json& app) { return is_of_project(app, *open); });
   // Becoming a stack replaces all containers, and costs their files.
   const bool infers_stack =
       apps.empty() ? !open->flags.is_compose_verb : std::ranges::any_of(apps, compose::is_of_stack);
   if (!infers_stack && !open->flags.is_stack) {
     open->why_a_stack.clear();
   }
-  return {};
+  return all;
 }
 
-Result<Survey> survey_cluster(Session& session, const Target& target, const OpenProject& open) {
+Result<Survey> survey_cluster(Session& session, const Target& target, OpenProject* project) {
   Survey survey;
-  SYNOD_TRY_ASSIGN(survey.apps, list_apps(session, target));
+  SYNOD_TRY_ASSIGN(survey.apps, identify_project(session, target, project));
+  const OpenProject& open = *project;
   survey.volumes.apps = survey.apps;
   for (const Json& app : survey.apps) {
     if (!is_of_project(app, open)) {

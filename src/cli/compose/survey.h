@@ -29,12 +29,14 @@ struct Survey {
   std::vector<std::string> warnings;
 };
 
-Result<Survey> survey_cluster(Session& session, const Target& target, const OpenProject& open);
+// Identifies the project first.
+Result<Survey> survey_cluster(Session& session, const Target& target, OpenProject* project);
 
 // Fails if every agent says that it is not root. One that cannot be asked counts as root.
 Status check_agents_are_root(Session& session, const Target& target);
 
-// Settles the project's group, and whether it is a stack, by what the cluster has of it.
-Status identify_project(Session& session, const Target& target, OpenProject* open);
+// Settles the project's group, and whether it is a stack, by its record. Returns list_apps().
+Result<json::Value::Array> identify_project(Session& session, const Target& target,
+                                            OpenProject* open);
 
 }  // namespace synod::cli

@@ -8,6 +8,7 @@
 #include "cli/compose/containers/exit_watch.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/machine_cluster.h"
+#include "cli/compose/operation.h"
 #include "cli/compose/remove.h"
 #include "cli/compose/survey.h"
 #include "orchestration/compose/scalars.h"
@@ -234,9 +235,9 @@ class UpVerb final : public ComposeVerb {
     }
     if (open.flags.removes_orphans) {
       SYNOD_TRY_ASSIGN(const auto apps, list_apps(session, project.target));
-      SYNOD_TRY(delete_apps(session, project.target,
-                            find_orphans(session, project.target, project.open, apps),
-                            options.limit, false));
+      SYNOD_TRY(ProjectOperation(session, project.target, options.limit)
+                    .run({.project = {project.open.group, open.project.name},
+                          .remove = find_orphans(session, project.target, project.open, apps)}));
     }
     for (const DeployedService& one : project.chosen(call.project.services)) {
       choices.services.erase(one.service);

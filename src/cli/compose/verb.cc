@@ -4,10 +4,9 @@
 
 #include <algorithm>
 
-#include "cli/compose/remove.h"
 #include "cli/compose/survey.h"
-#include "orchestration/compose/deployed/identity.h"
 #include "orchestration/compose/scalars.h"
+#include "orchestration/controllers/projects/core/operation.h"
 
 namespace synod::cli {
 namespace {
@@ -67,7 +66,7 @@ std::vector<DeployedService> in_start_order(json::Value::Array apps) {
   }
   std::vector<DeployedService> services;
   while (!apps.empty()) {
-    for (const std::string& name : take_unneeded(&apps)) {
+    for (const std::string& name : projects::take_unneeded(&apps)) {
       const json::Value& app = by_name[name];
       services.push_back(
           {std::string(app["labels"][compose::service_label].as_string()), name, app});
@@ -119,11 +118,7 @@ Result<DeployedProject> find_deployed_project(Session& session, const ComposeCal
   DeployedProject found;
   SYNOD_TRY_ASSIGN(found.open, open_project_or_name(call.project));
   SYNOD_TRY_ASSIGN(found.target, find_target(session, call.cluster));
-  SYNOD_TRY_ASSIGN(json::Value::Array apps, list_apps(session, found.target));
-  if (call.project.group.empty()) {
-    found.open.group =
-        compose::deployed_group(found.open.project.name, apps).value_or(found.open.group);
-  }
+  SYNOD_TRY_ASSIGN(json::Value::Array apps, identify_project(session, found.target, &found.open));
   std::erase_if(apps, [&](const json::Value& app) { return !is_of_project(app, found.open); });
   found.services = in_start_order(std::move(apps));
   for (const std::string& name : call.project.services) {

@@ -42,9 +42,6 @@ std::unique_ptr<ComposeVerb> make_small_verb(std::string_view name);  // contain
 Result<int> stop_services(const ComposeCall& call, std::int64_t grace_seconds = -1);
 void add_grace_flag(Flags& flags, std::int64_t* seconds);
 
-// As `run --rm --no-deps -T --entrypoint ""`. Precondition: there is no Session.
-Result<int> run_tool(const ComposeCall& call, const std::string& user, bool has_input);
-
 // Without --file, that of the working directory or of one above it. Checks the named services.
 Result<OpenProject> open_called_project(const ComposeCall& call);
 

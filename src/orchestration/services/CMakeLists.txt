@@ -1,5 +1,6 @@
 synod_folder(services LINKS synod_base synod_names synod_names_core synod_names_ads synod_names_calls synod_services_core synod_services_forecast synod_services_jobs synod_controllers_ensembles synod_zkclient synod_services_spec
   synod_services_records synod_services_explain synod_services_marathon synod_services_metronome synod_controllers_apply synod_controllers_volumes
   synod_translate synod_election synod_http synod_rights synod_access synod_mesos synod_mesosclient synod_json synod_ports
+  synod_controllers_projects
   TEST_LINKS synod_machine)
 target_sources(synod_services PRIVATE images/image_keeper.cc)

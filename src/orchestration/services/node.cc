@@ -4,6 +4,8 @@
 
 #include "coordination/election/address.h"
 #include "orchestration/controllers/apply/routes.h"
+#include "orchestration/controllers/projects/routes.h"
+#include "orchestration/controllers/projects/secret_removal.h"
 #include "orchestration/operations/listing.h"
 #include "orchestration/services/beyond.h"
 #include "orchestration/services/core/names.h"
@@ -157,7 +159,7 @@ void Node::add_routes() {
   rebalancing_.serve(router_);
   volume_api_.serve(router_);
   operations::serve_listing(router_, [this] { return leader_status(); },
-                            {&volumes_, &ensembles_, &applies_});
+                            {&volumes_, &ensembles_, &applies_, &projects_});
   losses_.serve(router_, doors_.voucher());
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
@@ -170,6 +172,9 @@ void Node::add_routes() {
   });
   applies::serve_applies(
       router_, [this] { return leader_status(); }, applies_, lane_, store_trouble_);
+  projects::serve_projects(
+      router_, [this] { return leader_status(); }, projects_, lane_, store_trouble_);
+  projects::serve_secret_removal(apply_router_, core_, jobs_.core(), rights_);
 }
 
 void Node::serve_apply_step(http::Request request, http::Responder responder) {
@@ -328,7 +333,7 @@ std::string Node::why_not_yet(const http::Request& request) const {
       of_files || path.starts_with("/synod/v1/applies") || path.starts_with("/v0/") ||
       path.starts_with("/v1/jobs") || path.starts_with("/v1/queue") ||
       path.starts_with("/synod/v1/deployments") || path.starts_with("/synod/v1/ensembles") ||
-      path.starts_with("/synod/v1/volume-operations") ||
+      path.starts_with("/synod/v1/volume-operations") || path.starts_with("/synod/v1/projects") ||
       (path.starts_with("/v2/") && path != "/v2/info" && path != "/v2/leader");
   if (!needs_leader) {
     return "";
@@ -461,6 +466,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
       options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);
   volumes_.lead(*store_, content.volume_operations);
   applies_.lead(*store_, content.applies);
+  projects_.lead(*store_, content.projects);
   calls_.lead();
   images_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,

@@ -21,6 +21,7 @@
 #include "coordination/election/sentinel.h"
 #include "orchestration/controllers/apply/controller.h"
 #include "orchestration/controllers/ensembles/ensemble_api.h"
+#include "orchestration/controllers/projects/controller.h"
 #include "orchestration/controllers/volumes/api.h"
 #include "orchestration/operations/znode_store.h"
 #include "orchestration/rights/api.h"
@@ -188,6 +189,8 @@ class Node : public election::ElectionHandler {
   http::Router apply_router_{nullptr};  // the same routes, for a caller who is known already
   applies::ApplyController applies_{operations_, core_,
                                     std::bind_front(&Node::serve_apply_step, this)};
+  projects::ProjectController projects_{operations_, core_,
+                                        std::bind_front(&Node::serve_apply_step, this)};
   std::unique_ptr<http::Server> server_;
   std::unique_ptr<election::Election> election_;
   std::unique_ptr<election::SentinelKeeper> sentinel_;

@@ -143,6 +143,29 @@ void fill_command(const core::App& app, const core::TaskLaunch& launch, const st
   }
 }
 
+void name_its_files(const core::App& app, const core::TaskLaunch& launch, v1::TaskInfo* task) {
+  const bool may_overlap = !core::replaces_in_turn(app);
+  // A canary runs beside its predecessor, whatever that has.
+  bool keeps_files = !app.labels.contains("compose.oneoff") && (!may_overlap || app.canary.empty());
+  std::string owner = app.name;
+  std::string place = std::to_string(core::place_of(launch.index));
+  // `compose cp` reaches a stopped container from the app "shop/web.2.cp-ID". The name says which,
+  // since only who may change the whole group can choose it.
+  if (const std::size_t mark = owner.rfind(".cp-");
+      !keeps_files && mark != std::string::npos && owner.find('/', mark) == std::string::npos) {
+    const std::size_t dot = owner.find_last_not_of("0123456789", mark - 1);
+    keeps_files = dot != std::string::npos && owner[dot] == '.';
+    place = owner.substr(dot + 1, mark - dot - 1);
+    owner.resize(keeps_files ? dot : owner.size());
+  }
+  // Under another name it has other anonymous volumes.
+  if (const auto renewed = app.labels.find("compose.renewed"); renewed != app.labels.end()) {
+    place += "-r" + std::to_string(std::strtoull(renewed->second.c_str(), nullptr, 10));
+  }
+  mesos::add_volume_labels("/" + owner, keeps_files ? core::as_word(owner) + "." + place : "",
+                           may_overlap, task);
+}
+
 void pin_image(const core::Image& image, v1::ContainerInfo* container) {
   if (image.digest.empty()) {
     return;
@@ -254,18 +277,7 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
     add_labels(app.labels, task->mutable_labels());
   }
   if (app.labels.contains("compose.project")) {
-    const bool may_overlap = !core::replaces_in_turn(app);
-    // A canary runs beside its predecessor, whatever that has.
-    const bool keeps_files =
-        !app.labels.contains("compose.oneoff") && (!may_overlap || app.canary.empty());
-    // Under another name it has other anonymous volumes.
-    const auto renewed = app.labels.find("compose.renewed");
-    const std::string instance =
-        core::as_word(app.name) + "." + std::to_string(core::place_of(launch.index)) +
-        (renewed == app.labels.end()
-             ? ""
-             : "-r" + std::to_string(std::strtoull(renewed->second.c_str(), nullptr, 10)));
-    mesos::add_volume_labels("/" + app.name, keeps_files ? instance : "", may_overlap, task);
+    name_its_files(app, launch, task);
   }
   if (!app.keeps_all_output && !app.labels.contains(translate::output_label)) {
     add_labels({{translate::output_label, translate::output_as_usual}}, task->mutable_labels());

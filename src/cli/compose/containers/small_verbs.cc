@@ -5,7 +5,7 @@
 
 #include "cli/client/waiting.h"
 #include "cli/compose/containers/exit_watch.h"
-#include "cli/compose/project_volumes.h"
+#include "cli/compose/operation.h"
 #include "cli/compose/remove.h"
 #include "server/config/commands.h"
 
@@ -33,24 +33,16 @@ class RemoveVerb final : public ComposeVerb {
       }
     }
     Session session;
-    SYNOD_TRY_ASSIGN(DeployedProject project, find_deployed_project(session, call));
-    json::Value::Array apps;
-    std::set<std::string> ids;
+    SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
+    projects::Request request{{project.open.group, project.open.project.name}};
     for (const DeployedService& one : project.chosen(names)) {
       if (!stops_ && !has_ended(session, project.target, one.definition)) {
         return Error{ErrorCode::busy, one.service + " was started meanwhile; nothing was removed"};
       }
-      apps.push_back(one.definition);
-      ids.insert(one.app.substr(one.app.rfind('/') + 1));
+      request.remove.insert("/" + one.app);
     }
-    project.open.project.model.erase("volumes");
-    if (removes_volumes_) {
-      SYNOD_TRY(check_volume_removal(session, project.target, project.open, apps, apps, ids));
-    }
-    SYNOD_TRY(delete_apps(session, project.target, apps, {}, false));
-    if (removes_volumes_) {
-      SYNOD_TRY(remove_volumes(session, project.target, project.open, apps, ids));
-    }
+    request.anonymous_of = removes_volumes_ ? request.remove : projects::Names();
+    SYNOD_TRY(ProjectOperation(session, project.target).run(request));
     return exit_success;
   }
 

@@ -82,6 +82,12 @@ void add_container_identity(Draft* draft) {
       draft->labels.set(once_label, "true");
     }
     key = key_of(own_definition(*draft));
+    // For the Docker socket.
+    for (const std::string field : {"container_name", "image"}) {
+      if (!draft->service[field].text.empty()) {
+        draft->labels.set("compose." + field, draft->service[field].text);
+      }
+    }
   }
   draft->parameter("label", std::string(layer_prefix) + key);
 }
@@ -94,6 +100,46 @@ std::string layer_of(const Json& app) {
     }
   }
   return "";
+}
+
+Json stand_in_for(const Json& app, std::int64_t number, const std::optional<Pin>& agent,
+                  const std::string& unique) {
+  Json copy =
+      Json::object({{"id", fmt::format("{}.{}.cp-{}", app["id"].as_string(), number, unique)},
+                    {"portDefinitions", Json::array()},
+                    {"taskKillGracePeriodSeconds", 0},
+                    {"upgradeStrategy", Json::object({{"order", "stop-first"}})},
+                    {"restart", Json::object({{"policy", "never"}, {"runToCompletion", false}})}});
+  for (const char* field : {"args", "user", "env", "cpus", "mem", "resourceLimits", "constraints",
+                            "files", "secrets"}) {
+    if (!app[field].is_null()) {
+      copy.set(field, app[field]);
+    }
+  }
+  if (agent) {
+    copy.set("constraints",
+             Json::array().push(Json::array().push(agent->field).push("IS").push(agent->value)));
+  }
+  Json labels =
+      Json::object({{project_label, app["labels"][project_label]},
+                    {oneoff_label, "held"},
+                    {service_label,
+                     fmt::format("{}-run-{}", app["labels"][service_label].as_string(), unique)}});
+  if (const Json* renewed = app["labels"].find(renewed_label)) {
+    labels.set(renewed_label, *renewed);
+  }
+  Json::Array parameters = app["container"]["docker"]["parameters"].items();
+  std::erase_if(parameters, [](const Json& one) {
+    const std::string_view key = one["key"].as_string();
+    return key == "tty" || key == "internal" || key == "network" || key == "sysctl";
+  });
+  parameters.push_back(Json::object({{"key", "hold"}, {"value", "true"}}));
+  parameters.push_back(Json::object({{"key", "network"}, {"value", "none"}}));
+  const Json docker = Json(app["container"]["docker"]).set("parameters", parameters);
+  return copy.set("labels", labels)
+      .set("container", Json::object({{"type", "DOCKER"},
+                                      {"docker", docker},
+                                      {"volumes", app["container"]["volumes"].items()}}));
 }
 
 // Their names are like "shop_db.1-r1766738400000.anonymous.data-5f3a1c22".

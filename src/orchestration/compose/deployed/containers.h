@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "orchestration/compose/placement.h"
 #include "orchestration/compose/volume_names.h"
 
 namespace synod::compose {
@@ -19,6 +20,11 @@ void add_container_identity(Draft* draft);
 
 // Of an app of /v2/apps; "" if its containers keep no files.
 std::string layer_of(const json::Value& app);
+
+// A held one-off with the files and volumes of the app's stopped container `number`, which has run
+// on `agent`. `unique` becomes a part of its ID.
+json::Value stand_in_for(const json::Value& app, std::int64_t number,
+                         const std::optional<Pin>& agent, const std::string& unique);
 
 // The `renewed_label` of the newest anonymous volumes of `owner`, "/shop:db"; 0: it had none.
 std::int64_t last_renewal(const std::vector<HeldVolume>& held, const std::string& owner);

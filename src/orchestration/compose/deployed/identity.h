@@ -3,7 +3,6 @@
 // Source  docs/decisions/2961-compose-projects-keep-their-data.md.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,12 +13,6 @@ namespace synod::compose {
 // "my_app" and "my-app" both have the default group /my-app. The later one gets this group below
 // it, which is in the same namespace.
 std::string second_group_of(const std::string& project);
-
-// Of those two groups, the one where the project has apps. `apps` are those of /v2/apps.
-std::optional<std::string> deployed_group(const std::string& project,
-                                          const json::Value::Array& apps);
-// For a project without apps: where its volumes are, or else where no namesake has apps or data.
-std::string free_group(const std::string& project, const VolumeFacts& facts);
 
 // Whether the app was translated as a service of a stack, by any release.
 bool is_of_stack(const json::Value& app);

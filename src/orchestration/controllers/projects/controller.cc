@@ -58,6 +58,19 @@ bool has_services(const services::core::Core& core, const Key& key) {
   return false;
 }
 
+// A leader of 0.6.0 ignores the operation, and may have served the project since.
+bool is_outdated(const ProjectController::Entry& entry, const services::core::Core& core,
+                 std::int64_t now_ms) {
+  constexpr Duration resumed_within = Duration::seconds(3600);
+  const auto is_newer = [&](const std::string& id) {
+    const auto app = core.apps().find(id.substr(1));
+    return app != core.apps().end() && !app->second.removed &&
+           app->second.app.configured_ms > entry.changed_ms;
+  };
+  return Duration::millis(now_ms - entry.changed_ms) > resumed_within ||
+         std::ranges::any_of(entry.operation.request.remove, is_newer);
+}
+
 }  // namespace
 
 http::Request http_request_of(Call call) {
@@ -110,6 +123,11 @@ void ProjectController::lead(operations::Store& store, const std::map<std::strin
     ids.push_back(id);
   }
   runner_.lead(store, ids);
+  for (const auto& [id, entry] : operations_) {
+    if (!entry.operation.steps.empty() && is_outdated(entry, core_, lane_.wall().millis)) {
+      cancel(id, "the project may have changed under another leader; repeat the command");
+    }
+  }
 }
 
 const ProjectController::Entry* ProjectController::find(const std::string& id) const {

@@ -55,6 +55,7 @@ struct StoreContent {
   std::map<std::string, std::string> host_owners;  // by host: a folder or an app
   std::optional<bool> rebalances;                  // by itself
   Bytes volume_operations;                         // text to this folder
+  std::map<std::string, Bytes> projects;           // by znode: text to this folder
   std::map<std::string, Bytes> applies;            // by znode: text to this folder
 };
 

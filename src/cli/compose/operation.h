@@ -1,0 +1,37 @@
+// Submits an `up` or `down` to the app scheduler, and displays it. A scheduler of 0.6.0 stores
+// none, so then its steps are taken here.
+#pragma once
+
+#include "orchestration/controllers/projects/core/operation.h"
+#include "server/session/session.h"
+
+namespace synod::cli {
+
+class ProjectOperation {
+ public:
+  // `limit` zero: however long. Ctrl-C cancels the operation; the limit does not.
+  ProjectOperation(Session& session, const Target& target, Duration limit = {},
+                   bool is_quiet = false)
+      : session_(session), target_(target), limit_(limit), is_quiet_(is_quiet) {}
+
+  // Until it has ended, or its deployment has begun.
+  Status run(const projects::Request& request);
+  Status follow(bool past_deployment);
+  const json::Value& view() const { return view_; }
+
+ private:
+  Result<http::Response> call(projects::Call call);
+  Result<http::Response> remove_secret(const std::string& path);
+  Status take(const Result<http::Response>& response);
+  Status advance_here(projects::Operation& operation);
+
+  Session& session_;
+  const Target& target_;
+  Duration limit_;
+  bool is_quiet_;
+  json::Value view_;
+  std::size_t printed_ = 0;
+  std::optional<projects::Operation> local_;
+};
+
+}  // namespace synod::cli

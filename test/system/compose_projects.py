@@ -1,0 +1,168 @@
+#!/usr/bin/python3
+"""A Compose project is a record that owns its secrets and volumes, and its `up` and `down` are stored operations.
+
+    compose_projects.py --synod PROGRAM [--only NAME,...]
+
+Needs root; 77 without, or where images cannot be run.
+"""
+import hashlib
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+
+from cluster import Cluster, wait_for, why_no_images
+from compose_daily import Day
+from compose_data import inside, project
+from compose_lifetimes import BOX, MAIN, running
+from compose_rig import Hub, expect, fetch, image_of
+from images import SKIPPED, enter_network
+from reported import parse_options, run_checks
+
+FILES = {'/bin/sh': f'file:{shutil.which("busybox")}'}
+SECOND_ADDRESS = '192.0.2.77'
+
+
+def records(d, name):
+    return json.loads(fetch(f'http://{d.c.addresses("services")[0]}/synod/v1/projects?like={name}'))['projects']
+
+
+def a_renamed_secret_goes_with_its_project(d):
+    def with_secret(name):
+        d.hub.write('key', {'file': 'word'})
+        return project(d, 'key', {'a': {**BOX, 'secrets': [name]}}, secrets={name: {'file': 'file'}})
+
+    def stored():
+        return [name for name in ('/key/one', '/key/two') if name in d.synod('secret', 'ls')]
+    with_secret('one')('up', '-d')
+    d.synod('apply', '--remove-orphans', with_secret('two').directory)
+    expect('after --remove-orphans', stored(), ['/key/two'])
+    with_secret('three')('down')
+    expect('after down', (stored(), records(d, 'key')), ([], []))
+
+
+def interrupted_down(d, name, number):
+    """While its first container is stopping."""
+    script = 'trap "touch /here/asked" TERM; touch /here/ready; until [ -e /here/go ]; do sleep 0.2; done'
+    web = running(script, volumes=['.:/here'], depends_on=['db'], stop_grace_period='1h')
+    compose = project(d, name, {'web': web, 'db': {**BOX, 'volumes': ['data:/data']}}, volumes={'data': {}})
+    here = pathlib.Path(compose.directory)
+    compose('up', '-d')
+    inside(compose, 'db', 'touch /data/row')
+    wait_for('its start', (here / 'ready').exists)
+    with subprocess.Popen([*compose.command, 'down', '-v'], cwd=here, env=compose.env) as process:
+        wait_for('SIGTERM', (here / 'asked').exists)
+        process.send_signal(number)
+    return compose, (here / 'go').touch
+
+
+def down_outlives_its_client_and_its_leader(d):
+    _, let_stop = interrupted_down(d, 'gone', signal.SIGKILL)
+    os.kill(d.c.of_role('services')[0]['pid'], signal.SIGKILL)
+    let_stop()
+    wait_for('the removal', lambda: not list(pathlib.Path(d.c.directory).glob('a?/volumes/gone_*')), 60, 0.3)
+    wait_for('the end of its record', lambda: records(d, 'gone') == [])
+
+
+def ctrl_c_cancels_down(d):
+    compose, let_stop = interrupted_down(d, 'undo', signal.SIGINT)
+    expect('operations', 'compose down' in fetch(f'http://{d.c.addresses("services")[0]}/synod/v1/operations'), False)
+    let_stop()
+    expect('its data', inside(compose, 'db', 'ls /data'), ['row'])
+    compose('down', '-v')
+
+
+def the_first_packet_is_filtered(d):
+    services = {'db': {**BOX, 'networks': ['back']}, 'other': BOX}
+    compose = project(d, 'wall', services, networks={'back': {}})
+    compose('up', '-d')
+    address = inside(compose, 'db', 'hostname -i')[0]
+    probe = f'trap exit TERM; echo "got=$$(timeout {{}} wget -qO- {address})"; sleep 999 & wait'
+    services |= {'friend': running(probe.format(60), networks=['back']), 'stranger': running(probe.format(2))}
+
+    def got(name):
+        return wait_for(name, lambda: [word for word in compose('logs', name).split() if 'got=' in word], 60, 0.3)
+    wait_for('its filter', lambda: address in subprocess.getoutput('nft list ruleset'), 30, 0.2)
+    planes = [pid for pid in d.c.processes_left() if ' dataplane' in subprocess.getoutput(f'ps -o args {pid}')]
+    os.kill(planes[0], signal.SIGSTOP)  # so it does not learn of the new ones
+    try:
+        project(d, 'wall', services, networks={'back': {}})('up', '-d')
+        expect('the stranger', got('stranger'), ['got='])
+    finally:
+        os.kill(planes[0], signal.SIGCONT)
+    expect('the friend', got('friend'), ['got=db'])
+    compose('down')
+
+
+def ports_are_open_at_all_addresses_or_reported(d):
+    compose = project(d, 'open', {'a': {**BOX, 'scale': 2, 'ports': ['8094:80']}})
+    compose('up', '-d')
+    wait_for('the port of replicas', lambda: fetch(f'http://{SECOND_ADDRESS}:8094') in ('a-1', 'a-2'), 30, 0.3)
+    subprocess.run(['nft', 'table inet mine { chain out { type filter hook forward priority 0; policy drop; }; }'],
+                   check=True)
+    try:
+        wait_for('the report', lambda: 'inet mine out' in d.c.run('status', check=False).stdout, 40, 1)
+    finally:
+        subprocess.run(['nft', 'delete table inet mine'], check=True)
+    compose('down')
+
+
+def oci_layers_in_a_docker_manifest_run(d):
+    image = image_of({**FILES, '/word': 'mixed'}, Cmd=['sh', '-c', MAIN])
+    manifest = {**json.loads(image.manifest), 'mediaType': 'application/vnd.docker.distribution.manifest.v2+json'}
+    manifest['config']['mediaType'] = 'application/vnd.docker.container.image.v1+json'
+    for layer in manifest['layers']:
+        layer['mediaType'] = 'application/vnd.oci.image.layer.v1.tar+gzip'
+    image.manifest = json.dumps(manifest).encode()
+    image.digest = 'sha256:' + hashlib.sha256(image.manifest).hexdigest()
+    d.hub.push('mixed', image)
+    compose = project(d, 'mixed', {'a': {'image': f'{d.hub.registry.host}/library/mixed'}})
+    compose('up', '-d')
+    expect('its file', inside(compose, 'a', 'cat /word'), ['mixed'])
+    compose('down')
+
+
+def dependencies_hold_after_a_reboot(d):
+    shared = {'volumes': ['.:/here'], 'restart': 'always'}
+    db = running(f'sleep 3; echo db >>/here/order; touch /dev/shm/ok; {MAIN}', **shared,
+                 healthcheck={'test': 'test -e /dev/shm/ok', 'interval': '1s', 'retries': 60})
+    web = running(f'echo web >>/here/order; {MAIN}', **shared, depends_on={'db': {'condition': 'service_healthy'}})
+    compose = project(d, 'boot', {'db': db, 'web': web})
+    order = pathlib.Path(compose.directory, 'order')
+    compose('up', '-d')
+    d.c.run('down')
+    d.c.up()
+    wait_for('both', lambda: len(order.read_text().split()) == 4, 90, 0.3)
+    expect('their order', order.read_text().split(), ['db', 'web'] * 2)
+
+
+def main():
+    options = parse_options()
+    enter_network()
+    if os.geteuid() != 0:
+        print('skipped: not root')
+        return SKIPPED
+    subprocess.run(['ip', '-batch', '-'], check=True, text=True, input=(
+        f'link add two type veth peer name end\naddr add {SECOND_ADDRESS}/32 dev two\n'
+        'link set two up\nlink set end up\n'))
+    hub = Hub()
+    try:
+        hub.push('box', image_of(FILES, Cmd=['sh', '-c', MAIN]))
+        with Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
+            if why_not := why_no_images(cluster.addresses('agent')):
+                print(f'skipped: {why_not}')
+                return SKIPPED
+            run_checks(options, Day(cluster, hub), a_renamed_secret_goes_with_its_project, ctrl_c_cancels_down,
+                       down_outlives_its_client_and_its_leader, the_first_packet_is_filtered,
+                       ports_are_open_at_all_addresses_or_reported, oci_layers_in_a_docker_manifest_run,
+                       dependencies_hold_after_a_reboot)
+    finally:
+        hub.close()
+    return 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())
