@@ -55,6 +55,7 @@ BODIES = {
     'POST /synod/v1/plan/apps': [APP], 'PUT /synod/v1/apply/apps': [APP], 'POST /synod/v1/prune/apps': PRUNE,
     'POST /synod/v1/plan/jobs': [JOB], 'PUT /synod/v1/apply/jobs': JOB, 'POST /synod/v1/prune/jobs': PRUNE,
     'POST /synod/v1/applies': {'steps': [{'kind': 'app', 'objects': [APP]}]},
+    'POST /synod/v1/projects/operations': {'name': 'shop', 'group': '/shop'},
     'POST /synod/v1/plan/convert': {'yaml': 'id: web'},
     'POST /v2/pods': POD, 'POST /v1/jobs': {**JOB, 'id': 'shop.new'}, 'PUT /v1/jobs/{job}': JOB,
     'POST /v0/scheduled-jobs': {**JOB, 'id': 'shop.new'}, 'PUT /v0/scheduled-jobs/{job}': JOB,

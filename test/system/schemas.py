@@ -148,6 +148,10 @@ def call_app_routes(api):
     api.call('GET /synod/v1/applies')
     api.call('GET /synod/v1/applies/{id}', id=stored)
     api.call('DELETE /synod/v1/applies/{id}', id=stored)
+    down = api.call('POST /synod/v1/projects/operations', {'name': 'none', 'group': '/none'})['id']
+    api.call('GET /synod/v1/projects')
+    api.call('GET /synod/v1/projects/operations/{id}', id=down)
+    api.call('DELETE /synod/v1/projects/operations/{id}', id=down)
     api.call('POST /v2/apps', app)
     api.call('GET /v2/apps', query='?embed=apps.tasks&label=ingress')
     deployment = api.call('PUT /v2/apps/{id}', {'instances': 2}, '?force=true', id='tour/web')['deploymentId']
