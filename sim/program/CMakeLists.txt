@@ -25,6 +25,7 @@ if(SYNOD_TESTS)
     LINKS synod_sim_parts synod_sim_ensembles LONG "AppStatus.*" "Deployment.*" "LostMachine.*" "SlowCluster.*")
   if(NOT SYNOD_SANITIZE)
     synod_test(sim_forecast_test SOURCES forecast_test.cc LINKS synod_sim_parts synod_sim_placement LONG "Forecasts.*")
+    synod_test(sim_leases_test SOURCES leases_test.cc LINKS synod_sim_parts synod_sim_ensembles LONG "Leases.*")
   endif()
   synod_test(sim_names_test SOURCES many_agents_test.cc LINKS synod_sim synod_names LONG "ManyAgents.*")
   # Without optimization or under a sanitizer a seed takes ten times as long.

@@ -79,7 +79,7 @@ class Workloads : public testing::Test {
   }
   // Its tasks run on, unheard.
   void lose(const std::string& agent) {
-    away_.insert(agent);
+    away_[agent] = now_;
     for (const auto& [id, task] : std::map(tasks_)) {
       if (task.agent == agent) {
         report(id, "");
@@ -196,6 +196,7 @@ class Workloads : public testing::Test {
   std::map<std::string, std::size_t> most_;                  // tasks of each app at once
   std::size_t fewest_ = SIZE_MAX;                            // tasks of all apps at once
   std::string refusal_;
+  bool tells_lease_ages_ = false;  // which a master of 0.6.0 does not
 
  private:
   struct Task {
@@ -207,6 +208,10 @@ class Workloads : public testing::Test {
   };
 
   std::int64_t wall() const { return 1'000'000 + now_.millis(); }
+  std::optional<Duration> lease_age(const std::string& agent) const {
+    return tells_lease_ages_ && away_.contains(agent) ? std::optional(now_ - away_.at(agent))
+                                                      : std::nullopt;
+  }
   void offer() {
     Offers offers{now_, {}, wall()};
     for (const auto& [name, agent] : agents_) {
@@ -232,6 +237,7 @@ class Workloads : public testing::Test {
     if (away_.contains(task.agent)) {
       update.state = TaskState::lost;
       update.agent_gone = true;
+      update.lease_age = lease_age(task.agent);
     } else if (task.command != "sick") {
       update.healthy = true;
     }
@@ -261,7 +267,9 @@ class Workloads : public testing::Test {
       if (tasks_.contains(id)) {
         report(id, "");
       } else {
-        step(Update{now_, id, agent, TaskState::lost, "", "", "master"});
+        Update unknown{now_, id, agent, TaskState::lost, "", "", "master"};
+        unknown.lease_age = lease_age(agent);
+        step(unknown);
       }
     }
   }
@@ -285,7 +293,7 @@ class Workloads : public testing::Test {
   std::map<std::string, Record> records_;
   std::map<std::string, Plan> plans_;
   std::map<std::string, Task> tasks_;
-  std::set<std::string> away_;
+  std::map<std::string, Instant> away_;  // since when
   std::set<std::string> roles_;
   bool suppressed_ = false;
   int serial_ = 0;
