@@ -134,6 +134,25 @@ void add_health_check(Draft* draft) {
                                                                  : command_check(health, kills)));
 }
 
+void add_primary_check(Draft* draft) {
+  const Node& written = draft->service["x-primary-check"];
+  if (written.is_null() || is_disabled(written)) {
+    return;
+  }
+  const std::vector<Node>& test = written["test"].children;
+  if (test.size() < 2 || (test[0].text != "CMD" && test[0].text != "CMD-SHELL")) {
+    return draft->reject(written, "x-primary-check.test",
+                         "must be a command after CMD or CMD-SHELL");
+  }
+  Json check = command_check(written, false);
+  check.set("intervalSeconds", seconds_or(written["interval"], 1))
+      .set("timeoutSeconds", seconds_or(written["timeout"], 5))
+      .set("gracePeriodSeconds", seconds_or(written["start_period"], 0))
+      .set("maxConsecutiveFailures",
+           std::clamp<std::int64_t>(number_or(written["retries"], 1), 1, 10'000));
+  draft->app.set("primaryCheck", std::move(check));
+}
+
 void add_dependencies(Draft* draft) {
   Json dependencies = Json::array();
   for (const Node& other : draft->service["depends_on"].children) {
@@ -205,6 +224,7 @@ void add_updates(Draft* draft) {
 void add_lifecycle(Draft* draft) {
   add_restarts(draft);
   add_health_check(draft);
+  add_primary_check(draft);
   add_dependencies(draft);
   add_updates(draft);
   const Node& service = draft->service;

@@ -17,7 +17,7 @@ std::string pattern_of_child(const std::string& pattern, Form form, const Node& 
 }
 
 bool is_joined(const std::string& pattern, Form form) {
-  return form == Form::items || (form == Form::texts && !pattern.ends_with("healthcheck.test"));
+  return form == Form::items || (form == Form::texts && !pattern.ends_with("check.test"));
 }
 
 // Items with the same identity are one.

@@ -44,7 +44,9 @@ class Normalizer {
     if (!node->is_map()) {
       return fault(*node, path, "must be a map");
     }
-    std::erase_if(node->children, [](const Node& child) { return child.key.starts_with("x-"); });
+    std::erase_if(node->children, [&pattern](const Node& child) {
+      return child.key.starts_with("x-") && find_key(join_path(pattern, child.key)) == nullptr;
+    });
     for (Node& child : node->children) {
       const Key* key = child.key.find('.') == std::string::npos
                            ? find_key(join_path(pattern, child.key))

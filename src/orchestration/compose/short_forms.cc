@@ -173,7 +173,7 @@ Status expand_scalar(std::string_view pattern, Node* node, std::string* warning)
     *node = node_at(*node, Node::Kind::map);
     node->set("soft", value);
     node->set("hard", value);
-  } else if (pattern == "services.*.healthcheck.test" || pattern == "services.*.env_file") {
+  } else if (pattern.ends_with("check.test") || pattern == "services.*.env_file") {
     *node = node_at(*node, Node::Kind::list);
     if (pattern.ends_with("test")) {
       append(node, "CMD-SHELL");
