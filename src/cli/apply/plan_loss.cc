@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/client/protection.h"
 #include "cli/client/services_client.h"
 #include "platform/http/printable.h"
 
@@ -79,7 +80,8 @@ void print_app_loss(const json::Value& app) {
 Result<bool> plan_loss(const TargetOptions& options, const std::string& lost) {
   Session session;
   SYNOD_TRY_ASSIGN(const Target target, find_target(session, options));
-  SYNOD_TRY_ASSIGN(const json::Value loss, ask_about_loss(session, target, lost));
+  SYNOD_TRY_ASSIGN(const json::Value forecast, ask_about_loss(session, target, lost));
+  const json::Value loss = with_backup_ages(session, target, forecast);
   const bool is_restored = loss["restored"].as_bool();
   if (options.output == "json") {
     std::printf("%s\n", json::to_pretty_string(loss).c_str());
@@ -90,6 +92,11 @@ Result<bool> plan_loss(const TargetOptions& options, const std::string& lost) {
   print_control_plane(loss);
   for (const json::Value& app : loss["apps"].items()) {
     print_app_loss(app);
+    for (const json::Value& one : loss["stateful"].items()) {
+      if (one["app"] == app["app"]) {
+        print_loss_line(fmt::format("  protection: {}", one["text"].as_string()));
+      }
+    }
   }
   std::string uncertain;
   for (const json::Value& app : loss["uncertain"].items()) {

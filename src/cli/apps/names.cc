@@ -28,6 +28,7 @@ struct Tally {
   int starting = 0;
   int unhealthy = 0;
   int draining = 0;
+  int replicas = 0;
   int without_address = 0;
 };
 
@@ -40,6 +41,7 @@ Tally tally_of(const Json& app) {
     tally.without_address += state == "healthy" && !is_reached ? 1 : 0;
     tally.starting += state == "starting" ? 1 : 0;
     tally.unhealthy += state == "unhealthy" ? 1 : 0;
+    tally.replicas += state == "replica" ? 1 : 0;
     tally.draining += state == "draining" ? 1 : 0;
   }
   return tally;
@@ -180,7 +182,8 @@ std::string name_in_words(const Json& app) {
                : fmt::format("{} is served by {}, port {}", whole_name(app), answered_by(app),
                              ports_called(app));
   }
-  std::string why = tally.starting > 0    ? "its instances are starting"
+  std::string why = tally.replicas > 0    ? "no instance passes its primary check"
+                    : tally.starting > 0  ? "its instances are starting"
                     : tally.unhealthy > 0 ? "the health checks of all its instances fail"
                     : tally.draining > 0  ? "its instances are stopping"
                     : tally.without_address > 0

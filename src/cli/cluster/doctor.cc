@@ -7,6 +7,7 @@
 
 #include "cli/apps/ensembles.h"
 #include "cli/client/notices.h"
+#include "cli/client/protection.h"
 #include "cli/client/services_client.h"
 #include "cli/client/without_quorum.h"
 #include "cli/cluster/doctor_checks.h"
@@ -113,7 +114,7 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
     if (!loss.ok()) {
       facts.unanswered.push_back("the loss of a node: " + loss.error().message);
     }
-    facts.loss = std::move(loss).value_or({});
+    facts.loss = with_backup_ages(session, target, std::move(loss).value_or({}));
     facts.quotas = ask_master(session, target, "/synod/v1/quotas").value_or({});
   }
   facts.tls = facts.masters_use_tls ? ask("/synod/v1/tls") : json::Value();

@@ -199,6 +199,9 @@ class Checklist {
     if (facts_.loss["survives"].as_bool()) {
       add("node-loss", "the cluster survives the loss of any one node");
     }
+    for (const json::Value& one : facts_.loss["stateful"].items()) {
+      add("stateful", fmt::format("{}: {}", one["app"].as_string(), one["text"].as_string()));
+    }
   }
 
   void check_spread() {

@@ -46,6 +46,9 @@ std::string health_of(const Json& instance) {
   if (instance["crash_loop"].as_bool()) {
     return "crash-loop";
   }
+  if (instance["primary"].as_bool() && instance["state"].as_string() == "healthy") {
+    return "primary";
+  }
   if (const Json* state = instance.find("health_state")) {
     return std::string(state->as_string() == "none" ? "-" : state->as_string());
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orchestration/services/explain/protection.h"
 #include "orchestration/services/marathon/answers.h"
 #include "platform/http/long_answer.h"
 #include "platform/http/members.h"
@@ -135,7 +136,8 @@ void LossApi::tell_loss(const std::string& name, const SeesApp& sees, const Repl
         return true;
       }
       const forecast::Loss& loss = run->losses().front();
-      std::string head = json::to_string(loss_summary(*topology, *domain, loss, sees));
+      std::string head = json::to_string(
+          loss_summary(*topology, *domain, loss, sees).set("stateful", stateful_apps(core_, sees)));
       head.back() = ',';
       http::answer_at_length(turns_, http::json_response(200, ""), std::move(*to),
                              [run, sees, before = head + "\"apps\":[", comma = "",
@@ -159,11 +161,10 @@ void LossApi::tell_loss(const std::string& name, const SeesApp& sees, const Repl
 }
 
 void LossApi::tell_survey(const SeesApp& sees, const Reply& to) {
-  to->respond(
-      survey_
-          ? answer(200,
-                   survey_view(*survey_, sees).set("on_one_node", apps_on_one_node(core_, sees)))
-          : refusal(503, "no master has answered"));
+  to->respond(survey_ ? answer(200, survey_view(*survey_, sees)
+                                        .set("on_one_node", apps_on_one_node(core_, sees))
+                                        .set("stateful", stateful_apps(core_, sees)))
+                      : refusal(503, "no master has answered"));
 }
 
 void LossApi::update_survey(std::function<void()> then) {

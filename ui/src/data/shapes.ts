@@ -136,6 +136,7 @@ export interface App {
   mem: number;
   disk: number;
   ports: number;
+  protection?: { kind: string; text: string }; // of a stateful app
   global?: boolean; // one instance on each matching node
   // The Compose project that it is a service of.
   project?: string;
@@ -165,6 +166,7 @@ export interface App {
 }
 
 export interface Instance {
+  primary?: boolean;
   name: string;
   phase: string;
   // healthy, starting, waiting, failed, stopping or finished

@@ -16,6 +16,7 @@ import { LastChange, stoppedAt } from '../parts/last_change';
 import { More } from '../parts/menu';
 import { useAsked, whoSaid } from '../parts/page';
 import { Plot } from '../parts/plot';
+import { Protection } from '../parts/protection';
 import { Run, RunMarks, RunPanel, withoutLastLine } from '../parts/runs';
 import { DeploymentOutcome, StatusLine } from '../parts/status';
 import { Storage } from '../parts/storage';
@@ -104,6 +105,7 @@ function InstancesOf({ app, store }: { app: WholeApp; store: Store }) {
           ) : (
             lastOf(t.name)
           )}
+          {t.primary && <span class="soft"> primary</span>}
         </span>,
         <RunMarks
           name={lastOf(t.name)}
@@ -223,6 +225,7 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
           </Fragment>
         )}
         <Storage definition={more} />
+        {app.protection && <Protection name={app.name} text={app.protection.text} />}
         {env.map(([name, value]) => (
           <Fragment>
             <dt class="mono">{name}</dt>

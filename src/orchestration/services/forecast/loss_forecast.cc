@@ -28,6 +28,29 @@ const char* to_string(Fate fate) {
   return "";
 }
 
+namespace {
+
+// As core::LostNodes decides.
+bool is_replaced_empty(const core::Core::Entry& entry, const AgentIds& lost) {
+  if (entry.app.replaces_lost_after == Duration()) {
+    return false;
+  }
+  std::size_t healthy = 0;
+  for (const auto& [index, instance] : entry.instances) {
+    if (!entry.places.contains(index) || lost.contains(instance.home) ||
+        instance.home_watch.is_lost) {
+      continue;
+    }
+    if (!core::Core::is_good(entry, instance)) {
+      return false;
+    }
+    ++healthy;
+  }
+  return 2 * healthy + 1 > entry.places.size();
+}
+
+}  // namespace
+
 bool AppLoss::stays_down() const {
   return goes_down() &&
          std::ranges::count(instances, Fate::restarted, &DisplacedInstance::fate) == 0;
@@ -146,7 +169,7 @@ void LossForecast::displace(const Entry& entry) {
   }
   // The other members of a quorum have the same data.
   const bool has_only_copy =
-      entry.app.keeps == core::Keeps::volumes &&
+      entry.app.keeps == core::Keeps::volumes && !is_replaced_empty(entry, lost()) &&
       (ensemble.empty() || !losses_.back().ensembles.at(ensemble).keeps_quorum());
   AppLoss loss;
   Queue queue;
@@ -243,11 +266,15 @@ std::optional<LossForecast::Verdict> LossForecast::without_placement(
                ? std::nullopt
                : std::optional(Verdict{Fate::bound, "its ensemble has no quorum to replace it"});
   }
-  if (app.keeps == core::Keeps::volumes && !instance.home.empty()) {
+  if (app.keeps == core::Keeps::volumes && !instance.home.empty() &&
+      !is_replaced_empty(entry, lost())) {
     return Verdict{Fate::bound, "its volumes are on " + instance.agent_name};
   }
   if (app.stable_identity && app.stops_after == Duration()) {
     return Verdict{Fate::bound, "it has a stable identity, and no stopAfterSeconds"};
+  }
+  if (app.forbids_overlap && app.stops_after == Duration()) {
+    return Verdict{Fate::bound, "its job forbids overlap, and has no stopAfterSeconds"};
   }
   if (app.replaced_after == core::never && !app.stable_identity) {
     return Verdict{Fate::bound, "its unreachableStrategy is disabled"};
@@ -294,6 +321,8 @@ void LossForecast::place(const Entry& entry, const core::Instance& instance, con
   }
   core::Instance fresh;
   fresh.index = instance.index;
+  fresh.generation =
+      app.replaces_lost_after == Duration() ? 0 : INT64_MAX;   // none that is set aside
   const bool is_victim = !lost().contains(instance.agent_id);  // it returns to its volumes
   placement::Request request = core::request_for(entry, is_victim ? instance : fresh, required);
   // A member is pinned to its agent. Another one takes its place, on an agent that has none.

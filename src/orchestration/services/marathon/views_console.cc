@@ -10,6 +10,7 @@
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/explain/differences.h"
+#include "orchestration/services/explain/protection.h"
 #include "orchestration/services/explain/status_view.h"
 #include "orchestration/services/records/rollback.h"
 #include "orchestration/services/spec/app_json.h"
@@ -260,6 +261,9 @@ Json app_row(const Entry& entry, const Surroundings& around) {
                            {"status", app_status_view(entry, around)},
                            {"last_deployment", last_deployment_view(entry, around)},
                            {"why", to_json(why_of(entry, around))}});
+  if (Json protection = protection_of(app); !protection.is_null()) {
+    row.set("protection", std::move(protection));
+  }
   return with_workload_kind(entry, std::move(row));
 }
 
