@@ -1,0 +1,128 @@
+# A shop that survives the loss of any machine: a web app, and PostgreSQL under Patroni with synchronous replication.
+# It needs a secure cluster of three nodes, and a fourth as a spare. docs/high-availability.md explains the choices.
+#
+#   apt install patroni postgresql python3-kazoo libnss-wrapper keepalived  # on each node
+#   openssl rand -hex 16 | synod secret set /shop/db-password
+#   synod apply examples/ha-shop/shop.yaml
+#   synod ingress enable --address 10.0.0.200
+#   curl -fX PUT -H 'Host: shop.example.com' http://10.0.0.200/orders/first
+id: /shop
+apps:
+  - id: zk                                # Patroni elects the primary here
+    ensemble: {members: 3, replaceAfterSeconds: 300}
+    cpus: 0.05
+    mem: 128
+    disk: 256
+
+  - id: db
+    instances: 3
+    stableIdentity: true
+    constraints: [[hostname, UNIQUE]]
+    minAvailable: 2
+    cpus: 0.25
+    mem: 512
+    portDefinitions:
+      - {name: sql, port: 5432}           # db.shop.synod:5432 is the primary, replicas.db.shop.synod:5432 the others
+      - {name: patroni}
+    container:
+      type: MESOS
+      volumes: [{containerPath: data, mode: RW, persistent: {size: 1024}}]
+    primaryCheck: {protocol: HTTP, path: /primary, portIndex: 1}
+    healthChecks:                         # never kills: copying the data may take hours
+      - {protocol: HTTP, path: /readiness, portIndex: 1, intervalSeconds: 2, maxConsecutiveFailures: 0}
+    unreachableStrategy: {stopAfterSeconds: 240, replaceLostAfterSeconds: 300}
+    taskKillGracePeriodSeconds: 30
+    labels: {backup.mode: one}            # of one replica, while the others serve
+    secrets: &secrets
+      password: {source: shop/db-password}
+    cmd: |
+      echo "postgres:x:$(id -u):$(id -g)::$PWD:/bin/sh" >passwd     # initdb wants a name for the namespace's user
+      export LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD=$PWD/passwd NSS_WRAPPER_GROUP=/etc/group
+      export PATH=$(ls -dv /usr/lib/postgresql/*/bin | tail -n 1):$PATH
+      export PATRONI_POSTGRESQL_DATA_DIR=$PWD/data/postgres PATRONI_POSTGRESQL_PGPASS=$PWD/pgpass
+      exec patroni patroni.yaml
+    files:
+      - path: patroni.yaml
+        template: |
+          scope: shop
+          name: db{{ instance }}
+          zookeeper: {hosts: ["zk.shop.synod:2181"]}
+          restapi:
+            listen: 0.0.0.0:{{ port.patroni }}
+            connect_address: {{ node.ip }}:{{ port.patroni }}
+            authentication: {username: patroni, password: "{{ secret.password }}"}
+          postgresql:
+            listen: 0.0.0.0:{{ port.sql }}
+            connect_address: {{ node.ip }}:{{ port.sql }}
+            authentication:
+              superuser: {username: postgres, password: "{{ secret.password }}"}
+              replication: {username: replicator, password: "{{ secret.password }}"}
+            pg_hba: [host all all all scram-sha-256, host replication replicator all scram-sha-256]
+            basebackup: {checkpoint: fast}
+            parameters: {unix_socket_directories: "", shared_buffers: 64MB}
+          bootstrap:
+            initdb: [data-checksums, {encoding: UTF8}, {locale: C}]
+            dcs:
+              ttl: 20
+              loop_wait: 2
+              retry_timeout: 9
+              synchronous_mode: true
+              synchronous_mode_strict: true     # no commit without a second copy
+              postgresql:
+                use_pg_rewind: true
+                parameters: {wal_sender_timeout: 10s, wal_receiver_timeout: 10s, max_wal_size: 256MB}
+
+  - id: web
+    instances: 2
+    constraints: [[hostname, UNIQUE]]
+    cpus: 0.1
+    mem: 128
+    portDefinitions: [{name: http}]
+    labels: {ingress: shop.example.com}
+    healthChecks: [{protocol: HTTP, path: /, intervalSeconds: 5}]
+    secrets: *secrets
+    env: {PGHOST: db.shop.synod, PGUSER: postgres, PGPASSWORD: {secret: password}}
+    cmd: exec /usr/bin/python3 shop.py
+    files:
+      - path: shop.py
+        content: |
+          """PUT /orders/ID places an order, and may be repeated. GET /orders lists them."""
+          import contextlib
+          import http.server
+          import os
+
+          import psycopg2
+
+          # A repeated order writes again, so that it too waits for the replica.
+          PLACE = 'INSERT INTO orders VALUES (%s) ON CONFLICT (id) DO UPDATE SET id = excluded.id RETURNING id'
+
+
+          class Shop(http.server.BaseHTTPRequestHandler):
+              def do_GET(self) -> None:
+                  if self.path == '/orders':
+                      self.query('SELECT id FROM orders')
+                  else:
+                      self.answer(200, 'the shop is open\n')
+
+              def do_PUT(self) -> None:
+                  self.query(PLACE, self.path.removeprefix('/orders/'))
+
+              def query(self, sql: str, *values: str) -> None:
+                  try:
+                      with contextlib.closing(psycopg2.connect('connect_timeout=3')) as db, db, db.cursor() as cursor:
+                          cursor.execute('CREATE TABLE IF NOT EXISTS orders (id text PRIMARY KEY)')
+                          cursor.execute(sql, values)
+                          rows = cursor.fetchall()
+                  except psycopg2.Error as error:
+                      self.answer(503, str(error))
+                  else:
+                      self.answer(200, ''.join(f'{row[0]}\n' for row in rows))
+
+              def answer(self, status: int, text: str) -> None:
+                  self.send_response(status)
+                  self.send_header('Content-Length', str(len(text.encode())))
+                  self.end_headers()
+                  self.wfile.write(text.encode())
+
+
+          http.server.ThreadingHTTPServer(('', int(os.environ['PORT0'])), Shop).serve_forever()
