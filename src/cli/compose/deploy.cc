@@ -52,8 +52,8 @@ Json without_secrets_at(const std::set<std::string>& paths, Json app) {
 
 // Values of .env may stand in most fields, and those of an earlier .env cannot be recognized.
 Json with_hidden_values(const OpenProject& open, Json planned) {
-  const std::set<std::string> hidden = {"env",          "args",   "files",
-                                        "healthChecks", "labels", "container"};
+  const std::set<std::string> hidden = {"env",          "args",   "files",    "healthChecks",
+                                        "primaryCheck", "labels", "container"};
   Json apps = Json::array();
   for (Json app : planned["apps"].items()) {
     Json fields = Json::array();

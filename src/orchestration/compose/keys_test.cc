@@ -23,6 +23,7 @@ services:
     depends_on: {k2: {condition: service_started}}
     cpu_quota: 50000
     healthcheck: {test: up}
+    x-primary-check: {test: up}
     deploy: {replicas: 8, restart_policy: {condition: on-failure}}
     networks: {k: {}}
     devices: [{source: /dev/a}]

@@ -41,6 +41,8 @@ TEST(ComposeTranslate, a_project_has_the_defaults_of_compose) {
        {"", "resourceLimits", "{cpus:unlimited,mem:unlimited}"},
        {"", "taskKillGracePeriodSeconds", "10"},
        {"", "healthChecks.0", "{protocol:IMAGE,delaySeconds:1,maxConsecutiveFailures:0}"},
+       {"x-primary-check: {test: leads}", "primaryCheck", "{value:leads},intervalSeconds:1,"},
+       {"x-primary-check: {retries: 2}", "", "must be a command"},
        {"restart: 'on-failure:3'", "restart.maxAttempts", "4"},
        {"entrypoint: [e, f], command: g h", "args", "[f,g,h]"},
        {"command: []", "container.docker.ignoreImageCmd", "true"},
