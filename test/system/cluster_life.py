@@ -51,7 +51,7 @@ def life(rig):
 
 def without_the_package(rig):
     securing.plain_cluster(rig, '--dir /srv/node')
-    rig[1].shell('synod run --dir /srv/node --name keeps -- exec sleep 4711')
+    rig[1].shell('synod run --dir /srv/node --name keeps -- sleep 4711')
     rig[2].shell('synod cluster secure --yes --dir /srv/node', timeout=300)
     eventually(lambda: rig[2].shell('synod status --dir /srv/node -q health.state | grep Healthy'), 90)
     demand(len(rig.running('sleep 4711')) == 1, 'the task does not run once')

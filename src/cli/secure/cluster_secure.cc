@@ -309,7 +309,7 @@ Result<int> secure_from_here(Session& session, const TargetOptions& options, boo
                                               state["plan"]["first"].as_string())};
   }
   Target own;
-  own.masters = own.services = {paths.master_socket};
+  own.masters = {paths.master_socket};
   if (!resumes) {
     SYNOD_TRY_ASSIGN(const Target found, find_target(session, options));
     if (!found.tls.empty()) {

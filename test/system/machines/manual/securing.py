@@ -10,8 +10,7 @@ from machines.router import LAPTOP
 
 CLIENT = {'id': '/shop/client', 'cmd': "exec perl -MIO::Socket::INET -e 'while (1) { "
                                        "$s = IO::Socket::INET->new(q(10.0.0.1:2181)); sleep 2 }'"}
-MOUNTS = {'id': '/pay/mounts', 'cmd': 'sleep 9999', 'container': {'type': 'MESOS', 'volumes': [
-    {'containerPath': 'opt', 'hostPath': '/opt', 'mode': 'RO'}]}}
+PUBLISHED = {'id': '/pay/api', 'cmd': 'sleep 9999', 'portDefinitions': [{'port': 9100, 'published': True}]}
 
 
 def plain_cluster(rig, flags=''):
@@ -25,7 +24,7 @@ def plain_cluster(rig, flags=''):
 def deploy(rig):
     at_once(lambda node: node.shell('systemctl enable --now synod-ingress; sync -f /'), rig.nodes)
     rig[1].write('/srv/apps.json', json.dumps([{'cpus': 0.05, 'mem': 64, **app}
-                                               for app in (apps.WEB, apps.DATABASE, CLIENT, MOUNTS)]))
+                                               for app in (apps.WEB, apps.DATABASE, CLIENT, PUBLISHED)]))
     rig[1].shell('echo old | synod secret set /shop/password; synod apply /srv/apps.json; synod zk create /kept yes')
 
 
@@ -38,8 +37,8 @@ def obstacles_change_nothing(rig, page):
     rig[4].shell('echo SYNOD_ZK=zk://h1:2181/mesos >>/etc/synod/synod.conf')
     demand('remove SYNOD_ZK' in rig[2].shell('synod cluster secure --yes', code=1), 'no reason')
     rig[4].shell('sed -i /^SYNOD_ZK/d /etc/synod/synod.conf')
-    demand('/pay/mounts' in rig[2].shell('synod cluster secure --yes', code=1), 'no reason')
-    rig[2].shell('synod acl limit /pay host_paths=/opt:ro')
+    demand('/pay/api' in rig[2].shell('synod cluster secure --yes', code=1), 'no reason')
+    rig[2].shell('synod acl limit /pay ports=9100')
     said = rig[2].shell(page.command('synod cluster secure'), code=2)
     demand('ZooKeeper: the task shop_client' in said and 'synod (pid' not in said, said)
     for node in rig.nodes:
