@@ -61,8 +61,9 @@ def test(rig, check):
     for name, part in (('a cluster is upgraded, secured, upgraded and recovered', life),
                        ('cluster secure survives power cuts', securing.interrupted),
                        ('cluster secure works with --dir', without_the_package)):
-        check(name, part, rig)
-        rig.discard(*rig.machines.values())
+        if not check.wrong:  # else its journals are kept
+            rig.discard(*rig.machines.values())
+            check(name, part, rig)
 
 
 if __name__ == '__main__':

@@ -54,9 +54,11 @@ class MastersCa final : public MachineCa {
     using access::Right;
     using access::Where;
     const auto on = [&](const char* method, const std::string& path, access::Need need, Work work) {
+      // The other routes judge the peer, which a relay would hide.
+      const auto& at_leader = path.empty() ? host.relayed_to_leader : host.on_leader;
       host.router.add(
           method, ca_route + path, need,
-          host.on_leader([this, work](const http::Request& request, http::Responder responder) {
+          at_leader([this, work](const http::Request& request, http::Responder responder) {
             with_record(work, request, std::move(responder));
           }));
     };
