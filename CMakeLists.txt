@@ -124,7 +124,7 @@ set(SYNOD_PURE_FOLDERS
   platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
   orchestration/services/jobs orchestration/controllers/ensembles/core network/names/core network/names/dns
-  network/names/xds coordination/keyspace orchestration/services/placement
+  network/names/xds network/routing coordination/keyspace orchestration/services/placement
   orchestration/services/forecast orchestration/controllers/nodes/core orchestration/operations/core
   orchestration/controllers/volumes/core orchestration/controllers/upgrade/core orchestration/controllers/duties/core)
 set(SYNOD_FOLDERS
@@ -138,14 +138,15 @@ set(SYNOD_FOLDERS
   orchestration/rights orchestration/master/core orchestration/controllers/nodes/core
   orchestration/services/placement
   orchestration/agent/core orchestration/services/core orchestration/services/jobs orchestration/controllers/ensembles/core
-  network/names/core network/names/dns network/names/xds network/names/calls network/proxy network/names
+  network/names/core network/names/dns network/names/xds network/routing network/names/calls network/proxy network/names
   network/names/ads
   orchestration/services/forecast
   orchestration/services/spec orchestration/services/records orchestration/services/explain
   orchestration/services/apply
   orchestration/services/marathon orchestration/services/metronome orchestration/controllers/volumes orchestration/compose
   orchestration/controllers/ensembles orchestration/controllers/nodes
-  orchestration/controllers/apply/core orchestration/controllers/apply
+  orchestration/controllers/apply/core orchestration/controllers/routes
+  orchestration/controllers/apply
   orchestration/controllers/projects/core orchestration/controllers/projects
   orchestration/controllers/upgrade/core orchestration/controllers/upgrade
   orchestration/controllers/duties/core orchestration/controllers/duties

@@ -716,6 +716,17 @@ groups:
       GET /synod/v1/http_sd: {at: {scheduler: see}, does: List targets for Prometheus' `http_sd_configs`}
       GET /synod/v1/calls: {at: {scheduler: see}, does: Get traffic metrics between apps, query: [app, format]}
       GET /synod/v1/hosts: {at: {scheduler: see}, does: List ingress routes and assigned hosts, gives: {200: Hosts}}
+      GET /synod/v1/routes:
+        {at: {scheduler: see}, does: 'List HTTPRoutes, or find the rule for a request', query: [url, method, header]}
+      GET /synod/v1/routes/{namespace}/{name}: {at: {scheduler: read}, does: Get an HTTPRoute}
+      DELETE /synod/v1/routes/{namespace}/{name}: {at: {scheduler: change}, does: Delete an HTTPRoute, gives: {204: null}}
+      PUT /synod/v1/apply/routes: {at: {scheduler: change}, does: Create or replace an HTTPRoute, body: object}
+      POST /synod/v1/plan/routes:
+        {at: {scheduler: read}, does: Preview what applying HTTPRoutes would change, body: {routes!: [object], apps: [string]}}
+      POST /synod/v1/prune/routes:
+        at: {scheduler: read}
+        does: Delete the HTTPRoutes that have left a set of files
+        body: {applySet!: string, keep!: [string], only: [string], namespaces: [string]}
       PUT /synod/v1/hosts/{host}:
         {at: {scheduler: own /}, does: Assign a host to a namespace or app, body: {owner!: string}, gives: {204: null}}
       DELETE /synod/v1/hosts/{host}: {at: {scheduler: own /}, does: Remove a host's assignment, gives: {204: null}}

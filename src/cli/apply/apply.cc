@@ -69,7 +69,7 @@ std::vector<std::vector<Spec>> batches_to_check(const std::vector<Spec>& specs) 
   std::set<std::pair<bool, std::string>> seen;
   std::size_t size = 0;
   for (const Spec& spec : specs) {
-    if (!seen.emplace(spec.is_job, spec.name()).second) {
+    if (!seen.emplace(spec.is_job, (spec.is_route ? "route:" : "") + spec.name()).second) {
       continue;
     }
     // Jobs stay together: they may depend on each other.
@@ -134,6 +134,9 @@ class Applier {
     if (!apply.ok() && (!sendable.ok() || apply.error().code == ErrorCode::not_found)) {
       const std::string why =
           sendable.ok() ? "the app scheduler runs an earlier release" : sendable.error().message;
+      if (std::ranges::any_of(specs_, &Spec::is_route)) {
+        return fail("apply", Error{ErrorCode::unsupported, "routes cannot be applied: " + why});
+      }
       if (flags_.detaches) {
         return fail("apply", Error{ErrorCode::unsupported, "--detach is not possible: " + why});
       }
@@ -162,6 +165,7 @@ class Applier {
         objects.push(is_ensemble(spec) ? spec.json : with_set(spec));
       }
       const char* kind = step.front().is_job         ? "job"
+                         : step.front().is_route     ? "route"
                          : is_ensemble(step.front()) ? "ensemble"
                                                      : "app";
       list.push(Json::object({{"kind", kind}, {"objects", std::move(objects)}}));
@@ -170,18 +174,23 @@ class Applier {
         {{"steps", std::move(list)}, {"canary", flags_.canary}, {"pull", flags_.pulls}});
     Json apps = Json::array();
     Json jobs = Json::array();
+    Json routes = Json::array();
     for (const Json& one : leaving.items()) {
       if (one["action"].as_string() == "keep" && !one["in_use"].as_bool()) {
         kept->push(one);
       } else {
-        (one["kind"].as_string() == "job" ? jobs : apps).push(one["id"]);
+        (one["kind"].as_string() == "job"     ? jobs
+         : one["kind"].as_string() == "route" ? routes
+                                              : apps)
+            .push(one["id"]);
       }
     }
     return kept->items().size() == leaving.items().size()
                ? body
                : body.set("prune", Json::object({{"applySet", flags_.set.set_of(session_, specs_)},
                                                  {"apps", apps},
-                                                 {"jobs", jobs}}));
+                                                 {"jobs", jobs},
+                                                 {"routes", routes}}));
   }
 
   std::string canary_query() const {
@@ -294,10 +303,12 @@ int apply_paths(const ChangeOptions& options, const ApplyFlags& flags,
                 "synod apply web.yaml --canary 20");
   }
   for (const Spec& spec : *specs) {
-    if (flags.atomic && (spec.is_job || is_ensemble(spec))) {
+    if (flags.atomic && (spec.is_job || spec.is_route || is_ensemble(spec))) {
       return fail("apply", Error{ErrorCode::invalid_argument,
                                  fmt::format("{} is {}, which --atomic cannot include", spec.name(),
-                                             spec.is_job ? "a job" : "an ensemble")});
+                                             spec.is_job     ? "a job"
+                                             : spec.is_route ? "a route"
+                                                             : "an ensemble")});
     }
   }
   warn_of_ignored_fields(*specs);

@@ -172,7 +172,7 @@ Result<Json> plan_by_old_scheduler(Session& session, const Target& target,
   Json all = Json::array();
   std::vector<Spec> apps;
   for (const Spec& spec : specs) {
-    if (spec.is_job || spec.is_pod()) {
+    if (spec.is_job || spec.is_route || spec.is_pod()) {
       return with_context(spec.name(), unsupported);
     }
     if (is_ensemble(spec)) {

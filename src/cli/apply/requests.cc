@@ -51,6 +51,22 @@ Result<Json> plan_list(Session& session, const Target& target, const std::string
                        : post_to_scheduler(session, target, path, list, specs);
 }
 
+Result<Json> plan_routes(Session& session, const Target& target, const std::string& suffix,
+                         const std::vector<Spec>& routes, const std::vector<Spec>& apps) {
+  Json list = Json::array();
+  Json names = Json::array();
+  for (const Spec& route : routes) {
+    list.push(route.json);
+  }
+  for (const Spec& app : apps) {
+    names.push(app.name());
+  }
+  return routes.empty()
+             ? Json()
+             : post_to_scheduler(session, target, "/synod/v1/plan/routes" + suffix,
+                                 Json::object({{"routes", list}, {"apps", names}}), routes);
+}
+
 std::string object_path(const Spec& spec) {
   return spec.is_job ? access::place_of_job(job_id_of(spec.name())) : "/" + spec.name();
 }
@@ -61,7 +77,7 @@ Json prune_body(const std::string& kind, const std::vector<Spec>& specs, bool ha
   std::set<std::string> namespaces;
   for (const Spec& spec : specs) {
     namespaces.insert(services::top_namespace_of(object_path(spec)));
-    if (spec.is_job == (kind == "job")) {
+    if (spec.is_job == (kind == "job") && spec.is_route == (kind == "route")) {
       keep.push(object_path(spec));
     }
   }
@@ -88,19 +104,21 @@ Result<Json> plan_specs(Session& session, const Target& target, const std::vecto
   Json all = Json::array();
   std::vector<Spec> apps;
   std::vector<Spec> jobs;
+  std::vector<Spec> routes;
   for (const Spec& spec : specs) {
     if (kind_of(spec) == services::SpecKind::ensemble) {
       SYNOD_TRY_ASSIGN(Json ensemble, plan_ensemble(session, target, spec));
       all.push(std::move(ensemble));
     } else {
-      (spec.is_job ? jobs : apps).push_back(spec);
+      (spec.is_job ? jobs : spec.is_route ? routes : apps).push_back(spec);
     }
   }
   const std::string suffix = query.empty() ? "" : "?" + query;
   SYNOD_TRY_ASSIGN(Json of_apps, plan_list(session, target, "/synod/v1/plan/apps" + suffix, apps));
   SYNOD_TRY_ASSIGN(const Json of_jobs,
                    plan_list(session, target, "/synod/v1/plan/jobs" + suffix, jobs));
-  for (const Json* list : {&of_apps["apps"], &of_jobs["jobs"]}) {
+  SYNOD_TRY_ASSIGN(const Json of_routes, plan_routes(session, target, suffix, routes, apps));
+  for (const Json* list : {&of_apps["apps"], &of_jobs["jobs"], &of_routes["routes"]}) {
     for (const Json& one : list->items()) {
       if (one["guessed"].as_bool()) {
         fmt::print(stderr,
@@ -117,12 +135,16 @@ Result<Json> plan_specs(Session& session, const Target& target, const std::vecto
 Result<Json> prune_set(Session& session, const Target& target, const SetFlags& set,
                        const std::vector<Spec>& specs, const Json* announced) {
   Json all = Json::array();
-  for (const std::string kind : {"job", "app"}) {
+  for (const std::string kind : {"route", "job", "app"}) {
     Json body = prune_body(kind, specs, !set.name.empty(), announced);
     body.set(services::apply_set_field, set.set_of(session, specs));
     const std::string path =
         fmt::format("/synod/v1/prune/{}s{}", kind, announced == nullptr ? "?dry_run=true" : "");
-    SYNOD_TRY_ASSIGN(const Json answer, post_to_scheduler(session, target, path, body));
+    auto asked = post_to_scheduler(session, target, path, body);
+    if (kind == "route" && !asked.ok() && asked.error().code == ErrorCode::unsupported) {
+      continue;  // 0.6.0 has none
+    }
+    SYNOD_TRY_ASSIGN(const Json answer, std::move(asked));
     for (Json one : answer["pruned"].items()) {
       all.push(one.set("kind", kind));
     }
@@ -135,7 +157,9 @@ std::string prune_lines(const Json& pruned, bool is_done) {
   for (const Json& one : pruned.items()) {
     const bool is_job = one["kind"].as_string() == "job";
     const std::string id(one["id"].as_string());
-    const std::string name = is_job ? job_id_of(id) : plain_name(id);
+    const std::string name =
+        is_job ? job_id_of(id)
+               : (one["kind"].as_string() == "route" ? "route:" : "") + plain_name(id);
     const std::string_view action = one["action"].as_string();
     lines += fmt::format(" {}: the {} has left the directory, ", name, one["kind"].as_string());
     if (action == "delete") {

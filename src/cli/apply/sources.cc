@@ -45,7 +45,8 @@ std::string repository_line(fs::path directory) {
 Status check_defined_once(const std::vector<Spec>& specs) {
   std::map<std::string, const Spec*> first;
   for (const Spec& spec : specs) {
-    const std::string key = spec.is_job ? "job " + job_id_of(spec.name()) : spec.name();
+    const std::string key = spec.is_job ? "job " + job_id_of(spec.name())
+                                        : (spec.is_route ? "route:" : "") + spec.name();
     if (const auto [other, is_new] = first.emplace(key, &spec); !is_new) {
       return Error{ErrorCode::invalid_argument,
                    fmt::format("{}: {} is also defined at {}", spec.location_of({"id"}), key,
@@ -108,7 +109,7 @@ Result<std::vector<Spec>> read_sources(const std::vector<std::string>& paths,
       if ((flags.are_complete || flags.are_partial) && kind_of(spec) == services::SpecKind::app) {
         spec.json.set(services::apply_as_field, flags.are_complete ? "complete" : "partial");
       }
-      (spec.is_job ? jobs : all).push_back(std::move(spec));
+      (spec.is_job || spec.is_route ? jobs : all).push_back(std::move(spec));
     }
   }
   std::ranges::move(in_dependency_order(std::move(jobs)), std::back_inserter(all));

@@ -11,7 +11,8 @@
 namespace synod::cli {
 
 inline constexpr const char* files_help =
-    "JSON or YAML with apps, pods, jobs or ensembles, a directory of such files, or a Compose "
+    "JSON or YAML with apps, pods, jobs, ensembles or routes, a directory of such files, or a "
+    "Compose "
     "file; - is standard input";
 
 bool names_directory(const std::string& path);
@@ -22,7 +23,7 @@ Result<std::vector<std::string>> files_at(const std::string& path, bool may_be_e
 struct SetFlags;
 
 // In the order in which they are applied: by path, those of one file or directory after their
-// dependencies, and jobs last.
+// dependencies, and jobs and routes last.
 Result<std::vector<Spec>> read_sources(const std::vector<std::string>& paths,
                                        const SetFlags& flags);
 

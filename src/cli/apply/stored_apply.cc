@@ -96,7 +96,11 @@ class ApplyFollower {
   }
 
   int show_step(const Spec& first) {
-    if (first.is_job && options_.as_json()) {
+    if (first.is_route) {
+      fmt::print("{}\n", options_.as_json() ? json::to_string(first.json)
+                                            : fmt::format(" route:{}: applied from {}",
+                                                          first.name(), first.file->path));
+    } else if (first.is_job && options_.as_json()) {
       const std::string path =
           "/v1/jobs/" + http::percent_encode(job_id_of(first.name())) + "?embed=schedules";
       fmt::print("{}\n",
@@ -227,7 +231,7 @@ void print_pruned(Session& session, const Target& target, const Json& pruned, bo
   std::vector<std::string> ended;
   for (const Json& one : pruned.items()) {
     const std::string id(one["id"].as_string());
-    if (one["action"].as_string() != "keep") {
+    if (one["action"].as_string() != "keep" && one["kind"].as_string() != "route") {
       ended.push_back(one["kind"].as_string() == "job" ? runs_of_job(job_id_of(id))
                                                        : plain_name(id));
     }

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "cli/client/named.h"
+#include "network/routing/http_route.h"
 #include "orchestration/services/core/names.h"
 #include "platform/base/nearest.h"
 #include "platform/base/saved_text.h"
@@ -149,6 +150,9 @@ class Gatherer {
     if (!json.is_object()) {
       return unfit_at(at_, {}, "an app was expected, not " + json::to_string(json).substr(0, 40));
     }
+    if (!json["apiVersion"].as_string().empty() && !json["kind"].as_string().empty()) {
+      return take_kubernetes_object(json);
+    }
     if (json.find("app") != nullptr) {
       return take_child("app", json["app"], group);
     }
@@ -162,6 +166,30 @@ class Gatherer {
       return take_job(json);
     }
     return is_group ? take_group(json, group) : take_app(json, group);
+  }
+
+  Status take_kubernetes_object(const Json& json) {
+    const std::string kind(json["kind"].as_string());
+    if (kind == "List") {
+      return take_child("items", json["items"], "");
+    }
+    if (kind != "HTTPRoute") {
+      return unfit_at(
+          at_, {"kind"},
+          fmt::format("the Kubernetes kind {} is not supported; {}", kind,
+                      kind == "Gateway"
+                          ? fmt::format("in its place run: synod ingress --group {}",
+                                        json["metadata"]["name"].as_string())
+                          : "use HTTPRoute for routing, and apps or Compose files for workloads"));
+    }
+    const std::string name = routing::object_name(json);
+    if (!names_.insert("route:" + name).second) {
+      return unfit_at(at_, {"metadata", "name"}, "the route " + name + " is defined twice");
+    }
+    apps_.push_back(at_);
+    apps_.back().json = Json(json).set("id", "/" + name);
+    apps_.back().is_route = true;
+    return {};
   }
 
   Status take_job(const Json& json) {

@@ -32,6 +32,7 @@ struct Spec {
   std::size_t document = 0;
   std::vector<std::string> steps;  // member names and list indexes, from the document to it
   bool is_job = false;
+  bool is_route = false;
 
   bool is_pod() const { return json.find("containers") != nullptr; }
 

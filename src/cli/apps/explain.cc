@@ -11,6 +11,7 @@
 #include "cli/apps/names.h"
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
+#include "cli/client/routes_client.h"
 #include "cli/client/services_client.h"
 #include "cli/client/without_quorum.h"
 #include "platform/http/printable.h"
@@ -401,12 +402,19 @@ int explain_main(const std::vector<std::string>& arguments) {
   std::vector<std::string> names;
   Flags flags("explain");
   add_target_flags(flags, &options);
+  ExplainedRequest request;
+  flags.text("method=METHOD", &request.method, "of the request for a URL");
+  flags.list("header=NAME:VALUE", &request.headers, "of the request for a URL; may be repeated");
   flags.rest("NAME", &names,
              "an app (web), its name (web.synod), an instance (web.1), a namespace, a job, an "
-             "ensemble or a task ID "
+             "ensemble, a task ID or a URL "
              "(default: the cluster)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
+  }
+  if ((request.method != "GET" || !request.headers.empty()) &&
+      std::ranges::none_of(names, names_url)) {
+    return fail("explain", {ErrorCode::invalid_argument, "--method and --header need a URL"});
   }
   Session session;
   session.display_as(options.output);
@@ -424,7 +432,9 @@ int explain_main(const std::vector<std::string>& arguments) {
     return explain_cluster(session, *target, as_json);
   }
   for (const std::string& name : names) {
-    if (const int exit = explain_named(session, *target, name, as_json); exit != exit_success) {
+    if (const int exit = names_url(name) ? explain_url(session, *target, name, request, as_json)
+                                         : explain_named(session, *target, name, as_json);
+        exit != exit_success) {
       return exit;
     }
   }

@@ -8,6 +8,7 @@
 
 #include "cli/apps/names.h"
 #include "cli/client/json_summary.h"
+#include "cli/client/routes_client.h"
 #include "cli/client/services_client.h"
 #include "network/names/core/host_claims.h"
 #include "server/config/catalog.h"
@@ -20,10 +21,12 @@ namespace synod::cli {
 namespace {
 
 int list_hosts(Session& session, const Target& target, bool as_json) {
-  const auto hosts = ask_names(session, target, "hosts");
-  if (!hosts.ok()) {
-    return fail("ingress", hosts.error());
+  auto hosts = ask_names(session, target, "hosts");
+  const auto rules = hosts.ok() ? list_routes(session, target) : hosts;
+  if (!rules.ok()) {
+    return fail("ingress", rules.error());
   }
+  hosts->set("http_routes", *rules);
   if (as_json) {
     std::printf("%s\n", json::to_pretty_string(*hosts).c_str());
     return exit_success;
@@ -41,7 +44,8 @@ int list_hosts(Session& session, const Target& target, bool as_json) {
     rows.push_back(
         {text(route["host"]), text(route["path"]), text(route["app"]), text(route["port"]), state});
   }
-  std::fputs(rows.size() == 1 ? " no app has a host\n" : table(rows).c_str(), stdout);
+  const std::string tables = (rows.size() == 1 ? "" : table(rows)) + route_table(*rules);
+  std::fputs(tables.empty() ? " no app has a host\n" : tables.c_str(), stdout);
   for (const json::Value& one : (*hosts)["assigned"].items()) {
     std::printf(" %s is assigned to %s\n", text(one["host"]).c_str(), text(one["owner"]).c_str());
   }

@@ -5,6 +5,7 @@
 #include "cli/apps/ensembles.h"
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
+#include "cli/client/routes_client.h"
 #include "cli/client/services_client.h"
 #include "orchestration/services/metronome/job_json.h"
 #include "orchestration/services/spec/app_json.h"
@@ -131,6 +132,10 @@ Json job_definition(const Json& job, bool with_defaults) {
 
 Result<Json, NoApp> inspected(Session& session, const Target& target, const std::string& typed,
                               bool with_defaults) {
+  if (names_route(typed)) {
+    const auto route = route_definition(session, target, typed);
+    return route.ok() ? Result<Json, NoApp>(*route) : NoApp{route.error(), "synod ingress routes"};
+  }
   const auto name = name_of_app(session, target, "inspect", typed);
   if (name.ok()) {
     auto app = definition_of(session, target, *name);
@@ -166,7 +171,7 @@ int inspect_main(const std::vector<std::string>& arguments) {
   add_target_flags(flags, &options);
   flags.toggle("defaults", &all, "include the fields that have their default value");
   flags.rest("APP", &names,
-             "an app, pod, job or ensemble; environment variables are printed, secrets are not");
+             "an app, pod, job, ensemble or route:NAME; variables are printed, secrets are not");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

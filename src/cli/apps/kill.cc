@@ -8,6 +8,7 @@
 #include "cli/client/end_task.h"
 #include "cli/client/json_summary.h"
 #include "cli/client/named.h"
+#include "cli/client/routes_client.h"
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
 #include "platform/http/message.h"
@@ -186,7 +187,8 @@ int kill_main(const std::vector<std::string>& arguments) {
   flags.toggle("wipe", &how.wipes,
                "also delete an app that has persistent volumes, and their data");
   flags.list("task=ID", &tasks, "kill this task, of any framework, by its ID; may be repeated");
-  flags.rest("NAME", &names, "an app to delete, or a task to kill, which its app then replaces");
+  flags.rest("NAME", &names,
+             "an app or route:NAME to delete, or a task to kill, which its app then replaces");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -200,7 +202,9 @@ int kill_main(const std::vector<std::string>& arguments) {
     return fail("kill", target.error());
   }
   for (const std::string& name : names) {
-    if (const int exit = end_named(session, *target, name, how); exit != exit_success) {
+    if (const int exit = names_route(name) ? delete_route(session, *target, name)
+                                           : end_named(session, *target, name, how);
+        exit != exit_success) {
       return exit;
     }
   }

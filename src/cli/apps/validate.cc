@@ -44,6 +44,7 @@ std::string problem_line(const Spec& spec, const SpecProblem& problem) {
 
 SpecKind kind_of(const Spec& spec) {
   return spec.is_job         ? SpecKind::job
+         : spec.is_route     ? SpecKind::route
          : spec.is_pod()     ? SpecKind::pod
          : is_ensemble(spec) ? SpecKind::ensemble
                              : SpecKind::app;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "network/names/core/route_labels.h"
 #include "network/names/core/turns.h"
 #include "platform/base/text/strings.h"
 #include "platform/ports/entropy.h"
@@ -33,7 +34,8 @@ std::set<std::string_view> published_indexes(const names::core::App& app) {
 }
 
 bool takes_calls(const names::core::Row& row) {
-  return !names::core::serving(row).empty() || names::core::wait_of(row.app) != Duration();
+  return !names::core::serving(row).empty() || names::core::wait_of(row.app) != Duration() ||
+         row.app.labels.contains(names::core::routes_label);
 }
 
 }  // namespace

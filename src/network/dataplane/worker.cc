@@ -6,12 +6,7 @@ namespace {
 constexpr Duration counts_gathered_for = Duration::millis(100);
 
 bool balances_each_request(const names::core::Row* row, std::size_t port) {
-  if (row == nullptr || port >= row->app.ports.size()) {
-    return false;
-  }
-  const auto label = row->app.labels.find("discovery.balance");
-  return (label == row->app.labels.end() || label->second != "connection") &&
-         proxy::balances_requests(row->app.ports[port]);
+  return row != nullptr && port < row->app.ports.size() && routing::carries_http(row->app, port);
 }
 
 }  // namespace
@@ -31,12 +26,23 @@ Worker::~Worker() {
 }
 
 void Worker::replace(names::core::Table table, const std::string& cluster) {
+  std::vector<std::string> changed;
   for (const auto& [app, row] : directory_.table().rows()) {
     if (table.find(app) == nullptr) {
       balancer_.forget(app);
+      changed.push_back(app);
+    }
+  }
+  for (const auto& [app, row] : table.rows()) {
+    if (const auto* before = directory_.table().find(app);
+        before == nullptr || before->app != row.app) {
+      changed.push_back(app);
     }
   }
   directory_.replace(std::move(table), cluster);
+  for (const std::string& app : changed) {
+    http_->refresh(app);
+  }
 }
 
 void Worker::apply(const names::core::Change& change) {
@@ -44,6 +50,9 @@ void Worker::apply(const names::core::Change& change) {
   for (const names::core::AppChange& one : change.apps) {
     if (one.is_gone) {
       balancer_.forget(one.name);
+    }
+    if (one.is_gone || one.app) {
+      http_->refresh(one.name);
     }
   }
 }

@@ -96,19 +96,20 @@ void Server::on_change(const names::core::Change& change) {
       routes_.remove(one.name);
       counts_.remove(one.name);
       balancer_.forget(one.name);
+      proxy_.refresh(one.name);
     } else if (one.app) {
       routes_.put(row->app);
     }
   }
 }
 
-Result<proxy::Destination, http::Response> Server::route(const http::ProxiedRequest& request) {
+Result<const routing::Entry*, http::Response> Server::route(const http::ProxiedRequest& request) {
   if (request.target == readiness_path) {
     return is_ready() ? http::text_response(200, "Ready.\n")
                       : http::text_response(503, "Stopping.\n");
   }
   const std::string& host = request.host;
-  const Route* found = routes_.find(host, request.target);
+  const routing::Entry* found = routes_.find(host, proxy::to_match(request));
   if (found == nullptr) {
     return http::text_response(
         404, "No app is routed for " +
@@ -123,7 +124,7 @@ Result<proxy::Destination, http::Response> Server::route(const http::ProxiedRequ
     redirect.headers.add("Location", "https://" + names::core::plain_host(host) + request.target);
     return redirect;
   }
-  return proxy::Destination{found->app, found->port};
+  return found;
 }
 
 void Server::on_finished(const proxy::FinishedRequest& finished) {

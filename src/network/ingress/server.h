@@ -14,10 +14,10 @@
 
 #include "network/ingress/access_log.h"
 #include "network/ingress/counts.h"
-#include "network/ingress/routes.h"
 #include "network/names/core/balancer.h"
 #include "network/names/directory.h"
 #include "network/proxy/proxy.h"
+#include "network/routing/routes.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/network.h"
 
@@ -58,7 +58,7 @@ class Server final : public names::DirectoryListener, public proxy::Router {
  private:
   void on_change(const names::core::Change& change) override;
   void on_replaced() override;
-  Result<proxy::Destination, http::Response> route(const http::ProxiedRequest& request) override;
+  Result<const routing::Entry*, http::Response> route(const http::ProxiedRequest& request) override;
   void on_finished(const proxy::FinishedRequest& finished) override;
 
   Status open();
@@ -69,7 +69,7 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   ports::Network& network_;
   names::Directory& directory_;
   const ServerOptions options_;
-  Routes routes_;
+  routing::Routes routes_;
   names::core::Balancer balancer_;
   Counts counts_;
   proxy::Proxy proxy_;

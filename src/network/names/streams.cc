@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "network/names/core/route_labels.h"
 #include "network/names/table_json.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::names {
 namespace {
@@ -108,7 +110,28 @@ void Streams::follow_only(http::Responder responder, NameSet names) {
   }
   Reader& reader = readers_[number];
   reader.only = std::move(names);
+  follow_backends(number);
   begin(reader);
+}
+
+// A rule must never arrive before its backends. They may be called directly, and have rules too.
+void Streams::follow_backends(std::uint64_t number) {
+  std::optional<NameSet>& only = readers_.at(number).only;
+  if (!only) {
+    return;
+  }
+  std::vector<std::string> names(only->begin(), only->end());
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const core::Row* row = directory_.table().find_dotted(names[i]);
+    if (row == nullptr || !row->app.labels.contains(core::backends_label)) {
+      continue;
+    }
+    for (const std::string_view app : text::fields(row->app.labels.at(core::backends_label), ",")) {
+      if (only->insert(core::dotted_name(app)).second) {
+        by_name_[names.emplace_back(core::dotted_name(app))].insert(number);
+      }
+    }
+  }
 }
 
 void Streams::begin(Reader& reader, core::Version since) {
@@ -192,7 +215,8 @@ void Streams::tell_by_name(const core::Change& change) {
     }
     // "a.b" and "b/a" have the same name, and readers know of the first alone.
     const core::Row* const first = directory_.table().find_dotted(name);
-    if (!core::is_other(one.name) && first != nullptr && first->app.name != one.name) {
+    if ((!core::is_other(one.name) && first != nullptr && first->app.name != one.name) ||
+        (one.app && one.app->labels.contains(core::backends_label))) {
       anew.insert(readers->second.begin(), readers->second.end());
     }
     for (const std::uint64_t number : readers->second) {
@@ -202,6 +226,7 @@ void Streams::tell_by_name(const core::Change& change) {
   std::map<std::vector<std::size_t>, std::string> texts;  // each is made once
   for (const auto& [number, part] : parts) {
     if (anew.contains(number)) {
+      follow_backends(number);
       begin(readers_.at(number));
       continue;
     }
@@ -243,6 +268,7 @@ void Streams::tell_whole(const core::Change& change) {
 
 void Streams::on_replaced() {
   for (auto& [number, reader] : readers_) {
+    follow_backends(number);
     begin(reader);
   }
 }

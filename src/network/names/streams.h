@@ -55,6 +55,7 @@ class Streams final : public DirectoryListener {
 
   std::uint64_t open(http::Responder responder);
   void close(std::uint64_t number);
+  void follow_backends(std::uint64_t number);
   void begin_only(Reader& reader);
   void complete(Reader& reader);
   void tell_by_name(const core::Change& change);

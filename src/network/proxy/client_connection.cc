@@ -30,7 +30,7 @@ ClientConnection::ClientConnection(Context& context, Client client,
 
 // An app that is called directly keeps its own HTTP/2, unless its port's name promises that.
 bool ClientConnection::may_speak_http2() const {
-  if (!client_.destination) {
+  if (!client_.destination || context_.rules_for(client_) != nullptr) {
     return true;
   }
   const names::core::Row* row = context_.cluster().table.find(client_.destination->app);
@@ -110,7 +110,8 @@ void ClientConnection::tick(Instant now) {
     }
   } else if (protocol_ != nullptr) {
     protocol_->tick(now, is_reading);
-  } else if (client_.destination ? now - accepted_at_ > first_request_within
+  } else if (client_.destination ? now - accepted_at_ > first_request_within &&
+                                       context_.rules_for(client_) == nullptr
                                  : now - accepted_at_ > context_.limits().idle_max ||
                                        context_.is_drain_overdue(now)) {
     begin(false);  // which knows what to do with a silent client

@@ -11,6 +11,7 @@
 #include "network/proxy/loss_watch.h"
 #include "network/proxy/pool.h"
 #include "network/proxy/proxy.h"
+#include "network/routing/retry_budget.h"
 #include "platform/ports/scope.h"
 
 namespace synod::proxy {
@@ -39,6 +40,26 @@ class Context {
   LossWatch& losses() { return losses_; }
   Pool& pool() { return pool_; }
 
+  void refresh(const std::string& app) {
+    const names::core::Row* row = cluster_.table.find(app);
+    rules_.erase(app);
+    if (row == nullptr) {
+      retry_budgets_.erase(app);
+    } else if (routing::PortRules rules = routing::port_rules_of(row->app); !rules.empty()) {
+      rules_[app] = std::move(rules);
+    }
+  }
+  // Of the app that the client has called; nullptr if there are none.
+  const routing::RuleList* rules_for(const Client& client) const {
+    if (!client.destination) {
+      return nullptr;
+    }
+    const auto app = rules_.find(client.destination->app);
+    const std::size_t port = client.destination->port;
+    return app != rules_.end() && app->second.contains(port) ? &app->second.at(port) : nullptr;
+  }
+  routing::RetryBudget& retry_budget(const std::string& app) { return retry_budgets_[app]; }
+
   void drain() { draining_since_ = draining_since_.value_or(lane().now()); }
   bool is_draining() const { return draining_since_.has_value(); }
   // Clients that were about to send have had time to do so.
@@ -59,6 +80,8 @@ class Context {
   const Options options_;
   LossWatch losses_;
   Pool pool_;
+  std::map<std::string, routing::PortRules> rules_;
+  std::map<std::string, routing::RetryBudget> retry_budgets_;
   std::optional<Instant> draining_since_;
   std::vector<std::unique_ptr<Disposable>> disposed_;
   ports::Scope scope_;

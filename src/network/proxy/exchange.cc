@@ -22,6 +22,7 @@ constexpr int end_of_input_ticks = 2;
 
 constexpr char no_response_text[] =
     "The app closed the connection before it responded. It may expect TLS or another protocol.";
+constexpr char too_slow_text[] = "The app did not respond in time.";
 constexpr char lost_text[] = "The node of the app's instance was lost before it responded.";
 constexpr char bad_response_text[] =
     "The app's response is not valid HTTP, or its header exceeds 64 KiB.";
@@ -64,9 +65,7 @@ void Exchange::start() {
   if (std::exchange(is_started_, true) || is_over_) {
     return;
   }
-  if (client_.destination) {
-    to_ = *client_.destination;
-  } else if (auto routed = context_.options().router->route(request_); routed.ok()) {
+  if (auto routed = route(); routed.ok()) {
     to_ = std::move(*routed);
   } else {
     return respond(std::move(routed).error());
@@ -84,8 +83,31 @@ void Exchange::start() {
              request_.framing.kind != http::Framing::Kind::chunked &&
              request_.framing.length <= short_body_max;
   if (!is_held_) {
-    connect(began_);
+    begin_attempt(began_);
   }
+}
+
+Result<Destination, http::Response> Exchange::route() {
+  const routing::Entry* entry = nullptr;
+  if (!client_.destination) {
+    auto routed = context_.options().router->route(request_);
+    if (!routed.ok()) {
+      return std::move(routed).error();
+    }
+    entry = *routed;
+  } else if (const auto* rules = context_.rules_for(client_); rules != nullptr && !is_tunnel()) {
+    entry = rules->find(to_match(request_));
+  } else {
+    return *client_.destination;
+  }
+  if (entry == nullptr) {
+    return http::text_response(404, "No rule of this app matches the request.\n");
+  }
+  if (entry->rule == nullptr) {
+    return Destination{entry->app, entry->port};
+  }
+  rule_.emplace(context_, *entry).begin_request([this] { fail(504, too_slow_text); });
+  return rule_->route(client_, &request_);
 }
 
 void Exchange::write(ByteView piece) {
@@ -120,7 +142,7 @@ void Exchange::end_body(const http::Headers& trailers) {
     sent_at_ = context_.lane().now();
     upstream_->end(*trailers_);
   } else if (std::exchange(is_held_, false)) {
-    connect(context_.lane().now());
+    begin_attempt(context_.lane().now());
   }
 }
 
@@ -182,6 +204,37 @@ const names::core::Instance* Exchange::choose_instance(Instant now) const {
   return cluster.balancer.next(row, to_.port, excluded_, now);
 }
 
+void Exchange::begin_attempt(Instant now) {
+  if (rule_) {
+    rule_->begin_attempt([this] {
+      judge_instance(true);
+      if (!retry_by_rule(0)) {
+        fail(504, too_slow_text);
+      }
+    });
+  }
+  connect(now);
+}
+
+bool Exchange::retry_by_rule(int status) {
+  if (!rule_ || status_ != 0 || !is_body_kept_ || body_size_ > short_body_max ||
+      !rule_->retry(to_.app, status, [this] { begin_attempt(context_.lane().now()); })) {
+    return false;
+  }
+  if (upstream_ == nullptr) {
+    dialer_.reset();
+  }
+  judge_instance(status == 0 || status >= 500);
+  report(status);
+  release_upstream();
+  if (has_other_instance(context_.lane().now())) {
+    excluded_.insert(instance_);
+  } else {
+    excluded_.clear();
+  }
+  return true;
+}
+
 void Exchange::connect(Instant now) {
   const Cluster& cluster = context_.cluster();
   const names::core::Instance* next = choose_instance(now);
@@ -238,7 +291,7 @@ void Exchange::send(Upstream& upstream, const names::core::Instance& instance) {
                  .owner = connection_owner(),
                  .is_bound = is_bound_},
                 *this);
-  if (!is_http2_ && !is_reused_) {
+  if (!is_http2_ && !is_reused_ && !(rule_ && rule_->has_retries())) {
     is_body_kept_ = false;
     Bytes().swap(body_);
   }
@@ -264,6 +317,8 @@ void Exchange::on_failed(UpstreamFailure failure) {
   } else if (ticks_since_end_of_input_ >= end_of_input_ticks) {
     conclude();  // the app has given up a client that left
     downstream_.abort();
+  } else if (!is_unprocessed && retry_by_rule(0)) {
+    return;
   } else if (status_ == 0 && repeats_ < repeats_max &&
              (is_unprocessed || (is_unanswered && is_repeatable()))) {
     // A kept connection may end in the moment in which it is used: no fault of the instance.
@@ -319,7 +374,15 @@ void Exchange::on_interim(const http::Response& head) {
 }
 
 void Exchange::on_head(const http::Response& head, bool is_last) {
-  if (!downstream_.send_head(request_, head, is_last)) {
+  if (retry_by_rule(head.status)) {
+    return;
+  }
+  if (rule_ && head.status == 101) {
+    rule_->stop();
+  }
+  if (rule_ && rule_->changes_response()
+          ? !downstream_.send_head(request_, rule_->changed_response(head), is_last)
+          : !downstream_.send_head(request_, head, is_last)) {
     return fail(502, about_bad_response(client_));
   }
   status_ = head.status;
@@ -428,7 +491,8 @@ void Exchange::check_silence(Instant now) {
     active_at_ = now;
   }
   const Limits& limits = context_.limits();
-  if (client_.destination || now - active_at_ <= limits.silence_max) {
+  if (client_.destination || now - active_at_ <= limits.silence_max ||
+      (rule_ && rule_->has_deadline() && trailers_)) {
     return;
   }
   const bool is_stream =
@@ -439,7 +503,7 @@ void Exchange::check_silence(Instant now) {
   }
   if (trailers_ || is_congested()) {
     judge_instance(true);
-    fail(504, "The app did not respond in time.");
+    fail(504, too_slow_text);
   } else {
     fail(408, "The request was not received in time.");
   }
@@ -470,6 +534,9 @@ void Exchange::report(int status) {
 
 void Exchange::conclude() {
   is_over_ = true;
+  if (rule_) {
+    rule_->stop();
+  }
   // A hung instance shows only by clients that give up.
   if (pending_ != nullptr && trailers_ &&
       context_.lane().now() - sent_at_ >= names::core::slow_at_least) {

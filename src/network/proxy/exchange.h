@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 
+#include "network/proxy/applied_rule.h"
 #include "network/proxy/context.h"
 #include "network/proxy/upstream.h"
 
@@ -85,6 +86,10 @@ class Exchange final : public UpstreamHandler, public Disposable {
   const names::core::Instance* choose_instance(Instant now) const;
   bool has_other_instance(Instant now) const;
 
+  Result<Destination, http::Response> route();
+  void begin_attempt(Instant now);
+  // `status` 0: there was none.
+  bool retry_by_rule(int status);
   void connect(Instant now);
   void on_dialed(Result<Dialed> dialed);
   void send(Upstream& upstream, const names::core::Instance& instance);
@@ -103,6 +108,7 @@ class Exchange final : public UpstreamHandler, public Disposable {
   Downstream& downstream_;
   http::ProxiedRequest request_;
   Destination to_;
+  std::optional<AppliedRule> rule_;
   const Instant began_;
   Instant active_at_;
   std::set<std::string> excluded_;

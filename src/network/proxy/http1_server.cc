@@ -76,6 +76,10 @@ void Http1Server::read_head() {
   }
   http::Downstream origin = client.origin;
   origin.is_old_version = is_old_version_ = reader_->is_old_version();
+  if (context_.rules_for(client) != nullptr && reader_->look_at_head().headers.has("Upgrade")) {
+    origin.is_transparent = false;  // a tunnel would pass by the rules
+    origin.is_trusted_proxy = true;
+  }
   auto request = http::proxied_request(reader_->take_head(), origin);
   if (!request.ok()) {
     return reject(400, request.error().message);
@@ -241,9 +245,10 @@ void Http1Server::tick(Instant now, bool is_reading) {
     head_began_ = head_began_.value_or(now);
   }
   const bool is_routed = !connection_.client().destination;
-  const bool is_late = is_routed
-                           ? head_began_ && now - *head_began_ > context_.limits().head_time
-                           : !has_served_ && now - connection_.accepted_at() > first_request_within;
+  const bool is_late = is_routed ? head_began_ && now - *head_began_ > context_.limits().head_time
+                                 : !has_served_ &&
+                                       now - connection_.accepted_at() > first_request_within &&
+                                       context_.rules_for(connection_.client()) == nullptr;
   if (is_late) {
     reject(408, "The request was not received in time.");
     advance();

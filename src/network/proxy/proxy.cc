@@ -16,10 +16,6 @@ bool speaks_http2(const names::core::Port& port) {
   return port.name == "grpc" || port.name == "h2c";
 }
 
-bool balances_requests(const names::core::Port& port) {
-  return port.name == "http" || speaks_http2(port);
-}
-
 Proxy::Proxy(const Cluster& cluster, const Options& options)
     : context_(std::make_unique<Context>(cluster, options)) {}
 
@@ -52,6 +48,8 @@ void Proxy::add(std::unique_ptr<ports::Stream> stream, Client client,
       });
   schedule_tick();
 }
+
+void Proxy::refresh(const std::string& app) { context_->refresh(app); }
 
 void Proxy::drain() { context_->drain(); }
 

@@ -15,14 +15,20 @@
 
 #include "network/names/calls/tally.h"
 #include "network/proxy/dialer.h"
+#include "network/routing/rule_list.h"
 #include "platform/http/proxy.h"
 
 namespace synod::proxy {
 
 // The port is named "grpc" or "h2c".
 bool speaks_http2(const names::core::Port& port);
-// Or "http".
-bool balances_requests(const names::core::Port& port);
+
+inline routing::Request to_match(const http::ProxiedRequest& request) {
+  return {request.target,
+          request.method,
+          {request.headers.begin(), request.headers.end()},
+          request.is_https};
+}
 
 // The times do not apply to connections that have a fixed destination.
 struct Limits {
@@ -50,7 +56,8 @@ class Router {
  public:
   virtual ~Router() = default;
   // The error is the response for the client.
-  virtual Result<Destination, http::Response> route(const http::ProxiedRequest& request) = 0;
+  virtual Result<const routing::Entry*, http::Response> route(
+      const http::ProxiedRequest& request) = 0;
   virtual void on_finished(const FinishedRequest& finished) = 0;
 };
 
@@ -82,11 +89,14 @@ class Proxy {
 
   // A client from outside, whose requests Options::router routes. The stream is not attached yet.
   void serve(std::unique_ptr<ports::Stream> stream);
-  // A client that has called the app itself: requests pass unchanged, and whatever is not plain
-  // HTTP goes through a tunnel to one instance. `caller` is the calling app, which may be filled in
-  // later; nullptr or "": unknown. `on_closed` must not destroy the Proxy.
+  // A client that has called the app itself: requests pass unchanged unless it has rules, and
+  // whatever is not plain HTTP goes through a tunnel to one instance. `caller` is the calling app,
+  // which may be filled in later; nullptr or "": unknown. `on_closed` must not destroy the Proxy.
   void serve(std::unique_ptr<ports::Stream> stream, Destination to,
              std::shared_ptr<const std::string> caller, std::function<void()> on_closed = {});
+
+  // After the app has changed in the table, or has left it.
+  void refresh(const std::string& app);
 
   std::size_t connections() const { return clients_.size(); }
   // Each client's next response is its last. Idle clients from outside are closed soon; other idle

@@ -4,6 +4,7 @@
 #include <memory>
 #include <set>
 
+#include "orchestration/controllers/routes/api.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/marathon/answers.h"
@@ -116,10 +117,31 @@ class RelatedHosts {
 
 }  // namespace
 
-void IngressHosts::lead(RecordStore& store, names::core::HostOwners owners) {
+std::vector<std::string> IngressHosts::lead(RecordStore& store, const StoreContent& content) {
   store_ = &store;
-  owners_ = std::move(owners);
+  owners_ = content.host_owners;
   names_.put_host_owners(owners_);
+  return routes_.lead(store, content.routes);
+}
+
+std::string IngressHosts::route_conflict(const access::Pass& pass,
+                                         const routing::HttpRoute& route) const {
+  std::set<std::string> known;
+  if (const routes::Record* former = routes_.find(route.name)) {
+    for (const Route& held : routing::gateway_entries_of(former->route)) {
+      known.insert(held.host + held.path);
+    }
+  }
+  std::vector<Route> wanted;
+  for (const Route& one : routing::gateway_entries_of(route)) {
+    if (known.insert(one.host + one.path).second) {
+      wanted.push_back(one);
+    }
+  }
+  return wanted.empty() ? ""
+                        : conflict_of(pass, wanted, [](const Route&) { return false; })
+                              .value_or(Conflict())
+                              .why;
 }
 
 std::optional<ExposureRules::Conflict> IngressHosts::conflict(const access::Pass& pass,
@@ -141,15 +163,31 @@ std::optional<ExposureRules::Conflict> IngressHosts::conflict(const access::Pass
       kept.insert(app.name + " " + route.host + route.path);
     }
   }
+  return conflict_of(pass, wanted, [&](const Route& route) {
+    return replaced.contains(route.app) &&
+           !kept.contains(route.app + " " + route.host + route.path);
+  });
+}
+
+std::optional<ExposureRules::Conflict> IngressHosts::conflict_of(
+    const access::Pass& pass, const std::vector<Route>& wanted,
+    const std::function<bool(const Route&)>& is_leaving) const {
   names::core::HostClaims claims(owners_);
   const RelatedHosts related(wanted);
+  for (const auto& [name, record] : routes_.all()) {
+    if (std::ranges::any_of(record.route.hosts,
+                            std::bind_front(&RelatedHosts::contains, &related))) {
+      for (const Route& route : routing::gateway_entries_of(record.route)) {
+        claims.add(route);
+      }
+    }
+  }
   for (const auto& [name, entry] : core_.apps()) {
     for (const Route& route : held_routes(entry)) {
       if (!related.contains(route.host)) {
         continue;
       }
-      claims.add(route,
-                 replaced.contains(name) && !kept.contains(name + " " + route.host + route.path));
+      claims.add(route, is_leaving(route));
     }
   }
   const auto may_change = [&pass](const std::string& app) {
@@ -230,6 +268,8 @@ http::Handler IngressHosts::at_leader(Work work) {
 void IngressHosts::serve(http::Router& router) {
   using access::Right;
   using access::Where;
+  routes::serve_routes(router, leader_, routes_,
+                       std::bind_front(&IngressHosts::route_conflict, this));
   constexpr char one[] = "/synod/v1/hosts/{host}";
   router.add("GET", "/synod/v1/hosts", {Right::see, Where::behind}, at_leader(&IngressHosts::list));
   router.add("PUT", one, {Right::own, Where::root}, at_leader(&IngressHosts::assign));

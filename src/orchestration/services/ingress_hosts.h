@@ -11,6 +11,7 @@
 #include <string>
 
 #include "network/names/core/host_claims.h"
+#include "orchestration/controllers/routes/registry.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/exposure_rules.h"
 #include "orchestration/services/names_feed.h"
@@ -29,7 +30,8 @@ class IngressHosts final : public ExposureRules {
 
   void serve(http::Router& router);
   // This scheduler leads, and `names` knows it. Borrows the store.
-  void lead(RecordStore& store, names::core::HostOwners owners);
+  // Returns the routes that cannot be read.
+  std::vector<std::string> lead(RecordStore& store, const StoreContent& content);
 
   std::optional<Conflict> conflict(const access::Pass& pass,
                                    const core::Deploy& change) const override;
@@ -39,6 +41,11 @@ class IngressHosts final : public ExposureRules {
   std::string firewall_failure() const override { return ports_.firewall_failure(); }
 
  private:
+  using Route = names::core::Route;
+  std::string route_conflict(const access::Pass& pass, const routing::HttpRoute& route) const;
+  std::optional<Conflict> conflict_of(const access::Pass& pass, const std::vector<Route>& wanted,
+                                      const std::function<bool(const Route&)>& is_leaving) const;
+
   using Work = void (IngressHosts::*)(const http::Request&, http::Responder);
   http::Handler at_leader(Work work);
   void list(const http::Request& request, http::Responder responder);
@@ -52,6 +59,8 @@ class IngressHosts final : public ExposureRules {
   const std::function<Api::LeaderStatus()> leader_;
   RecordStore* store_ = nullptr;
   names::core::HostOwners owners_;
+  routes::Registry routes_{names_.directory().table(),
+                           std::bind_front(&NamesFeed::put_routes, &names_)};
   ports::Scope scope_;
 };
 

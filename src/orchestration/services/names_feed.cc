@@ -5,6 +5,7 @@
 
 #include "network/names/core/members.h"
 #include "network/names/core/primary.h"
+#include "network/names/core/route_labels.h"
 #include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/names.h"
 #include "platform/http/members.h"
@@ -118,6 +119,8 @@ names::core::App table_app(const core::App& app) {
   told.labels = app.labels;
   // Only the field opens a port on every machine: access control limits that, and not labels.
   told.labels.erase("discovery.published");
+  told.labels.erase(names::core::routes_label);
+  told.labels.erase(names::core::backends_label);
   told.labels.erase(names::core::primary_label);
   told.labels.erase(names::core::replicas_label);
   for (std::size_t i = 0; i < app.ports.size(); ++i) {
@@ -219,6 +222,19 @@ void NamesFeed::put_host_owners(const names::core::HostOwners& owners) {
     directory_.edit().put(names::core::row_of_owners(owners), {});
   }
   changed("");
+}
+
+void NamesFeed::put_routes(const std::string& row, std::map<std::string, std::string> labels) {
+  if (names::core::is_other(row)) {
+    labels.empty() ? directory_.edit().remove(row)
+                   : directory_.edit().put({row, {}, std::move(labels)}, {});
+    return changed("");
+  }
+  route_labels_.erase(row);
+  if (!labels.empty()) {
+    route_labels_[row] = std::move(labels);
+  }
+  changed(row);
 }
 
 void NamesFeed::hear(const core::Event& event) {
@@ -356,6 +372,9 @@ std::size_t NamesFeed::refresh(const std::string& app) {
   names::core::Instances instances = told_instances(it->second, before);
   tell_ends(before, instances);
   names::core::App told = table_app(it->second.app);
+  if (const auto routes = route_labels_.find(app); routes != route_labels_.end()) {
+    told.labels.insert(routes->second.begin(), routes->second.end());
+  }
   told.labels.erase(names::core::members_label);
   if (it->second.app.stable_identity) {
     told.labels[names::core::members_label] = std::to_string(it->second.app.instances);

@@ -67,6 +67,8 @@ class NamesFeed {
                    std::function<void(const std::string&)> agents_digest);
   // For ingresses. Precondition: it leads.
   void put_host_owners(const names::core::HostOwners& owners);
+  // A routes::Registry::Publish. Precondition: it leads.
+  void put_routes(const std::string& row, std::map<std::string, std::string> labels);
   // Before the core hears it.
   void hear(const core::Event& event);
   // What the core has done.
@@ -115,6 +117,7 @@ class NamesFeed {
   bool leads_ = false;
   std::set<std::string> unreadable_;
   std::set<std::string> stale_;
+  std::map<std::string, std::map<std::string, std::string>> route_labels_;  // by app
   std::string looked_at_;  // the last app that was looked at without a reason
   ports::TimerId timer_;   // until stale_ is looked at
   ports::TimerId look_timer_;

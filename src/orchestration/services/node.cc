@@ -328,7 +328,8 @@ std::string Node::why_not_yet(const http::Request& request) const {
   const std::string& path = request.path;
   const bool of_files = path.starts_with("/synod/v1/apply/") ||
                         path.starts_with("/synod/v1/prune/") || path == "/synod/v1/plan/apps" ||
-                        path == "/synod/v1/plan/jobs";
+                        path == "/synod/v1/plan/jobs" || path == "/synod/v1/plan/routes" ||
+                        path.starts_with("/synod/v1/routes");
   const bool needs_leader =
       of_files || path.starts_with("/synod/v1/applies") || path.starts_with("/v0/") ||
       path.starts_with("/v1/jobs") || path.starts_with("/v1/queue") ||
@@ -460,7 +461,9 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   jobs_.lead(*store_, token);
   ensembles_.lead(*store_, content.ensembles);
   names_.lead(leadership, unreadable);
-  hosts_.lead(*store_, std::move(content.host_owners));
+  for (const std::string& znode : hosts_.lead(*store_, content)) {
+    lane_.log().error("services", "{} cannot be read and is ignored", znode);
+  }
   rebalancing_.lead(
       *store_, content.rebalances,
       options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);

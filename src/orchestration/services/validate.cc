@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "network/names/core/exposure.h"
+#include "network/routing/http_route.h"
 #include "orchestration/controllers/ensembles/ensemble_json.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
@@ -63,6 +64,14 @@ Faults definition_faults(SpecKind kind, const json::Value& definition) {
       check_ensemble_name(core::absolute_name(definition["id"].as_string(), ""), &faults);
       ensemble_spec_from({}, definition, &faults);
       break;
+    case SpecKind::route: {
+      routing::Problems problems;
+      routing::read_http_route(definition, &problems);
+      for (const routing::Problem& problem : problems) {
+        faults.push_back({problem.path, problem.text});
+      }
+      break;
+    }
     case SpecKind::job: faults = job_definition_faults(definition); break;
   }
   return faults;

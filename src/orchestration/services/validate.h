@@ -12,7 +12,7 @@
 
 namespace synod::services {
 
-enum class SpecKind { app, pod, group, job, ensemble };
+enum class SpecKind { app, pod, group, job, ensemble, route };
 
 struct SpecProblem {
   std::vector<std::string> steps;  // {"healthChecks", "0", "path"}; empty: the whole definition

@@ -10,6 +10,6 @@ target_include_directories(synod_xds_messages SYSTEM PUBLIC "${out}")
 target_link_libraries(synod_xds_messages PUBLIC protobuf::libprotobuf)
 target_compile_options(synod_xds_messages PRIVATE -O1 -g0 -w)
 
-synod_folder(names/ads LINKS synod_base synod_names synod_names_core synod_names_xds synod_names_calls synod_access
+synod_folder(names/ads LINKS synod_base synod_names synod_names_core synod_names_xds synod_routing synod_names_calls synod_access
   synod_http synod_grpc synod_ports synod_xds_messages
   TEST_LINKS synod_machine)

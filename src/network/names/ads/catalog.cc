@@ -8,6 +8,7 @@
 
 #include "network/names/ads/messages.h"
 #include "network/names/core/callers.h"
+#include "network/routing/rule_list.h"
 #include "platform/ports/address.h"
 
 namespace synod::names::ads {
@@ -73,6 +74,13 @@ View part_of(const View& view, Kind kind, bool is_secured) {
   return part;
 }
 
+// Envoy knows no versions: it would eject a canary, whose errors must be counted.
+bool ejects_outliers(const core::Row& row) {
+  const auto label = row.app.labels.find("discovery.eject");
+  return (label == row.app.labels.end() || label->second != "off") &&
+         std::ranges::all_of(row.instances, [](const auto& one) { return one.second.trial == 0; });
+}
+
 bool is_seen(const Sees& sees, const std::string& app) { return !sees || sees(app); }
 
 }  // namespace
@@ -106,6 +114,13 @@ std::vector<std::string> Catalog::all(const View& view, Kind kind, const Sees& s
     if (!row.app.ports.empty() && xds::target_of(name) && table.find_dotted(name) == &row &&
         is_seen(sees, app)) {
       names.push_back(name);
+      // Before a rule names them: a cluster takes time to warm up.
+      for (std::size_t port = 1; port < row.app.ports.size(); ++port) {
+        if (routing::carries_http(row.app, port) &&
+            routing::port_index(&row.app, row.app.ports[port].number) == port) {
+          names.push_back(cluster_of_port(app, row.app.ports[port].number));
+        }
+      }
     }
   }
   return names;
@@ -191,7 +206,9 @@ const Made& Catalog::find(const View& view, Kind kind, const std::string& name, 
     return made;
   }
   switch (kind) {
-    case Kind::cluster: made.content = cluster(name, secured); break;
+    case Kind::cluster:
+      made.content = cluster(name, secured, row != nullptr && ejects_outliers(*row));
+      break;
     case Kind::endpoints:
       made.content =
           endpoints(name, port ? groups_for(view, *row, *port) : std::vector<xds::Group>());
@@ -201,8 +218,9 @@ const Made& Catalog::find(const View& view, Kind kind, const std::string& name, 
                                : api_listener(name);
       break;
     case Kind::route:
-      made.content =
-          is_of_all ? route_by_host(name, all(view, Kind::cluster, sees)) : route_to(name);
+      made.content = is_of_all
+                         ? route_by_host(name, all(view, Kind::cluster, sees), directory_.table())
+                         : route_to(name, row, port);
       break;
     case Kind::secret: break;
   }

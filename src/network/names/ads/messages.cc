@@ -4,13 +4,13 @@
 #include <set>
 
 #include "network/names/ads/discovery.pb.h"
+#include "network/names/ads/rule_export.h"
 
 namespace synod::names::ads {
 namespace {
 
 constexpr int api_version_3 = 2;
 constexpr int type_eds = 3;
-constexpr std::uint32_t retries = 3;
 
 template <typename Message>
 void pack(const Message& message, const char* type, google::protobuf::Any* any) {
@@ -63,17 +63,6 @@ void add_callers(const std::vector<std::string>& callers, HttpConnectionManager*
   HttpConnectionManager::HttpFilter* const filter = manager->add_http_filters();
   filter->set_name("callers");
   pack(rbac, "envoy.extensions.filters.http.rbac.v3.RBAC", filter->mutable_typed_config());
-}
-
-// Calls that no instance has begun to answer are tried at another one.
-void add_route(const std::string& cluster, VirtualHost* host) {
-  Route* const route = host->add_routes();
-  route->mutable_match()->set_prefix("/");
-  RouteAction* const action = route->mutable_route();
-  action->set_cluster(cluster);
-  action->mutable_timeout();  // zero: the caller decides
-  action->mutable_retry_policy()->set_retry_on("unavailable,connect-failure,refused-stream");
-  action->mutable_retry_policy()->mutable_num_retries()->set_value(retries);
 }
 
 constexpr int san_uri = 3;
@@ -157,38 +146,71 @@ Bytes http_listener(const std::string& name, const std::string& address, std::ui
   return listener.SerializeAsString();
 }
 
-Bytes route_to(const std::string& name) {
+std::string cluster_of_port(const std::string& app, std::uint32_t port) {
+  return core::dotted_name(app) + ":" + std::to_string(port);
+}
+
+Bytes route_to(const std::string& name, const core::Row* row, std::optional<std::size_t> port) {
   RouteConfiguration routes;
   routes.set_name(name);
   VirtualHost* const host = routes.add_virtual_hosts();
   host->set_name(name);
   host->add_domains("*");
-  add_route(name, host);
+  const routing::PortRules rules = port ? routing::port_rules_of(row->app) : routing::PortRules();
+  if (port && rules.contains(*port)) {
+    add_rules(rules.at(*port),
+              {false, row->app.ports[*port].number,
+               [](const routing::Backend& one) { return cluster_of_port(one.app, one.port); }},
+              host);
+  } else {
+    add_default_route(name, host);
+  }
   return routes.SerializeAsString();
 }
 
-Bytes route_by_host(const std::string& name, const std::vector<std::string>& apps) {
+Bytes route_by_host(const std::string& name, const std::vector<std::string>& clusters,
+                    const core::Table& table) {
   RouteConfiguration routes;
   routes.set_name(name);
+  const auto cluster_of = [&table](const routing::Backend& one) {
+    const core::Row* row = table.find(one.app);
+    return row != nullptr && routing::port_index(&row->app, one.port) == 0U
+               ? core::dotted_name(one.app)
+               : cluster_of_port(one.app, one.port);
+  };
   std::set<std::string> taken;  // an Envoy refuses all of it if two have the same
-  for (const std::string& app : apps) {
+  // `port`: ":8081", or "" for any other.
+  const auto add_host = [&](const std::string& app, const std::string& port) {
     VirtualHost host;
-    host.set_name(app);
-    for (const std::string& domain : {app, app + ".synod"}) {
+    host.set_name(app + port);
+    for (const std::string& domain : {app + port, app + ".synod" + port}) {
       if (taken.insert(domain).second) {
         host.add_domains(domain);
-        host.add_domains(domain + ":*");
+        port.empty() ? host.add_domains(domain + ":*") : void();
       }
     }
-    if (host.domains_size() != 0) {
-      add_route(app, &host);
-      *routes.add_virtual_hosts() = std::move(host);
+    return host.domains_size() == 0 ? nullptr : &(*routes.add_virtual_hosts() = std::move(host));
+  };
+  for (const std::string& app : clusters) {
+    const core::Row* row = table.find_dotted(app);
+    if (row == nullptr) {
+      continue;  // of a further port
+    }
+    const routing::PortRules rules = routing::port_rules_of(row->app);
+    if (VirtualHost* host = rules.contains(0) ? nullptr : add_host(app, "")) {
+      add_default_route(app, host);
+    }
+    for (const auto& [port, list] : rules) {
+      const std::uint32_t number = row->app.ports[port].number;
+      if (VirtualHost* host = add_host(app, port == 0 ? "" : ":" + std::to_string(number))) {
+        add_rules(list, {true, number, cluster_of}, host);
+      }
     }
   }
   return routes.SerializeAsString();
 }
 
-Bytes cluster(const std::string& name, const std::optional<Secured>& secured) {
+Bytes cluster(const std::string& name, const std::optional<Secured>& secured, bool ejects) {
   Cluster made;
   made.set_name(name);
   made.set_type(type_eds);
@@ -197,6 +219,14 @@ Bytes cluster(const std::string& name, const std::optional<Secured>& secured) {
   made.mutable_lrs_server()->mutable_self();  // load_reports.h
   // Zero: those that are not healthy are asked by nobody.
   made.mutable_common_lb_config()->mutable_healthy_panic_threshold();
+  if (ejects) {  // as names/core/outliers.h does; five failures in a row are Envoy's default
+    Cluster::OutlierDetection* const outliers = made.mutable_outlier_detection();
+    outliers->mutable_interval()->set_seconds(2);
+    outliers->mutable_base_ejection_time()->set_seconds(10);
+    outliers->mutable_max_ejection_time()->set_seconds(60);
+    outliers->mutable_max_ejection_percent()->set_value(50);
+    outliers->mutable_enforcing_success_rate();  // zero
+  }
   if (secured) {
     UpstreamTlsContext context;
     *context.mutable_common_tls_context() =

@@ -152,7 +152,7 @@ void ApplyController::observe(const std::string& id, ports::Scope& scope,
                                 }));
       return;
     }
-    entry.rollouts[step] = apply.steps[step].kind == Kind::job
+    entry.rollouts[step] = apply.steps[step].kind != Kind::app
                                ? Rollout{Rollout::Phase::succeeded}
                                : rollout_of_apps(core_, entry.record, step);
   }
@@ -161,33 +161,34 @@ void ApplyController::observe(const std::string& id, ports::Scope& scope,
 
 // Its result is why the request was rejected, or empty.
 operations::Action ApplyController::call(Entry& entry, std::string name, http::Request request) {
-  return {
-      std::move(name), [this, &entry, request = std::move(request)](
-                           ports::Scope& scope, const operations::Action::Done& done) {
-        entry.call = call_locally(
-            routes_, request,
-            scope.wrap([&entry, done, path = request.path](const http::Response& response) {
-              const Json body = json::parse(response.body).value_or({});
-              if (response.status == 503) {
-                return done(
-                    Error{ErrorCode::unreachable, std::string(body["message"].as_string())});
-              }
-              if (response.status / 100 != 2) {
-                entry.record.rejection =
-                    Json::object({{"status", response.status}, {"body", body}});
-                return done(rejection_in_words(body));
-              }
-              for (const auto& [field, value] : response.headers) {
-                if (field == "Warning") {
-                  entry.warnings[entry.record.apply.status.current].push_back(value);
-                }
-              }
-              for (Json one : body["pruned"].items()) {
-                entry.record.pruned.push(one.set("kind", path.ends_with("jobs") ? "job" : "app"));
-              }
-              done(Bytes());
-            }));
-      }};
+  return {std::move(name), [this, &entry, request = std::move(request)](
+                               ports::Scope& scope, const operations::Action::Done& done) {
+            entry.call = call_locally(
+                routes_, request,
+                scope.wrap([&entry, done, path = request.path](const http::Response& response) {
+                  const Json body = json::parse(response.body).value_or({});
+                  if (response.status == 503) {
+                    return done(
+                        Error{ErrorCode::unreachable, std::string(body["message"].as_string())});
+                  }
+                  if (response.status / 100 != 2) {
+                    entry.record.rejection =
+                        Json::object({{"status", response.status}, {"body", body}});
+                    return done(rejection_in_words(body));
+                  }
+                  for (const auto& [field, value] : response.headers) {
+                    if (field == "Warning") {
+                      entry.warnings[entry.record.apply.status.current].push_back(value);
+                    }
+                  }
+                  for (Json one : body["pruned"].items()) {
+                    entry.record.pruned.push(one.set("kind", path.ends_with("jobs")     ? "job"
+                                                             : path.ends_with("routes") ? "route"
+                                                                                        : "app"));
+                  }
+                  done(Bytes());
+                }));
+          }};
 }
 
 std::optional<std::string> ApplyController::answer_of(Entry& entry,
@@ -205,8 +206,13 @@ std::optional<std::string> ApplyController::answer_of(Entry& entry,
     case Action::submit: return ask(fmt::format("submit {}", step), submission_of(record, step));
     case Action::prune: break;
   }
-  const auto of_jobs = ask("prune jobs", pruning_of(record, Kind::job));
-  return of_jobs == "" ? ask("prune apps", pruning_of(record, Kind::app)) : of_jobs;
+  for (const Kind kind : {Kind::route, Kind::job, Kind::app}) {
+    if (auto answer = ask(fmt::format("prune {}s", to_string(kind)), pruning_of(record, kind));
+        answer != "") {
+      return answer;
+    }
+  }
+  return "";
 }
 
 operations::Decision ApplyController::expire(const Entry& entry) {

@@ -14,7 +14,7 @@ namespace {
 
 using Json = json::Value;
 
-constexpr std::array kind_names = {"app", "job", "ensemble"};
+constexpr std::array kind_names = {"app", "job", "ensemble", "route"};
 constexpr std::array state_names = {"running", "succeeded", "failed", "superseded", "cancelled"};
 constexpr std::size_t inline_steps_size_max = 16 << 10;
 constexpr json::Limits stored_limits{.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX};
@@ -44,7 +44,8 @@ std::set<std::size_t> numbers_in(const Json& list) {
 
 Prune prune_from(const Json& json) {
   Prune prune{std::string(json[services::apply_set_field].as_string())};
-  for (const auto& [name, paths] : {std::pair("apps", &prune.apps), {"jobs", &prune.jobs}}) {
+  for (const auto& [name, paths] :
+       {std::pair("apps", &prune.apps), {"jobs", &prune.jobs}, {"routes", &prune.routes}}) {
     for (const Json& path : json[name].items()) {
       paths->emplace(path.as_string());
     }
@@ -57,7 +58,7 @@ Step step_of_request(const Json& json, const std::string& at, services::Faults* 
   const auto kind = named<Kind>(kind_names, json["kind"]);
   const Json::Array& objects = json["objects"].items();
   if (!kind || objects.empty() || (kind != Kind::app && objects.size() > 1)) {
-    faults->push_back({at, "needs the kind app with objects, or job or ensemble with one object"});
+    faults->push_back({at, "needs the kind app with objects, or another kind with one object"});
     return {};
   }
   Step step{*kind, {}, services::apply_set_of(objects.front(), faults)};
@@ -109,7 +110,8 @@ Record record_of_request(const Json& body, services::Faults* faults) {
   }
   record.has_steps_apart = size > inline_steps_size_max;
   if (const Json* prune = body.find("prune")) {
-    services::reject_unknown_fields(*prune, "/prune", {"applySet", "apps", "jobs"}, faults);
+    services::reject_unknown_fields(*prune, "/prune", {"applySet", "apps", "jobs", "routes"},
+                                    faults);
     record.apply.prune = prune_from(*prune);
     if (services::apply_set_of(*prune, faults).empty()) {
       faults->push_back({"/prune/applySet", "error.path.missing", true});
@@ -143,7 +145,8 @@ Bytes encode(const Record& record) {
   if (const auto& prune = record.apply.prune) {
     json.set("prune", Json::object({{"applySet", prune->set},
                                     {"apps", list_of(prune->apps)},
-                                    {"jobs", list_of(prune->jobs)}}));
+                                    {"jobs", list_of(prune->jobs)},
+                                    {"routes", list_of(prune->routes)}}));
   }
   return json::to_string(record.has_steps_apart ? json
                                                 : json.set("steps", steps_to_json(record.apply)));
@@ -211,6 +214,7 @@ std::vector<std::string> paths_of(const Apply& apply) {
   if (apply.prune) {
     paths.insert(paths.end(), apply.prune->apps.begin(), apply.prune->apps.end());
     paths.insert(paths.end(), apply.prune->jobs.begin(), apply.prune->jobs.end());
+    paths.insert(paths.end(), apply.prune->routes.begin(), apply.prune->routes.end());
   }
   return paths;
 }

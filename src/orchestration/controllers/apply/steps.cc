@@ -28,7 +28,8 @@ http::Request request_of(const Record& record, const char* method, const std::st
 http::Request head_of_submission(const Record& record, std::size_t index) {
   const Step& step = record.apply.steps[index];
   http::Request request =
-      step.kind == Kind::job ? request_of(record, "PUT", "apply/jobs")
+      step.kind == Kind::job     ? request_of(record, "PUT", "apply/jobs")
+      : step.kind == Kind::route ? request_of(record, "PUT", "apply/routes")
       : step.kind == Kind::ensemble
           ? request_of(record, "PUT", "ensembles" + step.paths.front())
           : request_of(record, "PUT", "apply/apps",
@@ -77,8 +78,8 @@ http::Request submission_of(const Record& record, std::size_t step) {
 }
 
 http::Request pruning_of(const Record& record, Kind kind) {
-  const Prune prune = record.apply.prune.value_or(Prune());
-  const std::set<std::string>& only = kind == Kind::job ? prune.jobs : prune.apps;
+  Prune prune = record.apply.prune.value_or(Prune());
+  const std::set<std::string>& only = prune.of(kind);
   http::Request request = request_of(record, "POST", fmt::format("prune/{}s", to_string(kind)));
   request.body = json::to_string(Json::object({{"applySet", prune.set},
                                                {"keep", Json::array()},

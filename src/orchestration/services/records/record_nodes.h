@@ -16,6 +16,7 @@ inline constexpr std::string_view part_prefix = "@part.";
 inline constexpr std::string_view intent_prefix = "@intent.";
 inline constexpr std::string_view job_prefix = "@job.";
 inline constexpr std::string_view ensemble_prefix = "@ensemble.";
+inline constexpr std::string_view route_prefix = "@route.";
 inline constexpr std::string_view apply_prefix = "@apply:";
 inline constexpr std::string_view project_prefix = "@project:";
 inline constexpr std::string_view hosts_node = "@hosts";

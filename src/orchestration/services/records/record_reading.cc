@@ -317,6 +317,8 @@ Status RecordStore::take_other(const std::string& node, const Bytes& data) {
     content_.applies[node] = data;
   } else if (node.starts_with(project_prefix)) {
     content_.projects[node] = data;
+  } else if (node.starts_with(route_prefix)) {
+    content_.routes[node] = data;
   } else if (node == hosts_node) {
     SYNOD_TRY_ASSIGN(const json::Value json, json::parse(data));
     for (const auto& [host, owner] : json["hosts"].members()) {

@@ -57,6 +57,7 @@ struct StoreContent {
   Bytes volume_operations;                         // text to this folder
   std::map<std::string, Bytes> projects;           // by znode: text to this folder
   std::map<std::string, Bytes> applies;            // by znode: text to this folder
+  std::map<std::string, Bytes> routes;             // by znode: text to this folder
 };
 
 struct RecordStoreOptions {

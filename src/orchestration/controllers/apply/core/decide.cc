@@ -88,8 +88,7 @@ bool supersede(Apply& earlier, const Apply& later,
     for (const std::string& path : step.paths) {
       defined[{step.kind, path}] = &step.definition;
       if (earlier.prune) {
-        has_changed |=
-            (step.kind == Kind::job ? earlier.prune->jobs : earlier.prune->apps).erase(path) != 0;
+        has_changed |= earlier.prune->of(step.kind).erase(path) != 0;
       }
     }
   }

@@ -17,7 +17,7 @@
 
 namespace synod::applies {
 
-enum class Kind : std::uint8_t { app, job, ensemble };
+enum class Kind : std::uint8_t { app, job, ensemble, route };
 
 struct Step {
   Kind kind = Kind::app;
@@ -31,6 +31,11 @@ struct Prune {
   // Paths. What others apply later is not among them.
   std::set<std::string> apps = {};
   std::set<std::string> jobs = {};
+  std::set<std::string> routes = {};
+
+  std::set<std::string>& of(Kind kind) {
+    return kind == Kind::job ? jobs : kind == Kind::route ? routes : apps;
+  }
 };
 
 enum class State : std::uint8_t { running, succeeded, failed, superseded, cancelled };

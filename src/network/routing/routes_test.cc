@@ -1,8 +1,8 @@
-#include "network/ingress/routes.h"
+#include "network/routing/routes.h"
 
 #include <gtest/gtest.h>
 
-namespace synod::ingress {
+namespace synod::routing {
 namespace {
 
 names::core::App app(const std::string& name, std::map<std::string, std::string> labels) {
@@ -15,7 +15,7 @@ names::core::App app(const std::string& name, std::map<std::string, std::string>
 
 // "shop/web:0", or "-".
 std::string found(const Routes& routes, const std::string& host, const std::string& target) {
-  const Route* route = routes.find(host, target);
+  const Route* route = routes.find(host, {target});
   return route == nullptr ? "-" : route->app + ":" + std::to_string(route->port);
 }
 
@@ -98,4 +98,4 @@ TEST(Routes, ManyAppsLoadAndGo) {
 }
 
 }  // namespace
-}  // namespace synod::ingress
+}  // namespace synod::routing

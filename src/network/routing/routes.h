@@ -1,9 +1,9 @@
 // Which app answers a request from outside, by its host and path. Apps say so by their labels
-// (network/names/core/exposure.h).
+// (network/names/core/exposure.h), or HTTPRoutes do.
 //
-// The longest path wins, and an exact host before a wildcard; of two apps with the same route, the
-// first by name. A host stays with the namespaces that have routes for it: its other paths never go
-// to another namespace's wildcard. An assigned host goes to its owner alone.
+// An exact host comes before a wildcard; then rule_list.h decides. A host stays with the namespaces
+// that have routes for it: its other paths never go to another namespace's wildcard. An assigned
+// host goes to its owner alone.
 //
 // Purity   Same calls, same answers.
 #pragma once
@@ -16,8 +16,9 @@
 
 #include "network/names/core/exposure.h"
 #include "network/names/core/host_claims.h"
+#include "network/routing/rule_list.h"
 
-namespace synod::ingress {
+namespace synod::routing {
 
 using names::core::Route;
 
@@ -32,15 +33,15 @@ class Routes {
   void remove(const std::string& app);
   void clear();
   // `host` as the request has it: in any letters, perhaps with a port. nullptr: nobody.
-  const Route* find(std::string_view host, std::string_view target) const;
+  const Entry* find(std::string_view host, const Request& request) const;
 
  private:
   bool is_in_group(const Route& route) const;
 
   const std::vector<std::string> groups_;
-  std::map<std::string, std::vector<Route>> by_host_;      // longer paths first
-  std::map<std::string, std::set<std::string>> hosts_of_;  // by app
+  std::map<std::string, RuleList> by_host_;
+  std::map<std::string, std::set<Field>> places_of_;  // hosts and paths, by row
   names::core::HostOwners owners_;
 };
 
-}  // namespace synod::ingress
+}  // namespace synod::routing

@@ -1,0 +1,103 @@
+#include "cli/client/routes_client.h"
+
+#include <fmt/format.h>
+
+#include "cli/client/job_client.h"
+#include "cli/client/named.h"
+#include "cli/client/rights_client.h"
+#include "server/config/commands.h"
+#include "server/session/cluster_view.h"
+
+namespace synod::cli {
+namespace {
+
+std::string path_of_route(const std::string& typed) {
+  const std::string name = plain_name(typed.substr(typed.find(':') + 1));
+  const std::size_t slash = name.find('/');
+  return fmt::format(
+      "/synod/v1/routes/{}/{}",
+      slash == std::string::npos ? "default" : http::percent_encode(name.substr(0, slash)),
+      http::percent_encode(name.substr(slash + 1)));
+}
+
+std::string with_commas(const json::Value& list) {
+  std::string text;
+  for (const json::Value& one : list.items()) {
+    text.append(text.empty() ? "" : ",").append(one.as_string());
+  }
+  return text;
+}
+
+void print_winning_rule(const json::Value& found) {
+  if (found.find("app") != nullptr) {
+    fmt::print(" app       {}{}\n", found["app"].as_string().substr(1),
+               found["blocked"].as_bool() ? ", but a label blocks it" : "");
+  } else {
+    fmt::print(" rule      route:{}, rules[{}] {}\n", found["route"].as_string().substr(1),
+               found["rule"].as_int(), found["rule_name"].as_string());
+  }
+  if (!found["groups"].items().empty()) {
+    fmt::print(" gateway   {}\n", with_commas(found["groups"]));
+  }
+  if (found.find("redirect") != nullptr) {
+    fmt::print(" redirect  {}\n", found["redirect"].as_string());
+  }
+  for (const json::Value& one : found["backends"].items()) {
+    fmt::print(" backend   {}:{}{}, weight {}\n", one["app"].as_string().substr(1),
+               one["port"].as_int(), found["target"].as_string(), one["weight"].as_int());
+  }
+}
+
+}  // namespace
+
+Result<json::Value> route_definition(Session& session, const Target& target,
+                                     const std::string& typed) {
+  return change_jobs(session, target, "GET", path_of_route(typed), {});
+}
+
+int delete_route(Session& session, const Target& target, const std::string& typed) {
+  if (const auto done = change_jobs(session, target, "DELETE", path_of_route(typed), {});
+      !done.ok()) {
+    return fail("kill", done.error(), "synod ingress routes");
+  }
+  fmt::print(" {} is deleted\n", typed);
+  return exit_success;
+}
+
+Result<json::Value> list_routes(Session& session, const Target& target) {
+  auto all = change_jobs(session, target, "GET", "/synod/v1/routes", {});
+  return all.ok()                                   ? (*all)["routes"]
+         : all.error().code == ErrorCode::not_found ? json::Value::array()
+                                                    : all;
+}
+
+std::string route_table(const json::Value& routes) {
+  std::vector<std::vector<std::string>> rows{{"ROUTE", "PARENTS", "HOSTS", "RULES"}};
+  std::string warnings;
+  for (const json::Value& one : routes.items()) {
+    const std::string name = fmt::format("route:{}", one["id"].as_string().substr(1));
+    rows.push_back({name, with_commas(one["parents"]), with_commas(one["hosts"]),
+                    std::to_string(one["rules"].as_int())});
+    for (const json::Value& warning : one["warnings"].items()) {
+      warnings += fmt::format(" warning: {}: {}\n", name, warning.as_string());
+    }
+  }
+  return rows.size() == 1 ? "" : table(rows) + warnings;
+}
+
+int explain_url(Session& session, const Target& target, const std::string& url,
+                const ExplainedRequest& request, bool as_json) {
+  std::string path = fmt::format("/synod/v1/routes?url={}&method={}", http::percent_encode(url),
+                                 http::percent_encode(request.method));
+  for (const std::string& header : request.headers) {
+    path += "&header=" + http::percent_encode(header);
+  }
+  const auto found = change_jobs(session, target, "GET", path, {});
+  if (!found.ok()) {
+    return fail("explain", found.error(), "synod ingress routes");
+  }
+  as_json ? print_json(*found) : print_winning_rule(*found);
+  return exit_success;
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,1 @@
+synod_folder(routing LINKS synod_base synod_json synod_names_core TEST_LINKS synod_yaml)

@@ -1,0 +1,161 @@
+#include "network/routing/rule_list.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "platform/base/text/strings.h"
+
+namespace synod::routing {
+namespace {
+
+// Among those of one path, the least first.
+auto rank_of(const Entry& entry) {
+  const Match* match = entry.match;
+  return std::tuple(match == nullptr
+                        ? std::tuple(true, true, std::ptrdiff_t{0}, std::ptrdiff_t{0})
+                        : std::tuple(!match->is_exact, match->method.empty(),
+                                     -std::ssize(match->headers), -std::ssize(match->query)),
+                    entry.route_number, std::string_view(entry.app), entry.rule_index);
+}
+
+// Repeated fields count as one list (RFC 9110, section 5.3).
+bool has_header(const Request& request, const Field& wanted) {
+  std::string joined;
+  for (const auto& [name, value] : request.headers) {
+    if (text::equals_ignoring_case(name, wanted.first)) {
+      joined.append(joined.empty() ? "" : ",").append(value);
+    }
+  }
+  return joined == wanted.second;
+}
+
+// The first of that name counts. `query` begins with the question mark.
+bool has_parameter(std::string_view query, const Field& wanted) {
+  while (!query.empty()) {
+    const std::string_view one = query.substr(1, query.find('&', 1) - 1);
+    if (const std::size_t equals = one.find('='); one.substr(0, equals) == wanted.first) {
+      return equals != std::string_view::npos && one.substr(equals + 1) == wanted.second;
+    }
+    query.remove_prefix(1 + one.size());
+  }
+  return false;
+}
+
+// Precondition: its path is a prefix of `path`.
+bool is_matched(const Entry& entry, const Request& request, std::string_view path) {
+  const Match* match = entry.match;
+  return match == nullptr ||
+         ((!match->is_exact || match->path == path) &&
+          entry.listener != (request.is_https ? Listener::http : Listener::https) &&
+          (match->method.empty() || match->method == request.method) &&
+          std::ranges::all_of(match->headers,
+                              [&](const Field& one) { return has_header(request, one); }) &&
+          std::ranges::all_of(match->query, [&](const Field& one) {
+            return has_parameter(request.target.substr(path.size()), one);
+          }));
+}
+
+}  // namespace
+
+std::vector<Entry> entries_of(const HttpRoute& route) {
+  std::vector<Entry> entries;
+  for (std::size_t i = 0; i < route.rules.size(); ++i) {
+    for (const Match& match : route.rules[i]->matches) {
+      entries.push_back(
+          {{"", match.path, route.name}, route.rules[i], &match, Listener::any, route.number, i});
+    }
+  }
+  return entries;
+}
+
+std::vector<Entry> gateway_entries_of(const HttpRoute& route) {
+  std::vector<Entry> entries;
+  for (Entry& entry : entries_of(route)) {
+    for (const GatewayParent& gateway : route.gateways) {
+      entry.groups = {gateway.group};
+      entry.listener = gateway.listener;
+      for (const std::string& host : route.hosts) {
+        entries.emplace_back(entry).host = host;
+      }
+    }
+  }
+  return entries;
+}
+
+void RuleList::add(Entry entry) {
+  ++apps_[entry.app];
+  path_size_max_ = std::max(path_size_max_, entry.path.size());
+  std::vector<Entry>& there = by_path_[entry.path];
+  const auto place = std::ranges::upper_bound(there, rank_of(entry), {}, rank_of);
+  there.insert(place, std::move(entry));
+}
+
+void RuleList::remove(const std::string& path, const std::string& app, bool of_rules) {
+  std::vector<Entry>& there = by_path_[path];
+  apps_[app] -= std::erase_if(
+      there, [&](const Entry& one) { return one.app == app && (one.rule != nullptr) == of_rules; });
+  if (there.empty()) {
+    by_path_.erase(path);
+  }
+  if (apps_[app] == 0) {
+    apps_.erase(app);
+  }
+}
+
+const Entry* RuleList::find(const Request& request,
+                            const std::function<bool(const Entry&)>& counts) const {
+  const std::string_view path = request.target.substr(0, request.target.find('?'));
+  for (std::string_view prefix = path;;) {
+    if (const auto there = prefix.size() <= path_size_max_ ? by_path_.find(prefix) : by_path_.end();
+        there != by_path_.end()) {
+      for (const Entry& entry : there->second) {
+        if (is_matched(entry, request, path) && (!counts || counts(entry))) {
+          return &entry;
+        }
+      }
+    }
+    if (prefix == "/") {
+      return nullptr;
+    }
+    const std::size_t slash = prefix.rfind('/', path_size_max_);
+    prefix = slash == 0 || slash == std::string_view::npos ? "/" : prefix.substr(0, slash);
+  }
+}
+
+// A path sorts after its prefixes.
+std::vector<const Entry*> RuleList::in_order() const {
+  std::vector<const Entry*> all;
+  for (auto there = by_path_.end(); there != by_path_.begin();) {
+    for (const Entry& entry : (--there)->second) {
+      all.push_back(&entry);
+    }
+  }
+  return all;
+}
+
+bool carries_http(const names::core::App& app, std::size_t port) {
+  const std::string& name = app.ports[port].name;
+  const auto label = app.labels.find("discovery.balance");
+  return (label == app.labels.end() || label->second != "connection") &&
+         (name == "http" || name == "grpc" || name == "h2c");
+}
+
+PortRules port_rules_of(const names::core::App& app) {
+  PortRules rules;
+  for (const HttpRoute& route : routes_in(app)) {
+    for (std::size_t port = 0; port < app.ports.size(); ++port) {
+      const auto is_here = [&](const ServiceParent& parent) {
+        return parent.app == app.name &&
+               (parent.port == 0 || parent.port == app.ports[port].number);
+      };
+      if (carries_http(app, port) && std::ranges::any_of(route.services, is_here)) {
+        for (Entry& entry : entries_of(route)) {
+          rules[port].add(std::move(entry));
+        }
+      }
+    }
+  }
+  return rules;
+}
+
+}  // namespace synod::routing

@@ -1,0 +1,2 @@
+synod_folder(controllers/routes LINKS synod_base synod_json synod_ports synod_access synod_http synod_operations
+  synod_names_core synod_routing synod_services_spec synod_services_explain synod_services_marathon synod_services_apply)
