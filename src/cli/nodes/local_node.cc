@@ -14,6 +14,7 @@
 #include "server/config/commands.h"
 #include "server/config/installed.h"
 #include "server/duties/node_ingress.h"
+#include "server/node/securing.h"
 
 namespace synod::cli {
 namespace {
@@ -86,7 +87,8 @@ int stop_local_node(Session& session, const NodePaths& paths) {
 
 Status set_local_state_aside(ports::Disk& disk, const NodePaths& paths) {
   std::vector<std::string> directories;
-  std::vector<std::string> files = {paths.super, paths.login, paths.certificate};
+  std::vector<std::string> files = {paths.super, paths.login, paths.certificate,
+                                    securing_file(paths)};
   if (paths.has_units()) {
     directories = installed_work_dirs();
     directories.push_back(paths.data);
