@@ -574,6 +574,7 @@ groups:
       GET /synod/v1/jobs: {at: {scheduler: see}, does: Get the status and history of jobs, query: [job]}
       GET /synod/v1/task:
         {at: {master: see}, does: Get a task with its history and usage, query: [task_id!, framework_id]}
+      GET /synod/v1/release: {internal: true, at: {master: see /}, does: Name an agent of an earlier release}
       GET /synod/v1/changes:
         internal: true
         at: {master: see, scheduler: read /}

@@ -54,6 +54,10 @@ class ApplyFollower {
         if (state() != "running" || step()["state"].as_string() != step_state) {
           return exit_success;
         }
+        if (const std::string why(last_["message"].as_string());
+            step_state == "pending" && !why.empty() && !options_.as_json()) {
+          waiting.tell(id_, why, why);
+        }
       } else if (apply.error().code == ErrorCode::not_found ||
                  apply.error().code == ErrorCode::permission_denied) {
         return fail("apply", apply.error());

@@ -37,7 +37,8 @@ Bytes candidate_of(const ports::HostPort& advertised) {
   return json::to_string(json::Value::object(
       {{"address", json::Value::object({{"ip", advertised.host},
                                         {"port", static_cast<std::int64_t>(advertised.port)}})},
-       {"features", json::Value::Array{volume_ops::suspensions_feature}}}));
+       {"features",
+        json::Value::Array{operations::gated_release, volume_ops::suspensions_feature}}}));
 }
 
 // What the core does in one step of what can wait, in looks at an offer: about two milliseconds.
@@ -345,6 +346,10 @@ std::string Node::why_not_yet(const http::Request& request) const {
                                   : "no app scheduler is the leader at the moment" +
                                         (store_trouble_.empty() ? "" : ": " + store_trouble_);
   }
+  if (std::string why = operations::why_wait_for_release(request, releases_.outdated());
+      !why.empty()) {
+    return why;
+  }
   if (!knows_quotas_ && request.body.find(R"("priority")") != std::string::npos) {
     return "the new app scheduler leader has not read the quotas yet";
   }
@@ -471,6 +476,8 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   applies_.lead(*store_, content.applies);
   projects_.lead(*store_, content.projects);
   calls_.lead();
+  releases_.start({std::bind_front(&Node::all_know, this), [this] { return master_address_; },
+                   doors_.voucher()});
   images_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
                                      election::private_acl_for(options_.zk)});

@@ -23,6 +23,7 @@
 #include "orchestration/controllers/ensembles/ensemble_api.h"
 #include "orchestration/controllers/projects/controller.h"
 #include "orchestration/controllers/volumes/api.h"
+#include "orchestration/operations/release_gate.h"
 #include "orchestration/operations/znode_store.h"
 #include "orchestration/rights/api.h"
 #include "orchestration/rights/doors.h"
@@ -181,6 +182,7 @@ class Node : public election::ElectionHandler {
   PortFailures port_failures_{lane_, names_.directory()};
   IngressHosts hosts_{core_, names_, port_failures_, [this] { return leader_status(); }};
   CallCounts calls_;
+  operations::ReleaseWatch releases_{lane_, network_, options_.tls};
   Patience patience_;
   std::string store_trouble_;
   rights::Doors doors_;

@@ -167,6 +167,7 @@ operations::Action ApplyController::call(Entry& entry, std::string name, http::R
                 routes_, request,
                 scope.wrap([&entry, done, path = request.path](const http::Response& response) {
                   const Json body = json::parse(response.body).value_or({});
+                  entry.postponed = response.status == 503 ? body["message"].as_string() : "";
                   if (response.status == 503) {
                     return done(
                         Error{ErrorCode::unreachable, std::string(body["message"].as_string())});
@@ -281,7 +282,9 @@ std::vector<operations::Summary> ApplyController::summaries() const {
 }
 
 std::string waits_for(const ApplyController::Entry& entry) {
-  return entry.rollouts.empty() ? "" : entry.rollouts.rbegin()->second.message;
+  return entry.rollouts.empty() || !entry.postponed.empty()
+             ? entry.postponed
+             : entry.rollouts.rbegin()->second.message;
 }
 
 }  // namespace synod::applies

@@ -24,6 +24,7 @@ class ApplyController final : public operations::Controller {
     std::map<std::size_t, Rollout> rollouts = {};
     std::map<std::size_t, std::vector<std::string>> warnings = {};
     std::shared_ptr<void> call = {};
+    std::string postponed = {};  // why its current request was answered with 503
     Instant changed_at = {};
   };
 

@@ -24,7 +24,7 @@ void ApiServer::add_extensions(const rights::Secrets::Read& read,
         : apps_rows_.ask(*apps_leader_, path, std::move(done), std::move(body));
   };
   extensions_.make(
-      options_,
+      options_, reports_,
       {lane_, router_, std::bind_front(&ApiServer::to_leader, this), read,
        std::bind_front(&rights::Api::revoke_certificates, &rights_),
        std::bind_front(&ApiServer::by_way_to_leader, this),

@@ -1,8 +1,32 @@
 #include "orchestration/master/api/extensions.h"
 
+#include "orchestration/operations/release_gate.h"
+#include "platform/json/value.h"
+
 namespace synod::master {
 
-void Extensions::make(const Options& options, const ExtensionHost& host) {
+void Extensions::make(const Options& options, const AgentReports& reports, ExtensionHost host) {
+  const auto outdated = [&reports] {
+    const AgentReport* one = reports.running(operations::is_outdated);
+    return one == nullptr ? "" : "the agent at " + one->ip + " runs " + one->program;
+  };
+  host.router.add("GET", operations::release_route, {access::Right::see, access::Where::root},
+                  host.on_leader([outdated](const http::Request&, http::Responder to) {
+                    to.respond(http::json_response(
+                        200, json::to_string(json::Value::object({{"outdated", outdated()}}))));
+                  }));
+  for (auto* at_leader : {&host.on_leader, &host.relayed_to_leader}) {
+    *at_leader = [inner = *at_leader, outdated](const http::Handler& handler) {
+      return inner([handler, outdated](http::Request request, http::Responder to) {
+        // Most requests need no look at all agents.
+        const bool is_gated = !operations::why_wait_for_release(request, "?").empty();
+        const std::string why =
+            is_gated ? operations::why_wait_for_release(request, outdated()) : "";
+        why.empty() ? handler(std::move(request), std::move(to))
+                    : to.respond(http::error_response(409, why));
+      });
+    };
+  }
   for (const auto& make_one : options.extensions) {
     all_.push_back(make_one(host));
   }

@@ -12,12 +12,14 @@
 #include "orchestration/master/model/extension.h"
 #include "orchestration/master/model/options.h"
 #include "orchestration/master/views/notices.h"
+#include "orchestration/master/views/reports.h"
 
 namespace synod::master {
 
 class Extensions {
  public:
-  void make(const Options& options, const ExtensionHost& host);
+  // Borrows the reports.
+  void make(const Options& options, const AgentReports& reports, ExtensionHost host);
 
   std::vector<Notice> notices(const NoticeFacts& facts) const;
   std::vector<Problem> problems() const;

@@ -110,6 +110,7 @@ void AgentReports::subscribed(core::Stream stream, const mesos::internal::AgentC
   report.has_teams = has_teams_;
   report.task_hardening = call.subscribe().task_hardening();
   report.protocol = call.versions().protocol();
+  report.program = call.versions().program().substr(0, 40);
   report.ip = call.subscribe().has_ip() ? call.subscribe().ip() : peer.host;
   report.is_elsewhere = !ports::is_loopback(peer);
   report.port = static_cast<std::uint16_t>(call.subscribe().agent_info().port());
@@ -140,6 +141,15 @@ std::vector<std::string> AgentReports::before(std::uint32_t protocol) const {
     }
   }
   return found;
+}
+
+const AgentReport* AgentReports::running(bool (*fits)(const std::string& program)) const {
+  for (const auto& [stream, kept] : reports_) {
+    if (fits(kept.report->program)) {
+      return kept.report.get();
+    }
+  }
+  return nullptr;
 }
 
 void AgentReports::registered(core::Stream stream, const core::AgentId& agent) {

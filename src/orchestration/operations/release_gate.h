@@ -1,0 +1,55 @@
+// A request that uses a feature waits until every node has the release that brought it. An earlier
+// one would ignore the feature, or drop it from the record when it leads.
+//
+// Threads  Confined to the leading app scheduler's Lane.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "orchestration/operations/features.h"
+#include "platform/access/seal.h"
+#include "platform/http/client.h"
+#include "platform/ports/scope.h"
+
+namespace synod::operations {
+
+// App schedulers list it among their features.
+inline constexpr char gated_release[] = "0.7.0";
+// At the master: {"outdated": what is behind, or ""}.
+inline constexpr char release_route[] = "/synod/v1/release";
+
+// Of "synod 0.6.0". An unknown form counts as current.
+bool is_outdated(const std::string& program);
+// Empty if it may proceed. `outdated`: "the agent at 10.0.0.2 runs synod 0.6.0", or empty.
+std::string why_wait_for_release(const http::Request& request, const std::string& outdated);
+
+class ReleaseWatch {
+ public:
+  struct Sources {
+    std::function<void(const char* feature, const FeatureKnown&)> schedulers_know;
+    std::function<std::optional<ports::HostPort>()> master;
+    access::Voucher vouch;
+  };
+
+  ReleaseWatch(ports::Lane& lane, ports::Network& network, const ports::Tls& tls)
+      : lane_(lane), http_(lane, network, {.tls = tls}) {}
+
+  void start(Sources sources);
+  const std::string& outdated() const { return agent_.empty() ? scheduler_ : agent_; }
+
+ private:
+  void look();
+
+  ports::Lane& lane_;
+  http::Client http_;
+  Sources sources_;
+  std::string agent_;
+  std::string scheduler_;
+  std::unique_ptr<http::Call> call_;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::operations
