@@ -91,6 +91,16 @@ def follows_the_control_plane(rig):
     eventually(lambda: rig.synod('ingress status'))
 
 
+def one_node_alone(rig):
+    rig.discard(*rig.machines.values())
+    rig.up(control=1, flat=True)
+    rig.synod(f'ingress enable --address 10.0.0.201; synod ingress enable --address {ADDRESS}')
+    demand('10.0.0.201' not in rig[1].shell('ip -4 address'), 'the former address stays')
+    eventually(answers)
+    rig[1].shell('systemctl kill --signal=KILL synod-address; systemctl stop synod-ingress')
+    eventually(lambda: demand(not holders(rig), 'a killed keepalived leaves the address behind'), 10)
+
+
 def test(rig, check):
     def signal(name, unit):
         return lambda node: node.shell(f'systemctl kill --signal={name} synod-{unit}')
@@ -117,6 +127,7 @@ def test(rig, check):
     check('disable frees the address', eventually, lambda: demand(not holders(rig), 'still held'))
     check('and stops the ingress', eventually, lambda: rig[2].shell('! systemctl is-active synod-ingress'))
     check("but not the operator's own", rig[1].shell, 'systemctl is-active synod-ingress')
+    check('one node alone', one_node_alone, rig)
 
 
 if __name__ == '__main__':
