@@ -62,7 +62,7 @@ def its_node_dies(rig):
         saved = {app['id']: app['last_backup_at_ms'] for app in rig.ask('backups').get('apps', [])}
         demand(saved.get('/shop/db'), saved)
     eventually(is_saved, 240, 3)
-    demand(apps.database_log(rig)[-1] == 'started', 'the database was not resumed')
+    eventually(lambda: rig.synod('exec shop/db -- tail -n 1 data/log | grep started'))
 
 
 def test(rig, check):

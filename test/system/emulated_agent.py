@@ -40,6 +40,8 @@ mount -t tmpfs local /usr/local
 mkdir /usr/local/bin
 ln -s "$(command -v apparmor_parser)" /usr/local/bin/
 echo /test/modprobe >/proc/sys/kernel/modprobe
+# On a busy host, loading these takes longer than a mount may.
+/test/modprobe -a nfsv3 nfsv4 cifs nls_utf8 gcm ccm ctr cmac ghash-generic sha512_generic aesni-intel || true
 mount -t ext4 /dev/vda /agent
 swapon /dev/vdb
 ip link set lo up

@@ -10,6 +10,7 @@ from user_namespaces import STAY
 
 CHECKS = ['share_limits', 'shares_in_compose', 'failed_mounts', 'hanging_server', 'missing_module']
 SERVER = '10.0.2.2'  # the test's loopback, as the guest sees it
+NO_LEASE = {'unreachableStrategy': {'stopAfterSeconds': 0}}  # an emulated agent is too slow for one
 PROJECT = f'''
 services:
   web:
@@ -44,7 +45,7 @@ class ShareChecks:
     def fails_to_start(self, name, container, reason):
         folder = self.hub.write('apps', {'app.json': json.dumps(
             {'id': f'/shop/{name}', 'cmd': STAY, 'cpus': 0.01, 'mem': 64, 'container': container,
-             'backoffSeconds': 300})})
+             'backoffSeconds': 300, **NO_LEASE})})
         self.run('apply', '--detach', f'{folder}/app.json')
 
         def explained():
@@ -84,7 +85,7 @@ class ShareChecks:
         log = self.export / 'shop/log'
         for name in 'stays', 'goes':
             self.app(f'/shop/{name}', f'while sleep 1; do echo {name} >>/media/log; done', container=mounting('shop'),
-                     mem=64, unreachableStrategy={'stopAfterSeconds': 0})  # an emulated agent is too slow for a lease
+                     mem=64, **NO_LEASE)
         self.nfs_server.send_signal(signal.SIGSTOP)
         try:
             self.fails_to_start('late', mounting('shop'), 'has not answered')

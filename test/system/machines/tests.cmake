@@ -16,6 +16,8 @@ synod_machines_test(cluster_life 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR
 synod_machines_test(ingress_address 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_address.py")
 synod_machines_test(compose_team 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_team.py")
 synod_machines_test(ha_shop 3600 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/ha_shop.py")
+synod_machines_test(backup_faults 1800 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/backup_faults.py")
+synod_machines_test(ha_shop_restore 1800 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/ha_shop_restore.py")
 foreach(page install nodes tls backup disaster-recovery upgrades load-balancers production scheduled-backups)
   synod_machines_test(page_${page} 1200 ${machines} manual ${page})
 endforeach()
