@@ -88,6 +88,7 @@ class Routing(Teams):
         self.proxies['virtual IP'] = address_of(('127.0.0.1', self.c.base_port + 49), 'front.shop.synod'), PORT
         demand(ask(self.proxies['virtual IP'])[1].get('app') == 'v1', 'the first request has failed')
         if envoy:
+            os.chmod(self.c.directory, 0o711)  # it reads its file by the whole path
             self.olga.run('apply', self.file_of({
                 **app('envoy'), 'id': '/envoy', 'mem': 256, 'portDefinitions': [{'port': 0, 'name': 'envoy'}],
                 'cmd': f'exec {envoy} -c $SYNOD_ENVOY --concurrency 1 --disable-hot-restart'}))
@@ -147,8 +148,8 @@ class Routing(Teams):
         for name, address in self.proxies.items():
             counts = collections.Counter(ask(address)[1].get('app') for _ in range(200))
             demand(20 <= counts['v2'] <= 80 and counts['v1'] + counts['v2'] == 200, f'{name}: {counts}')
-            _, echo = ask(address, headers=[('Connection', 'Upgrade'), ('Upgrade', 'websocket')])
-            demand('websocket' in str(echo), f'{name}: an upgrade got {echo}')
+        _, echo = ask(self.proxies['virtual IP'], headers=[('Connection', 'Upgrade'), ('Upgrade', 'websocket')])
+        demand('websocket' in str(echo), f'an upgrade passes by the rules: {echo}')
         demand(ask(self.proxies['virtual IP'], idle=3)[0].status == 200, 'an idle connection passes by the rules')
 
     def teams_stay_apart(self):

@@ -84,12 +84,13 @@ def expected(rules, method, target, headers):
     """`rules`: those of the oldest route first."""
     path, mark, query = target.partition('?')
     parameters = dict(one.split('=') for one in reversed(query.split('&')) if one)
+    sent = [(name.lower(), value) for name, value in headers]
 
     def fits(match):
         value = match['path']['value']
         return ((path == value if match['path']['type'] == 'Exact' else f'{path}/'.startswith(value.rstrip('/') + '/'))
                 and match.get('method', method) == method
-                and all(test_fields(headers).get(h['name'].lower()) == h['value'] for h in match.get('headers', []))
+                and all((one['name'].lower(), one['value']) in sent for one in match.get('headers', []))
                 and all(parameters.get(one['name']) == one['value'] for one in match.get('queryParams', [])))
 
     def rank(match):

@@ -18,15 +18,11 @@ auto rank_of(const Entry& entry) {
                     entry.route_number, std::string_view(entry.app), entry.rule_index);
 }
 
-// Repeated fields count as one list (RFC 9110, section 5.3).
+// Any one of repeated fields will do, as in Envoy.
 bool has_header(const Request& request, const Field& wanted) {
-  std::string joined;
-  for (const auto& [name, value] : request.headers) {
-    if (text::equals_ignoring_case(name, wanted.first)) {
-      joined.append(joined.empty() ? "" : ",").append(value);
-    }
-  }
-  return joined == wanted.second;
+  return std::ranges::any_of(request.headers, [&wanted](const Field& one) {
+    return one.second == wanted.second && text::equals_ignoring_case(one.first, wanted.first);
+  });
 }
 
 // The first of that name counts. `query` begins with the question mark.

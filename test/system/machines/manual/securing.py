@@ -10,7 +10,7 @@ from machines.router import LAPTOP
 
 CLIENT = {'id': '/shop/client', 'cmd': "exec perl -MIO::Socket::INET -e 'while (1) { "
                                        "$s = IO::Socket::INET->new(q(10.0.0.1:2181)); sleep 2 }'"}
-PUBLISHED = {'id': '/pay/api', 'cmd': 'sleep 9999', 'portDefinitions': [{'port': 9100, 'published': True}]}
+PUBLISHED = {'id': '/pay/api', 'cmd': 'sleep 9999', 'portDefinitions': [{'port': 9100, 'publish': True}]}
 
 
 def plain_cluster(rig, flags=''):
