@@ -483,7 +483,9 @@ synod_system_test(system_workloads 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/workloads.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_stable_identity 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/stable_identity.py" --synod $<TARGET_FILE:synod>)
-set_tests_properties(system_stable_identity PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_primary_check 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/primary_check.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_stable_identity system_primary_check PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_without_root 200 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/without_root.py"
   --synod $<TARGET_FILE:synod>)
 foreach(name reported_etcd reported_ensembles reported_compose grace_periods reused_numbers

@@ -615,7 +615,8 @@ groups:
         does: Forecast the loss of a node or zone
         note: With `?of=NAME` it is that of one node or zone; without, whether the cluster survives that of any one node.
         gives:
-          200: {restored: boolean, uncertain: [string], apps: [object], survives: boolean, risks: [object], on_one_node: [object]}
+          200: {restored: boolean, uncertain: [string], apps: [object], survives: boolean, risks: [object], on_one_node: [object],
+                stateful: [object]}
       GET /synod/v1/rebalance:
         at: {scheduler: read /}
         does: Get the state of rebalancing
