@@ -10,6 +10,10 @@
 namespace synod::operations {
 namespace {
 
+constexpr char not_known_yet[] = "their releases are not known yet";
+// Then an outage of the masters no longer holds requests up.
+constexpr Duration unknown_for_max = Duration::seconds(20);
+
 struct GatedFeature {
   std::string_view path;   // empty: wherever apps and jobs are defined
   std::string_view field;  // at any depth; empty: the route as a whole
@@ -69,26 +73,44 @@ std::string why_wait_for_release(const http::Request& request, const std::string
 
 void ReleaseWatch::start(Sources sources) {
   sources_ = std::move(sources);
+  agent_ = not_known_yet;
+  began_ = lane_.now();
   look();
 }
 
 void ReleaseWatch::look() {
   sources_.schedulers_know(gated_release, scope_.wrap([this](const Result<bool>& all) {
+    if (all.ok() && *all && !scheduler_.empty() && agent_.empty()) {
+      agent_ = not_known_yet;  // the master that was asked may have been too old to tell
+      began_ = lane_.now();
+    }
     scheduler_ = !all.ok() ? scheduler_ : *all ? "" : "an app scheduler runs an earlier release";
   }));
   const auto master = sources_.master();
-  if (master) {
-    http::Request request;
-    request.target = release_route;
-    http::sign(&request.headers, sources_.vouch, access::of_the_cluster());
-    call_ = http_.request(
-        *master, std::move(request), {}, [this](const Result<http::Response>& answer) {
-          if (answer.ok() && answer->status == 200) {
-            agent_ = json::parse(answer->body).value_or({})["outdated"].as_string();
-          }
-        });
+  if (!master) {
+    return look_again();
   }
-  lane_.after(Duration::seconds(master ? 5 : 1), scope_.wrap([this] { look(); }));
+  http::Request request;
+  request.target = std::string(release_route) + (outdated().empty() ? "" : "?all=true");
+  http::sign(&request.headers, sources_.vouch, access::of_the_cluster());
+  call_ = http_.request(
+      *master, std::move(request), {.timeout = Duration::seconds(5)},
+      [this](const Result<http::Response>& answer) {
+        if (answer.ok() && (answer->status == 200 || answer->status == 404)) {  // as Mesos answers
+          agent_ = json::parse(answer->body).value_or({})["outdated"].as_string();
+        }
+        look_again();
+      });
+}
+
+void ReleaseWatch::look_again() {
+  const Duration age = lane_.now() - began_;
+  if (agent_ == not_known_yet && age > unknown_for_max) {
+    agent_.clear();
+  }
+  const Duration pause = agent_ == not_known_yet ? Duration::millis(20) + age / 4
+                                                 : Duration::seconds(outdated().empty() ? 5 : 1);
+  lane_.after(pause, scope_.wrap([this] { look(); }));
 }
 
 }  // namespace synod::operations

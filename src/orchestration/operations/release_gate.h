@@ -18,7 +18,8 @@ namespace synod::operations {
 
 // App schedulers list it among their features.
 inline constexpr char gated_release[] = "0.7.0";
-// At the master: {"outdated": what is behind, or ""}.
+// At the master: {"outdated": what is behind, or ""}. With ?all=true it answers 503 instead of ""
+// while it expects agents to register.
 inline constexpr char release_route[] = "/synod/v1/release";
 
 // Of "synod 0.6.0". An unknown form counts as current.
@@ -42,11 +43,13 @@ class ReleaseWatch {
 
  private:
   void look();
+  void look_again();
 
   ports::Lane& lane_;
   http::Client http_;
   Sources sources_;
   std::string agent_;
+  Instant began_;
   std::string scheduler_;
   std::unique_ptr<http::Call> call_;
   ports::Scope scope_;

@@ -1,5 +1,7 @@
 #include "orchestration/master/api/extensions.h"
 
+#include <algorithm>
+
 #include "orchestration/operations/release_gate.h"
 #include "platform/json/value.h"
 
@@ -10,11 +12,24 @@ void Extensions::make(const Options& options, const AgentReports& reports, Exten
     const AgentReport* one = reports.running(operations::is_outdated);
     return one == nullptr ? "" : "the agent at " + one->ip + " runs " + one->program;
   };
+  const auto tell = [outdated, look = host.look](const http::Request& request,
+                                                 http::Responder responder) {
+    const auto answer = [outdated, to = std::make_shared<http::Responder>(std::move(responder))](
+                            const std::shared_ptr<const Picture>& picture) {
+      const std::string found = outdated();
+      const bool expects_more =
+          picture != nullptr && std::ranges::any_of(picture->view->agents, [](const auto& one) {
+            return one->state != core::AgentView::State::connected;
+          });
+      to->respond(found.empty() && expects_more
+                      ? http::error_response(503, "Some agents have not registered yet")
+                      : http::json_response(
+                            200, json::to_string(json::Value::object({{"outdated", found}}))));
+    };
+    request.query.contains("all") ? look(answer) : answer(nullptr);
+  };
   host.router.add("GET", operations::release_route, {access::Right::see, access::Where::root},
-                  host.on_leader([outdated](const http::Request&, http::Responder to) {
-                    to.respond(http::json_response(
-                        200, json::to_string(json::Value::object({{"outdated", outdated()}}))));
-                  }));
+                  host.on_leader(tell));
   for (auto* at_leader : {&host.on_leader, &host.relayed_to_leader}) {
     *at_leader = [inner = *at_leader, outdated](const http::Handler& handler) {
       return inner([handler, outdated](http::Request request, http::Responder to) {
