@@ -268,6 +268,10 @@ Status read_rest(const MasterFlags& flags, master::Options& options) {
     options.certify_app = certifier(options.secret_keys);
   }
   if (!flags.join_token_file.empty()) {
+    std::fputs(
+        "synod master: warning: --join_token_file locks out every agent, since none can present "
+        "that token; use --authenticate_agents\n",
+        stderr);
     SYNOD_TRY_ASSIGN(options.join_token, content_of(flags.join_token_file));
   }
   return {};
