@@ -25,7 +25,8 @@ std::tuple<bool, int, std::int64_t, std::uint32_t> expendable(const App& app,
                                                               const Instance* instance,
                                                               std::uint32_t place,
                                                               const std::set<std::string>& chosen) {
-  if (app.stable_identity) {  // the highest numbers go, so that the others stay 1 to N
+  // The highest numbers go, so that the others stay 1 to N, with their names or their files.
+  if (app.stable_identity || (!app.layer.empty() && app.primary_check.empty())) {
     return {instance != nullptr && chosen.contains(instance->task_id), 0, 0, place};
   }
   // One that rests in a wanted place was suspended, which must not make it the first to go.

@@ -28,6 +28,21 @@ TEST_F(Workloads, a_container_returns_to_its_files_unless_their_agent_is_lost) {
   EXPECT_EQ(launches_["web"].size(), 4U);
 }
 
+TEST_F(Workloads, scaling_down_keeps_the_first_container_however_young) {
+  App web = app("web");
+  web.layer = "1-key";
+  web.instances = 2;
+  deploy({web});
+  pass(3);
+  const std::string first = where("web").substr(0, 4);
+  reboot(first.substr(2));
+  pass(5);
+  web.instances = 1;
+  deploy({web});
+  pass(10);
+  EXPECT_EQ(where("web"), first);
+}
+
 TEST_F(Workloads, a_service_waits_only_so_long_for_a_dependency_after_a_reboot) {
   App db = app("db");
   db.constraints = {{"name", Constraint::Operator::is, "a1"}};
