@@ -12,6 +12,7 @@ BOX = {'image': 'busybox', 'command': ['sh', '-c', MAIN]}
 
 def test(rig, check):
     rig.up(control=1, workers=1)
+    rig.synod('acl grant @shop enter /shop')
 
     def compose(words, project='site'):
         return rig.synod(f'compose -f /srv/site.json -p {project} --group /shop/{project} {words}', user='ann')

@@ -61,6 +61,9 @@ INTENDED: dict[str, Callable[[Difference], bool]] = {
     '`start` or `restart` without containers': lambda d: (
         (d.aspect, *d.values()) == ('exit', '0', '1') and 'has no containers' in d.values('errors')[1]
     ),
+    '`up` of a service that has just crashed twice': lambda d: (
+        (d.aspect, *d.values()) == ('exit', '0', '1') and 'is in a crash loop' in d.values('errors')[1]
+    ),
     'A stopped service after `down` of another': lambda d: (
         d.values('exit') == ('1', '0') and bool(re.search(r'network \w+ not found', d.values('errors')[0]))
     ),

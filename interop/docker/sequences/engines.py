@@ -37,6 +37,11 @@ def call(command: list[str], where: pathlib.Path | None = None) -> Done:
         return subprocess.CompletedProcess(command, 124, '', 'it hangs')
 
 
+def run_beside(pid: int, command: list[str]) -> str:
+    """In that process's container, at a fraction of the cost of `exec`."""
+    return call(['env', '-i', 'PATH=/bin', 'nsenter', f'--target={pid}', '-m', '-n', '-p', *command]).stdout
+
+
 def stop_descendants(pid: int) -> list[int]:
     stopped = []
     for path in pathlib.Path(f'/proc/{pid}/task').glob('*/children'):
@@ -76,7 +81,7 @@ class Engine(abc.ABC):
         for row in map(json.loads, listed.stdout.splitlines()):
             port = max((one['PublishedPort'] for one in row['Publishers'] or []), default=0)
             number, is_one_off = row['Name'].split('-')[-1], '-run-' in row['Name']
-            found.append(Container(project, row['Service'], number, row['State'], is_one_off, port))
+            found.append(Container(project, row['Service'], number, row['State'], is_one_off, port, row['ID']))
         return found if listed.returncode == 0 else None
 
     def execute(self, one: Container, command: list[str]) -> str:
@@ -104,6 +109,13 @@ class Synod(Engine):
         else:
             self.cluster.run('down')
         self.cluster.up()
+
+    def execute(self, one: Container, command: list[str]) -> str:
+        for path in pathlib.Path(self.cluster.directory).glob('a1/provisioner/*/*/pid'):
+            with contextlib.suppress(OSError):
+                if f'={one.id}"' in path.with_name('config.json').read_text():
+                    return run_beside(int(path.read_text()), command)
+        return super().execute(one, command)
 
 
 class Docker(Engine):
@@ -144,8 +156,7 @@ class Docker(Engine):
 
     def execute(self, one: Container, command: list[str]) -> str:
         pid = json.loads(self.get(f'{one.id}/json'))['State']['Pid']
-        enter = ['env', '-i', 'PATH=/bin', 'nsenter', f'--target={pid}', '-m', '-n', '-p']
-        return call([*enter, *command]).stdout if pid else ''
+        return run_beside(pid, command) if pid else ''
 
     def log(self, one: Container) -> str:
         return self.get(f'{one.id}/logs?stdout=1')

@@ -92,7 +92,7 @@ class Player:
     def act(self, step: Step) -> Seen:
         if step.action == 'compose':
             done = self.engine.compose(self.real(step.project), step.detail)
-            return {'command exit': str(done.returncode), 'command errors': done.stderr[-300:]}
+            return {'command exit': str(done.returncode), 'command errors': (done.stdout + done.stderr)[-1000:]}
         for row in self.containers(step.project) if step.action == 'crash' else ():
             if (row.service, row.number, row.state, row.is_one_off) == (step.detail, '1', 'running', False):
                 self.engine.execute(row, ['sh', '-c', 'kill -USR1 1'])

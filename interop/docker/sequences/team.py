@@ -10,6 +10,7 @@ class Team(Engine):
     def __init__(self, rig: Rig, image: object) -> None:
         rig.registry.push('library/box', 'latest', image)
         rig.up(control=1, workers=1)
+        rig.synod('acl grant @shop enter /shop')
         rig.synod('acl limit /shop ports+=10000-15999')
         super().__init__([], f'{rig.laptop.root}/srv/work', 'box')
         self.rig = rig

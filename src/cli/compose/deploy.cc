@@ -166,10 +166,19 @@ class Deployer {
     }
     std::set<std::string> renewed = choices_.recreated;
     renewed.insert(exited_.whole.begin(), exited_.whole.end());
+    SYNOD_TRY(store_secrets());
+    std::set<std::string> replaced;
+    for (const compose::ServiceApp& one : translation_.apps) {
+      if (open_.flags.is_compose_verb && site_.layers.contains(one.service) &&
+          site_.layers[one.service] != compose::layer_of(one.app)) {
+        replaced.insert(one.service);
+      }
+    }
+    renewed.merge(compose::restarted_with(open_.project, replaced));
     for (const std::string& service : renewed) {
       site_.reruns[service] = site_.reruns[service] % INT32_MAX + 1;
     }
-    SYNOD_TRY(store_secrets());
+    SYNOD_TRY(translate());
     const Status begun = operation.run(request());
     if (const Json& rejection = operation.view()["rejection"]; !rejection.is_null()) {
       const auto response = http::json_response(static_cast<int>(rejection["status"].as_int()),

@@ -12,6 +12,7 @@
 #include "cli/compose/remove.h"
 #include "cli/compose/survey.h"
 #include "cli/compose/verb.h"
+#include "orchestration/compose/deployed/containers.h"
 #include "orchestration/compose/service.h"
 
 namespace synod::cli {
@@ -160,8 +161,7 @@ class StartVerb final : public ComposeVerb {
 
   void add_flags(Flags& flags) override {
     if (restarts_) {
-      flags.toggle("no-deps", &always_so_,
-                   "restart: restart no other service, which is the default");
+      flags.toggle("no-deps", &is_alone_, "restart: restart no service that depends on these");
       add_grace_flag(flags, &grace_seconds_);
     } else {
       flags.toggle("wait", &always_so_, "start: wait until they are healthy, which is the default");
@@ -172,18 +172,13 @@ class StartVerb final : public ComposeVerb {
     Session session;
     SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
     std::vector<std::string> names = call.project.services;
-    for (const std::string& name : names) {
-      if (project.chosen({name}).empty()) {
-        return not_created(name);
-      }
+    std::set<std::string> all =
+        restarts_ ? std::set(names.begin(), names.end()) : with_dependencies(project.open, names);
+    for (std::size_t before = 0;
+         restarts_ && !is_alone_ && std::exchange(before, all.size()) != all.size();) {
+      all.merge(compose::restarted_with(project.open.project, all));
     }
-    if (project.services.empty()) {
-      return not_created("the project " + project.open.project.name);
-    }
-    if (!restarts_) {
-      const std::set<std::string> all = with_dependencies(project.open, names);
-      names.assign(all.begin(), all.end());
-    }
+    names.assign(all.begin(), all.end());
     const ChangeOptions options{"compose", {}, call.cluster};
     for (const DeployedService& one : project.chosen(names)) {
       SYNOD_TRY_ASSIGN(const int exit, start(session, project, options, one));
@@ -191,7 +186,13 @@ class StartVerb final : public ComposeVerb {
         return session.interrupted() ? exit_interrupted : exit;
       }
     }
-    return exit_success;
+    for (const std::string& name : call.project.services) {
+      if (project.chosen({name}).empty()) {
+        return not_created(name);
+      }
+    }
+    return project.services.empty() ? not_created("the project " + project.open.project.name)
+                                    : Result<int>(exit_success);
   }
 
  private:
@@ -204,25 +205,7 @@ class StartVerb final : public ComposeVerb {
         return exit;
       }
     }
-    SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, target, one.app));
-    const bool is_stopped = app["instances"].as_int() == 0;
-    if (is_stopped && !has_had_instances(app)) {
-      return exit_success;
-    }
-    const auto edits = restarts_ || has_ended(session, target, one.definition)
-                           ? refresh_mounted_files(session, project, one)
-                           : json::Value();
-    if (!edits.ok()) {
-      fmt::print(stderr, " warning: {} keeps its configs and secrets: {}\n", one.service,
-                 edits.error().message);
-    } else if (!edits->members().empty()) {
-      const int exit = change_app(session, target, options, one.app, *edits);
-      if (exit != exit_success || !is_stopped) {
-        return exit;
-      }
-    }
-    return restarts_ && !is_stopped ? restart_app(session, target, options, one.app)
-                                    : start_app(session, target, options, one.app, app);
+    return start_service(session, project, options, one, restarts_);
   }
 
   static Error not_created(const std::string& what) {
@@ -231,11 +214,36 @@ class StartVerb final : public ComposeVerb {
   }
 
   const bool restarts_;
+  bool is_alone_ = false;
   std::int64_t grace_seconds_ = -1;
   bool always_so_ = false;
 };
 
 }  // namespace
+
+Result<int> start_service(Session& session, const DeployedProject& project,
+                          const ChangeOptions& options, const DeployedService& one, bool restarts) {
+  const Target& target = project.target;
+  SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, target, one.app));
+  const bool is_stopped = app["instances"].as_int() == 0;
+  if (is_stopped && !has_had_instances(app)) {
+    return exit_success;
+  }
+  const auto edits = restarts || has_ended(session, target, one.definition)
+                         ? refresh_mounted_files(session, project, one)
+                         : json::Value();
+  if (!edits.ok()) {
+    fmt::print(stderr, " warning: {} keeps its configs and secrets: {}\n", one.service,
+               edits.error().message);
+  } else if (!edits->members().empty()) {
+    const int exit = change_app(session, target, options, one.app, *edits);
+    if (exit != exit_success || !is_stopped) {
+      return exit;
+    }
+  }
+  return restarts && !is_stopped ? restart_app(session, target, options, one.app)
+                                 : start_app(session, target, options, one.app, app);
+}
 
 void add_grace_flag(Flags& flags, std::int64_t* seconds) {
   flags.number(

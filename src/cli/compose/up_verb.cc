@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "cli/apps/stop.h"
 #include "cli/client/services_client.h"
 #include "cli/compose/containers/exit_watch.h"
 #include "cli/compose/deploy.h"
@@ -18,12 +17,17 @@ namespace synod::cli {
 namespace {
 
 // Starts and scales it, whatever else the file says of it now. The exit code.
-Result<int> start_unchanged(Session& session, const Target& target, const ChangeOptions& options,
-                            const DeployedService& one, const compose::Node& service) {
-  SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, target, one.app));
+Result<int> start_unchanged(Session& session, const DeployedProject& project,
+                            const ChangeOptions& options, const DeployedService& one,
+                            const compose::Node& service) {
+  const Target& target = project.target;
   const std::int64_t count = compose::replicas_of(service);
-  if (app["global"].as_bool() || app["instances"].as_int() == count) {
-    return count == 0 ? exit_success : start_app(session, target, options, one.app, app);
+  SYNOD_TRY_ASSIGN(const int exit, count == 0
+                                       ? Result<int>(exit_success)
+                                       : start_service(session, project, options, one, false));
+  SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, target, one.app));
+  if (exit != exit_success || app["global"].as_bool() || app["instances"].as_int() == count) {
+    return exit;
   }
   const auto is_fixed = [](const json::Value& port) { return port["hostPort"].as_int() != 0; };
   if (count > 1 && !one.definition["labels"][compose::pin_label].is_null() &&
@@ -241,8 +245,8 @@ class UpVerb final : public ComposeVerb {
     }
     for (const DeployedService& one : project.chosen(call.project.services)) {
       choices.services.erase(one.service);
-      SYNOD_TRY_ASSIGN(const int exit, start_unchanged(session, project.target, options, one,
-                                                       services[one.service]));
+      SYNOD_TRY_ASSIGN(const int exit,
+                       start_unchanged(session, project, options, one, services[one.service]));
       if (exit != exit_success) {
         return exit;
       }

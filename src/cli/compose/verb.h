@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/apps/change.h"
 #include "cli/compose/project.h"
 #include "cli/tasks/logs_command.h"
 #include "server/session/session.h"
@@ -66,6 +67,10 @@ struct DeployedProject {
 
 // Needs no file if the project's name is given.
 Result<DeployedProject> find_deployed_project(Session& session, const ComposeCall& call);
+
+// With the present contents of its configs and secrets. The exit code.
+Result<int> start_service(Session& session, const DeployedProject& project,
+                          const ChangeOptions& options, const DeployedService& one, bool restarts);
 
 // Of the instance "shop/web.2": "web-2".
 std::string container_name(const DeployedService& service, std::string_view instance);

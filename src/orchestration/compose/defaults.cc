@@ -37,6 +37,12 @@ void add_implied_dependencies(Node* service) {
   for (const std::string& other : others) {
     if ((*service)["depends_on"].find(other) == nullptr) {
       service->member("depends_on").member(other).set("condition", "service_started");
+      const auto is_link = [&](const Node& one) {
+        return (one.text + ":").starts_with(other + ":");
+      };
+      if (std::ranges::any_of((*service)["links"].children, is_link)) {
+        service->member("depends_on").member(other).set("restart", "true");
+      }
     }
   }
   if (Node* dependencies = service->find("depends_on")) {

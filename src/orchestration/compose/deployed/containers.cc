@@ -53,6 +53,9 @@ Json own_definition(const Draft& draft) {
   for (const Node& network : draft.service["networks"].children) {
     parts.push(fmt::format("{}:{}", network.key, fmt::join(texts_of(network["aliases"]), ",")));
   }
+  for (const Node& link : draft.service["links"].children) {
+    parts.push(link.text);
+  }
   return parts.push(draft.service["container_name"].text);
 }
 
@@ -90,6 +93,19 @@ void add_container_identity(Draft* draft) {
     }
   }
   draft->parameter("label", std::string(layer_prefix) + key);
+}
+
+std::set<std::string> restarted_with(const Project& project,
+                                     const std::set<std::string>& services) {
+  std::set<std::string> dependents;
+  for (const Node& service : project.model["services"].children) {
+    for (const Node& other : service["depends_on"].children) {
+      if (services.contains(other.key) && read_boolean(other["restart"].text).value_or(false)) {
+        dependents.insert(service.key);
+      }
+    }
+  }
+  return dependents;
 }
 
 std::string layer_of(const Json& app) {

@@ -18,6 +18,9 @@ struct Draft;
 // The last step of a service's translation.
 void add_container_identity(Draft* draft);
 
+// Those that depend on one of `services` with `restart: true`, which `links` implies.
+std::set<std::string> restarted_with(const Project& project, const std::set<std::string>& services);
+
 // Of an app of /v2/apps; "" if its containers keep no files.
 std::string layer_of(const json::Value& app);
 

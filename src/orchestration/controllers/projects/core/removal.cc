@@ -23,9 +23,12 @@ void choose_apps(compose::Project* file, const DownChoices& choices, const json:
     const std::string service(app["labels"][compose::service_label].as_string());
     const bool is_enabled = file->model["services"].find(service) != nullptr;
     const bool is_disabled = !is_enabled && file->disabled["services"].find(service) != nullptr;
+    const bool is_of_disabled =
+        !app["labels"][compose::oneoff_label].is_null() && !choices.abandoned.contains(id) &&
+        file->disabled["services"].find(service.substr(0, service.rfind("-run-"))) != nullptr;
     if (key_of(app) != request.project) {
       request.remove.erase(id);
-    } else if (is_disabled && choices.spares_profiles) {
+    } else if ((is_disabled || is_of_disabled) && choices.spares_profiles) {
       removal->notes.push_back(id.substr(1) + " is kept, because its profile was not given");
     } else if (is_enabled || is_disabled || choices.abandoned.contains(id)
                    ? is_named(choices, service)
