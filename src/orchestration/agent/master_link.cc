@@ -4,6 +4,7 @@
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/internal.h"
 #include "orchestration/mesos/lease.h"
+#include "orchestration/operations/core/release.h"
 
 namespace synod::agent {
 
@@ -49,6 +50,7 @@ void MasterLink::connect(const ports::HostPort& master, const AgentCall& subscri
   call.mutable_versions()->set_protocol(mesos::internal_protocol);
   call.mutable_versions()->set_oldest(mesos::internal_protocol_oldest);
   call.mutable_versions()->set_program("synod " + version_);
+  call.mutable_versions()->add_features(gated_release);
   subscribe_ = mesos::encode_protobuf(call);
   master_ = master;
   redirects_ = 0;

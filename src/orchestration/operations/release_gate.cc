@@ -47,11 +47,6 @@ bool sets_field(const json::Value& value, std::string_view field) {
 
 }  // namespace
 
-bool is_outdated(const std::string& program) {
-  return program >= "synod 0.1." && program < "synod 0.7" && program.size() > 9 &&
-         program[9] == '.';
-}
-
 std::string why_wait_for_release(const http::Request& request, const std::string& outdated) {
   if (outdated.empty() || request.body.empty()) {
     return "";

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "orchestration/operations/core/release.h"
 #include "orchestration/operations/features.h"
 #include "platform/access/seal.h"
 #include "platform/http/client.h"
@@ -16,15 +17,11 @@
 
 namespace synod::operations {
 
-// App schedulers list it among their features.
-inline constexpr char gated_release[] = "0.7.0";
 // At the master: {"outdated": what is behind, or ""}. With ?all=true it answers 503 instead of ""
 // while it expects agents to register.
 inline constexpr char release_route[] = "/synod/v1/release";
 
-// Of "synod 0.6.0". An unknown form counts as current.
-bool is_outdated(const std::string& program);
-// Empty if it may proceed. `outdated`: "the agent at 10.0.0.2 runs synod 0.6.0", or empty.
+// Empty if it may proceed. `outdated`: "the agent at 10.0.0.2 runs ...", or empty.
 std::string why_wait_for_release(const http::Request& request, const std::string& outdated);
 
 class ReleaseWatch {

@@ -22,14 +22,5 @@ TEST(ReleaseGate, only_new_features_wait) {
   EXPECT_FALSE(waits("/synod/v1/nodes", R"({"size":5})"));
 }
 
-TEST(ReleaseGate, knows_the_earlier_releases) {
-  for (const char* program : {"synod 0.1.0", "synod 0.6.0"}) {
-    EXPECT_TRUE(is_outdated(program)) << program;
-  }
-  for (const char* program : {"", "synod ", "synod 0.7.0-dev", "synod 0.10.0", "synod 1.0.0"}) {
-    EXPECT_FALSE(is_outdated(program)) << program;
-  }
-}
-
 }  // namespace
 }  // namespace synod::operations

@@ -37,8 +37,7 @@ Bytes candidate_of(const ports::HostPort& advertised) {
   return json::to_string(json::Value::object(
       {{"address", json::Value::object({{"ip", advertised.host},
                                         {"port", static_cast<std::int64_t>(advertised.port)}})},
-       {"features",
-        json::Value::Array{operations::gated_release, volume_ops::suspensions_feature}}}));
+       {"features", json::Value::Array{gated_release, volume_ops::suspensions_feature}}}));
 }
 
 // What the core does in one step of what can wait, in looks at an offer: about two milliseconds.

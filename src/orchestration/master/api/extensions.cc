@@ -9,8 +9,8 @@ namespace synod::master {
 
 void Extensions::make(const Options& options, const AgentReports& reports, ExtensionHost host) {
   const auto outdated = [&reports] {
-    const AgentReport* one = reports.running(operations::is_outdated);
-    return one == nullptr ? "" : "the agent at " + one->ip + " runs " + one->program;
+    const AgentReport* one = reports.any_outdated();
+    return one == nullptr ? "" : "the agent at " + one->ip + " runs an earlier release";
   };
   const auto tell = [outdated, look = host.look](const http::Request& request,
                                                  http::Responder responder) {

@@ -1,6 +1,7 @@
 #include "orchestration/master/views/reports.h"
 
 #include "orchestration/mesos/internal.h"
+#include "orchestration/operations/core/release.h"
 #include "orchestration/translate/task_state.h"
 
 namespace synod::master {
@@ -110,7 +111,8 @@ void AgentReports::subscribed(core::Stream stream, const mesos::internal::AgentC
   report.has_teams = has_teams_;
   report.task_hardening = call.subscribe().task_hardening();
   report.protocol = call.versions().protocol();
-  report.program = call.versions().program().substr(0, 40);
+  const auto& features = call.versions().features();
+  report.is_outdated = std::count(features.begin(), features.end(), gated_release) == 0;
   report.ip = call.subscribe().has_ip() ? call.subscribe().ip() : peer.host;
   report.is_elsewhere = !ports::is_loopback(peer);
   report.port = static_cast<std::uint16_t>(call.subscribe().agent_info().port());
@@ -143,9 +145,9 @@ std::vector<std::string> AgentReports::before(std::uint32_t protocol) const {
   return found;
 }
 
-const AgentReport* AgentReports::running(bool (*fits)(const std::string& program)) const {
+const AgentReport* AgentReports::any_outdated() const {
   for (const auto& [stream, kept] : reports_) {
-    if (fits(kept.report->program)) {
+    if (kept.report->is_outdated) {
       return kept.report.get();
     }
   }

@@ -44,7 +44,7 @@ struct AgentReport {
   std::string ip;       // where it listens, as it says
   std::uint16_t port = 0;
   std::uint32_t protocol = 0;  // between master and agent
-  std::string program;         // "synod 0.6.0"
+  bool is_outdated = false;    // operations/core/release.h
   bool is_elsewhere = false;   // on another machine than this master, as far as can be told
   std::uint64_t pid = 0;
   std::string one_user;    // whom all its tasks run as; "": they have users of their own
@@ -91,8 +91,8 @@ class AgentReports {
   core::Stream stream_of(const core::AgentId& agent) const;
   // The addresses of those that speak an earlier protocol.
   std::vector<std::string> before(std::uint32_t protocol) const;
-  // Any one whose program fits; nullptr if there is none.
-  const AgentReport* running(bool (*fits)(const std::string& program)) const;
+  // nullptr if there is none.
+  const AgentReport* any_outdated() const;
   // For other Lanes.
   std::shared_ptr<const Reports> now();
 

@@ -1,0 +1,10 @@
+// The last release that brought features for which all nodes are needed.
+#pragma once
+
+namespace synod {
+
+// Agents and app schedulers list it among their features. The version does not tell: builds between
+// two releases all have the same.
+inline constexpr char gated_release[] = "0.7.0";
+
+}  // namespace synod
