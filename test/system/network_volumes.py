@@ -69,7 +69,7 @@ class ShareChecks:
         expect('web', self.inside('shop/files/web', '''echo n >/media/file; echo s >/scans/file; cat /old/file; echo
             touch /old/new || echo denied; grep -cE " (nfs4?|cifs) r[ow],nosuid,nodev" /proc/mounts'''),
                ['kept', 'denied', '3'])
-        expect('the password is shown', 'sword' in self.run('inspect', 'shop/files/web').stdout, False)
+        expect('the password is shown', 'fish' in self.run('inspect', 'shop/files/web').stdout, False)
         self.run('compose', '-f', f'{project}/compose.yaml', '--group=/shop/files', 'down', '--volumes')
         expect('files', [(self.export / name / 'file').read_text() for name in ('shop/media', 'scans')], ['n\n', 's\n'])
         expect('the owner', (self.export / 'shop/media/file').stat().st_uid, 70000)
