@@ -4,18 +4,33 @@
     primary_check.py --synod build/synod
 """
 import argparse
+import contextlib
 import json
 import os
 import pathlib
+import shutil
 import signal
 import socket
 import time
 
 from app_status import expect
-from cluster import Cluster, wait_for
+from cluster import Cluster, wait_for, why_no_images
+from compose_rig import Hub, image_of
 from dataplane_clients import LINES, address_of, app_file, call_lines, exchange, server_app
 from images import enter_network
 from marathon_pods import Marathon
+
+PROJECT = '''
+services:
+  db:
+    image: box
+    command: [sh, -c, 'echo $$SYNOD_INSTANCE >/tmp/index.html; exec httpd -f -h /tmp']
+    deploy: {replicas: 2}
+    stop_grace_period: 0s
+    healthcheck: {test: 'true', interval: 1s}
+    x-primary-check: {test: test -e /tmp/primary}
+  client: {image: box, command: [sh, -c, sleep 1000], stop_grace_period: 0s}
+'''
 
 
 def served_by(address):
@@ -88,6 +103,20 @@ def play(cluster):
     expect('the name of the replicas', 'replicas' in cluster.run('names').stdout, False)
 
 
+def a_short_name_follows_too(cluster, hub):
+    hub.push('box', image_of({'/bin/sh': f'file:{shutil.which("busybox")}', '/tmp/': '0:0:1777'}))
+    file = hub.write('pair', {'compose.yaml': PROJECT}) + '/compose.yaml'
+    cluster.run('compose', '-f', file, 'up', '--wait')
+
+    def shell(instance, script):
+        return cluster.run('exec', f'pair/{instance}', '--', 'sh', '-c', script, check=False).stdout.split()
+    for number in '12':
+        shell(f'db.{number}', 'touch /tmp/primary')
+        wait_for(f'db to mean {number}', lambda: shell(
+            'client.1', 'for i in 1 2 3 4 5 6; do timeout 2 wget -qO- db; done') == [number] * 6, interval=0.3)
+    cluster.run('compose', '-f', file, 'down')
+
+
 def says_what_protects(cluster):
     cluster.run('apply', app_file(cluster.directory, {
         'id': '/shop/files', 'cmd': 'sleep 1000', 'cpus': 0.05, 'mem': 32,
@@ -103,7 +132,12 @@ def main():
     parser.add_argument('--synod', required=True)
     options = parser.parse_args()
     enter_network()
-    with Cluster(options.synod, coordinators=1, masters=2, agents=2, services=2) as cluster:
+    with contextlib.closing(Hub()) as hub, \
+            Cluster(options.synod, coordinators=1, masters=2, agents=2, services=2) as cluster:
+        if why_not := why_no_images(cluster.addresses('agent')):
+            print(f'without Compose: {why_not}')
+        else:
+            a_short_name_follows_too(cluster, hub)
         play(cluster)
         says_what_protects(cluster)
     print('primary_check: ok')
