@@ -6,13 +6,16 @@
 
 namespace synod::services {
 
-void serve_beyond(http::Router& router, const core::Core& core, const std::string& user) {
+void serve_beyond(http::Router& router, const core::Core& core, const rights::Doors& doors,
+                  const std::string& user) {
   router.add("GET", "/synod/v1/rights/beyond", {access::Right::own, access::Where::root},
-             [&core, user](const http::Request& request, http::Responder responder) {
+             [&core, &doors, user](const http::Request&, http::Responder responder) {
+               // Outside audit mode the caller's own has no limits.
+               const access::Pass pass({}, doors.book(), 0);
                json::Value found = json::Value::array();
                for (const auto& [name, entry] : core.apps()) {
                  const std::string place = place_of(entry);
-                 auto walls = request.pass.walls_once_on(place);
+                 auto walls = pass.walls_once_on(place);
                  if (!walls || !core::is_shown(entry)) {
                    continue;
                  }

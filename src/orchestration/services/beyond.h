@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "orchestration/rights/doors.h"
 #include "orchestration/services/core/core.h"
 #include "platform/http/router.h"
 
@@ -12,6 +13,7 @@ namespace synod::services {
 
 // GET /synod/v1/rights/beyond. `user`: whom tasks run as that name nobody; folders where something
 // runs when rights are switched on keep them.
-void serve_beyond(http::Router& router, const core::Core& core, const std::string& user);
+void serve_beyond(http::Router& router, const core::Core& core, const rights::Doors& doors,
+                  const std::string& user);
 
 }  // namespace synod::services
