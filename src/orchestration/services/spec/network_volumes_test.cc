@@ -6,6 +6,7 @@
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/walls.h"
+#include "platform/access/limits.h"
 
 namespace synod::services {
 namespace {
