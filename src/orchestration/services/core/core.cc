@@ -109,9 +109,9 @@ Instance restored(const App& app, Instance instance) {
 
 // All of them, or of many those that have changed.
 void add_instances(Core::Entry& entry, const BlockSizes& sizes, Store* store) {
-  const auto add = [store](const Instance& instance) {
+  const auto add = [&entry, store](const Instance& instance) {
     if (!instance.task_id.empty() || !instance.home.empty() || is_over(instance.phase) ||
-        instance.generation != 0) {
+        returns_to_its_files(entry.app, instance) || instance.generation != 0) {
       store->record.instances.push_back(instance);
     } else if (instance.crashes.count != 0 || instance.nomination ||
                !instance.preempted_by.empty()) {
