@@ -148,9 +148,9 @@ INSIDE
   # As under Docker, unless the container has set it. A user namespace has fewer groups.
   ping=/proc/sys/net/ipv4/ping_group_range
   set -- \$(cat \$ping)
-  [ \$1 -le \$2 ] || (echo 0 2147483647 >\$ping) 2>/dev/null ||
-    nsenter -t $pid --user --preserve-credentials \
-      /bin/sh -c 'echo 0 65535 >'\$ping 2>/dev/null || :"
+  [ \$1 -le \$2 ] || { [ /proc/$pid/ns/user -ef /proc/self/ns/user ] || \
+    ! nsenter -t $pid --user /bin/sh -c 'echo 0 65535 >'\$ping &&
+    (echo 0 2147483647 >\$ping); } 2>/dev/null || :"
 )sh";
   script += addresses.resolver.empty() ? machines_name_servers
                                        : "resolver=" + addresses.resolver + "\n" + own_name_server;
