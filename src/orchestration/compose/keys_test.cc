@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "orchestration/compose/build.h"
+#include "orchestration/compose/deployed/containers.h"
 #include "orchestration/compose/project_for_tests.h"
 #include "orchestration/compose/support.h"
 #include "platform/base/text/strings.h"
@@ -101,9 +102,9 @@ std::string outcome_of(const std::string& override_file, bool is_built) {
   }
   const auto project = test.load();
   return fmt::format(
-      "{} {} ignored: {}, ", json::to_string(translation->apps.back().app),
+      "{} {} {} ignored: {}, ", json::to_string(translation->apps.back().app),
       fmt::join(build_flags(*project, project->model["services"]["k"]["build"]), " "),
-      fmt::join(translation->ignored, ", "));
+      restarted_with(*project, {"k2"}).size(), fmt::join(translation->ignored, ", "));
 }
 
 TEST(ComposeKeys, no_key_is_dropped_without_a_word) {
