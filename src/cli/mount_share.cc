@@ -7,9 +7,8 @@
 
 #include <array>
 #include <cerrno>
-#include <cstring>
 #include <map>
-#include <memory>
+#include <system_error>
 
 #include "platform/base/text/strings.h"
 #include "server/config/commands.h"
@@ -78,7 +77,7 @@ Status mount_share(const std::vector<std::string>& words) {
   const int error = errno;
   return Error{ErrorCode::io, error == ENODEV ? fmt::format("this node lacks the kernel module {}",
                                                             type == "cifs" ? "cifs" : "nfs")
-                                              : std::strerror(error)};
+                                              : std::generic_category().message(error)};
 }
 
 }  // namespace

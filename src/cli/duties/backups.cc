@@ -112,7 +112,7 @@ Result<json::Value> await_backup(Session& session, const Target& target, json::V
     }
     const auto read = ask_duty(session, target, "GET", "backups");
     if (!read.ok() && read.error().code == ErrorCode::permission_denied) {
-      return read;
+      return read.error();
     }
     schedule = read.ok() ? *read : schedule;
     if (!schedule["enabled"].as_bool()) {
