@@ -199,7 +199,7 @@ class Proposal {
                ? Status()
                : not_convertible(
                      "with access control, the apps above could not restart: allow what they need "
-                     "with `synod acl limit`");
+                     "with `synod acl limit`, on the leading master's machine");
   }
 
   Status issue_certificates() {

@@ -38,7 +38,8 @@ def obstacles_change_nothing(rig, page):
     demand('remove SYNOD_ZK' in rig[2].shell('synod cluster secure --yes', code=1), 'no reason')
     rig[4].shell('sed -i /^SYNOD_ZK/d /etc/synod/synod.conf')
     demand('/pay/api' in rig[2].shell('synod cluster secure --yes', code=1), 'no reason')
-    rig[2].shell('synod acl limit /pay ports=9100')
+    leader = rig[2].shell('synod status -q leader.master.address').split(':')[0]
+    next(node for node in rig.nodes if node.address == leader).shell('synod acl limit /pay ports=9100')
     said = rig[2].shell(page.command('synod cluster secure'), code=2)
     demand('ZooKeeper: the task shop_client' in said and 'synod (pid' not in said, said)
     for node in rig.nodes:
