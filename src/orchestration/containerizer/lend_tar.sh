@@ -4,7 +4,7 @@
 # $0 is the bundle. The rest is the runtime's command, with "synod:tar" in place of the program.
 tar=$(command -v tar) || exit 127
 needed=$(ldd "$tar" 2>/dev/null)
-loader=$(printf '%s\n' "$needed" | awk '$1 ~ /^\// { print $1 }')
+loader=$(printf '%s\n' "$needed" | awk '$1 ~ /^\/.*\/ld[-0-9][^\/]*$/ { print $1 }')
 libraries=$(printf '%s\n' "$needed" | awk '$1 !~ /^\// && $3 ~ /^\// { print $3 }')
 last=2 preload=
 for file in $loader "$tar" $libraries; do
