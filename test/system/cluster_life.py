@@ -42,7 +42,8 @@ def life(rig):
     demand('ZooKeeper: 192.168.' in said, said)
     securing.secure(rig, nodes)
     plain.stop()
-    zookeeper = ZooKeeper(rig)
+    # kazoo notices a dead server only by pings, and sends none if a request comes within a third of this.
+    zookeeper = ZooKeeper(rig, timeout=6)
     writer = Client(zookeeper.put, 0.05)
     the_leader_loses_power(rig, upgrades)
     rig.wait_until_healthy()

@@ -61,13 +61,13 @@ class Client(threading.Thread):
 class ZooKeeper:
     """With a user certificate, and the addresses of all nodes."""
 
-    def __init__(self, rig, by_tls=True):
+    def __init__(self, rig, by_tls=True, timeout=20):
         own = f'{rig.laptop.root}/root/writer.pem'
         if by_tls:
             rig[1].shell('synod tls client writer --dir /etc/synod/ca')
             rig[1].copy('/etc/synod/ca/writer.pem', rig.laptop, '/root/writer.pem')
-        self.client = KazooClient(','.join(f'{node.address}:2181' for node in rig.nodes), timeout=20, use_ssl=by_tls,
-                                  ca=own, certfile=own, keyfile=own,
+        self.client = KazooClient(','.join(f'{node.address}:2181' for node in rig.nodes), timeout=timeout,
+                                  use_ssl=by_tls, ca=own, certfile=own, keyfile=own,
                                   connection_retry={'max_tries': -1, 'delay': 0.5, 'backoff': 1})
         self.client.start(60)
         self.client.ensure_path('/writes')
