@@ -22,6 +22,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import route_model  # noqa: E402
 from cluster import Cluster, Failed, leading_coordinator, wait_for  # noqa: E402
 from local_users import SKIPPED, as_stranger, demand  # noqa: E402
 from ports import free_base_port  # noqa: E402
@@ -47,6 +48,7 @@ JOB = {'id': 'shop.report', 'run': {'cmd': 'echo ' + PRIVATE, 'cpus': 0.1, 'mem'
 POD = {'id': '/shop/pod', 'containers': [
     {'name': 'c', 'exec': {'command': {'shell': 'true'}}, 'resources': {'cpus': 0.1, 'mem': 32}}]}
 SCHEDULE = {'id': 'x', 'cron': '0 0 1 1 *'}
+ROUTE = route_model.route('web', [route_model.rule('/', 'web')], 'web')
 PRUNE = {'applySet': 'shop', 'keep': []}
 # Valid ones, where a handler reads the body before it knows which permission to ask for.
 BODIES = {
@@ -54,6 +56,8 @@ BODIES = {
     'PUT /v2/apps/{id...}': APP, 'PATCH /v2/apps/{id...}': APP, 'POST /synod/v1/plan': [APP],
     'POST /synod/v1/plan/apps': [APP], 'PUT /synod/v1/apply/apps': [APP], 'POST /synod/v1/prune/apps': PRUNE,
     'POST /synod/v1/plan/jobs': [JOB], 'PUT /synod/v1/apply/jobs': JOB, 'POST /synod/v1/prune/jobs': PRUNE,
+    'POST /synod/v1/plan/routes': {'routes': [ROUTE]}, 'PUT /synod/v1/apply/routes': ROUTE,
+    'POST /synod/v1/prune/routes': PRUNE,
     'POST /synod/v1/applies': {'steps': [{'kind': 'app', 'objects': [APP]}]},
     'POST /synod/v1/projects/operations': {'name': 'shop', 'group': '/shop'},
     'POST /synod/v1/plan/convert': {'yaml': 'id: web'},
@@ -184,7 +188,7 @@ class Site(Company):
         task, agent, framework = self.task['id'], self.task['slave_id'], self.task['framework_id']
         ids = {'task_id': task, 'framework_id': framework}
         names = {'id...': 'shop/web', 'job': 'shop.report', 'agent': agent, 'rest...': '', 'command': 'ruok',
-                 'name': 'olga', 'what': 'schedule' if 'maintenance' in route.pattern else 'down'}
+                 'namespace': 'shop', 'name': 'olga', 'what': 'schedule' if 'maintenance' in route.pattern else 'down'}
         path = re.sub(r'\{(.*?)\}', lambda name: names.get(name[1], 'x'), route.pattern)
         if route.way in ('master>agent', 'master>task'):
             path = f'/synod/v1/agents/{agent}{path}'

@@ -468,6 +468,7 @@ groups:
     parameters:
       id: string The name of an ensemble or app, or the ID of an operation or transfer.
       app: string Only the volumes of this app.
+      sizes: boolean `false` leaves out the sizes, and waits for no silent agent.
       agent_id: string The volume's agent.
       volume: string The volume's `path`.
       group: string Keep the volume if it belongs to another Compose project than this.
@@ -704,6 +705,11 @@ groups:
       host: string A host name, or a wildcard such as `*.example.com`.
       others: boolean `true` also lists what is not an app, such as agents.
       app: string Only traffic from or to this app.
+      namespace: string A route's namespace.
+      name.route: string A route's name.
+      url: string The URL of the request whose rule is wanted.
+      method: string Its method.
+      header: ['string One of its headers, as `NAME:VALUE`.']
       format: json|prometheus `prometheus` returns the totals as metrics.
       index: integer For a blocking query, the last `X-Consul-Index`.
       wait: string How long a blocking query waits. The default is `5m`, the maximum `10m`.
@@ -720,8 +726,8 @@ groups:
       GET /synod/v1/hosts: {at: {scheduler: see}, does: List ingress routes and assigned hosts, gives: {200: Hosts}}
       GET /synod/v1/routes:
         {at: {scheduler: see}, does: 'List HTTPRoutes, or find the rule for a request', query: [url, method, header]}
-      GET /synod/v1/routes/{namespace}/{name}: {at: {scheduler: read}, does: Get an HTTPRoute}
-      DELETE /synod/v1/routes/{namespace}/{name}: {at: {scheduler: change}, does: Delete an HTTPRoute, gives: {204: null}}
+      GET /synod/v1/routes/{namespace}/{name.route}: {at: {scheduler: read}, does: Get an HTTPRoute}
+      DELETE /synod/v1/routes/{namespace}/{name.route}: {at: {scheduler: change}, does: Delete an HTTPRoute, gives: {204: null}}
       PUT /synod/v1/apply/routes: {at: {scheduler: change}, does: Create or replace an HTTPRoute, body: object}
       POST /synod/v1/plan/routes:
         {at: {scheduler: read}, does: Preview what applying HTTPRoutes would change, body: {routes!: [object], apps: [string]}}
