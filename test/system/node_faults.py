@@ -77,12 +77,28 @@ def closed_spare_gets_no_vote(rig):
     rig.synod('node promote h4')
 
 
+def leader_without_address_is_replaced(rig):
+    first = eventually(lambda: leader(rig, 'masters'))
+    subnet = first.address.rsplit('.', 1)[0]
+
+    def move(address):
+        first.shell(f'ip -4 address flush dev lan; ip address add {address}/24 dev lan; '
+                    f'ip route replace default via {subnet}.254')
+    move(f'{subnet}.77')
+    try:
+        eventually(lambda: demand(leader(rig, 'masters') != first, f'{first} leads'), 90, 2)
+    finally:
+        move(first.address)
+    rig.wait_until_healthy()
+
+
 def test(rig, check):
     rig.up(control=3, workers=1)
     rig.apply({**apps.DATABASE, 'constraints': [['hostname', 'IS', 'h3']]})
     check('a node loses its metadata', stays_itself, rig, lose_metadata)
     check('a master that nobody reaches is replaced', closed_leader_is_replaced, rig, 'masters', '5050')
     check('an app scheduler that nobody reaches is replaced', closed_leader_is_replaced, rig, 'schedulers', '8080')
+    check('a master whose machine loses its address is replaced', leader_without_address_is_replaced, rig)
     check('a stale ingress is named', stale_ingress_is_named, rig)
     check('probes are not logged', probes_are_quiet, rig)
     check('a control plane node gets another address', stays_itself, rig, change_address)

@@ -89,7 +89,14 @@ HealthMonitor::HealthMonitor(const master::ExtensionHost& host, ports::Network& 
 void HealthMonitor::update(const master::Picture& picture, View& view) {
   if (view.now >= ask_at_) {
     ask_at_ = view.now + ask_interval;
-    paths_.expect(plan_of(picture, view), view.now);
+    ProbePlan plan = plan_of(picture, view);
+    // A machine that has lost its address looks dead even to itself, and still leads.
+    if (plan.ports.contains({own_host_, Service::master}) &&
+        std::ranges::count(view.servers, own_host_, &Server::host) != 0) {
+      plan.sources.insert(own_host_);
+      plan.control_plane.insert(own_host_);
+    }
+    paths_.expect(std::move(plan), view.now);
     const auto before = std::exchange(blocked_, paths_.blocked());
     for (const auto& [target, sources] : blocked_) {
       if (!before.contains(target)) {
