@@ -1,4 +1,5 @@
 """A node stays itself without its metadata and at another address, and `status` names what a firewall blocks."""
+import json
 import sys
 
 from machines import faults, sandbox
@@ -92,6 +93,20 @@ def leader_without_address_is_replaced(rig):
     rig.wait_until_healthy()
 
 
+def only_node_gets_another_address(rig):
+    rig.discard(*rig.machines.values())
+    node = rig.boot(1)
+    node.shell(f'synod join --first {node.address} --secure')
+    node.write('/srv/db.json', json.dumps({**apps.DATABASE, 'cpus': 0.1, 'mem': 64}))
+    node.shell('synod apply /srv/db.json; sync -f /')
+    node.address = rig.router.addresses[1] = '10.0.0.44'
+    node.reboot()
+    demand('--ip' in node.shell('synod cluster recover --yes', code=2), 'no advice')
+    node.shell(f'synod cluster recover --ip {node.address} --yes', timeout=240)
+    eventually(lambda: demand(apps.database_log(rig).count('started') == 2, 'the database lacks its data'), 90)
+    eventually(lambda: node.shell('synod status; synod status -q health.state | grep Healthy'), 60)
+
+
 def test(rig, check):
     rig.up(control=3, workers=1)
     rig.apply({**apps.DATABASE, 'constraints': [['hostname', 'IS', 'h3']]})
@@ -103,6 +118,8 @@ def test(rig, check):
     check('probes are not logged', probes_are_quiet, rig)
     check('a control plane node gets another address', stays_itself, rig, change_address)
     check('a spare gets its vote only once its ports are open', closed_spare_gets_no_vote, rig)
+    check('the only node gets another address', only_node_gets_another_address, rig)
 
 
-sys.exit(sandbox.main(test))
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))

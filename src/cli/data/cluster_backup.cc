@@ -545,7 +545,8 @@ int cluster_main(const std::vector<std::string>& arguments) {
              "digest:super:PASSWORD, or file:///PATH of a file with it; it encrypts the backup");
   flags.number("keep", &given.keep,
                "backup: if FILE is a directory, keep only this many backups in it");
-  flags.text("ip=ADDRESS", &given.ip, "restore: this machine's address, if it has several");
+  flags.text("ip=ADDRESS", &given.ip,
+             "restore, recover: this machine's address, if it has several or a new one");
   flags.number("base-port", &given.base_port,
                "restore: as for `synod up`, if that made the cluster");
   flags.toggle("yes", &given.yes,
@@ -565,7 +566,7 @@ int cluster_main(const std::vector<std::string>& arguments) {
   for (const char* flag :
        backs_up   ? std::vector{"ip", "base-port", "yes"}
        : secures  ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls"}
-       : recovers ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "output"}
+       : recovers ? std::vector{"base-port", "auth", "keep", "zk", "master", "output"}
                   : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
     if (flags.given().contains(flag)) {
       return fail("cluster", {ErrorCode::invalid_argument,

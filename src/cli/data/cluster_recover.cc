@@ -9,9 +9,11 @@
 #include "cli/data/recover.h"
 #include "cli/nodes/join.h"
 #include "cli/nodes/join_start.h"
+#include "cli/nodes/node_checks.h"
 #include "cli/nodes/node_role.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
+#include "server/config/installed.h"
 #include "server/config/secret_file.h"
 #include "server/config/typed.h"
 #include "server/config/zoo_config_file.h"
@@ -58,6 +60,42 @@ Status await_service(Session& session, const ports::HostPort& own) {
   return {};
 }
 
+// Before anything is changed.
+Status check_address(Session& session, const NodePaths& paths, const std::string& former,
+                     const std::string& wanted) {
+  if (wanted.empty() || wanted == former) {
+    return check_own_address(session, former).ok()
+               ? Status()
+               : Error{ErrorCode::invalid_argument, "this machine no longer has the address " +
+                                                        former + ": pass --ip with its new one"};
+  }
+  if (!paths.has_units() || read_secret(paths.super).empty() ||
+      !session.machine().disk().exists(paths.node_file).value_or(false)) {
+    return Error{
+        ErrorCode::unsupported,
+        "--ip needs the package, a secure cluster, and its super:PASSWORD in " + paths.super};
+  }
+  return check_own_address(session, wanted);
+}
+
+// As after a restore, `join` builds the node's files from its data.
+Result<int> found_again_at(Session& session, const NodePaths& paths, const std::string& address) {
+  const std::string overlay =
+      setting_in(read_content(joined_settings_path).value_or(""), "MESOS_CONTAINER_OVERLAY");
+  JoinFlags flags;
+  flags.hosts = {address};
+  flags.first = flags.secure = true;
+  flags.path =
+      zkclient::parse_connect_string(installed_zk(session.machine().disk())).value_or({}).path;
+  flags.overlay = overlay.empty() ? "off" : overlay;
+  fmt::print(" if this is interrupted: synod join --first {} --secure --overlay {}\n", address,
+             flags.overlay);
+  SYNOD_TRY(session.machine().disk().remove(paths.node_file));
+  SYNOD_TRY(session.machine().disk().remove(paths.zoo_config));
+  SYNOD_TRY(create_secure_cluster(session, flags, paths));
+  return exit_success;
+}
+
 Result<int> recover_here(Session& session, const ClusterFlags& flags) {
   ports::Disk& disk = session.machine().disk();
   const NodePaths paths = node_paths(disk, flags.target.directory);
@@ -76,8 +114,9 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
     return Error{ErrorCode::corrupt, paths.zoo_config + " has no line for this server"};
   }
   SYNOD_TRY_ASSIGN(const Target target, find_target(session, flags.target));
-  SYNOD_TRY_ASSIGN(const auto lock, lock_node(session, paths));
+  SYNOD_TRY_ASSIGN(auto lock, lock_node(session, paths));
   SYNOD_TRY(check_no_quorum(session, target));
+  SYNOD_TRY(check_address(session, paths, line->peer.host, flags.ip));
   if (paths.has_units()) {
     SYNOD_TRY(run_program(session, {"systemctl", "stop", "synod-coordinator.service"}));
   } else {
@@ -92,6 +131,10 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
     SYNOD_TRY(run_program(session, {"chown", "-R", paths.user() + ":", config.data_dir}));
   }
   if (code.ok() && *code == exit_success) {
+    if (!flags.ip.empty() && flags.ip != line->peer.host) {
+      lock.reset();
+      return found_again_at(session, paths, flags.ip);
+    }
     SYNOD_TRY(replace_private_file(paths.zoo_config, without_other_servers(text, own)));
   }
   SYNOD_TRY(resume_node(session, paths));

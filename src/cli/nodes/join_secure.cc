@@ -72,7 +72,9 @@ class SecureCluster {
   Status resume(const NodeFile& earlier) {
     if (earlier.host != host_) {
       return Error{ErrorCode::already_exists,
-                   "this machine already belongs to a cluster, as " + earlier.host};
+                   "this machine already belongs to a cluster, as " + earlier.host +
+                       ". If it is the only control plane node: synod cluster recover --ip " +
+                       host_};
     }
     SYNOD_TRY(resume_node(session_, paths_));
     std::puts(
