@@ -269,7 +269,12 @@ Result<Json> find_agent(const ClusterView& view, const std::string& which) {
   if (found.size() > 1) {
     std::string names;
     for (const Json* agent : found) {
-      names += " " + std::string((*agent)["name"].as_string());
+      const std::string name((*agent)["name"].as_string());
+      const std::string address = address_of_agent(*agent);
+      names +=
+          " " + (name != which                          ? name
+                 : !address.empty() && address != which ? address
+                                                        : std::string((*agent)["id"].as_string()));
     }
     return Error{ErrorCode::invalid_argument,
                  "several agents are at \"" + which + "\"; name one:" + names};
