@@ -117,11 +117,13 @@ class RelatedHosts {
 
 }  // namespace
 
-std::vector<std::string> IngressHosts::lead(RecordStore& store, const StoreContent& content) {
+void IngressHosts::lead(RecordStore& store, const StoreContent& content, ports::Lane& lane) {
   store_ = &store;
   owners_ = content.host_owners;
   names_.put_host_owners(owners_);
-  return routes_.lead(store, content.routes);
+  for (const std::string& znode : routes_.lead(store, content.routes)) {
+    lane.log().error("services", "{} cannot be read and is ignored", znode);
+  }
 }
 
 std::string IngressHosts::route_conflict(const access::Pass& pass,

@@ -30,8 +30,7 @@ class IngressHosts final : public ExposureRules {
 
   void serve(http::Router& router);
   // This scheduler leads, and `names` knows it. Borrows the store.
-  // Returns the routes that cannot be read.
-  std::vector<std::string> lead(RecordStore& store, const StoreContent& content);
+  void lead(RecordStore& store, const StoreContent& content, ports::Lane& lane);
 
   std::optional<Conflict> conflict(const access::Pass& pass,
                                    const core::Deploy& change) const override;

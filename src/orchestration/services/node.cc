@@ -465,9 +465,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   jobs_.lead(*store_, token);
   ensembles_.lead(*store_, content.ensembles);
   names_.lead(leadership, unreadable);
-  for (const std::string& znode : hosts_.lead(*store_, content)) {
-    lane_.log().error("services", "{} cannot be read and is ignored", znode);
-  }
+  hosts_.lead(*store_, content, lane_);
   rebalancing_.lead(
       *store_, content.rebalances,
       options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);
