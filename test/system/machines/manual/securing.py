@@ -89,6 +89,6 @@ def interrupted(rig):
     for node in rig[2], rig[3]:
         eventually(lambda: node.shell('test -e /etc/synod/joined.node'))
     at_once(lambda name: faults.power_on(rig, name), ['h1', 'h4'])
-    eventually(lambda: rig[1].shell('synod node token'), 120)
+    eventually(lambda: rig[1].shell('synod node token --master /var/lib/synod/master/master.sock'), 120)
     rig.note_tokens(rig[1].shell('synod cluster secure --yes', timeout=300))
     is_secure(rig)
