@@ -83,6 +83,7 @@ void Core::take_wishes(Instant now, Effects& effects) {
 }
 
 void Core::take(Deploy& wish, Instant now, Effects& effects) {
+  effects.reserve(8);  // some hold whole apps, which growing would move several times
   const bool at_once = static_cast<std::int64_t>(size_of(wish)) * change_cost <= work_max_;
   taking_.emplace(Taking{});
   taking_->draft = std::make_shared<Draft>(
