@@ -1,8 +1,11 @@
 #include "orchestration/containerizer/compose_service.h"
 
+#include <algorithm>
+
 #include "orchestration/containerizer/keep_layer.sh.h"
 #include "orchestration/containerizer/preparation.h"
 #include "orchestration/containerizer/shell_word.h"
+#include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
 #include "platform/base/checksum.h"
 #include "platform/json/value.h"

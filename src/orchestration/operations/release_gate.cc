@@ -6,6 +6,7 @@
 
 #include "platform/http/members.h"
 #include "platform/json/value.h"
+#include "platform/ports/lane.h"
 
 namespace synod::operations {
 namespace {
