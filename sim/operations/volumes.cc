@@ -12,7 +12,7 @@ Bytes content_of(ports::Disk& disk, const std::string& volume) {
   return ports::read_file(disk, volume + "/writes", file_size_max).value_or(first_origin);
 }
 
-// Which script it is, the number of its arguments says (agent/io/volume_api.cc).
+// Which script it is, its arguments say (agent/io/volume_api.cc).
 class VolumeScript final : public ports::StreamHandler {
  public:
   VolumeScript(SimProcess& self, Launch& launch, const Volumes::Listener& listener)
@@ -25,8 +25,9 @@ class VolumeScript final : public ports::StreamHandler {
       return;  // an upload, which waits for its input
     }
     switch (arguments_.size()) {
-      case 0: finish(list()); break;
-      case 1: finish(disk_.remove_tree(path(0))); break;
+      case 1:
+        finish(arguments_[0].find('/') == std::string::npos ? list() : disk_.remove_tree(path(0)));
+        break;
       case 2: slowly([this] { return download(); }); break;
       default:
         listener.commits(path(0).substr(path(0).find('-') + 1));
