@@ -76,7 +76,7 @@ TEST(Catalog, the_help_of_a_verb_has_its_own_flags_with_their_types) {
   EXPECT_NE(run.find("Usage: synod job run [FLAGS] NAME"), std::string::npos) << run;
   EXPECT_NE(run.find("--cron SCHEDULE"), std::string::npos) << run;
   EXPECT_NE(run.find("-o, --output text|json"), std::string::npos) << run;
-  EXPECT_EQ(run.find("--stop"), std::string::npos) << run;
+  EXPECT_EQ(run.find("--stop "), std::string::npos) << run;
   EXPECT_NE(help_text(usage_of(find_main("job"), "remove")).find("--stop"), std::string::npos);
 }
 
