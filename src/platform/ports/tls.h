@@ -46,8 +46,14 @@ struct Tls {
   std::vector<std::string> ciphers = {};  // by their names in the standards; empty: the usual ones
   // A server takes up files that changed, without a restart.
   bool reload = true;
+  // A server: a directory with a file for each host, named as the host or "*.DOMAIN". They count
+  // where `certificate_path`, which may then be empty, has no valid one for the host.
+  std::string by_host_path = {};
 
-  bool enabled() const { return by_system || !certificate_path.empty() || !authority_path.empty(); }
+  bool enabled() const {
+    return by_system || !certificate_path.empty() || !authority_path.empty() ||
+           !by_host_path.empty();
+  }
 };
 
 }  // namespace synod::ports

@@ -58,6 +58,7 @@ struct StoreContent {
   std::map<std::string, Bytes> projects;           // by znode: text to this folder
   std::map<std::string, Bytes> applies;            // by znode: text to this folder
   std::map<std::string, Bytes> routes;             // by znode: text to this folder
+  std::map<std::string, Bytes> orders;             // of certificates, by host: likewise
 };
 
 struct RecordStoreOptions {
