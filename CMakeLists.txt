@@ -146,6 +146,7 @@ set(SYNOD_FOLDERS
   orchestration/services/marathon orchestration/services/metronome orchestration/controllers/volumes orchestration/compose
   orchestration/controllers/ensembles orchestration/controllers/nodes
   orchestration/controllers/apply/core orchestration/controllers/routes
+  orchestration/controllers/certificates/core orchestration/controllers/certificates
   orchestration/controllers/apply
   orchestration/controllers/projects/core orchestration/controllers/projects
   orchestration/controllers/upgrade/core orchestration/controllers/upgrade
@@ -153,7 +154,7 @@ set(SYNOD_FOLDERS
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
   network/ingress network/dockerapi network/dataplane
   orchestration/jvm
-  server/config server/session server/dataplane server/etcd server/duties server/node server/main cli)
+  server/config server/session server/dataplane server/etcd server/duties server/acme server/node server/main cli)
 if(SYNOD_TESTS)
   add_subdirectory(test/script)
 endif()

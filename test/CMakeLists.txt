@@ -311,6 +311,8 @@ synod_system_test(system_etcd_whole 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_whole.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_http_routes 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/http_routes.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_ingress_certificates 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_certificates.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_ingress_labels 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_labels.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_server_ports 240 ${system}

@@ -38,6 +38,7 @@ status; nodes; nodes ls; ? doctor; rebalance --dry-run; rebalance; rebalance --a
 ? nodes promote a1; ? nodes demote a1
 ? nodes token; ? nodes tokens; ? nodes revoke 1; ? nodes set --size 3; ? nodes remove nobody; ? cluster backup saved
 quota /shop cpus=8; quota /shop; quota; ingress assign a.example.com /shop; ingress routes
+ingress certificates; ? ingress retry a.example.com
 ingress unassign a.example.com; ? ingress enable; ? ingress status; ? ingress disable
 ? backups status; ? backups enable; ? backups now; ? backups disable; ? backups list /r; ? backups restore /r
 ? backups restore-cluster /r

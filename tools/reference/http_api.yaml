@@ -728,13 +728,15 @@ groups:
         {at: {scheduler: see}, does: 'List HTTPRoutes, or find the rule for a request', query: [url, method, header]}
       GET /synod/v1/routes/{namespace}/{name.route}: {at: {scheduler: read}, does: Get an HTTPRoute}
       DELETE /synod/v1/routes/{namespace}/{name.route}: {at: {scheduler: change}, does: Delete an HTTPRoute, gives: {204: null}}
-      PUT /synod/v1/apply/routes: {at: {scheduler: change}, does: Create or replace an HTTPRoute, body: object}
+      PUT /synod/v1/apply/routes: {at: {scheduler: change}, does: Create or replace an HTTPRoute or the issuer, body: object}
       POST /synod/v1/plan/routes:
         {at: {scheduler: read}, does: Preview what applying HTTPRoutes would change, body: {routes!: [object], apps: [string]}}
       POST /synod/v1/prune/routes:
         at: {scheduler: read}
         does: Delete the HTTPRoutes that have left a set of files
         body: {applySet!: string, keep!: [string], only: [string], namespaces: [string]}
+      GET /synod/v1/certificates: {at: {scheduler: see}, does: List the certificates of the ingresses}
+      POST /synod/v1/certificates/{host}/retry: {at: {scheduler: own /}, does: Repeat a failed ACME order, gives: {204: null}}
       PUT /synod/v1/hosts/{host}:
         {at: {scheduler: own /}, does: Assign a host to a namespace or app, body: {owner!: string}, gives: {204: null}}
       DELETE /synod/v1/hosts/{host}: {at: {scheduler: own /}, does: Remove a host's assignment, gives: {204: null}}
@@ -991,6 +993,7 @@ groups:
       GET /synod/v1/table: {at: {scheduler: member}, does: Follow the table of all services, gives: {200: events}}
       POST /synod/v1/table:
         {at: {scheduler: member}, does: Follow some services, body: {only!: [string]}, gives: {200: events}}
+      POST /synod/v1/certificate-keys: {at: {scheduler: member}, does: Get certificates with their keys, body: {have: [string]}}
       POST /synod/v1/calls:
         {at: {scheduler: member}, does: Report traffic counts, body: {calls!: [object]}, gives: {204: null}}
       POST /synod/v1/port_failures:

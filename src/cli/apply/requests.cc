@@ -9,6 +9,7 @@
 #include "cli/apps/validate.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
+#include "network/routing/issuer.h"
 #include "orchestration/services/apply/prune.h"
 #include "server/config/typed.h"
 
@@ -157,9 +158,10 @@ std::string prune_lines(const Json& pruned, bool is_done) {
   for (const Json& one : pruned.items()) {
     const bool is_job = one["kind"].as_string() == "job";
     const std::string id(one["id"].as_string());
-    const std::string name =
-        is_job ? job_id_of(id)
-               : (one["kind"].as_string() == "route" ? "route:" : "") + plain_name(id);
+    const std::string name = is_job ? job_id_of(id)
+                             : one["kind"].as_string() == "route"
+                                 ? routing::typed_name(plain_name(id))
+                                 : plain_name(id);
     const std::string_view action = one["action"].as_string();
     lines += fmt::format(" {}: the {} has left the directory, ", name, one["kind"].as_string());
     if (action == "delete") {

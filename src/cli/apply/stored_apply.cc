@@ -11,6 +11,7 @@
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
+#include "network/routing/issuer.h"
 #include "server/config/commands.h"
 #include "server/config/typed.h"
 
@@ -101,9 +102,10 @@ class ApplyFollower {
 
   int show_step(const Spec& first) {
     if (first.is_route) {
-      fmt::print("{}\n", options_.as_json() ? json::to_string(first.json)
-                                            : fmt::format(" route:{}: applied from {}",
-                                                          first.name(), first.file->path));
+      fmt::print("{}\n", options_.as_json()
+                             ? json::to_string(first.json)
+                             : fmt::format(" {}: applied from {}",
+                                           routing::typed_name(first.name()), first.file->path));
     } else if (first.is_job && options_.as_json()) {
       const std::string path =
           "/v1/jobs/" + http::percent_encode(job_id_of(first.name())) + "?embed=schedules";

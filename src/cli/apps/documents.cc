@@ -6,7 +6,7 @@
 #include <set>
 
 #include "cli/client/named.h"
-#include "network/routing/http_route.h"
+#include "network/routing/issuer.h"
 #include "orchestration/services/core/names.h"
 #include "platform/base/nearest.h"
 #include "platform/base/saved_text.h"
@@ -173,18 +173,22 @@ class Gatherer {
     if (kind == "List") {
       return take_child("items", json["items"], "");
     }
-    if (kind != "HTTPRoute") {
+    if (kind != "HTTPRoute" && kind != routing::issuer_kind) {
       return unfit_at(
           at_, {"kind"},
           fmt::format("the Kubernetes kind {} is not supported; {}", kind,
-                      kind == "Gateway"
-                          ? fmt::format("in its place run: synod ingress --group {}",
-                                        json["metadata"]["name"].as_string())
+                      kind == "Gateway" ? fmt::format("in its place run: synod ingress --group {}",
+                                                      json["metadata"]["name"].as_string())
+                      : kind == "Issuer" || kind == "Certificate"
+                          ? "with a ClusterIssuer, each routed host gets a certificate"
                           : "use HTTPRoute for routing, and apps or Compose files for workloads"));
     }
     const std::string name = routing::object_name(json);
-    if (!names_.insert("route:" + name).second) {
-      return unfit_at(at_, {"metadata", "name"}, "the route " + name + " is defined twice");
+    const bool is_issuer = kind == routing::issuer_kind;
+    if (!names_.insert(is_issuer ? "issuer:" : "route:" + name).second) {
+      return unfit_at(
+          at_, {"metadata", "name"},
+          is_issuer ? "a cluster has one issuer" : "the route " + name + " is defined twice");
     }
     apps_.push_back(at_);
     apps_.back().json = Json(json).set("id", "/" + name);

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "cli/apps/ingress_certificates.h"
 #include "cli/apps/names.h"
 #include "cli/client/json_summary.h"
 #include "cli/client/routes_client.h"
@@ -123,13 +124,19 @@ std::optional<int> ingress_hosts_main(const std::vector<std::string>& arguments)
   }
   const std::string verb = words.front();
   words.erase(words.begin());
-  if (verb != "routes") {
+  if (verb != "routes" && verb != "certificates") {
     summarize_as(options.output);
   }
   Session session;
   const auto target = find_target(session, options);
   if (!target.ok()) {
     return fail("ingress", target.error());
+  }
+  if (verb == "certificates") {
+    return list_ingress_certificates(session, *target, options.output == "json");
+  }
+  if (verb == "retry") {
+    return retry_certificate_order(session, *target, words.front());
   }
   return verb == "routes" || verb == "hosts"
              ? list_hosts(session, *target, options.output == "json")

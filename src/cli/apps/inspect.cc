@@ -171,7 +171,8 @@ int inspect_main(const std::vector<std::string>& arguments) {
   add_target_flags(flags, &options);
   flags.toggle("defaults", &all, "include the fields that have their default value");
   flags.rest("APP", &names,
-             "an app, pod, job, ensemble or route:NAME; variables are printed, secrets are not");
+             "an app, pod, job, ensemble, route:NAME or issuer:NAME; variables are printed, "
+             "secrets are not");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

@@ -188,7 +188,8 @@ int kill_main(const std::vector<std::string>& arguments) {
                "also delete an app that has persistent volumes, and their data");
   flags.list("task=ID", &tasks, "kill this task, of any framework, by its ID; may be repeated");
   flags.rest("NAME", &names,
-             "an app or route:NAME to delete, or a task to kill, which its app then replaces");
+             "an app, route:NAME or issuer:NAME to delete, or a task to kill, which its app then "
+             "replaces");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

@@ -114,6 +114,7 @@ json::Value gather_notices(Session& session, const Target& target, const Cluster
   if (view.subscribed("synod-services")) {
     if (const auto scheduler = leading_services(session, target); scheduler.ok()) {
       add(session.get(*scheduler, notices_path, Duration::millis(300)));
+      add(session.get(*scheduler, "/synod/v1/certificates", Duration::millis(300)));
     }
   }
   if (!view.json["masters"].items().empty()) {

@@ -13,6 +13,9 @@ namespace {
 
 std::string path_of_route(const std::string& typed) {
   const std::string name = plain_name(typed.substr(typed.find(':') + 1));
+  if (typed.starts_with("issuer:")) {
+    return "/synod/v1/routes/@issuer/" + http::percent_encode(name);
+  }
   const std::size_t slash = name.find('/');
   return fmt::format(
       "/synod/v1/routes/{}/{}",

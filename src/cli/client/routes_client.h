@@ -1,4 +1,4 @@
-// HTTPRoutes, which commands name as route:NAMESPACE/NAME.
+// HTTPRoutes, which commands name as route:NAMESPACE/NAME, and the issuer:NAME.
 #pragma once
 
 #include <string>
@@ -9,7 +9,9 @@
 namespace synod::cli {
 
 // No app's name has a colon.
-inline bool names_route(const std::string& word) { return word.starts_with("route:"); }
+inline bool names_route(const std::string& word) {
+  return word.starts_with("route:") || word.starts_with("issuer:");
+}
 inline bool names_url(const std::string& word) {
   return word.starts_with("http://") || word.starts_with("https://");
 }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "network/routing/issuer.h"
+
 namespace synod::ingress {
 namespace {
 
@@ -28,6 +30,7 @@ Server::Server(ports::Lane& lane, ports::Network& network, names::Directory& dir
 Server::~Server() {
   directory_.remove(*this);
   lane_.cancel(timer_);
+  lane_.cancel(extra_timer_);
 }
 
 Status Server::start() {
@@ -40,7 +43,7 @@ Status Server::start() {
   return {};
 }
 
-Status Server::open() {
+Result<std::unique_ptr<ports::Listener>> Server::listen_at(const Endpoint& endpoint) {
   const auto accept = [this](std::unique_ptr<ports::Stream> stream) {
     if (proxy_.connections() < options_.connections_max) {
       proxy_.serve(std::move(stream));
@@ -48,15 +51,41 @@ Status Server::open() {
       ++turned_away_;
     }
   };
+  ports::ListenOptions listen;
+  listen.backlog = 1024;
+  listen.tls = endpoint.tls;
+  listen.tls.protocols = {"h2", "http/1.1"};
+  return network_.listen(lane_, endpoint.at, listen, accept);
+}
+
+Status Server::open() {
   for (const Endpoint& endpoint : options_.endpoints) {
-    ports::ListenOptions listen;
-    listen.backlog = 1024;
-    listen.tls = endpoint.tls;
-    listen.tls.protocols = {"h2", "http/1.1"};
-    SYNOD_TRY_ASSIGN(auto listener, network_.listen(lane_, endpoint.at, listen, accept));
+    SYNOD_TRY_ASSIGN(auto listener, listen_at(endpoint));
     listeners_.push_back(std::move(listener));
   }
   return {};
+}
+
+void Server::listen_also(const Endpoint& endpoint) {
+  if (!std::exchange(has_extra_, true)) {
+    open_extra(endpoint, false);
+  }
+}
+
+void Server::open_extra(const Endpoint& endpoint, bool has_warned) {
+  if (!listeners_.empty()) {
+    auto listener = listen_at(endpoint);
+    if (listener.ok()) {
+      lane_.log().info("ingress", "listening on {}", ports::to_string(endpoint.at));
+      listeners_.push_back(*std::move(listener));
+      return;
+    }
+    if (!std::exchange(has_warned, true)) {
+      lane_.log().warning("ingress", "no HTTPS: {}", to_string(listener.error()));
+    }
+  }
+  extra_timer_ = lane_.after(listeners_.empty() ? drain_poll_interval : listen_retry_interval,
+                             [this, endpoint, has_warned] { open_extra(endpoint, has_warned); });
 }
 
 void Server::open_or_retry() {
@@ -109,6 +138,9 @@ Result<const routing::Entry*, http::Response> Server::route(const http::ProxiedR
                       : http::text_response(503, "Stopping.\n");
   }
   const std::string& host = request.host;
+  if (const auto proof = routing::challenge_response(directory_.table(), host, request.target)) {
+    return http::text_response(200, *proof);
+  }
   const routing::Entry* found = routes_.find(host, proxy::to_match(request));
   if (found == nullptr) {
     return http::text_response(

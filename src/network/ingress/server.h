@@ -47,6 +47,8 @@ class Server final : public names::DirectoryListener, public proxy::Router {
 
   // Whether all endpoints can be listened at. They are opened once it is known what runs.
   Status start();
+  // One more endpoint. While its port is taken, the others are served all the same.
+  void listen_also(const Endpoint& endpoint);
   bool is_ready() const { return !listeners_.empty() && !is_stopping_; }
   // The readiness URL fails from now on; all else is still served.
   void announce_stop() { is_stopping_ = true; }
@@ -62,6 +64,8 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   void on_finished(const proxy::FinishedRequest& finished) override;
 
   Status open();
+  Result<std::unique_ptr<ports::Listener>> listen_at(const Endpoint& endpoint);
+  void open_extra(const Endpoint& endpoint, bool has_warned);
   void open_or_retry();
   void await_drained(Instant deadline);
 
@@ -78,6 +82,8 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   std::uint64_t turned_away_ = 0;
   std::function<void()> drained_;
   ports::TimerId timer_;
+  bool has_extra_ = false;
+  ports::TimerId extra_timer_;
 };
 
 }  // namespace synod::ingress

@@ -5,6 +5,7 @@
 
 #include "network/names/core/exposure.h"
 #include "network/names/core/route_labels.h"
+#include "network/routing/issuer.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::routing {
@@ -207,6 +208,9 @@ void read_parent(const FieldReader& field, const std::string& space, HttpRoute* 
 }  // namespace
 
 std::string object_name(const json::Value& object) {
+  if (object["kind"].as_string() == issuer_kind) {
+    return std::string(issuer_prefix).append(object["metadata"]["name"].as_string());
+  }
   const std::string space(object["metadata"]["namespace"].as_string());
   return (space.empty() ? "default" : space) + "/" +
          std::string(object["metadata"]["name"].as_string());
@@ -254,12 +258,14 @@ HttpRoute read_http_route(const json::Value& object, Problems* problems) {
 
 json::Value essence_of(const json::Value& object) {
   const std::string name = object_name(object);
-  return json::Value::object(
-      {{"apiVersion", object["apiVersion"]},
-       {"kind", object["kind"]},
-       {"metadata", json::Value::object({{"name", object["metadata"]["name"]},
-                                         {"namespace", name.substr(0, name.find('/'))}})},
-       {"spec", object["spec"]}});
+  json::Value metadata = json::Value::object({{"name", object["metadata"]["name"]}});
+  if (!name.starts_with(issuer_prefix)) {
+    metadata.set("namespace", name.substr(0, name.find('/')));
+  }
+  return json::Value::object({{"apiVersion", object["apiVersion"]},
+                              {"kind", object["kind"]},
+                              {"metadata", metadata},
+                              {"spec", object["spec"]}});
 }
 
 json::Value table_item(const json::Value& essence, std::int64_t number) {

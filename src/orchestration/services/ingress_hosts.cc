@@ -239,6 +239,7 @@ std::vector<std::string> IngressHosts::warnings(const core::App& app) const {
 
 std::vector<std::string> IngressHosts::obstacles(const core::App& app) const {
   std::vector<std::string> found = ports_.of(app.name);
+  std::ranges::move(more_obstacles_(app.name), std::back_inserter(found));
   std::map<std::string, Route> own;  // by host
   for (const Route& route : routes_of(app)) {
     if (names::core::may_serve(owners_, route.host, app.name)) {

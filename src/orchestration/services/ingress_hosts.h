@@ -32,6 +32,10 @@ class IngressHosts final : public ExposureRules {
   // This scheduler leads, and `names` knows it. Borrows the store.
   void lead(RecordStore& store, const StoreContent& content, ports::Lane& lane);
 
+  json::Value issuer() const { return routes_.issuer(); }
+  using Obstacles = std::function<std::vector<std::string>(const std::string& app)>;
+  void also_report(Obstacles more) { more_obstacles_ = std::move(more); }
+
   std::optional<Conflict> conflict(const access::Pass& pass,
                                    const core::Deploy& change) const override;
   std::vector<std::string> warnings(const core::App& app) const override;
@@ -56,6 +60,7 @@ class IngressHosts final : public ExposureRules {
   NamesFeed& names_;
   const PortFailures& ports_;
   const std::function<Api::LeaderStatus()> leader_;
+  Obstacles more_obstacles_;
   RecordStore* store_ = nullptr;
   names::core::HostOwners owners_;
   routes::Registry routes_{names_.directory().table(),

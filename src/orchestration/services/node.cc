@@ -4,6 +4,7 @@
 
 #include "coordination/election/address.h"
 #include "orchestration/controllers/apply/routes.h"
+#include "orchestration/controllers/certificates/api.h"
 #include "orchestration/controllers/projects/routes.h"
 #include "orchestration/controllers/projects/secret_removal.h"
 #include "orchestration/operations/listing.h"
@@ -148,6 +149,21 @@ EnsembleController::Callbacks Node::ensemble_callbacks() {
           options_.planted_ensemble_bug};
 }
 
+certificates::Controller::Sources Node::certificate_sources() {
+  const auto read = [this](const std::string& node, std::function<void(Result<Bytes>)> done) {
+    election_->client().get_data(
+        options_.zk.path + rights::records_path + "/" + node, nullptr,
+        [done = std::move(done)](const zkclient::Answer<zkclient::Data>& read) {
+          done(read.ok() ? Result<Bytes>(read->data)
+                         : Error{ErrorCode::unreachable, to_string(read.error())});
+        });
+  };
+  return {names_.directory(),
+          [this] { return hosts_.issuer(); },
+          std::bind_front(&NamesFeed::put_routes, &names_, routing::certificates_row),
+          {doors_, [this](auto plan, auto done) { rights_->change(plan, done); }, read}};
+}
+
 void Node::add_routes() {
   api_.serve(router_, [this](const std::string& app) { return job_api_.carried_run(app); });
   job_api_.serve(router_);
@@ -156,6 +172,9 @@ void Node::add_routes() {
   calls_.serve(router_);
   port_failures_.serve(router_);
   hosts_.serve(router_);
+  certificates::serve_certificates(
+      router_, [this] { return leader_status(); }, certificates_);
+  hosts_.also_report(std::bind_front(certificates::problems_of_app, std::cref(certificates_)));
   rebalancing_.serve(router_);
   volume_api_.serve(router_);
   operations::serve_listing(router_, [this] { return leader_status(); },
@@ -466,6 +485,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   ensembles_.lead(*store_, content.ensembles);
   names_.lead(leadership, unreadable);
   hosts_.lead(*store_, content, lane_);
+  certificates_.lead(*store_, content.orders);
   rebalancing_.lead(
       *store_, content.rebalances,
       options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);
@@ -481,6 +501,10 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   names_.tell_others([this] { return zkclient::member_servers(options_.zk); },
                      [this] { return stored_framework_id_; },
                      [this](const std::string& digest) { rebalancing_.hear_agents(digest); });
+  detect_master();
+}
+
+void Node::detect_master() {
   election::DetectorOptions detector;
   detector.connect = options_.zk;
   detector.session_timeout = options_.session_timeout;

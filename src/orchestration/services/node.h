@@ -20,6 +20,7 @@
 #include "coordination/election/election.h"
 #include "coordination/election/sentinel.h"
 #include "orchestration/controllers/apply/controller.h"
+#include "orchestration/controllers/certificates/controller.h"
 #include "orchestration/controllers/ensembles/ensemble_api.h"
 #include "orchestration/controllers/projects/controller.h"
 #include "orchestration/controllers/volumes/api.h"
@@ -76,6 +77,7 @@ struct NodeOptions {
   // "super:HASH" of "super:PASSWORD", for the zoo.cfg of managed ensembles.
   std::function<std::string(const std::string&)> digest_of = [](const std::string&) { return ""; };
   MakePeerPem make_peer_pem;
+  certificates::Tools* certificate_tools = nullptr;  // borrowed
   std::string own_user;  // also of the members that hold the cluster's state
   ensembles::PlantedBug planted_ensemble_bug = ensembles::PlantedBug::none;
   // Where these are tried; none: its own.
@@ -117,8 +119,10 @@ class Node : public election::ElectionHandler {
   void add_routes();
   void serve_apply_step(http::Request request, http::Responder responder);
   EnsembleController::Callbacks ensemble_callbacks();
+  certificates::Controller::Sources certificate_sources();
   void loaded(const election::Leadership& leadership, StoreContent content);
   void lead(const election::Leadership& leadership, StoreContent content);
+  void detect_master();
   void on_master(const std::optional<election::Leader>& leader);
   void follow_master();
   void all_know(const char* feature, const operations::FeatureKnown& done);
@@ -193,6 +197,8 @@ class Node : public election::ElectionHandler {
                                     std::bind_front(&Node::serve_apply_step, this)};
   projects::ProjectController projects_{operations_, core_,
                                         std::bind_front(&Node::serve_apply_step, this)};
+  certificates::Controller certificates_{operations_, options_.certificate_tools,
+                                         certificate_sources()};
   std::unique_ptr<http::Server> server_;
   std::unique_ptr<election::Election> election_;
   std::unique_ptr<election::SentinelKeeper> sentinel_;

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "network/names/core/exposure.h"
-#include "network/routing/http_route.h"
+#include "network/routing/issuer.h"
 #include "orchestration/controllers/ensembles/ensemble_json.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
@@ -66,7 +66,7 @@ Faults definition_faults(SpecKind kind, const json::Value& definition) {
       break;
     case SpecKind::route: {
       routing::Problems problems;
-      routing::read_http_route(definition, &problems);
+      routing::read_route_or_issuer(definition, &problems);
       for (const routing::Problem& problem : problems) {
         faults.push_back({problem.path, problem.text});
       }

@@ -9,6 +9,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <map>
+#include <mutex>
 #include <optional>
 #include <tuple>
 
@@ -27,7 +29,8 @@ class TlsContext {
         role_(role),
         peer_host_(tls.peer_host),
         peer_hosts_(tls.peer_hosts),
-        revocations_path_(tls.reload ? tls.authority_path : "") {
+        revocations_path_(tls.reload ? tls.authority_path : ""),
+        by_host_(tls.by_host_path.empty() ? ports::Tls() : tls) {
     for (const std::string& protocol : tls.protocols) {
       protocols_.append(1, static_cast<char>(protocol.size())).append(protocol);
     }
@@ -47,6 +50,8 @@ class TlsContext {
   // Of a server: with certificates for other hosts.
   void add(std::shared_ptr<TlsContext> other) { others_.push_back(std::move(other)); }
   const std::vector<std::shared_ptr<TlsContext>>& others() const { return others_; }
+  // From ports::Tls::by_host_path; nullptr if it has none. A file is read when it is first needed.
+  std::shared_ptr<TlsContext> for_host(const std::string& host);
 
  private:
   SSL_CTX* context_;
@@ -56,6 +61,10 @@ class TlsContext {
   const std::string peer_host_;
   const std::function<std::vector<std::string>()> peer_hosts_;
   const std::string revocations_path_;
+  const ports::Tls by_host_;
+  std::mutex hosts_mutex_;
+  // With the stamp of its file, by its path.
+  std::map<std::string, std::pair<std::string, std::shared_ptr<TlsContext>>> of_hosts_;
 };
 
 namespace {
@@ -70,6 +79,15 @@ Error tls_error(const std::string& what) {
     ERR_error_string_n(number, text, sizeof(text));
   }
   return Error{ErrorCode::io, what + ": " + text};
+}
+
+// What tells a file from the one that replaces it; empty if there is none.
+std::string stamp_of(const std::string& path) {
+  struct stat facts {};
+  return path.empty() || ::stat(path.c_str(), &facts) != 0
+             ? ""
+             : fmt::format("{}:{}:{}.{}", facts.st_ino, facts.st_size, facts.st_mtim.tv_sec,
+                           facts.st_mtim.tv_nsec);
 }
 
 // Our own certificate with its chain, and its key.
@@ -166,7 +184,7 @@ Status set_ciphers(SSL_CTX* context, const ports::Tls& tls) {
 using CertificateRank = std::tuple<bool, bool, bool, std::int64_t>;
 
 CertificateRank rank_of(X509* certificate, const std::string& host) {
-  if (!is_for(certificate, host)) {
+  if (certificate == nullptr || !is_for(certificate, host)) {
     return {};
   }
   int days = 0;
@@ -180,14 +198,16 @@ CertificateRank rank_of(X509* certificate, const std::string& host) {
 }
 
 // Presents the best certificate for the host that the client asks for; else the first.
-int choose_certificate(SSL* ssl, int* /*alert*/, void* context) {
+int choose_certificate(SSL* ssl, int* alert, void* context) {
   const char* const name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+  auto& main = *static_cast<TlsContext*>(context);
+  SSL_CTX* chosen = main.get();
+  *alert = SSL_AD_UNRECOGNIZED_NAME;
   if (name == nullptr) {
-    return SSL_TLSEXT_ERR_OK;
+    return SSL_CTX_get0_certificate(chosen) == nullptr ? SSL_TLSEXT_ERR_ALERT_FATAL
+                                                       : SSL_TLSEXT_ERR_OK;
   }
   const std::string host = name;
-  const auto& main = *static_cast<const TlsContext*>(context);
-  SSL_CTX* chosen = main.get();
   CertificateRank best = rank_of(SSL_CTX_get0_certificate(chosen), host);
   for (const auto& other : main.others()) {
     if (const auto rank = rank_of(SSL_CTX_get0_certificate(other->get()), host); rank > best) {
@@ -195,8 +215,11 @@ int choose_certificate(SSL* ssl, int* /*alert*/, void* context) {
       chosen = other->get();
     }
   }
+  const auto by_host = std::get<1>(best) ? nullptr : main.for_host(host);
+  chosen = by_host == nullptr ? chosen : by_host->get();
   SSL_set_SSL_CTX(ssl, chosen);
-  return SSL_TLSEXT_ERR_OK;
+  return SSL_CTX_get0_certificate(chosen) == nullptr ? SSL_TLSEXT_ERR_ALERT_FATAL
+                                                     : SSL_TLSEXT_ERR_OK;
 }
 
 // Clearing an empty queue costs as much as encrypting a short record.
@@ -409,11 +432,38 @@ Result<std::shared_ptr<TlsContext>> make_tls_context(const ports::Tls& tls, TlsR
   SYNOD_TRY(set_ciphers(raw, tls));
   if (!tls.certificate_path.empty()) {
     SYNOD_TRY(load_own(raw, tls));
-  } else if (role == TlsRole::server) {
+  } else if (role == TlsRole::server && tls.by_host_path.empty()) {
     return Error{ErrorCode::invalid_argument, "TLS: a server needs a certificate"};
   }
   SYNOD_TRY(set_trust(raw, tls, role));
   return context;
+}
+
+std::shared_ptr<TlsContext> TlsContext::for_host(const std::string& host) {
+  const std::scoped_lock lock(hosts_mutex_);
+  for (const std::string& path : paths_for_host(by_host_.by_host_path, host)) {
+    const std::string stamp = stamp_of(path);
+    if (stamp.empty()) {
+      of_hosts_.erase(path);
+      continue;
+    }
+    auto& [known, context] = of_hosts_[path];
+    if (std::exchange(known, stamp) != stamp) {
+      ports::Tls one = by_host_;
+      one.certificate_path = path;
+      one.key_path.clear();
+      one.by_host_path.clear();
+      context = make_tls_context(one, TlsRole::server).value_or(context);
+      if (context != nullptr && !protocols_.empty()) {
+        // A handshake keeps this context alive, but not that of its host.
+        SSL_CTX_set_alpn_select_cb(context->get(), choose_protocol, this);
+      }
+    }
+    if (context != nullptr) {
+      return context;
+    }
+  }
+  return nullptr;
 }
 
 namespace {
@@ -436,7 +486,7 @@ Result<std::shared_ptr<TlsContext>> make_server_context(const ports::Tls& tls) {
       main->add(std::move(context));
     }
   }
-  if (all.size() > 1) {
+  if (all.size() > 1 || !tls.by_host_path.empty()) {
     SSL_CTX_set_tlsext_servername_callback(main->get(), choose_certificate);
     SSL_CTX_set_tlsext_servername_arg(main->get(), main.get());
   }
@@ -472,7 +522,6 @@ const std::shared_ptr<TlsContext>& TlsFiles::context(Instant now) {
   return context_;
 }
 
-// What tells a file from the one that replaces it.
 std::string TlsFiles::stamps() const {
   std::string text;
   std::vector<std::string> paths{tls_.authority_path, tls_.certificate_password.path,
@@ -482,12 +531,7 @@ std::string TlsFiles::stamps() const {
     paths.push_back(files.key);
   }
   for (const std::string& path : paths) {
-    struct stat facts {};
-    if (!path.empty() && ::stat(path.c_str(), &facts) == 0) {
-      text += fmt::format("{}:{}:{}.{}", facts.st_ino, facts.st_size, facts.st_mtim.tv_sec,
-                          facts.st_mtim.tv_nsec);
-    }
-    text += ' ';
+    text += stamp_of(path) + ' ';
   }
   return text;
 }

@@ -362,6 +362,9 @@ constexpr VerbInfo verbs_of_ingress[] = {
      "synod ingress assign shop.example.com /shop"},
     {"unassign rm remove", "HOST", "remove such a reservation",
      "synod ingress unassign shop.example.com"},
+    {"certificates certs", "", "list the cluster's certificates and their problems",
+     "synod ingress certificates"},
+    {"retry", "HOST", "repeat a failed ACME order now", "synod ingress retry shop.example.com"},
 };
 
 constexpr CommandInfo server_commands[] = {

@@ -3,7 +3,7 @@ synod_folder(server/main LINKS synod_machine_posix synod_machine_crypto synod_ag
   synod_coordinator_edge synod_coordinator_admin synod_coordinator synod_election synod_names_ads synod_names
   synod_ingress synod_mesos synod_resources synod_translate synod_containerizer synod_executor synod_master
   synod_agent synod_services synod_server_config synod_server_session synod_agent_io synod_rights
-  synod_zkclient synod_server_dataplane synod_server_etcd synod_server_node synod_etcdwire
+  synod_zkclient synod_server_dataplane synod_server_etcd synod_server_node synod_server_acme synod_etcdwire
   TEST_LINKS synod_cli synod_sim)
 
 # The page: TypeScript and styles bundled by esbuild, embedded as one document.

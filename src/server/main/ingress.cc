@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 
+#include "network/ingress/certificate_cache.h"
 #include "network/ingress/server.h"
 #include "network/names/node.h"
 #include "platform/http/server.h"
@@ -30,6 +31,7 @@ struct IngressFlags {
   std::string ip = "0.0.0.0";
   std::int64_t port = 8000;
   std::int64_t tls_port = 0;
+  bool adds_https = false;  // on port 443, once the cluster has a certificate
   std::string certificates;
   std::int64_t metrics_port = 0;
   std::string zone;
@@ -45,7 +47,9 @@ struct IngressFlags {
 void add_ingress_flags(Flags& flags, IngressFlags* out) {
   flags.number("port", &out->port, "port for plaintext HTTP; 0 disables it");
   flags.text("ip=IP", &out->ip, "address to listen on; 0.0.0.0 is all");
-  flags.number("tls_port", &out->tls_port, "port for HTTPS; 0 disables it");
+  flags.number("tls_port", &out->tls_port,
+               "port for HTTPS; 0 disables it. Unless it is given, an ingress on port 80 opens 443 "
+               "once the cluster has a certificate");
   flags.path(
       "certificates", &out->certificates,
       "for HTTPS: a file with a certificate and key, or a directory of such files; chosen by SNI");
@@ -55,7 +59,7 @@ void add_ingress_flags(Flags& flags, IngressFlags* out) {
   flags.list("group", &out->groups,
              "serve apps with this HAPROXY_GROUP; may be repeated; '*': all; default: external");
   flags.text("work_dir=DIR", &out->work_dir,
-             "where routes are cached across restarts; empty disables the cache");
+             "where routes and certificates are cached; empty disables the cache");
   flags.text("access_log=FILE", &out->access_log,
              "append a line of JSON for each request to this file; -: standard output");
   flags.toggle("behind_proxy", &out->is_behind_proxy,
@@ -67,6 +71,13 @@ void add_ingress_flags(Flags& flags, IngressFlags* out) {
   flags.text("run_dir=DIR", &out->run_dir, "where it shows keepalived that it works; on a tmpfs");
 }
 
+ingress::Endpoint https_endpoint(const IngressFlags& given, std::int64_t port) {
+  ports::Tls tls;
+  tls.certificate_path = given.certificates;
+  tls.by_host_path = given.work_dir.empty() ? "" : given.work_dir + "/cluster-certificates";
+  return {{given.ip, static_cast<std::uint16_t>(port)}, tls};
+}
+
 Result<ingress::ServerOptions> ingress_options_of(const IngressFlags& given) {
   const auto is_port = [](std::int64_t port) { return port >= 0 && port <= 65535; };
   if (!is_port(given.port) || !is_port(given.tls_port) || !is_port(given.metrics_port)) {
@@ -75,18 +86,19 @@ Result<ingress::ServerOptions> ingress_options_of(const IngressFlags& given) {
   if (given.port == 0 && given.tls_port == 0) {
     return Error{ErrorCode::invalid_argument, "either --port or --tls_port is required"};
   }
-  if ((given.tls_port != 0) != !given.certificates.empty()) {
+  if (given.tls_port == 0 && !given.certificates.empty()) {
+    return Error{ErrorCode::invalid_argument, "--certificates needs --tls_port"};
+  }
+  if (given.tls_port != 0 && given.certificates.empty() && given.work_dir.empty()) {
     return Error{ErrorCode::invalid_argument,
-                 "--tls_port and --certificates must be given together"};
+                 "--tls_port needs --certificates, or --work_dir for those of the cluster"};
   }
   ingress::ServerOptions options;
   if (given.port != 0) {
     options.endpoints.push_back({{given.ip, static_cast<std::uint16_t>(given.port)}});
   }
   if (given.tls_port != 0) {
-    ports::Tls tls;
-    tls.certificate_path = given.certificates;
-    options.endpoints.push_back({{given.ip, static_cast<std::uint16_t>(given.tls_port)}, tls});
+    options.endpoints.push_back(https_endpoint(given, given.tls_port));
   }
   options.zone = given.zone;
   if (!given.groups.empty()) {
@@ -146,6 +158,24 @@ void keep_beating(ports::Lane& lane, ports::Scope& scope, const ingress::Server&
   lane.after(Duration::millis(300), scope.wrap([&] { keep_beating(lane, scope, server, given); }));
 }
 
+// nullptr: this ingress has no use for keys.
+std::unique_ptr<ingress::CertificateCache> cache_certificates(const names::NodePorts& ports,
+                                                              const ports::Tls& tls,
+                                                              names::Node& node,
+                                                              ingress::Server& server,
+                                                              const IngressFlags& given) {
+  if (given.work_dir.empty() || (given.tls_port == 0 && !given.adds_https)) {
+    return nullptr;
+  }
+  const ingress::Endpoint https = https_endpoint(given, 443);
+  return std::make_unique<ingress::CertificateCache>(ports, tls, node.directory(),
+                                                     https.tls.by_host_path, [&, https] {
+                                                       if (given.adds_https) {
+                                                         server.listen_also(https);
+                                                       }
+                                                     });
+}
+
 int serve(Session& session, const zkclient::ConnectString& connect, const IngressFlags& given,
           ingress::ServerOptions options) {
   machine::Machine& machine = session.machine();
@@ -171,8 +201,13 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
     }
   }
   follows.connect.roster = keep_coordinators(files_lane, given.work_dir, connect);
-  names::Node node({session.lane(), files_lane, machine.network(), *datagrams, machine.disk()},
-                   follows);
+  ingress::CertificateCache* keys = nullptr;
+  follows.on_schedulers = [&keys](const auto& all) {
+    keys == nullptr ? void() : keys->follow(all);
+  };
+  const names::NodePorts ports{session.lane(), files_lane, machine.network(), *datagrams,
+                               machine.disk()};
+  names::Node node(ports, follows);
   const StaleMark mark(session.lane(), given.work_dir, [&node] { return node.is_current(); });
   options.reports = &node.counts();
   std::optional<ingress::AccessLog> access_log;
@@ -186,6 +221,8 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
                                              });
   }
   ingress::Server server(session.lane(), machine.network(), node.directory(), std::move(options));
+  const auto certificates = cache_certificates(ports, follows.tls, node, server, given);
+  keys = certificates.get();
   Status status = server.start();
   const auto metrics = status.ok() ? serve_metrics(session, server, given.metrics_port, &status)
                                    : std::unique_ptr<http::Server>();
@@ -228,6 +265,7 @@ int ingress_main(const std::vector<std::string>& arguments) {
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
+  given.adds_https = given.port == 80 && !flags.given().contains("tls_port");
   auto options = ingress_options_of(given);
   if (!options.ok()) {
     return fail("ingress", options.error(), "synod help ingress");

@@ -14,11 +14,13 @@
 #include "platform/machine/datagrams.h"
 #include "platform/machine/machine.h"
 #include "platform/machine/server_ports.h"
+#include "server/acme/certificate_tools.h"
 #include "server/config/commands.h"
 #include "server/config/coordinators_file.h"
 #include "server/config/flags.h"
 #include "server/config/member_tls.h"
 #include "server/config/secret_file.h"
+#include "server/config/secrets_key.h"
 #include "server/config/timeout_file.h"
 #include "server/main/audit_file.h"
 #include "server/session/session.h"
@@ -104,7 +106,21 @@ std::unique_ptr<names::DnsServer> dns_of(machine::Machine& machine,
                                                         datagrams, node.directory(), places);
 }
 
-int serve(services::NodeOptions options, const std::string& work_dir, std::uint16_t dns_port) {
+struct SchedulerPaths {
+  std::string work_dir;
+  std::string secrets_key;
+};
+
+void add_path_flags(Flags& flags, SchedulerPaths& out) {
+  flags.text("work_dir=DIR", &out.work_dir,
+             "directory that caches the list of coordinators; it holds no required state");
+  flags.text("secrets_key=FILE", &out.secrets_key,
+             "the masters' key, for the ingress's certificates (default: secrets.key beside "
+             "--work_dir)");
+}
+
+int serve(services::NodeOptions options, const SchedulerPaths& paths, std::uint16_t dns_port) {
+  const std::string& work_dir = paths.work_dir;
   const machine::ServerPorts announced("scheduler",
                                        {options.listen, {options.listen.host, dns_port}});
   machine::MachineOptions with;
@@ -115,6 +131,11 @@ int serve(services::NodeOptions options, const std::string& work_dir, std::uint1
   options.zk.roster = keep_coordinators(machine.start_lane("files"), work_dir, options.zk);
   options.adaptive_timeout =
       resume_session_timeout(work_dir, options.session_timeout, machine.main_lane().wall());
+  const auto tools = make_certificate_tools(machine, work_dir,
+                                            paths.secrets_key.empty() && !work_dir.empty()
+                                                ? secrets_key_in(work_dir + "/..")
+                                                : paths.secrets_key);
+  options.certificate_tools = tools.get();
   int code = exit_success;
   services::Node node(machine.main_lane(), machine.network(), machine.processes(), options,
                       [&](const std::string& why) {
@@ -156,15 +177,14 @@ int services_main(const std::vector<std::string>& arguments) {
   std::string hostname;
   std::int64_t port = 8080;
   std::string tls_file;
-  std::string work_dir;
+  SchedulerPaths paths;
   services::NodeOptions options;
   Flags flags("services");
   flags.text("zk=URL", &zk, "coordinators and the masters' path: zk://host:port,.../mesos");
   flags.text("ip=IP", &ip, "address to listen on; 0.0.0.0 is all");
   flags.number("port", &port, "port to listen on");
   flags.text("hostname=HOST", &hostname, "hostname to advertise (default: the address)");
-  flags.text("work_dir=DIR", &work_dir,
-             "directory that caches the list of coordinators; it holds no required state");
+  add_path_flags(flags, paths);
   add_tls_flag(flags, &tls_file);
   MarathonFlags marathon;
   add_marathon_flags(flags, marathon);
@@ -210,7 +230,7 @@ int services_main(const std::vector<std::string>& arguments) {
   options.listen = {ip, static_cast<std::uint16_t>(port)};
   options.advertised = {hostname.empty() ? ip : hostname, static_cast<std::uint16_t>(port)};
   add_machine_functions(&options);
-  options.audit = audit_options(audit, work_dir);
+  options.audit = audit_options(audit, paths.work_dir);
   options.sentinel_command = {own_path(), "sentinel"};
   options.sentinel_environment = own_environment();
   // An agent of this machine tells its programs better addresses than we could.
@@ -218,7 +238,7 @@ int services_main(const std::vector<std::string>& arguments) {
   if (is_local && !flags.given().contains("dns_port")) {
     dns_port = 0;
   }
-  return serve(std::move(options), work_dir, static_cast<std::uint16_t>(dns_port));
+  return serve(std::move(options), paths, static_cast<std::uint16_t>(dns_port));
 }
 
 }  // namespace synod::cli

@@ -10,7 +10,7 @@ INGRESS = 80
 def rules():
     page = (SOURCES / 'docs/production.md').read_text()
     from_nodes = 'ip saddr { ' + ', '.join(f'{subnet}.0/24' for subnet in ZONES.values()) + ' }'
-    accepted = [f'tcp dport {INGRESS}']
+    accepted = [f'tcp dport {{ {INGRESS}, 443 }}']
     for port, clients in re.findall(r'(?m)^\| ([\d-]+)/tcp \|[^|\n]*\|[^|\n]*\|([^|\n]*)\|[^|\n]*\|$', page):
         required = clients.partition('optionally')[0].lower()
         if re.search('users|clients|load balancers', required):

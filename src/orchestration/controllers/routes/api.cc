@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "network/routing/issuer.h"
 #include "orchestration/controllers/routes/views.h"
 #include "orchestration/services/apply/prune.h"
 #include "orchestration/services/explain/differences.h"
@@ -21,6 +22,9 @@ using services::refusal;
 // A route can take the traffic of any app of its namespace.
 std::optional<http::Response> forbidden_route(const access::Pass& pass, Right right,
                                               const std::string& name) {
+  if (name.starts_with(routing::issuer_prefix)) {
+    return services::forbidden(pass, right == Right::change ? Right::own : right, "/");
+  }
   return services::forbidden(pass, right, services::top_namespace_of("/" + name));
 }
 
@@ -41,7 +45,7 @@ class RouteApi {
     }
     Json all = Json::array();
     for (const auto& [name, record] : registry_.all()) {
-      if (request.pass.may(Right::see, "/" + name)) {
+      if (!name.starts_with(routing::issuer_prefix) && request.pass.may(Right::see, "/" + name)) {
         all.push(summary_of(record, registry_.table(), request.pass));
       }
     }
@@ -56,7 +60,8 @@ class RouteApi {
     if (auto no = forbidden_route(request.pass, deletes ? Right::change : Right::read, name)) {
       responder.respond(*std::move(no));
     } else if (record == nullptr) {
-      responder.respond(refusal(404, "there is no route " + name));
+      std::string typed = routing::typed_name(name);
+      responder.respond(refusal(404, "there is no " + typed.replace(typed.find(':'), 1, " ")));
     } else if (deletes) {
       registry_.remove(name, responding(std::move(responder), {204, {}, ""}));
     } else {
@@ -127,7 +132,7 @@ class RouteApi {
                                          const Json& object) const {
     routing::Problems problems;
     services::Faults faults;
-    Record record{routing::read_http_route(object, &problems), routing::essence_of(object),
+    Record record{routing::read_route_or_issuer(object, &problems), routing::essence_of(object),
                   services::apply_set_of(object, &faults)};
     for (const routing::Problem& problem : problems) {
       faults.push_back({problem.path, problem.text});
@@ -161,7 +166,7 @@ class RouteApi {
                                record.definition["spec"])) {
       fields.push(Json::object({{"path", one.path}, {"before", one.before}, {"after", one.after}}));
     }
-    return Json::object({{"name", "route:" + record.route.name},
+    return Json::object({{"name", routing::typed_name(record.route.name)},
                          {"kind", "route"},
                          {"action", before == nullptr        ? "create"
                                     : fields.items().empty() ? "none"

@@ -7,6 +7,7 @@
 
 #include "network/names/core/host_claims.h"
 #include "network/names/core/route_labels.h"
+#include "network/routing/issuer.h"
 
 namespace synod::routes {
 namespace {
@@ -40,7 +41,7 @@ std::vector<std::string> Registry::lead(operations::Store& store,
   for (const auto& [znode, text] : znodes) {
     const json::Value json = json::parse(text).value_or({});
     routing::Problems problems;
-    Record record{routing::read_http_route(json["route"], &problems), json["route"],
+    Record record{routing::read_route_or_issuer(json["route"], &problems), json["route"],
                   std::string(json["set"].as_string()), json::to_string(json["route"]).size()};
     record.route.number = json["number"].as_int();
     last_number_ = std::max(last_number_, record.route.number);
@@ -58,7 +59,19 @@ const Record* Registry::find(const std::string& name) const {
   return found == all_.end() ? nullptr : &found->second;
 }
 
+json::Value Registry::issuer() const {
+  const auto first = all_.lower_bound(std::string(routing::issuer_prefix));
+  return first != all_.end() && first->first.starts_with(routing::issuer_prefix)
+             ? first->second.definition
+             : json::Value();
+}
+
 std::string Registry::why_no_room(const Record& record) const {
+  if (record.route.name.starts_with(routing::issuer_prefix) && !issuer().is_null() &&
+      !all_.contains(record.route.name)) {
+    return "a cluster has one issuer; give this one the same name, or first run: synod delete " +
+           routing::typed_name(routing::object_name(issuer()));
+  }
   const std::string space = std::string(names::core::namespace_of(record.route.name)) + "/";
   std::size_t size = record.size;
   std::map<std::string, std::size_t> of_parents;

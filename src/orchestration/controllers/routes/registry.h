@@ -41,6 +41,8 @@ class Registry {
   const names::core::Table& table() const { return table_; }
   const std::map<std::string, Record>& all() const { return all_; }
   const Record* find(const std::string& name) const;
+  // Its definition; null if there is none.
+  json::Value issuer() const;
   // Empty if it is within the limits.
   std::string why_no_room(const Record& record) const;
 

@@ -319,6 +319,8 @@ Status RecordStore::take_other(const std::string& node, const Bytes& data) {
     content_.projects[node] = data;
   } else if (node.starts_with(route_prefix)) {
     content_.routes[node] = data;
+  } else if (constexpr std::string_view order_prefix = "@order."; node.starts_with(order_prefix)) {
+    content_.orders[node.substr(order_prefix.size())] = data;
   } else if (node == hosts_node) {
     SYNOD_TRY_ASSIGN(const json::Value json, json::parse(data));
     for (const auto& [host, owner] : json["hosts"].members()) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::machine {
 
 std::vector<CertificateFiles> certificates_at(const std::string& path,
@@ -29,6 +31,19 @@ std::vector<CertificateFiles> certificates_at(const std::string& path,
   std::sort(found.begin(), found.end(),
             [](const auto& a, const auto& b) { return a.certificate < b.certificate; });
   return found;
+}
+
+std::vector<std::string> paths_for_host(const std::string& directory, const std::string& name) {
+  const std::string host = text::to_lower(name);
+  if (directory.empty() || host.empty() || host.starts_with('.') ||
+      host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-._") != std::string::npos) {
+    return {};
+  }
+  std::vector<std::string> paths{directory + "/" + host};
+  if (const std::size_t dot = host.find('.'); dot != std::string::npos) {
+    paths.push_back(directory + "/*" + host.substr(dot));
+  }
+  return paths;
 }
 
 }  // namespace synod::machine

@@ -18,4 +18,8 @@ struct CertificateFiles {
 // In the order of their names. {path} itself if it is no folder.
 std::vector<CertificateFiles> certificates_at(const std::string& path, const std::string& key_path);
 
+// The paths in a ports::Tls::by_host_path that count for the name of a handshake, the better one
+// first. None if it is no host name.
+std::vector<std::string> paths_for_host(const std::string& directory, const std::string& name);
+
 }  // namespace synod::machine

@@ -1,0 +1,2 @@
+synod_folder(controllers/certificates LINKS synod_base synod_json synod_ports synod_access synod_http synod_operations
+  synod_names synod_names_core synod_routing synod_rights synod_controllers_certificates_core)

@@ -1,0 +1,1 @@
+synod_folder(controllers/certificates/core LINKS synod_base synod_names_core synod_routing)

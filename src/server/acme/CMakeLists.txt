@@ -1,0 +1,2 @@
+synod_folder(server/acme LINKS synod_base synod_ports synod_machine synod_machine_crypto synod_server_config
+  synod_server_session synod_server_duties synod_controllers_certificates)
