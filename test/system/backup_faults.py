@@ -1,10 +1,11 @@
 """Scheduled backups on three control plane nodes, while things go wrong."""
+import re
 import sys
 
 from machines import faults, restic_server, sandbox
 from machines.checks import demand, eventually
 from machines.manual import apps
-from machines.manual.scheduled_backups import stateful
+from machines.manual.scheduled_backups import have_logs, stateful
 
 
 def fails(rig, words, reason):
@@ -28,6 +29,31 @@ def retains(rig, repository):
     rig.synod('backups now')
     old = rig.laptop.shell(f'restic -r {repository} snapshots | grep 2020-').splitlines()
     demand(len(old) == 1 and 'other' in old[0], old)
+
+
+def an_app_is_created_again(rig, repository):
+    def begins_with(word):
+        rig.apply({**stateful('again', command='true'), 'cmd': f'echo {word} >>data/log; exec sleep 86400'})
+        have_logs(rig, again_1=word)
+        rig.synod('backups now')
+    begins_with('precious')
+    rig.synod('delete --wipe shop/again')
+    begins_with('empty')
+    printed = rig.synod(f'backups restore {repository} shop/again --yes', code=2)
+    rig.synod(f'backups restore {repository} shop/again --yes ' + re.search(r'--time \S+Z', printed)[0])
+    have_logs(rig, again_1='precious empty')
+    rig.synod('delete --wipe shop/again')
+
+
+def a_schedule_runs_by_itself(rig):
+    rig.synod('backups enable --every 1m')
+    runs = rig.ask('backups')['runs']
+
+    def has_run():
+        now = rig.ask('backups')
+        demand(now['runs'] > runs and not now['running_on'] and not now['cluster']['problem'], now)
+    eventually(has_run, 150, 3)
+    rig.synod('backups enable --every 24h')
 
 
 def a_vanished_repository(rig, server):
@@ -75,6 +101,8 @@ def test(rig, check):
     eventually(lambda: rig.synod(f'backups enable {repository}'))
     check('the other nodes take their turns', rig.synod, 'backups now; synod backups now')
     check("old backups are removed, but not others'", retains, rig, repository)
+    check('the backup of an empty successor is not restored on a guess', an_app_is_created_again, rig, repository)
+    check('a backup is made on time', a_schedule_runs_by_itself, rig)
     check('a repository that vanishes', a_vanished_repository, rig, server)
     check('a disk is not filled up', a_disk_is_nearly_full, rig)
     check('a wrong password', fails, rig, f'enable {server.url} --password-file wrong', 'wrong password')

@@ -6,10 +6,13 @@
 #include <cstdio>
 
 #include "cli/client/rights_client.h"
+#include "cli/client/services_client.h"
 #include "cli/data/volume_copy.h"
 #include "cli/duties/repository.h"
 #include "cli/duties/stateful_apps.h"
 #include "cli/nodes/join_start.h"
+#include "orchestration/services/core/deployment.h"
+#include "platform/base/text/utc.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -37,6 +40,33 @@ Result<OpenRepository> open_repository(Session& session, const json::Value& acce
   std::erase_if(opened.snapshots,
                 [&before](const Snapshot& one) { return !before.empty() && one.time > before; });
   return opened;
+}
+
+// An app that was deleted and created again may be empty, and so may its newest backup.
+Status check_one_life(Session& session, const Target& target, const std::string& name,
+                      const std::vector<Snapshot>& snapshots) {
+  SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, target, name));
+  const json::Value::Array& versions = app["versions"].items();
+  const auto first =
+      std::ranges::find_if(versions, [](const json::Value& one) { return one["first"].as_bool(); });
+  // The oldest of a full history is only where that ends.
+  if (first == versions.end() ||
+      (first == versions.end() - 1 && versions.size() >= services::core::versions_max)) {
+    return {};
+  }
+  const std::string created = text::utc_seconds({(*first)["at_ms"].as_int()});
+  const auto is_own = [id = "/" + name](const Snapshot& one) { return one.app == id; };
+  const auto newest = std::ranges::find_if(snapshots, is_own);
+  const auto before = std::find_if(newest, snapshots.end(), [&](const Snapshot& one) {
+    return is_own(one) && one.time + "Z" < created;
+  });
+  if (before == newest || before == snapshots.end()) {
+    return {};
+  }
+  return Error{ErrorCode::invalid_argument,
+               fmt::format("it was created again at {}. For its data from before, add --time {}Z; "
+                           "for its newest backup, --time {}Z",
+                           created, before->time, newest->time)};
 }
 
 class VolumeRestore {
@@ -162,6 +192,12 @@ Status restore_volumes_from(Session& session, const json::Value& access,
     }
   }
   SYNOD_TRY_ASSIGN(OpenRepository source, open_repository(session, access, choice.before));
+  for (const std::string& name : choice.apps) {
+    const Status clear = choice.yes && choice.before.empty()
+                             ? check_one_life(session, target, name, source.snapshots)
+                             : Status();
+    SYNOD_TRY(clear.ok() ? clear : with_context(name, clear.error()));
+  }
   VolumeRestore restore(session, target, std::move(source), choice.yes);
   std::string failures;
   for (const auto& [name, volumes] : apps) {
