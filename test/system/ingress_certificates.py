@@ -80,9 +80,9 @@ class Certificates(Teams):
                  f'{self.c.directory}/tls/{certificate}.pem', f'https://{address}/synod/v1/certificate-keys'],
                 capture_output=True, text=True, check=True).stdout for address in self.c.addresses(role))
         demand('PRIVATE' in ask('server', 'services'), 'a node does not get the keys')
-        for role in 'services', 'master':
+        for role, refusal in ('services', 'only to a node'), ('master', 'No such path'):
             printed = ask('client', role, f'-HAuthorization: Bearer {self.tokens["olga"]}')
-            demand('PRIVATE' not in printed and 'only to a node' in printed, f'olga at {role}: {printed}')
+            demand('PRIVATE' not in printed and refusal in printed, f'olga at {role}: {printed}')
         reader = {**app('/shop/reader'), 'secrets': {'k': {'source': '/shop/ingress-tls/web'}},
                   'env': {'K': {'secret': 'k'}}}
         demand(self.put('ann', reader)[0] == 422, 'an app of the team reads the key')
@@ -108,7 +108,8 @@ class Certificates(Teams):
         self.olga.run('apply', issuer)
         self.olga.run('plan', issuer)
         demand('acme.test' in self.olga.run('inspect', 'issuer:pebble').stdout, 'inspect is silent')
-        demand('one issuer' in self.olga.refused('apply', self.file_of(self.pebble.issuer(name='two'))), 'two issuers')
+        second = self.file_of(self.pebble.issuer(name='two'))
+        demand('one issuer' in self.olga.run('apply', second, code=2).stderr, 'there are two issuers')
         for host in 'web', 'api', 'blocked':
             self.issued(self.pebble, f'{host}.acme.test')
         for command in ('status',), ('doctor',), ('explain', 'shop/acme'):
