@@ -136,9 +136,12 @@ if(SYNOD_TESTS)
     1033181136907               # an app was paused after a failed move
     939992556603                # another instance was preempted during a move
     261205565796                # a move soon after a scale-down
+    938759694114                # two preemptors swapped the rooms of their victims
     649010143298)               # a move made room for a pending instance
   list(TRANSFORM past_placement PREPEND "--seed;")
   synod_sim_test(past_seeds.placement --kind placement ${past_placement})
+  # The lost node of an instance returned during its restore.
+  synod_sim_test(past_seeds.operations --kind operations --seed 39418865724)
   # A read's answer grows while a write behind it is on its way. Each new leader sends 600 KB of log
   # over slow links.
   synod_sim_test(past_seeds.purges --kind coordination --aim purges --seed 919639068729 --seed 353730614616)

@@ -362,7 +362,7 @@ void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, bool susp
     return;
   }
   const StatefulApp& planned = planning->situation.app;
-  auto operation = plan(planning->situation, planning->sites);
+  auto operation = plan(planning->situation, planning->sites, suspends);
   // Another operation may have ended while the agents were asked.
   const auto entry = core_.apps().find(planned.name);
   const StatefulApp now =
@@ -377,7 +377,6 @@ void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, bool susp
   if (operation.ok()) {
     operation->id = planning->id;
     operation->by = planning->by;
-    operation->suspends = suspends;
   }
   const Status begun =
       operation.ok() ? controller_.begin(*std::move(operation),

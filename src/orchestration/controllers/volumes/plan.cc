@@ -62,12 +62,14 @@ const json::Value* saved_volume(const json::Value& saved, const StatefulApp& app
 
 class Planner {
  public:
-  Planner(const Situation& situation, const std::vector<Site>& sites)
+  Planner(const Situation& situation, const std::vector<Site>& sites, bool suspends)
       : request_(situation.request),
         app_(situation.app),
         apps_(situation.apps),
         facts_(situation.facts),
-        sites_(sites) {}
+        sites_(sites) {
+    operation_.suspends = suspends;
+  }
 
   Result<Operation> run() {
     const Kind kind = request_.kind;
@@ -308,14 +310,15 @@ class Planner {
     }
   }
 
-  // Instances that wait for a lost agent cannot start meanwhile, so their siblings keep running.
+  // An instance that waits for a lost agent is suspended too, since that may return. Where the
+  // whole app would have to stop for it, its siblings keep running instead.
   Status decide_stop() {
-    operation_.stops =
-        !request_.is_live && !app_.name.empty() &&
-        !std::ranges::all_of(sites_, [this](const Site& site) {
-          const Home home = app_.home_of(site.instance);
-          return !home.has_task && !home.agent_id.empty() && !facts_.is_reachable(home.agent_id);
-        });
+    const bool all_wait = std::ranges::all_of(sites_, [this](const Site& site) {
+      const Home home = app_.home_of(site.instance);
+      return !home.has_task && !home.agent_id.empty() && !facts_.is_reachable(home.agent_id);
+    });
+    operation_.stops = !request_.is_live && !app_.name.empty() &&
+                       (!all_wait || (operation_.suspends && !app_.is_pod && !app_.is_global));
     operation_.instances = app_.instances;
     if (operation_.stops && app_.instances != 0 && (app_.is_pod || app_.is_global)) {
       return Error{ErrorCode::busy,
@@ -394,9 +397,9 @@ Result<std::vector<Site>> choose_sites(const Situation& situation) {
   return sites;
 }
 
-Result<Operation> plan(const Situation& situation, const std::vector<Site>& sites) {
+Result<Operation> plan(const Situation& situation, const std::vector<Site>& sites, bool suspends) {
   if (!sites.empty()) {
-    return Planner(situation, sites).run();
+    return Planner(situation, sites, suspends).run();
   }
   Operation nothing;
   nothing.kind = situation.request.kind;

@@ -42,6 +42,6 @@ struct Situation {
 // agent is for the scheduler's placement to choose, except in a removal.
 Result<std::vector<Site>> choose_sites(const Situation& situation);
 // Precondition: the facts have the volumes of the agents of these sites, and of the app's homes.
-Result<Operation> plan(const Situation& situation, const std::vector<Site>& sites);
+Result<Operation> plan(const Situation& situation, const std::vector<Site>& sites, bool suspends);
 
 }  // namespace synod::services::volume_ops

@@ -117,7 +117,12 @@ class Decider {
 
   bool stop() {
     if (!operation_.stops) {
-      return may_begin();
+      const auto runs = [this](const Site& one) { return app_.with_task.contains(one.instance); };
+      return std::ranges::any_of(operation_.after, runs)
+                 ? fail({ErrorCode::busy, operation_.app +
+                                              " has started again on its old node, and "
+                                              "no data was changed. Repeat the command"})
+                 : may_begin();
     }
     if (!app_.is_stateful) {
       return fail(
@@ -172,7 +177,10 @@ class Decider {
     }
     for (std::size_t i = 0; i < operation_.after.size() && !operation_.app.empty(); ++i) {
       // A former leader has placed it, and it runs already.
-      const bool runs = !operation_.stops && app_.with_task.contains(operation_.after[i].instance);
+      const Site& site = operation_.after[i];
+      const bool runs = !operation_.stops && app_.with_task.contains(site.instance) &&
+                        (site.agent_id.empty() || (app_.homes.contains(site.instance) &&
+                                                   app_.homes.at(site.instance) == site.agent_id));
       if (!runs && !run({Do::place, i})) {
         return false;
       }

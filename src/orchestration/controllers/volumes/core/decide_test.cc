@@ -83,6 +83,20 @@ TEST_F(VolumeSteps, one_of_the_last_release_scales_its_app) {
   EXPECT_EQ(app_.instances, 2U);
 }
 
+TEST_F(VolumeSteps, an_instance_that_returns_to_its_old_node_does_not_count_as_restored) {
+  operation_.kind = Kind::restore;
+  operation_.stops = false;
+  operation_.parts = {{.instance = 2, .to_agent = "a3", .upload = "id"}};
+  app_.with_task = {2};
+  const Operation planned = operation_;
+  EXPECT_EQ(run(), std::vector{Do::discard});
+  EXPECT_TRUE(operation_.failure && !operation_.is_half_done);
+  operation_ = planned;
+  operation_.step = Step::committing;
+  run(Do::place);
+  EXPECT_TRUE(operation_.failure);
+}
+
 TEST_F(VolumeSteps, a_move_that_cannot_commit_resumes_at_its_source) {
   EXPECT_EQ(run(Do::commit).back(), Do::resume);
   EXPECT_TRUE(operation_.failure && !operation_.is_half_done);
