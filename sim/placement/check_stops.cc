@@ -47,6 +47,23 @@ bool was_overtaken(const History& history, const Run& victim, Instant stopped,
          });
 }
 
+// Two preemptors on one node may each start in the room of the other's victim. Then the second one
+// must need that of this victim.
+bool swapped_rooms(const History& history, const Run& victim, Instant stopped) {
+  const auto needs_room = [&](const Run* second) {
+    const auto counts = [&](const Run& run) {
+      return &run == &victim || run.is_alive(second->began);
+    };
+    return second->node == victim.node &&
+           free_cpus(history, history.apps.at(victim.app), victim.node, second->began, counts) < 0;
+  };
+  return std::ranges::any_of(history.runs, [&](const Run& other) {
+    return &other != &victim && other.node == victim.node && is_disruption(history, other) &&
+           *other.stopped <= stopped && stopped < *other.stopped + linger_max &&
+           std::ranges::any_of(successors_of(history, other, *other.stopped), needs_room);
+  });
+}
+
 // Whether the preemptors would have fitted beside the victim. One preemptor must need each of its
 // victims. Several choose one after the other, so together they must need at least one.
 bool was_needless(const History& history, const Run& victim, Instant stopped,
@@ -93,7 +110,8 @@ Findings check_stops(const History& history) {
     if (preemptors.empty()) {
       findings.push_back(
           "availability: too few stay ready, and no higher priority takes the room: " + show(run));
-    } else if (was_needless(history, run, *run.stopped, preemptors)) {
+    } else if (was_needless(history, run, *run.stopped, preemptors) &&
+               !swapped_rooms(history, run, *run.stopped)) {
       findings.push_back(fmt::format("preempted in vain: {} fits beside {}",
                                      show(*preemptors.front()), show(run)));
     }

@@ -117,6 +117,20 @@ TEST_F(Checkers, only_a_higher_priority_preempts_and_only_what_it_needs) {
   EXPECT_THAT(check_stops(history), finds("preempted in vain"));
 }
 
+TEST_F(Checkers, two_preemptors_may_swap_the_rooms_of_their_victims) {
+  add("low", 1, 10);
+  add("mid", 2, 30);
+  add("high", 1, 50);
+  start("low", 1, "a1");
+  start("mid", 1, "a1");
+  stop(0, 100);
+  start("high", 1, "a1", 101);
+  stop(1, 102);
+  EXPECT_THAT(check_stops(history), finds("preempted in vain"));
+  start("mid", 2, "a1", 103);
+  EXPECT_THAT(check_stops(history), IsEmpty());
+}
+
 TEST_F(Checkers, a_prediction_equals_what_happens) {
   crowd();
   history.nodes.at("a2").cpus_milli = 1000;
