@@ -130,8 +130,8 @@ Json app_without_canary(const core::App& app) {
   write_ports(app, &json);
   write_secrets(app, &json);
   write_setup(app, &json);
-  if (const auto check = json::parse(app.primary_check); check.ok()) {
-    json.set("primaryCheck", *check);
+  if (!app.primary_check.empty()) {
+    json.set("primaryCheck", json::parse(app.primary_check).value_or({}));
   }
   if (!app.readiness.empty()) {
     json.set("readinessChecks", list_of(app.readiness));
