@@ -42,6 +42,10 @@ def an_app_is_created_again(rig, repository):
     printed = rig.synod(f'backups restore {repository} shop/again --yes', code=2)
     rig.synod(f'backups restore {repository} shop/again --yes ' + re.search(r'--time \S+Z', printed)[0])
     have_logs(rig, again_1='precious empty')
+    rig.synod('stop shop/again; synod volume rm shop/again --yes')
+    rig.synod(f'backups restore {repository} shop/again ' + re.search(r'--time \S+Z', printed)[0])
+    rig.synod('start shop/again')
+    have_logs(rig, again_1='precious empty')
     rig.synod('delete --wipe shop/again')
 
 
@@ -101,7 +105,7 @@ def test(rig, check):
     eventually(lambda: rig.synod(f'backups enable {repository}'))
     check('the other nodes take their turns', rig.synod, 'backups now; synod backups now')
     check("old backups are removed, but not others'", retains, rig, repository)
-    check('the backup of an empty successor is not restored on a guess', an_app_is_created_again, rig, repository)
+    check('a deleted app or volume gets its data back', an_app_is_created_again, rig, repository)
     check('a backup is made on time', a_schedule_runs_by_itself, rig)
     check('a repository that vanishes', a_vanished_repository, rig, server)
     check('a disk is not filled up', a_disk_is_nearly_full, rig)

@@ -69,6 +69,24 @@ Status check_one_life(Session& session, const Target& target, const std::string&
                            created, before->time, newest->time)};
 }
 
+// Adds the instances that the app's last backup has, and that have no volumes now.
+void add_missing_instances(const std::string& name, const json::Value& definition,
+                           const std::vector<Snapshot>& snapshots, AppVolumes* volumes) {
+  // A run begins with the cluster's snapshot.
+  auto one = std::ranges::find(snapshots, "/" + name, &Snapshot::app);
+  for (; one != snapshots.end() && !one->app.empty(); ++one) {
+    if (one->app != "/" + name) {
+      continue;
+    }
+    const bool is_numbered = one->instance != "all" && one->instance != "any";
+    const std::int64_t count = std::max<std::int64_t>(definition["instances"].as_int(), 1);
+    for (std::int64_t i = 1; i <= (is_numbered ? 1 : count); ++i) {
+      volumes->instances.try_emplace(is_numbered ? one->instance : std::to_string(i),
+                                     AppVolumes::Instance{.is_lost = true});
+    }
+  }
+}
+
 class VolumeRestore {
  public:
   VolumeRestore(Session& session, const Target& target, OpenRepository source, bool replaces)
@@ -185,14 +203,18 @@ Status restore_volumes_from(Session& session, const json::Value& access,
     return Error{ErrorCode::invalid_argument, "--yes replaces data, so it needs the apps' names"};
   }
   SYNOD_TRY_ASSIGN(const Target target, find_target(session, choice.target));
-  SYNOD_TRY_ASSIGN(const auto apps, apps_with_volumes(session, target));
-  for (const std::string& name : choice.apps) {
-    if (!apps.contains(name)) {
-      return Error{ErrorCode::not_found, "there is no app \"" + name + "\" with volumes"};
-    }
-  }
+  SYNOD_TRY_ASSIGN(auto apps, apps_with_volumes(session, target));
   SYNOD_TRY_ASSIGN(OpenRepository source, open_repository(session, access, choice.before));
   for (const std::string& name : choice.apps) {
+    SYNOD_TRY_ASSIGN(const json::Value definition, app_definition(session, target, name));
+    if (definition.is_null() && !apps.contains(name)) {
+      return Error{ErrorCode::not_found,
+                   "there is no app \"" + name + "\"; create it with 0 instances first"};
+    }
+    add_missing_instances(name, definition, source.snapshots, &apps[name]);
+    if (apps[name].instances.empty()) {
+      return Error{ErrorCode::not_found, "the repository has no backup of " + name};
+    }
     const Status clear = choice.yes && choice.before.empty()
                              ? check_one_life(session, target, name, source.snapshots)
                              : Status();
