@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""containerizer/host_firewall.sh with real packets: every kind of default denial, with every place for an
-administrator's rule, on a fresh machine and on one with the rules of 0.6.0. Ends with 77 without root."""
+"""containerizer/host_firewall.sh and forward_probe.sh with real packets: every kind of default denial, with every
+place for an administrator's rule, on a fresh machine and on one with the rules of 0.6.0. Ends with 77 without root."""
 import itertools
 import os
 import pathlib
+import re
 import socket
 import sys
 
@@ -25,6 +26,25 @@ RULES = (f'-A FORWARD -d {BLOCKED} -j DROP', f'-A FORWARD -d {BLOCKED} -j logdro
          f'-N allowed;-A FORWARD -j allowed;-A allowed ! -d {BLOCKED} -j RETURN;-A allowed -j DROP')
 OLD_RULES = ''.join(f'-I FORWARD {match} -j ACCEPT;' for match in (
     '-i synod+', '-o synod+ -m conntrack --ctstate RELATED,ESTABLISHED', '-o synod+ -m conntrack --ctstate DNAT'))
+OUTBOUND = 'iifname "synod*" accept; ct state established,related accept;'
+# The end of a forward chain of nftables, and the directions that the probe must report.
+FORWARD_CHAINS = (
+    ('policy drop;', 'in out'),
+    ('ct state established,related accept; log prefix "we accept none" counter drop;', 'in out'),
+    ('jump site; }; chain site { ct state established accept; reject;', 'in out'),
+    ('policy drop; iifname "wg0" accept;', 'in out'),
+    ('policy drop; iifname "synod*" accept;', 'in out'),
+    (f'policy drop; {OUTBOUND}', 'in'),
+    ('policy drop; ct status dnat accept;', 'out'),
+    ('policy drop; meta l4proto tcp accept;', ''),
+    ('policy drop; ip saddr 10.87.0.0/16 accept; ip daddr 10.87.0.0/16 accept;', ''),
+    (f'policy drop; {OUTBOUND} ct status dnat accept;', ''),
+    # The relay would bypass these lists.
+    (f'{OUTBOUND} ip saddr {PERMITTED} accept; drop;', ''),
+    (f'policy drop; {OUTBOUND} ct status dnat ip saddr {PERMITTED} accept;', ''),
+    (f'policy drop; {OUTBOUND} oifname "synod*" iifname lan accept;', ''),
+    (f'ct status dnat ip saddr != {PERMITTED} drop;', ''),
+    ('policy drop; ct status dnat accept; ct state established accept; iifname "synod*" tcp dport 443 accept;', ''))
 
 
 class Test:
@@ -39,7 +59,8 @@ class Test:
         self.shell(f'ip addr add {BLOCKED}/24 dev lan; ip route add default via 10.0.0.1', OUTSIDE)
 
     def shell(self, script, number=NODE):
-        return run(*self.switch.on(number), 'sh', '-ec', f'. "$0"; {script}', str(SCRIPT))
+        return run(*self.switch.on(number), 'sh', '-ec', f'. "$0"; . "$1"; {script}', str(SCRIPT),
+                   str(SCRIPT.with_name('forward_probe.sh')))
 
     def restore(self, rules, *flags):
         run(*self.switch.on(NODE), 'iptables-restore', *flags, text=f'*filter;{rules};COMMIT;'.replace(';', '\n'))
@@ -97,6 +118,18 @@ class Test:
         self.expect('appended', True, CONTAINER, OUTSIDE, PERMITTED)
         self.expect('appended', False, CONTAINER, OUTSIDE, BLOCKED)
 
+    def the_probe_finds_what_is_dropped(self):
+        self.restore(':FORWARD ACCEPT [0:0]')
+        state = 'ip -o link | cut -d: -f2; ip route; nft list ruleset'
+        before = self.shell(f'open_host; {state}')
+        for rules, wanted in FORWARD_CHAINS:
+            run(*self.switch.on(NODE), 'nft', '-f', '-', text='table inet own; delete table inet own; table inet own '
+                f'{{ chain pass {{ type filter hook forward priority 0; {rules} }}; }}')
+            result = self.shell('probe_forwarding 10.87.1.2 || exit; nft list table ip synod')
+            demand(re.findall(r'"(in|out): inet own pass"', result) == wanted.split(), f'{rules}\n{result}')
+        after = self.shell(f'nft delete table inet own; probe_forwarding 10.87.1.2; {state}')
+        demand(after == before, f'something is left: {after}')
+
     def a_bridge_keeps_working(self):
         self.restore(':FORWARD ACCEPT [0:0]')
         self.shell('ip link add br0 up type bridge; ip link set lan master br0; ip link set private master br0')
@@ -115,7 +148,8 @@ def main():
         return SKIPPED
     test = Test()
     for check in (test.only_containers_are_forwarded, test.a_router_stays_one, test.the_administrators_rules_come_first,
-                  test.so_do_rules_that_are_appended_later, test.a_bridge_keeps_working):
+                  test.so_do_rules_that_are_appended_later, test.the_probe_finds_what_is_dropped,
+                  test.a_bridge_keeps_working):
         check()
         print(f' {check.__name__.replace("_", " ")}', flush=True)
     return 0

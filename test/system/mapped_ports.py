@@ -7,6 +7,7 @@ The machine is a network namespace, and the clients are in another. Needs root a
 """
 import argparse
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -62,7 +63,7 @@ def udp_client(host, port):
 
 def expect(what, ask, wanted):
     try:
-        wait_for(what, lambda: works(ask) == wanted, timeout=15, interval=0.1)
+        wait_for(what, lambda: works(ask) == wanted, timeout=30, interval=0.1)
     except Failed:
         raise Failed(f'{what}: {works(ask)!r}, not {wanted!r}') from None
 
@@ -193,28 +194,47 @@ class Test:
         expect('with a FORWARD chain that drops', lambda: call(MACHINE, 80), f'web {CLIENT_ADDRESS}')
         expect('from a permitted client', lambda: self.switch.visit(2, lambda: call(MACHINE, 31080)), f'web {GATEWAY}')
         demand(not works(lambda: call(MACHINE, 31080)), 'a port that is not published bypasses the firewall')
-        self.on_machine('nft', 'add table inet own; add chain inet own forward '
+
+    def blocked(self):
+        problems = json.loads(self.synod('status', '-o', 'json'))['health']['problems']
+        return ' '.join(one['text'] for one in problems if one['code'] == 'PortBlocked')
+
+    def a_closed_firewall_is_reported_and_relayed(self):
+        self.on_machine('nft', 'flush ruleset; add table inet own; add chain inet own forward '
                         '{ type filter hook forward priority 0; policy drop; ct state established accept; }')
-        self.synod('apply', self.app('relayed', 81))
-        expect('with a firewall that forwards nothing', lambda: call(MACHINE, 81), f'relayed {GATEWAY}')
-        demand('table own drops forwarded packets' in self.synod('logs', 'relayed'), 'the relay is not explained')
-        self.on_machine('nft', 'add rule inet own forward ct status dnat accept')
-        self.synod('apply', self.app('direct', 82))
-        expect('with the advised rule', lambda: call(MACHINE, 82), f'direct {CLIENT_ADDRESS}')
-        self.on_machine('nft', 'add chain inet own last { type filter hook forward priority 1; '
+        expect('after a reload', lambda: call(MACHINE, 80), f'web {GATEWAY}')
+        wait_for('the report', lambda: "inet own forward drops containers' outbound" in self.blocked(), timeout=40)
+        report = self.blocked()
+        demand('relayed' in report and 'inet own forward' in self.synod('doctor', code=1), report)
+        for rule in report.split('insert there: ')[1].split('; '):
+            self.on_machine('nft', f'insert rule inet own forward {rule}')
+        expect('with the advised rules', lambda: call(MACHINE, 80), f'web {CLIENT_ADDRESS}')
+        wait_for('the end of the report', lambda: not self.blocked(), timeout=40)
+
+    def a_saved_firewall_loads(self):
+        manual = pathlib.Path(__file__).resolve().parents[2] / 'docs/containers.md'
+        saved = self.on_machine('sh', '-c', re.search(r'^(nft list ruleset .*) >', manual.read_text(), re.M)[1])
+        demand('table inet own' in saved, saved)
+        run(*self.switch.on(1), 'nft', '-f', '-', text=f'flush ruleset\n{saved}')
+        self.on_machine('nft', 'delete table inet own')
+
+    def a_last_rule_that_drops_is_known_at_the_start(self):
+        self.synod('kill', 'web')
+        wait_for('the last container to go', lambda: 'synod' not in self.on_machine('nft', 'list', 'tables').split())
+        self.on_machine('nft', 'add table inet own; add chain inet own last { type filter hook forward priority 1; '
                         'ct state established,related accept; iifname "synod*" accept; counter drop; }')
-        self.synod('restart', 'direct')
-        expect('with a last rule that drops', lambda: call(MACHINE, 82), f'direct {GATEWAY}')
+        self.synod('apply', self.app('web', 80))
+        demand('"in: inet own last"' in self.on_machine('nft', 'list table ip synod'), 'it was not probed')
+        expect('with a last rule that drops', lambda: call(MACHINE, 80), f'web {GATEWAY}')
         self.on_machine('nft', f'insert rule inet own last ip saddr {CLIENT_ADDRESS} accept')
-        self.synod('restart', 'direct')
-        expect('with an allow list', lambda: call(MACHINE, 82), f'direct {CLIENT_ADDRESS}')
-        self.on_machine('nft', 'flush chain inet own last; delete chain inet own last')
+        expect('with an allow list', lambda: call(MACHINE, 80), f'web {CLIENT_ADDRESS}')
+        demand(not works(lambda: self.switch.visit(2, lambda: call(MACHINE, 80))), 'the allow list is bypassed')
+        self.on_machine('nft', 'delete table inet own')
 
     def an_upgrade_opens_no_port(self):
         """An agent of 0.5.0 differs from a new one by a file."""
         self.on_machine('iptables', '-A', 'INPUT', '-s', CLIENT_ADDRESS, '-p', 'tcp', '--dport', '83', '-j', 'DROP')
-        for name in 'web', 'relayed', 'direct':
-            self.synod('kill', name)
+        self.synod('kill', 'web')
         marks = list(pathlib.Path(self.machines.folder(1)).glob('*/meta/firewall_bypass'))
         for mark in marks:
             mark.unlink()
@@ -253,7 +273,9 @@ def main():
         test = Test(machines)
         for check in (test.clients_keep_their_address, test.slow_clients_of_the_relay_cost_little,
                       test.a_range_is_one_rule, test.one_port_at_two_addresses, test.a_port_in_use_is_refused,
-                      test.rules_end_with_their_executor, test.firewalls_are_respected, test.an_upgrade_opens_no_port):
+                      test.rules_end_with_their_executor, test.firewalls_are_respected,
+                      test.a_closed_firewall_is_reported_and_relayed, test.a_saved_firewall_loads,
+                      test.a_last_rule_that_drops_is_known_at_the_start, test.an_upgrade_opens_no_port):
             check()
             print(f' {check.__name__.replace("_", " ")}', flush=True)
     finally:

@@ -1,6 +1,6 @@
 #include "network/dataplane/firewall_probe.h"
 
-#include "network/dataplane/blocking_chain.sh.h"
+#include "network/dataplane/probe_result.sh.h"
 
 namespace synod::dataplane {
 
@@ -23,10 +23,11 @@ void FirewallProbe::probe() {
   }
   if (!containers_.empty()) {
     command_ = std::make_unique<Command>(
-        lane_, processes_, std::vector<std::string>{"/bin/sh", "-c", blocking_chain_sh}, "",
+        lane_, processes_, std::vector<std::string>{"/bin/sh", "-c", probe_result_sh}, "",
         [this](const Status& status) {
           const std::string said = status.ok() ? "" : status.error().message;
-          chain_ = said.starts_with("ip ") || said.starts_with("inet ") ? said : "";
+          constexpr std::string_view key = "blocked=";
+          reason_ = said.starts_with(key) ? said.substr(key.size()) : "";
         });
   }
 }
@@ -34,13 +35,8 @@ void FirewallProbe::probe() {
 std::vector<names::PortFailure> FirewallProbe::failures(std::size_t count_max) const {
   std::vector<names::PortFailure> all;
   for (const auto& [app, address] : containers_) {
-    if (!chain_.empty() && all.size() < count_max) {
-      all.push_back({app,
-                     {address, 0},
-                     "the firewall's chain " + chain_ +
-                         " forwards nothing for containers; let it accept the interfaces synod*",
-                     "",
-                     true});
+    if (!reason_.empty() && all.size() < count_max) {
+      all.push_back({app, {address, 0}, reason_, "", true});
     }
   }
   return all;

@@ -1,4 +1,4 @@
-// Finds a firewall that cuts this machine's containers off, as one may after a reload.
+// Reports what the agent's probe of the machine's firewall has found blocked for containers.
 //
 // Threads  Confined to its Lane.
 #pragma once
@@ -27,7 +27,7 @@ class FirewallProbe {
   const names::core::Table& table_;
   const IsLocal is_local_;
   std::map<std::string, std::string> containers_;  // by app, the address of one
-  std::string chain_;                              // "": none blocks
+  std::string reason_;                             // "": nothing is blocked
   std::unique_ptr<Command> command_;
   ports::Scope scope_;
 };

@@ -66,6 +66,8 @@ ensure_table() {
   # Raise the version with each change of the table, so that an upgrade replaces it.
   stamp="version 1, $(echo "$foreign" | cksum)"
   case $(nft list chain ip synod enter 2>/dev/null) in *"$stamp"*) return 0 ;; esac
+  # shellcheck disable=SC2034 # for the caller
+  is_new_table=yes
   # The data plane knows a container by its source address, so it may use no other, where the kernel can check that.
   load_table 'chain sources {
     type filter hook prerouting priority -300

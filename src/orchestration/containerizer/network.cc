@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "orchestration/containerizer/forward_probe.sh.h"
 #include "orchestration/containerizer/host_firewall.sh.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "platform/ports/address.h"
@@ -124,7 +125,9 @@ link set $name ${link_group:+group $link_group} up
 LINK
 )sh";
   // This mostly waits for the kernel. With the interface there, nobody removes the rules again.
-  script += "(" + locked(std::string(host_firewall_sh) + "open_host\n") + ") &\n";
+  script += "(" + locked(std::string(host_firewall_sh) + forward_probe_sh + R"sh(open_host
+[ -z "$is_new_table" ] || probe_forwarding "${overlay:-$net.1}.1" || :
+)sh") + ") &\n";
   script += R"sh(trap wait EXIT
 tries=0 range=$net.0.0/16
 while :; do
@@ -229,13 +232,15 @@ exit 0
 }
 
 std::string repair_script() {
-  return std::string(host_firewall_sh) + locked(R"sh(any=
+  return std::string(host_firewall_sh) + forward_probe_sh + locked(R"sh(any=
 while read -r name _; do
   case $name in synodvx:*) ;; synod*) any=yes ;; esac
 done </proc/self/net/dev
 [ -n "$any" ] || exit 0
 echo containers
-open_host
+open_host || exit
+address=$(ip -4 route | awk '$2 == "dev" && $3 ~ /^synod/ && $3 != "synodvx" { print $1; exit }')
+[ -z "$address" ] || probe_forwarding "$address"
 )sh");
 }
 

@@ -58,14 +58,28 @@ Bytes immediate(nft_registers target, const Bytes& data) {
       "immediate", nf::number(NFTA_IMMEDIATE_DREG, target) + nf::nested(NFTA_IMMEDIATE_DATA, data));
 }
 
+Bytes in_host_order(std::uint32_t value) {
+  Bytes bytes(sizeof(value), '\0');
+  std::memcpy(bytes.data(), &value, sizeof(value));
+  return bytes;
+}
+
+// The agent gives new connections this priority while the firewall would not forward them
+// (containerizer/forward_probe.sh).
+Bytes leave_to_relay() {
+  constexpr std::uint32_t relayed_priority = 0x0057'0057;
+  return expression("meta", nf::number(NFTA_META_DREG, NFT_REG_1) +
+                                nf::number(NFTA_META_KEY, NFT_META_PRIORITY)) +
+         comparison(NFT_CMP_EQ, in_host_order(relayed_priority)) +
+         immediate(NFT_REG_VERDICT,
+                   nf::nested(NFTA_DATA_VERDICT, nf::number(NFTA_VERDICT_CODE, NF_ACCEPT)));
+}
+
 Bytes destination_is_local() {
-  const std::uint32_t type = RTN_LOCAL;
-  Bytes in_host_order(sizeof(type), '\0');
-  std::memcpy(in_host_order.data(), &type, sizeof(type));
   return expression("fib", nf::number(NFTA_FIB_DREG, NFT_REG_1) +
                                nf::number(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE) +
                                nf::number(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR)) +
-         comparison(NFT_CMP_EQ, in_host_order);
+         comparison(NFT_CMP_EQ, in_host_order(RTN_LOCAL));
 }
 
 Result<Bytes> ipv4_bytes(const std::string& host) {
@@ -209,11 +223,6 @@ Result<std::unique_ptr<ports::PortRedirects>> redirect_ports(std::vector<ports::
   if (ports.empty()) {
     return std::make_unique<ports::PortRedirects>();
   }
-  if (!firewall.closed_table.empty()) {
-    return Error{ErrorCode::permission_denied,
-                 "the nftables table " + firewall.closed_table +
-                     " drops forwarded packets, and has no rule `ct status dnat accept`"};
-  }
   SYNOD_TRY_ASSIGN(const Bytes target, ipv4_bytes(container));
   std::vector<Bytes> rules;
   std::ranges::stable_sort(ports, {}, &ports::MappedPort::is_udp);
@@ -227,8 +236,9 @@ Result<std::unique_ptr<ports::PortRedirects>> redirect_ports(std::vector<ports::
   }
   SYNOD_TRY_ASSIGN(nf::Socket socket, nf::Socket::open());
   OwnedTable table("synod_ports_" + std::to_string(socket.id()));
-  table.add_chain("incoming", NF_INET_PRE_ROUTING, dnat_priority, rules);
   table.add_chain("from_machine", NF_INET_LOCAL_OUT, dnat_priority, rules);
+  rules.insert(rules.begin(), leave_to_relay());
+  table.add_chain("incoming", NF_INET_PRE_ROUTING, dnat_priority, rules);
   // A container that calls its own port would drop a packet that comes from its own address.
   table.add_chain("hairpin", NF_INET_POST_ROUTING, snat_priority,
                   {address_field(source_offset, NFT_CMP_EQ, target) +

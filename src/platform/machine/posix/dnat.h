@@ -10,7 +10,6 @@
 
 namespace synod::machine {
 
-// Fails also if a firewall that Synod cannot open would drop the redirected packets.
 Result<std::unique_ptr<ports::PortRedirects>> redirect_ports(std::vector<ports::MappedPort> ports,
                                                              const std::string& container);
 
