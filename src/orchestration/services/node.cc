@@ -452,11 +452,9 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   link.vouch = doors_.voucher();
   LinkCallbacks callbacks;
   callbacks.hear = [this](const core::Event& event) { hear_master(event); };
-  callbacks.named = [this](const std::string& id) {
-    if (id != stored_framework_id_) {
-      stored_framework_id_ = id;
-      store_->set_framework_id(id, [] {});
-    }
+  callbacks.named = [this](const std::string& id, std::function<void()> stored) {
+    const bool is_new = std::exchange(stored_framework_id_, id) != id;
+    is_new ? store_->set_framework_id(id, std::move(stored)) : stored();
   };
   callbacks.deposed = [this](const std::string& why) { on_lost(why); };
   callbacks.member_answer = [this](const std::string& agent, const std::string& data) {

@@ -128,7 +128,7 @@ void SchedulerLink::describe(Message* message) const {
 }
 
 void SchedulerLink::subscribe() {
-  if (!master_) {
+  if (!master_ || is_storing_id_) {
     return;
   }
   if (framework_id_.empty() && !has_looked_) {
@@ -158,16 +158,33 @@ void SchedulerLink::look_for_former() {
 }
 
 void SchedulerLink::looked(const Result<http::Response>& answer) {
-  const bool told = answer.ok() && answer->status == 200;
-  framework_id_ = told ? former_framework(answer->body, options_.framework_name) : "";
+  const int status = answer.ok() ? answer->status : 503;
+  framework_id_ = status == 200 ? former_framework(answer->body, options_.framework_name) : "";
   looking_.reset();
+  if (status >= 500) {
+    redirected_.reset();
+    return retry();
+  }
+  if (status / 100 == 3) {  // the subscription is redirected too, and the next attempt asks again
+    has_looked_ = true;
+    subscribe();
+    has_looked_ = false;
+    return;
+  }
   if (!framework_id_.empty()) {
     lane_.log().warning("services", "no stored framework id; the master knows the framework as {}",
                         framework_id_);
+    return subscribe();
   }
-  has_looked_ = true;
-  subscribe();
-  has_looked_ = told;  // else the next attempt asks again
+  // An id that the master chose would be lost with its answer, and the next attempt would register
+  // a second framework.
+  framework_id_ = to_string(lane_.entropy().uuid()) + "-0000";
+  is_storing_id_ = true;
+  callbacks_.named(framework_id_, scope_.wrap([this] {
+    is_storing_id_ = false;
+    lane_.cancel(retry_timer_);
+    subscribe();
+  }));
 }
 
 void SchedulerLink::on_event(ByteView record) {
@@ -223,7 +240,7 @@ void SchedulerLink::on_record(ByteView record) {
       framework_id_ = event.subscribed().framework_id().value();
       backoff_.reset();
       lane_.log().info("services", "subscribed as {}", framework_id_);
-      callbacks_.named(framework_id_);
+      callbacks_.named(framework_id_, [] {});
       callbacks_.hear(core::Subscribed{now});
       return;
     case Event::OFFERS: {

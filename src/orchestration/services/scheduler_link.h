@@ -44,8 +44,8 @@ struct LinkOptions {
 
 struct LinkCallbacks {
   std::function<void(const core::Event&)> hear;
-  // The id under which the master knows us; to be stored before anything is launched.
-  std::function<void(const std::string&)> named;
+  // The id under which the master knows us, or is about to.
+  std::function<void(const std::string&, std::function<void()> stored)> named;
   // Another process subscribed under our id: we no longer lead.
   std::function<void(const std::string& why)> deposed;
   // An agent's answer about a member of an ensemble (mesos/member_order.h).
@@ -111,6 +111,7 @@ class SchedulerLink {
   mesosclient::Subscription subscription_;
   std::unique_ptr<http::Call> looking_;  // for our framework of before
   bool has_looked_ = false;
+  bool is_storing_id_ = false;
   std::deque<Bytes> heard_;  // events that are still to be taken
   bool taking_ = false;
   std::size_t taken_at_once_ = 0;  // pieces, in this turn of the Lane

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "orchestration/mesos/v1/scheduler.pb.h"
 #include "platform/http/server.h"
 #include "test/real/real.h"
 
@@ -40,6 +41,43 @@ TEST(SchedulerLink, masters_that_send_it_in_circles_are_asked_ever_more_seldom) 
     link.reset();
     masters[0].reset();
     masters[1].reset();
+  });
+}
+
+TEST(SchedulerLink, an_interrupted_first_subscription_is_repeated_under_the_stored_id) {
+  test::Real real;
+  std::unique_ptr<http::Server> master;
+  std::unique_ptr<SchedulerLink> link;
+  std::string stored = "none";
+  std::vector<std::string> subscribed;
+  real.on_lane([&] {
+    master = std::make_unique<http::Server>(
+        real.lane(), real.machine().network(), http::ServerOptions{},
+        [&](const http::Request& request, http::Responder responder) {
+          ::mesos::v1::scheduler::Call call;
+          if (request.method == "POST" && call.ParseFromString(request.body)) {
+            subscribed.push_back(call.framework_id().value());
+            EXPECT_EQ(subscribed.back(), stored);
+          }
+          responder.respond(http::json_response(request.method == "POST" ? 503 : 200, "{}"));
+        });
+    ASSERT_TRUE(master->listen({"127.0.0.1", 0}).ok());
+    LinkCallbacks callbacks;
+    callbacks.named = [&](const std::string& id, std::function<void()> done) {
+      real.lane().after(Duration::millis(20), [&stored, id, done = std::move(done)] {
+        stored = id;
+        done();
+      });
+    };
+    link = std::make_unique<SchedulerLink>(real.lane(), real.machine().network(), LinkOptions{},
+                                           callbacks);
+    link->set_master(ports::HostPort{"127.0.0.1", master->address().port});
+  });
+  EXPECT_TRUE(real.eventually([&] { return subscribed.size() >= 2; }));
+  real.on_lane([&] {
+    EXPECT_EQ(subscribed.at(0), subscribed.at(1));
+    link.reset();
+    master.reset();
   });
 }
 
