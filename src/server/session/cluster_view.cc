@@ -44,8 +44,7 @@ std::string ClusterView::text(const std::string& path) const {
 namespace {
 
 // What coordinators say of themselves, in the masters' words: there are none to ask.
-ClusterView ensemble_view(Session& session, const Target& target) {
-  constexpr Duration patience = Duration::millis(500);
+ClusterView ensemble_view(Session& session, const Target& target, Duration patience) {
   Json quorum = Json::object({{"of", static_cast<std::int64_t>(target.coordinators.size())}});
   std::int64_t alive = 0;
   bool no_space = false;
@@ -101,7 +100,11 @@ static void add_new_masters_to_context(const Json& view) {
 
 Result<ClusterView> read_cluster_view(Session& session, const Target& target) {
   if (target.file && !target.joined && target.masters.empty()) {
-    return ensemble_view(session, target);
+    ClusterView view = ensemble_view(session, target, Duration::millis(500));
+    // The servers, or this machine, may just be busy.
+    return std::as_const(view.json)["quorum"]["leader"].is_null()
+               ? ensemble_view(session, target, Duration::seconds(3))
+               : view;
   }
   SYNOD_TRY_ASSIGN(Json json, ask_master(session, target, "/synod/v1/cluster"));
   const double flush_ms = std::clamp(json["quorum"]["fsync_p99_ms"].as_double(), 0.0, 1e6);

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <map>
 #include <string_view>
+#include <utility>
 
 namespace synod::master {
 
@@ -12,6 +13,10 @@ namespace {
 constexpr std::size_t answer_size_max = 64 << 10;
 // Loopback and racks answer in a millisecond; the page must not wait for a dead one.
 constexpr Duration patience = Duration::millis(700);
+// Where that leaves no quorum, the servers or this machine may just be busy.
+constexpr Duration patience_for_quorum = Duration::seconds(4);
+// After such a wait in vain, pages are quick again for so long.
+constexpr Duration outage_memory = Duration::seconds(15);
 constexpr int silent_looks_max = 5;
 
 std::uint64_t number(std::string_view text, int base = 10) {
@@ -90,7 +95,6 @@ class Coordinators::Question : public ports::StreamHandler {
  public:
   Question(Coordinators& owner, std::size_t server) : owner_(owner), server_(server) {
     view_.endpoint = owner.servers_[server];
-    deadline_ = owner_.lane_.after(patience, scope_.wrap([this] { end(); }));
     owner_.network_.resolve(owner_.lane_, view_.endpoint,
                             scope_.wrap([this](Result<std::vector<ports::Address>> found) {
                               if (!found.ok()) {
@@ -101,7 +105,16 @@ class Coordinators::Question : public ports::StreamHandler {
                               ask("mntr");
                             }));
   }
-  ~Question() override { owner_.lane_.cancel(deadline_); }
+
+  void end() {
+    if (!std::exchange(ended_, true)) {
+      owner_.finish(server_, view_);
+    }
+  }
+  bool serves() const {
+    return ended_ && view_.state != "unreachable" && view_.state != "electing";
+  }
+  bool leads() const { return ended_ && (view_.state == "leader" || view_.state == "standalone"); }
 
   void on_bytes(ByteView bytes) override {
     if (answer_.size() + bytes.size() <= answer_size_max) {
@@ -118,17 +131,18 @@ class Coordinators::Question : public ports::StreamHandler {
   void ask(const char* word) {
     word_ = word;
     answer_.clear();
-    dial_ = owner_.network_.dial(owner_.lane_, address_,
-                                 {patience, zkclient::tls_towards(owner_.zk_, view_.endpoint)},
-                                 scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> made) {
-                                   if (!made.ok()) {
-                                     end();
-                                     return;
-                                   }
-                                   stream_ = *std::move(made);
-                                   stream_->attach(owner_.lane_, *this);
-                                   stream_->write(word_);
-                                 }));
+    dial_ = owner_.network_.dial(
+        owner_.lane_, address_,
+        {patience_for_quorum, zkclient::tls_towards(owner_.zk_, view_.endpoint)},
+        scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> made) {
+          if (!made.ok()) {
+            end();
+            return;
+          }
+          stream_ = *std::move(made);
+          stream_->attach(owner_.lane_, *this);
+          stream_->write(word_);
+        }));
   }
 
   void judge() {
@@ -143,13 +157,6 @@ class Coordinators::Question : public ports::StreamHandler {
     end();
   }
 
-  void end() {
-    if (!ended_) {
-      ended_ = true;
-      owner_.finish(server_, view_);
-    }
-  }
-
   Coordinators& owner_;
   std::size_t server_;
   CoordinatorView view_;
@@ -157,7 +164,6 @@ class Coordinators::Question : public ports::StreamHandler {
   std::string word_;
   std::string answer_;
   bool ended_ = false;
-  ports::TimerId deadline_;
   ports::TimerId next_;
   std::unique_ptr<ports::Dial> dial_;
   std::unique_ptr<ports::Stream> stream_;
@@ -169,7 +175,7 @@ Coordinators::Coordinators(ports::Lane& lane, ports::Network& network, zkclient:
   settle_servers();
 }
 
-Coordinators::~Coordinators() = default;
+Coordinators::~Coordinators() { lane_.cancel(timer_); }
 
 void Coordinators::look(Duration age, std::function<void()> done) {
   waiting_.push_back(std::move(done));
@@ -185,6 +191,23 @@ void Coordinators::look(Duration age, std::function<void()> done) {
   open_ = servers_.size();
   for (std::size_t i = 0; i < servers_.size(); ++i) {
     questions_.push_back(std::make_unique<Question>(*this, i));
+  }
+  timer_ = lane_.after(patience, [this, began = lane_.now()] { stop_waiting(began); });
+}
+
+void Coordinators::stop_waiting(Instant began) {
+  const auto serving = std::ranges::count_if(questions_, &Question::serves);
+  const bool has_quorum =
+      2 * serving > std::ssize(questions_) && std::ranges::any_of(questions_, &Question::leads);
+  if (!has_quorum && lane_.now() >= impatient_until_) {
+    if (lane_.now() - began < patience_for_quorum) {
+      timer_ = lane_.after(patience / 4, [this, began] { stop_waiting(began); });
+      return;
+    }
+    impatient_until_ = lane_.now() + outage_memory;
+  }
+  for (const auto& question : questions_) {
+    question->end();
   }
 }
 
@@ -223,6 +246,7 @@ void Coordinators::finish(std::size_t server, CoordinatorView view) {
   if (--open_ > 0) {
     return;
   }
+  lane_.cancel(timer_);
   looked_ = true;
   looked_at_ = lane_.now();
   // On a later turn: a callback may look again, which drops the question that is ending here.

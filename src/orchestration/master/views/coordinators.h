@@ -65,6 +65,7 @@ class Coordinators {
  private:
   class Question;
   void settle_servers();
+  void stop_waiting(Instant began);
   void finish(std::size_t server, CoordinatorView view);
   void answer_later();
 
@@ -78,6 +79,8 @@ class Coordinators {
   std::vector<CoordinatorView> last_;
   Instant looked_at_;
   bool looked_ = false;
+  Instant impatient_until_;
+  ports::TimerId timer_;
   std::size_t open_ = 0;  // questions under way
   std::vector<std::unique_ptr<Question>> questions_;
   std::vector<std::function<void()>> waiting_;
