@@ -458,7 +458,7 @@ foreach(name compose_data compose_lifetimes compose_projects volume_swap)
 endforeach()
 set_tests_properties(system_compose_data system_compose_lifetimes system_compose_projects PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_host_firewall 240 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/host_firewall.py")
-foreach(name overlay_routes network_limits ingress_restart)
+foreach(name overlay_routes network_limits ingress_restart release_gate)
   synod_system_test(system_${name} 240 ${system}
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
 endforeach()

@@ -1,2 +1,2 @@
 synod_folder(operations LINKS synod_base synod_json synod_ports synod_access synod_http synod_zkclient
-  synod_operations_core TEST_LINKS synod_sim)
+  synod_operations_core TEST_LINKS synod_sim synod_machine)

@@ -2,8 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
+#include "orchestration/operations/gated_features.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"
 #include "platform/ports/lane.h"
@@ -11,89 +10,81 @@
 namespace synod::operations {
 namespace {
 
-constexpr char not_known_yet[] = "their releases are not known yet";
 // Then an outage of the masters no longer holds requests up.
 constexpr Duration unknown_for_max = Duration::seconds(20);
 
-struct GatedFeature {
-  std::string_view path;   // empty: wherever apps and jobs are defined
-  std::string_view field;  // at any depth; empty: the route as a whole
-  std::string_view name;
-};
-
-constexpr GatedFeature gated_features[] = {
-    {"", "minAvailable", "minAvailable"},
-    {"", "primaryCheck", "primaryCheck"},
-    {"", "replaceLostAfterSeconds", "replaceLostAfterSeconds"},
-    {"", "requeueOnEviction", "requeueOnEviction"},
-    {"", "run.stopAfterSeconds", "a job's stopAfterSeconds"},
-    {"/synod/v1/apply/routes", "", "an HTTPRoute"},
-    {"/synod/v1/backups", "", "a backup schedule"},
-    {"/synod/v1/tls", "add_name", "a cluster name"},
-    {"/synod/v1/ingress", "", "the ingress setting"},
-    {"/synod/v1/nodes", "preference", "a node's promotion or demotion"},
-};
-
-bool sets_field(const json::Value& value, std::string_view field) {
-  const json::Value* here = value.at_path(field);
-  return (here != nullptr && (here->as_bool() || here->as_int() != 0 ||
-                              !here->as_string().empty() || !here->members().empty())) ||
-         std::ranges::any_of(value.items(),
-                             [field](const auto& one) { return sets_field(one, field); }) ||
-         std::ranges::any_of(value.members(), [field](const auto& one) {
-           constexpr std::string_view of_users[] = {"env", "environment", "labels", "secrets"};
-           return std::ranges::count(of_users, one.first) == 0 && sets_field(one.second, field);
-         });
-}
+// An earlier master shows its release by the first of these routes that it has. Mesos has none.
+constexpr std::pair<const char*, const char*> routes_of_releases[] = {
+    {release_route, gated_release}, {"/synod/v1/nodes", "0.6.0"}, {"/synod/v1/me", "0.5.0"}};
 
 }  // namespace
 
-std::string why_wait_for_release(const http::Request& request, const std::string& outdated) {
-  if (outdated.empty() || request.body.empty()) {
-    return "";
+void LowestRelease::lower_to(const std::string& other, const std::string& why) {
+  if (is_earlier_release(other, release)) {
+    *this = {other, why};
   }
-  // A stored apply is accepted, and waits at the step that needs it.
-  const bool defines =
-      !request.path.starts_with("/synod/") || request.path.starts_with("/synod/v1/apply/");
-  for (const GatedFeature& feature : gated_features) {
-    const std::string_view key = feature.field.substr(feature.field.rfind('.') + 1);
-    if ((feature.path.empty() ? defines : request.path == feature.path) &&
-        (key.empty() || (request.body.find(key) != Bytes::npos &&
-                         sets_field(json::parse(request.body).value_or({}), feature.field)))) {
-      return fmt::format("{} waits until all nodes run {}: {}", feature.name, gated_release,
-                         outdated);
-    }
-  }
-  return "";
+}
+
+bool uses_gated_feature(const http::Request& request) {
+  return feature_missing_in("0", request).has_value();
+}
+
+std::string why_wait_for_release(const http::Request& request, const LowestRelease& lowest) {
+  const auto feature =
+      lowest.outdated.empty() ? std::nullopt : feature_missing_in(lowest.release, request);
+  return feature ? fmt::format("{} waits until all nodes run {}: {}", feature->name,
+                               feature->release, lowest.outdated)
+                 : "";
 }
 
 void ReleaseWatch::start(Sources sources) {
   sources_ = std::move(sources);
-  agent_ = not_known_yet;
+  told_.reset();
+  has_seen_all_ = false;
   began_ = lane_.now();
   look();
 }
 
+LowestRelease ReleaseWatch::lowest() const {
+  LowestRelease lowest =
+      told_.value_or(LowestRelease{previous_release, "their releases are not known yet"});
+  if (has_old_scheduler_) {
+    lowest.lower_to(previous_release, "an app scheduler runs an earlier release");
+  }
+  return lowest;
+}
+
 void ReleaseWatch::look() {
   sources_.schedulers_know(gated_release, scope_.wrap([this](const Result<bool>& all) {
-    if (all.ok() && *all && !scheduler_.empty() && agent_.empty()) {
-      agent_ = not_known_yet;  // the master that was asked may have been too old to tell
-      began_ = lane_.now();
-    }
-    scheduler_ = !all.ok() ? scheduler_ : *all ? "" : "an app scheduler runs an earlier release";
+    has_old_scheduler_ = all.ok() ? !*all : has_old_scheduler_;
   }));
   const auto master = sources_.master();
-  if (!master) {
-    return look_again();
-  }
+  master ? ask(*master, 0) : look_again();
+}
+
+void ReleaseWatch::ask(const ports::HostPort& master, std::size_t step) {
   http::Request request;
-  request.target = std::string(release_route) + (outdated().empty() ? "" : "?all=true");
+  request.target = routes_of_releases[step].first;
+  request.target += step == 0 && !has_seen_all_ ? "?all=true" : "";
   http::sign(&request.headers, sources_.vouch, access::of_the_cluster());
   call_ = http_.request(
-      *master, std::move(request), {.timeout = Duration::seconds(5)},
-      [this](const Result<http::Response>& answer) {
-        if (answer.ok() && (answer->status == 200 || answer->status == 404)) {  // as Mesos answers
-          agent_ = json::parse(answer->body).value_or({})["outdated"].as_string();
+      master, std::move(request), {.timeout = Duration::seconds(5)},
+      [this, master, step](const Result<http::Response>& answer) {
+        const int status = answer.ok() ? answer->status : 0;
+        if (status == 404 && step + 1 < std::size(routes_of_releases)) {
+          lane_.after(Duration(), scope_.wrap([this, master, step] { ask(master, step + 1); }));
+          return;
+        }
+        if (status == 200 && step == 0) {
+          const json::Value told = json::parse(answer->body).value_or({});
+          told_ = {std::string(told["release"].as_string()),
+                   std::string(told["outdated"].as_string())};
+          has_seen_all_ = told_->outdated.empty();
+        } else if (status == 404) {
+          told_ = LowestRelease();
+        } else if (status != 0 && step != 0) {
+          told_ = {routes_of_releases[step].second, "the leading master runs an earlier release"};
+          has_seen_all_ = false;
         }
         look_again();
       });
@@ -101,11 +92,11 @@ void ReleaseWatch::look() {
 
 void ReleaseWatch::look_again() {
   const Duration age = lane_.now() - began_;
-  if (agent_ == not_known_yet && age > unknown_for_max) {
-    agent_.clear();
+  if (!told_ && age > unknown_for_max) {
+    told_ = LowestRelease();
   }
-  const Duration pause = agent_ == not_known_yet ? Duration::millis(20) + age / 4
-                                                 : Duration::seconds(outdated().empty() ? 5 : 1);
+  const Duration pause = !told_ ? Duration::millis(20) + age / 4
+                                : Duration::seconds(lowest().outdated.empty() ? 5 : 1);
   lane_.after(pause, scope_.wrap([this] { look(); }));
 }
 

@@ -1,6 +1,7 @@
 // A request that uses a feature waits until every node has the release that brought it. An earlier
 // one would ignore the feature, or drop it from the record when it leads.
 //
+// Source   docs/decisions/3301.
 // Threads  Confined to the leading app scheduler's Lane.
 #pragma once
 
@@ -17,12 +18,24 @@
 
 namespace synod::operations {
 
-// At the master: {"outdated": what is behind, or ""}. With ?all=true it answers 503 instead of ""
-// while it expects agents to register.
+// At the master: {"release", "outdated"}, as in LowestRelease. Only with ?all=true does it look at
+// the agents that are not connected.
 inline constexpr char release_route[] = "/synod/v1/release";
 
-// Empty if it may proceed. `outdated`: "the agent at 10.0.0.2 runs ...", or empty.
-std::string why_wait_for_release(const http::Request& request, const std::string& outdated);
+// Of a server that does not list gated_release, unless its version is lower.
+inline constexpr char previous_release[] = "0.6.0";
+
+struct LowestRelease {
+  std::string release = gated_release;
+  std::string outdated = {};  // "the agent at 10.0.0.2 runs ..."; empty: nothing is behind
+
+  void lower_to(const std::string& other, const std::string& why);
+};
+
+// Whether the request may have to wait at all.
+bool uses_gated_feature(const http::Request& request);
+// Empty if it may proceed.
+std::string why_wait_for_release(const http::Request& request, const LowestRelease& lowest);
 
 class ReleaseWatch {
  public:
@@ -36,18 +49,20 @@ class ReleaseWatch {
       : lane_(lane), http_(lane, network, {.tls = tls}) {}
 
   void start(Sources sources);
-  const std::string& outdated() const { return agent_.empty() ? scheduler_ : agent_; }
+  LowestRelease lowest() const;
 
  private:
   void look();
+  void ask(const ports::HostPort& master, std::size_t step);
   void look_again();
 
   ports::Lane& lane_;
   http::Client http_;
   Sources sources_;
-  std::string agent_;
+  std::optional<LowestRelease> told_ = LowestRelease();  // by the master; nullopt: not yet
+  bool has_seen_all_ = false;                            // and none was behind
   Instant began_;
-  std::string scheduler_;
+  bool has_old_scheduler_ = false;
   std::unique_ptr<http::Call> call_;
   ports::Scope scope_;
 };

@@ -364,7 +364,7 @@ std::string Node::why_not_yet(const http::Request& request) const {
                                   : "no app scheduler is the leader at the moment" +
                                         (store_trouble_.empty() ? "" : ": " + store_trouble_);
   }
-  if (std::string why = operations::why_wait_for_release(request, releases_.outdated());
+  if (std::string why = operations::why_wait_for_release(request, releases_.lowest());
       !why.empty()) {
     return why;
   }

@@ -3,6 +3,7 @@
 #include "orchestration/master/api/agent_credentials.h"
 #include "orchestration/master/api/api_server.h"
 #include "orchestration/master/api/audit_actions.h"
+#include "orchestration/master/api/lowest_release.h"
 #include "orchestration/master/model/framework_access.h"
 #include "orchestration/master/protocol/agent_calls.h"
 #include "orchestration/master/protocol/operator_calls.h"
@@ -345,6 +346,7 @@ void ApiServer::subscribe_agent(const mesos::internal::AgentCall& call,
     return;
   }
   event->info.user_credential = http::user_credential_of(request);
+  event->info.release = release_of(call.versions());
   event->needs_node_credential = needs_node_credential(options_, doors_.book().get());
   if (seen && seen->lineage != leader_status_.leadership.lineage) {
     // It may refuse our orders, and then hangs up: nobody is offered it before it has spoken.

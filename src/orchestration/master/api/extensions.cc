@@ -2,43 +2,44 @@
 
 #include <algorithm>
 
-#include "orchestration/operations/release_gate.h"
+#include "orchestration/master/api/lowest_release.h"
 #include "platform/json/value.h"
 
 namespace synod::master {
 
 void Extensions::make(const Options& options, const AgentReports& reports, ExtensionHost host) {
-  const auto outdated = [&reports] {
-    const AgentReport* one = reports.any_outdated();
-    return one == nullptr ? "" : "the agent at " + one->ip + " runs an earlier release";
+  const auto with_lowest = [look = host.look](std::function<void(operations::LowestRelease)> then) {
+    look([then = std::move(then)](const std::shared_ptr<const Picture>& picture) {
+      then(picture == nullptr ? operations::LowestRelease() : lowest_release(*picture->view));
+    });
   };
-  const auto tell = [outdated, look = host.look](const http::Request& request,
-                                                 http::Responder responder) {
-    const auto answer = [outdated, to = std::make_shared<http::Responder>(std::move(responder))](
-                            const std::shared_ptr<const Picture>& picture) {
-      const std::string found = outdated();
-      const bool expects_more =
-          picture != nullptr && std::ranges::any_of(picture->view->agents, [](const auto& one) {
-            return one->state != core::AgentView::State::connected;
-          });
-      to->respond(found.empty() && expects_more
-                      ? http::error_response(503, "Some agents have not registered yet")
-                      : http::json_response(
-                            200, json::to_string(json::Value::object({{"outdated", found}}))));
+  const auto tell = [with_lowest, &reports](const http::Request& request,
+                                            http::Responder responder) {
+    const auto answer = [to = std::make_shared<http::Responder>(std::move(responder))](
+                            const operations::LowestRelease& lowest) {
+      to->respond(http::json_response(
+          200, json::to_string(json::Value::object(
+                   {{"release", lowest.release}, {"outdated", lowest.outdated}}))));
     };
-    request.query.contains("all") ? look(answer) : answer(nullptr);
+    const bool looks = request.query.contains("all") || reports.any_outdated() != nullptr;
+    looks ? with_lowest(answer) : answer({});
   };
   host.router.add("GET", operations::release_route, {access::Right::see, access::Where::root},
                   host.on_leader(tell));
   for (auto* at_leader : {&host.on_leader, &host.relayed_to_leader}) {
-    *at_leader = [inner = *at_leader, outdated](const http::Handler& handler) {
-      return inner([handler, outdated](http::Request request, http::Responder to) {
+    *at_leader = [inner = *at_leader, with_lowest](const http::Handler& handler) {
+      return inner([handler, with_lowest](http::Request request, http::Responder responder) {
         // Most requests need no look at all agents.
-        const bool is_gated = !operations::why_wait_for_release(request, "?").empty();
-        const std::string why =
-            is_gated ? operations::why_wait_for_release(request, outdated()) : "";
-        why.empty() ? handler(std::move(request), std::move(to))
-                    : to.respond(http::error_response(409, why));
+        if (!operations::uses_gated_feature(request)) {
+          return handler(std::move(request), std::move(responder));
+        }
+        with_lowest(
+            [handler, request, to = std::make_shared<http::Responder>(std::move(responder))](
+                const operations::LowestRelease& lowest) {
+              const std::string why = operations::why_wait_for_release(request, lowest);
+              why.empty() ? handler(request, std::move(*to))
+                          : to->respond(http::error_response(409, why));
+            });
       });
     };
   }

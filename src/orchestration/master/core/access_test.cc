@@ -126,6 +126,24 @@ TEST(AgentAdmission, an_agent_that_misses_a_failover_keeps_its_name) {
   EXPECT_EQ(master.core.view()->unreachable.at(0).name, "a1");
 }
 
+TEST(AgentAdmission, the_release_of_an_agent_is_recorded_and_known_when_it_is_lost) {
+  RegistrySnapshot registry;
+  registry.admitted.push_back({{"S1"}, "h", "", 5051, "", ""});
+  Admitting master(registry);
+  std::size_t writes = 0;
+  for (const auto& [release, more] : {std::pair("0.6.0", 1), {"0.6.0", 0}, {"0.7.0", 1}}) {
+    AgentSubscribe agent = master.agent("S1", "");
+    agent.info.release = release;
+    EXPECT_TRUE(master.admits(agent));
+    EXPECT_EQ(master.recorded.size(), writes += more) << release;
+  }
+  for (int seconds = 0; seconds < 3600 && master.core.view()->unreachable.empty(); ++seconds) {
+    master.now = master.now + Duration::seconds(1);
+    master.send(Wake{});
+  }
+  EXPECT_EQ(master.core.view()->unreachable.at(0).release, "0.7.0");
+}
+
 TEST(AgentAdmission, an_earlier_agent_keeps_its_user_credential_until_it_shows_a_nodes) {
   Admitting master(of_an_earlier_release());
   EXPECT_TRUE(master.admits("S1", "client"));

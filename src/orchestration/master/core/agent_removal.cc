@@ -79,12 +79,14 @@ void Core::removed(const Pending& done) {
       lost.hostname = agent->info->hostname;
       lost.ip = agent->info->ip;
       lost.port = agent->info->port;
+      lost.release = agent->info->release;
     } else if (recovered != recovered_agents_.end()) {
       const AgentRecord& record = recovered->second.record;
       lost.name = record.name.empty() ? record.hostname : record.name;
       lost.hostname = record.hostname;
       lost.ip = record.ip;
       lost.port = record.port;
+      lost.release = record.release;
     }
     lost_agents_[done.agent] = {std::move(lost), done.kind == Pending::Kind::gone, renewed};
   } else {

@@ -43,7 +43,8 @@ std::string name_of(const AgentInfo& info) {
 }  // namespace
 
 AgentRecord Core::record_of(const AgentId& id, const AgentInfo& info) const {
-  return AgentRecord{id, info.hostname, info.ip, info.port, info.bytes, info.user_credential};
+  return AgentRecord{id,         info.hostname,        info.ip, info.port,
+                     info.bytes, info.user_credential, "",      info.release};
 }
 
 void Core::refuse(const AgentSubscribe& event, Refused::Reason reason, const std::string& why) {
@@ -180,7 +181,8 @@ void Core::subscribe_unknown(const AgentId& id, const AgentSubscribe& event) {
   }
   const bool admitted = recovered != recovered_agents_.end();
   if (admitted) {
-    if (recovered->second.record.ip != event.info.ip) {
+    const AgentRecord& record = recovered->second.record;
+    if (record.ip != event.info.ip || record.release != event.info.release) {
       ask_registry(MarkReachable{record_of(id, event.info)}, {});
     }
     recovered_agents_.erase(recovered);
@@ -265,7 +267,7 @@ void Core::take_info(Agent& agent, const AgentSubscribe& report) {
   const bool attributes_changed = !(*place_of(*agent.info) == *place);
   // Not what it said before: operations have changed it since.
   const bool total_changed = !(ledger_.find(agent.key)->total == report.info.total);
-  if (agent.info->ip != report.info.ip) {
+  if (agent.info->ip != report.info.ip || agent.info->release != report.info.release) {
     ask_registry(MarkReachable{record_of(agent.id, report.info)}, {});
   }
   agent_addresses_.erase({agent.info->ip, agent.info->port});

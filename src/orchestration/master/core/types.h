@@ -172,6 +172,7 @@ struct AgentInfo {
   bool has_gpus() const { return total.scalar("gpus") > 0; }
   Bytes bytes;                       // AgentInfo without id and resources
   std::string user_credential = {};  // that it showed in place of a node's: "certificate CN=ann"
+  std::string release = {};          // "0.6.0" (operations/core/release.h); empty: not known
 
   friend bool operator==(const AgentInfo&, const AgentInfo&) = default;
 };
@@ -278,6 +279,7 @@ struct AgentRecord {
   Bytes bytes;                                      // AgentInfo
   std::optional<std::string> user_credential = {};  // as in AgentInfo; nullopt: never looked at
   std::string name = {};  // its attribute `name`, which the registry reads from `bytes`; or empty
+  std::string release = {};  // as in AgentInfo
 
   friend bool operator==(const AgentRecord&, const AgentRecord&) = default;
 };
@@ -289,6 +291,7 @@ struct LostAgentRecord {  // unreachable or gone
   std::string hostname = {};
   std::string ip = {};
   std::int32_t port = 0;
+  std::string release = {};  // as in AgentInfo
 
   friend bool operator==(const LostAgentRecord&, const LostAgentRecord&) = default;
 };

@@ -163,6 +163,7 @@ std::shared_ptr<const View> Core::view() {
     info.ip = recovered.record.ip;
     info.port = recovered.record.port;
     info.bytes = recovered.record.bytes;
+    info.release = recovered.record.release;
     if (!recovered.record.name.empty()) {
       info.attributes.push_back({"name", recovered.record.name});
     }

@@ -48,13 +48,15 @@ core::AgentRecord record_of(const wire::Agent& agent) {
           agent.port(),
           agent.info(),
           agent.has_user_credential() ? std::optional(agent.user_credential()) : std::nullopt,
-          name_of(agent)};
+          name_of(agent),
+          agent.release()};
 }
 
 core::LostAgentRecord lost_record_of(const wire::Agent& agent) {
   const std::string own = name_of(agent);
   const std::string name = own.empty() ? agent.hostname() : own;
-  return {{agent.id()}, {agent.since_ms()}, name, agent.hostname(), agent.ip(), agent.port()};
+  return {{agent.id()}, {agent.since_ms()}, name,           agent.hostname(),
+          agent.ip(),   agent.port(),       agent.release()};
 }
 
 core::Drain drain_of(const wire::Agent::Drain& drain) {
@@ -85,6 +87,7 @@ void fill(const core::AgentRecord& record, wire::Agent& agent) {
   agent.set_ip(record.ip);
   agent.set_port(record.port);
   agent.set_info(record.bytes);
+  record.release.empty() ? agent.clear_release() : agent.set_release(record.release);
   if (record.user_credential) {
     agent.set_user_credential(*record.user_credential);
   }
@@ -328,9 +331,10 @@ Records::Place Records::place_after(const core::ToRegistry& change) const {
     const Records& records;
 
     Place with_agent(const core::AgentRecord& agent) const {
-      Place out{bucket_path(agent.id),
-                agent.id.value.size() + agent.hostname.size() + agent.ip.size() +
-                    agent.bytes.size() + agent.user_credential.value_or("").size() + numbers_size};
+      Place out{bucket_path(agent.id), agent.id.value.size() + agent.hostname.size() +
+                                           agent.ip.size() + agent.bytes.size() +
+                                           agent.user_credential.value_or("").size() +
+                                           agent.release.size() + numbers_size};
       const auto bucket = records.agents_->buckets.find(out.path);
       if (bucket != records.agents_->buckets.end()) {
         const auto known = bucket->second.agents.find(agent.id.value);

@@ -65,7 +65,7 @@ TEST(Records, agents_without_a_node_credential_are_known_to_the_next_master) {
   std::set<std::string> dirty;
   auto apply = [&](auto body) { records.apply({core::OperationKey(1), {}, body}, dirty); };
   apply(core::AdmitAgent{{{"earlier"}, "h", "127.0.0.1", 5051, "info"}});
-  apply(core::AdmitAgent{{{"node"}, "h", "127.0.0.1", 5052, "info", ""}});
+  apply(core::AdmitAgent{{{"node"}, "h", "127.0.0.1", 5052, "info", "", "", "0.7.0"}});
   apply(core::AdmitAgent{{{"user"}, "h", "127.0.0.1", 5053, "info", "certificate CN=ann"}});
   apply(core::MarkUnreachable{{"node"}, {77}});
   Records again;
@@ -75,6 +75,7 @@ TEST(Records, agents_without_a_node_credential_are_known_to_the_next_master) {
   const std::map<core::AgentId, std::string> expected{{{"earlier"}, ""},
                                                       {{"user"}, "certificate CN=ann"}};
   EXPECT_EQ(again.snapshot().unverified_agents, expected);
+  EXPECT_EQ(again.snapshot().unreachable.at(0).release, "0.7.0");
 }
 
 // Kept: what one release wrote the others read. Every node, its path before it.

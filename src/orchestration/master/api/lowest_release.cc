@@ -1,0 +1,40 @@
+#include "orchestration/master/api/lowest_release.h"
+
+#include <algorithm>
+
+#include "orchestration/mesos/internal.pb.h"
+#include "orchestration/operations/gated_features.h"
+
+namespace synod::master {
+
+using operations::previous_release;
+
+std::string release_of(const mesos::internal::Versions& versions) {
+  if (std::ranges::count(versions.features(), gated_release) != 0) {
+    return gated_release;
+  }
+  const std::string& program = versions.program();  // "synod 0.5.0"
+  const std::string_view version = std::string_view(program).substr(program.find(' ') + 1);
+  return operations::is_earlier_release(version, previous_release) ? "0.5.0" : previous_release;
+}
+
+operations::LowestRelease lowest_release(const core::View& view) {
+  operations::LowestRelease lowest;
+  const auto count = [&lowest](const auto& agent, const char* what) {
+    if (agent.release != gated_release) {
+      // Earlier masters recorded none.
+      lowest.lower_to(agent.release.empty() ? previous_release : agent.release,
+                      "the agent at " + agent.ip + what);
+    }
+  };
+  for (const auto& agent : view.agents) {
+    count(*agent->info, agent->info->release.empty() ? " has not registered with this release yet"
+                                                     : " runs an earlier release");
+  }
+  for (const core::LostAgentRecord& agent : view.unreachable) {
+    count(agent, " is unreachable, and has not been upgraded; bring it back or remove it");
+  }
+  return lowest;
+}
+
+}  // namespace synod::master
