@@ -443,7 +443,7 @@ groups:
         at: {master: own /}
         does: Change the control plane's settings
         note: 'With `node`, only its `preference`: promoted, demoted or automatic.'
-        body: {size: integer, replace_after_s: integer, node: string, preference: string}
+        body: {size: integer, replace_after_s: integer, overlay: string, node: string, preference: string}
       GET /synod/v1/nodes/tokens: {at: {master: own /}, does: List join tokens}
       POST /synod/v1/nodes/tokens:
         at: {master: own /}

@@ -84,6 +84,22 @@ Status check_overlay_range(Session& session, const std::string& range, const std
 
 }  // namespace
 
+std::string own_overlay(ports::Disk& disk, const NodePaths& paths) {
+  if (paths.has_units()) {
+    return setting_in(read_content(joined_settings_path).value_or(""), "MESOS_CONTAINER_OVERLAY");
+  }
+  constexpr std::string_view flag = "--container_overlay=";
+  const ClusterFile file = read_cluster_file(disk, paths.directory).value_or({});
+  for (const ClusterProcess& process : file.processes) {
+    for (const std::string& word : process.command) {
+      if (word.starts_with(flag)) {
+        return word.substr(flag.size());
+      }
+    }
+  }
+  return "";
+}
+
 Status check_overlay(Session& session, const std::string& range, const std::string& host) {
   SYNOD_TRY(check_overlay_range(session, range, host));
   if (const std::string used = use_within(range); !used.empty()) {

@@ -13,6 +13,8 @@ Status check_not_joined(ports::Disk& disk, const NodePaths& paths);
 
 Status check_own_address(Session& session, const std::string& host);
 
+// The range that this machine has joined with; empty if none.
+std::string own_overlay(ports::Disk& disk, const NodePaths& paths);
 // Whether the agent at `host` can use this range; an empty one is none.
 Status check_overlay(Session& session, const std::string& range, const std::string& host);
 // `wanted`: a range, "off", or empty for the first usual one that is free here, if any.

@@ -40,6 +40,9 @@ Result<json::Value> submit_change(Session& session, const Target& target,
   if (flags.replace_after != Duration()) {
     body.set("replace_after_s", flags.replace_after.millis() / 1000);
   }
+  if (!flags.overlay.empty()) {
+    body.set("overlay", flags.overlay == "off" ? "" : flags.overlay);
+  }
   SYNOD_TRY(ask_rights(session, target, "POST", nodes::nodes_route, body));
   return ask_rights(session, target, "GET", nodes::nodes_route);
 }
@@ -78,6 +81,12 @@ Status change_nodes(Session& session, const Target& target, const NodeSettingFla
                           answer["size"].as_int(),
                           age_in_words(answer["replace_after_s"].as_int() * 1000))
                   .c_str());
+    if (!flags.overlay.empty()) {
+      fmt::print(
+          " overlay network: {}. Run `synod join HOST` again on one node after the other, "
+          "then restart the apps that have containers\n",
+          flags.overlay);
+    }
   }
   return {};
 }

@@ -120,10 +120,9 @@ int list_nodes(Session& session, const Target& target, bool as_json) {
 std::string misplaced_flag(const Flags& flags, const std::string& verb) {
   const std::vector<std::string> waiting = {"remove", "promote", "demote"};
   const std::map<std::string, std::vector<std::string>> verbs = {
-      {"now", {"remove"}},  {"lose-data", {"remove"}},
-      {"detach", waiting},  {"auth", {"remove"}},
-      {"timeout", waiting}, {"control-plane", {"token"}},
-      {"for", {"token"}},   {"replace-after", {"set"}},
+      {"now", {"remove"}},  {"lose-data", {"remove"}},     {"detach", waiting},
+      {"auth", {"remove"}}, {"timeout", waiting},          {"control-plane", {"token"}},
+      {"for", {"token"}},   {"replace-after", {"set"}},    {"overlay", {"set"}},
       {"size", {"set"}},    {"off", {"promote", "demote"}}};
   for (const auto& [flag, its] : verbs) {
     if (std::ranges::count(its, verb) == 0 && flags.given().contains(flag)) {
@@ -158,6 +157,7 @@ int nodes_main(const std::vector<std::string>& arguments) {
   flags.number("size", &settings.size, "set: the number of control plane nodes: 1, 3, 5 or 7");
   flags.duration("replace-after", &settings.replace_after,
                  "set: replace a lost control plane node after this long");
+  flags.text("overlay=CIDR", &settings.overlay, "set: the range of the overlay network, or off");
   flags.footer("CPUS and MEM are allocated/total. `synod status` lists the other servers.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

@@ -144,7 +144,7 @@ constexpr VerbInfo verbs_of_nodes[] = {
      "synod node token\nsynod node token --control-plane --for 1h"},
     {"tokens", "", "list the join tokens", "synod node tokens"},
     {"revoke", "ID", "revoke a join token", "synod node revoke 5f0c1e2a"},
-    {"set", "", "change the size of the control plane, or when a lost node is replaced",
+    {"set", "", "change the control plane's size and replacement delay, or the overlay's range",
      "synod node set --size 5 --replace-after 30m"},
 };
 

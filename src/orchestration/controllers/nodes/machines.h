@@ -10,6 +10,7 @@
 
 #include "orchestration/controllers/nodes/core/decide.h"
 #include "orchestration/controllers/nodes/stored_nodes.h"
+#include "platform/base/result.h"
 
 namespace synod::nodes {
 
@@ -24,6 +25,8 @@ std::vector<std::string> track_machines(StoredNodes& stored, const std::vector<S
                                         Instant now, Timers& timers);
 // For a machine that joins. False: no subnet is free.
 bool add_machine(StoredNodes& stored, const std::string& host);
+// Allocates all subnets anew. An empty range is no overlay. An error changes nothing.
+Status change_overlay(StoredNodes& stored, const std::string& range);
 // For --container_subnet; empty if the node needs no such flag.
 std::string assigned_subnet(const StoredNodes& stored, const std::string& host);
 

@@ -103,6 +103,10 @@ http::Response change_settings(NodeRound& round, const json::Value& body) {
         return http::error_response(400, "nodes are replaced after 5 seconds to 366 days");
       }
       records.replace_after = Duration::seconds(number);
+    } else if (name == "overlay" && value.is_string()) {
+      if (const Status done = change_overlay(stored, std::string(value.as_string())); !done.ok()) {
+        return http::error_response(400, done.error().message);
+      }
     } else if (name == "first") {
       const std::string host(value["host"].as_string());
       if (server_at(round.view, host) == nullptr) {
