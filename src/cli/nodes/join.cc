@@ -14,6 +14,7 @@
 #include "cli/cluster/ensemble.h"
 #include "cli/cluster/join_plan.h"
 #include "cli/cluster/stored_cluster.h"
+#include "cli/nodes/host_name.h"
 #include "cli/nodes/join_key.h"
 #include "cli/nodes/join_member.h"
 #include "cli/nodes/join_start.h"
@@ -74,6 +75,7 @@ class Join {
       SYNOD_TRY(check_data(plan));
       SYNOD_TRY(check_right());
     }
+    SYNOD_TRY(units_ && !master_.empty() ? check_host_name() : Status());
     SYNOD_TRY(write_secrets(plan));
     SYNOD_TRY(becomes_member ? become_member(plan) : start(plan));
     SYNOD_TRY(await_agent(plan.agent));
@@ -309,7 +311,9 @@ class Join {
     const bool needs_master = !wishes_.coordinator || !ensemble.children(wishes_.path).ok();
     ensemble.leave();
     if (needs_master) {
-      SYNOD_TRY(leading_master(session_, zk_through()));
+      SYNOD_TRY_ASSIGN(master_, leading_master(session_, zk_through()));
+    } else if (units_) {
+      master_ = leading_master(session_, zk_through()).value_or("");
     }
     SYNOD_TRY_ASSIGN(coordinator::ZooConfig members, coordinator::parse_members(text));
     if (wishes_.coordinator && members.servers.empty()) {
@@ -332,6 +336,13 @@ class Join {
     return Error{ErrorCode::already_exists, wishes_.data_dir +
                                                 " holds a coordinator's data, and not this "
                                                 "cluster's; stop that one and move the data away"};
+  }
+
+  Status check_host_name() {
+    const json::Value summary = session_.get(master_, "/state-summary").value_or({});
+    const std::string& own = wishes_.own_address;
+    return choose_node_name(
+        session_, is_host_name_taken(summary, session_.machine().host().name(), own), own);
   }
 
   // Before anything is started.

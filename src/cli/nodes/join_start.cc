@@ -10,6 +10,7 @@
 
 #include "cli/cluster/down.h"
 #include "cli/cluster/supervisor.h"
+#include "cli/nodes/host_name.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
@@ -90,7 +91,7 @@ Status write_unit_settings(ports::Disk& disk, const std::string& path, const std
 
 Status start_units(Session& session, const JoinPlan& plan, bool starts_agent) {
   ports::Disk& disk = session.machine().disk();
-  SYNOD_TRY(write_unit_settings(disk, joined_settings_path, plan.settings));
+  SYNOD_TRY(write_unit_settings(disk, joined_settings_path, with_node_name(disk, plan.settings)));
   const auto systemctl = [&](const char* verb, const std::vector<std::string>& units) {
     std::vector<std::string> argv = {"systemctl", "--quiet", verb};
     argv.insert(argv.end(), units.begin(), units.end());

@@ -8,6 +8,7 @@
 
 #include "cli/cluster/down.h"
 #include "cli/cluster/set_aside.h"
+#include "cli/nodes/host_name.h"
 #include "cli/nodes/join_start.h"
 #include "cli/nodes/local_volumes.h"
 #include "platform/machine/posix/proc.h"
@@ -92,7 +93,7 @@ Status set_local_state_aside(ports::Disk& disk, const NodePaths& paths) {
   if (paths.has_units()) {
     directories = installed_work_dirs();
     directories.push_back(paths.data);
-    files.insert(files.end(), {joined_settings_path, paths.zoo_config});
+    files.insert(files.end(), {joined_settings_path, address_as_name_path, paths.zoo_config});
   } else {
     const ClusterFile file = read_cluster_file(disk, paths.directory).value_or({});
     for (const ClusterProcess& process : file.processes) {
