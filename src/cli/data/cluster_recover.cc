@@ -9,6 +9,7 @@
 #include "cli/data/recover.h"
 #include "cli/nodes/join.h"
 #include "cli/nodes/join_start.h"
+#include "cli/nodes/moved_control_plane.h"
 #include "cli/nodes/node_checks.h"
 #include "cli/nodes/node_role.h"
 #include "server/config/commands.h"
@@ -93,6 +94,7 @@ Result<int> found_again_at(Session& session, const NodePaths& paths, const std::
   SYNOD_TRY(session.machine().disk().remove(paths.node_file));
   SYNOD_TRY(session.machine().disk().remove(paths.zoo_config));
   SYNOD_TRY(create_secure_cluster(session, flags, paths));
+  SYNOD_TRY(call_other_nodes(session, paths, address));
   return exit_success;
 }
 

@@ -5,7 +5,9 @@
 #include <cstdio>
 #include <utility>
 
+#include "cli/nodes/host_name.h"
 #include "cli/nodes/join.h"
+#include "cli/nodes/moved_control_plane.h"
 #include "cli/nodes/node_checks.h"
 #include "cli/nodes/node_role.h"
 #include "orchestration/controllers/nodes/join_token.h"
@@ -81,7 +83,7 @@ class TokenJoin {
                           json::Value::object({{"host", host_}, {what, true}}));
   }
 
-  // A repeated join restarts nothing, and needs no token that is still valid.
+  // A repeated join restarts only servers whose settings are outdated, and needs no token.
   Status start() {
     const auto earlier = read_node_file(disk_, paths_.node_file);
     if (earlier.ok() && earlier->host == host_) {
@@ -94,7 +96,11 @@ class TokenJoin {
                                        !is_named(nodes::node_certificate_name(true, host_));
       if (is_valid && !may_become_eligible && is_accepted()) {
         SYNOD_TRY_ASSIGN(const json::Value role, ask_self("hello"));
-        return role["subnet_conflict"].as_bool() ? start_servers() : Status();
+        SYNOD_TRY_ASSIGN(const json::Value details, ask_self("details"));
+        return role["subnet_conflict"].as_bool() ||
+                       details["overlay"].as_string() != own_overlay(disk_, paths_)
+                   ? start_servers()
+                   : follow_moved_control_plane(session_, paths_, host_, details);
       }
     } else if (earlier.ok()) {
       SYNOD_TRY(check_same_cluster());
@@ -263,6 +269,8 @@ class TokenJoin {
         std::ranges::count(own.front().hosts, names.front()) == 0) {
       fmt::print(" note     its certificate lacks the host name {}, which is taken or not valid\n",
                  names.front());
+      const bool is_valid = CertifiedNames().claim(host_, {names.front()});
+      SYNOD_TRY(choose_node_name(session_, is_valid && paths_.has_units(), host_));
     }
     return {};
   }

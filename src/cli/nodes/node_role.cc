@@ -9,6 +9,7 @@
 #include "cli/cluster/set_aside.h"
 #include "cli/nodes/join_start.h"
 #include "cli/nodes/local_node.h"
+#include "cli/nodes/moved_control_plane.h"
 #include "cli/nodes/stored_ca.h"
 #include "orchestration/controllers/nodes/join_token.h"
 #include "server/config/commands.h"
@@ -123,9 +124,10 @@ Status follow_role(Session& session, const NodePaths& paths, const std::string& 
   SYNOD_TRY_ASSIGN(const json::Value role,
                    ask_controller(session, target, "self",
                                   json::Value::object({{"host", own.host}, {"details", true}})));
-  return role["removed"].as_bool()               ? leave_cluster(session, paths, role)
-         : role["number"].as_int() == own.number ? Status()
-                                                 : take_role(session, paths, own.host, role, false);
+  return role["removed"].as_bool() ? leave_cluster(session, paths, role)
+         : role["number"].as_int() == own.number
+             ? follow_moved_control_plane(session, paths, own.host, role)
+             : take_role(session, paths, own.host, role, false);
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "server/config/secret_file.h"
 #include "server/node/ca_record.h"
 #include "server/node/host_names.h"
+#include "server/node/moved_route.h"
 #include "server/node/securing.h"
 
 namespace synod::cli {
@@ -217,6 +218,9 @@ NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options,
     return others ? others(lane, router) : nullptr;
   };
   follow_securing(machine, overlay, options);
+  if (!node_file.empty()) {
+    add_moved_route(machine.processes(), node_file, options);
+  }
   if (options->tls.enabled()) {
     lane_ = &machine.start_lane("agent-tls");
     machine.call(*lane_, [&] {
