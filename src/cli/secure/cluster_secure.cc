@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "cli/client/json_summary.h"
+#include "cli/client/namespace_users.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
 #include "cli/cluster/ensemble.h"
@@ -233,6 +234,9 @@ class Proposal {
     SYNOD_TRY_ASSIGN(const std::string members, read_nodes());
     if (agents_ != prepared || members != std::as_const(plan_)["members"].as_string()) {
       return not_convertible("a node has joined or left meanwhile");
+    }
+    if (!std::as_const(plan_)["has_users"].as_bool()) {
+      SYNOD_TRY(keep_namespace_users(session_, target_));
     }
     const Status written =
         ensemble_.write({zkclient::remove_part(conversion_znode(path_), -1),

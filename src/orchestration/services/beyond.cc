@@ -1,15 +1,32 @@
 #include "orchestration/services/beyond.h"
 
+#include <set>
+
 #include "orchestration/services/marathon/reach.h"
 #include "orchestration/services/spec/walls.h"
 #include "platform/json/value.h"
 
 namespace synod::services {
+namespace {
 
-void serve_beyond(http::Router& router, const core::Core& core, const rights::Doors& doors,
-                  const std::string& user) {
+json::Value namespaces_in_use(const core::Core& core, const jobs::Core& jobs) {
+  std::set<std::string> all;
+  for (const auto& [name, entry] : core.apps()) {
+    all.insert(access::top_of(place_of(entry)));
+  }
+  for (const auto& [id, record] : jobs.jobs()) {
+    all.insert(access::top_of(access::place_of_job(id)));
+  }
+  all.erase("/");
+  return json::Value::Array(all.begin(), all.end());
+}
+
+}  // namespace
+
+void serve_beyond(http::Router& router, const core::Core& core, const jobs::Core& jobs,
+                  const rights::Doors& doors, const std::string& user) {
   router.add("GET", "/synod/v1/rights/beyond", {access::Right::own, access::Where::root},
-             [&core, &doors, user](const http::Request&, http::Responder responder) {
+             [&core, &jobs, &doors, user](const http::Request&, http::Responder responder) {
                // Outside audit mode the caller's own has no limits.
                const access::Pass pass({}, doors.book(), 0);
                json::Value found = json::Value::array();
@@ -28,7 +45,10 @@ void serve_beyond(http::Router& router, const core::Core& core, const rights::Do
                  }
                }
                responder.respond(http::json_response(
-                   200, json::to_string(json::Value::object({{"beyond", std::move(found)}}))));
+                   200, json::to_string(
+                            json::Value::object({{"beyond", std::move(found)},
+                                                 {"user", user},
+                                                 {"namespaces", namespaces_in_use(core, jobs)}}))));
              });
 }
 

@@ -182,7 +182,7 @@ void Node::add_routes() {
   losses_.serve(router_, doors_.voucher());
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
-  serve_beyond(router_, core_, doors_, options_.user);
+  serve_beyond(router_, core_, jobs_.core(), doors_, options_.user);
   apply_router_ = router_;
   // Each handler that an apply calls judges the objects that it changes.
   apply_router_.judge_by([this](const http::Request& request, const access::Need&) {

@@ -12,6 +12,8 @@ synod_tests_of(test/system TESTS machines_test)
 
 synod_machines_test(power_cut 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/power_cut.py")
 synod_machines_test(node_faults 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/node_faults.py")
+synod_machines_test(node_names 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/node_names.py")
+synod_machines_test(securing_data 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/securing_data.py")
 synod_machines_test(cluster_life 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_life.py")
 synod_machines_test(ingress_address 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_address.py")
 synod_machines_test(acme_machines 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/acme_machines.py")

@@ -1,0 +1,99 @@
+"""After `synod cluster secure`, containers, stopped apps and projects that were down read their data;
+and a cluster that has access control already keeps its users."""
+import json
+import re
+import sys
+
+from machines import sandbox
+from machines.checks import demand, eventually
+from machines.rig import at_once
+
+# Only its owner can add a line.
+COUNT = 'umask 077; echo x >>{0}/log && echo starts=$(wc -l <{0}/log) && exec sleep 9999'
+SMALL = {'cpus': 0.05, 'mem': 64, 'taskKillGracePeriodSeconds': 0}
+
+
+def with_volume(name, image=False):
+    volumes = [{'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 10}}]
+    if not image:
+        return {**SMALL, 'id': name, 'cmd': COUNT.format('data'), 'container': {'type': 'MESOS', 'volumes': volumes}}
+    return {**SMALL, 'id': name, 'cmd': COUNT.format('/data'), 'networks': [{'mode': 'container/bridge'}],
+            'container': {'type': 'DOCKER', 'docker': {'image': 'busybox'},
+                          'volumes': [*volumes, {'containerPath': '/data', 'hostPath': 'data', 'mode': 'RW'}]}}
+
+
+def has_started(node, app, times):
+    eventually(lambda: node.shell(f'synod logs {app} | grep starts={times}'), 90)
+
+
+def two_machines(rig):
+    rig.discard(*rig.machines.values())
+    return at_once(rig.boot, [1, 2])
+
+
+def join_in_plaintext(first, second):
+    first.shell(f'synod join --first {first.address}')
+    second.shell(f'synod join {first.address}')
+
+
+def running(node):
+    return {task['id'] for task in json.loads(node.shell('synod ps -o json'))['tasks']
+            if task['state'] == 'TASK_RUNNING'}
+
+
+def secure(node):
+    before = running(node)
+    said = node.shell('synod cluster secure --yes', timeout=300)
+    eventually(lambda: demand(running(node) == before, f'{before} became {running(node)}'), 60)
+    return said
+
+
+def data_stays_readable(rig):
+    node, second = two_machines(rig)
+    join_in_plaintext(node, second)
+    names = {'live/box': True, 'idle/box': True, 'quiet/db': False}
+    node.write('/srv/apps.json', json.dumps([with_volume(f'/{name}', image) for name, image in names.items()]))
+    node.write('/srv/site/compose.yaml', json.dumps({'volumes': {'data': {}}, 'services': {'db': {
+        'image': 'busybox', 'volumes': ['data:/data'], 'stop_signal': 'SIGKILL',
+        'command': ['sh', '-c', COUNT.format('/data').replace('$', '$$')]}}}))
+    compose = 'synod compose -f /srv/site/compose.yaml'
+    node.shell(f'synod apply /srv/apps.json; {compose} up -d', timeout=300)
+    for name in *names, 'site/db':
+        has_started(node, name, 1)
+    node.shell(f'synod stop idle/box; synod stop quiet/db; {compose} down')
+    secure(node)
+    node.shell(f'synod restart live/box; synod start idle/box; synod start quiet/db; {compose} up -d', timeout=300)
+    for name in *names, 'site/db':
+        has_started(node, name, 2)
+    node.shell('synod run --name fresh/id --foreground -- id -u | grep "^7[0-9]*$"')
+
+
+def users_stay(rig):
+    """Only a single machine can turn access control on without TLS."""
+    node, second = two_machines(rig)
+    node.shell('systemctl enable --now synod.target')
+    token = re.search(r'synod_\S+', eventually(lambda: node.shell('synod acl on --admin olga'), 60))[0]
+    node.environment = [f'SYNOD_TOKEN={token}']
+    node.write('/srv/apps.json', json.dumps([with_volume('/quiet/db'), with_volume('/team/box', True)]))
+    node.shell('synod apply /srv/apps.json', timeout=300)
+    has_started(node, 'quiet/db', 1)
+    has_started(node, 'team/box', 1)
+    node.shell('synod stop quiet/db')
+    node.environment = []
+    join_in_plaintext(node, second)
+    said = node.shell('synod cluster secure --yes', timeout=300)
+    node.environment = [f'SYNOD_TOKEN={token}']
+    node.shell('synod restart team/box; synod start quiet/db; synod user list | grep olga')
+    has_started(node, 'team/box', '[23]')
+    has_started(node, 'quiet/db', 2)
+    rig.note_tokens(said)
+    rig.join(rig.boot(3), 'worker')
+
+
+def test(rig, check):
+    check('containers, stopped apps and projects keep their data', data_stays_readable, rig)
+    check('a cluster with access control keeps its users', users_stay, rig)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
