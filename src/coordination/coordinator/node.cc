@@ -6,10 +6,13 @@
 
 #include "coordination/coordinator/admin/admin.h"
 #include "coordination/coordinator/config/reconfig.h"
+#include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/edge/edge.h"
 #include "coordination/coordinator/etcd/service.h"
 #include "coordination/coordinator/journal/journal.h"
+#include "coordination/coordinator/task_admission.h"
 #include "coordination/coordinator/zookeeper/door.h"
+#include "platform/base/check.h"
 #include "platform/ports/resolve.h"
 #include "platform/ports/scope.h"
 #include "platform/ports/submit.h"
@@ -87,12 +90,13 @@ struct Node::Parts {
         options(std::move(the_options)),
         shared(lanes.gate, lanes.edges.size()),
         edges(lanes.edges.size()),
-        zookeeper_doors(lanes.edges.size()) {
+        zookeeper_doors(lanes.edges.size()),
+        admissions(lanes.edges.size()) {
     shared.switches = switches_of(options.config);
     if (!options.config.state_limit_bytes.has_value()) {
       options.config.state_limit_bytes = options.memory_bytes / state_part_of_memory;
     }
-    if (options.config.etcd.port.has_value()) {
+    if (options.config.etcd.port.has_value() || admits_workloads(options.config.auth)) {
       prepare_etcd();
     }
   }
@@ -143,6 +147,9 @@ struct Node::Parts {
         edge.kerberos = options.kerberos;
         edges[i] = std::make_unique<Edge>(*lanes.edges[i], shared, to_engine, std::move(edge));
         zookeeper_doors[i] = std::make_unique<ZooKeeperDoor>(*edges[i]);
+        if (admits_workloads(options.config.auth)) {
+          build_admission(i);
+        }
       });
     }
     for (EdgeIndex i = 0; i < etcd_services.size(); ++i) {
@@ -160,6 +167,20 @@ struct Node::Parts {
       listen_to_etcd_clients();
       open_admin();
     });
+  }
+
+  // A stream stays on the Lane that has read its first bytes.
+  void build_admission(EdgeIndex i) {
+    SYNOD_CHECK(lanes.etcd_edges.empty());
+    admissions[i] = std::make_unique<TaskAdmission>(
+        *edges[i],
+        [this, i](TaskAdmission::Protocol protocol, std::unique_ptr<ports::Stream> stream) {
+          if (protocol == TaskAdmission::Protocol::zookeeper) {
+            zookeeper_doors[i]->accept(std::move(stream));
+          } else {
+            etcd_services[i]->accept(std::move(stream), {});
+          }
+        });
   }
 
   void build_journal() {
@@ -388,14 +409,21 @@ struct Node::Parts {
     const EdgeIndex to = next_edge;
     next_edge = static_cast<EdgeIndex>((next_edge + 1) % edges.size());
     if (to == 0) {
-      zookeeper_doors[0]->accept(std::move(stream));
+      accept_at(0, std::move(stream));
       return;
     }
     lanes.edges[to]->post([this, to, stream = std::move(stream)]() mutable {
       if (edges[to] != nullptr) {
-        zookeeper_doors[to]->accept(std::move(stream));
+        accept_at(to, std::move(stream));
       }
     });
+  }
+
+  void accept_at(EdgeIndex i, std::unique_ptr<ports::Stream> stream) {
+    if (admissions[i] != nullptr && stream->peer().certificate_subject.empty()) {
+      return admissions[i]->accept(std::move(stream));
+    }
+    zookeeper_doors[i]->accept(std::move(stream));
   }
 
   // Once, though two ports may fail for one reason: whoever hears it stops us.
@@ -460,6 +488,7 @@ struct Node::Parts {
       if (i == 0) {
         admin.reset();
       }
+      admissions[i].reset();
       edges[i].reset();
       zookeeper_doors[i].reset();
       if (etcd_services.empty()) {
@@ -491,6 +520,7 @@ struct Node::Parts {
   std::vector<std::unique_ptr<Edge>> edges;
   std::vector<std::unique_ptr<ZooKeeperDoor>> zookeeper_doors;  // one for each edge
   std::vector<std::unique_ptr<etcd::Service>> etcd_services;    // the same, or none
+  std::vector<std::unique_ptr<TaskAdmission>> admissions;       // nullptr: tasks are not admitted
   EdgeIndex next_etcd_service = 0;
   std::size_t etcd_listeners_pending = 0;
   std::vector<std::unique_ptr<ports::Listener>> listeners;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "coordination/coordinator/admin/admin_access.h"
+#include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/node.h"
 #include "coordination/zkdata/snapshot_writer.h"
@@ -215,7 +216,9 @@ std::optional<int> serve(const CoordinatorRun& run) {
     return end_at_start(kerberos.error().message, exit_usage);
   }
   const machine::ServerPorts announced("coordinator", listening_addresses(*config));
-  const Lanes lanes = start_lanes(machine, config->etcd.port.has_value());
+  // Tasks reach etcd's API through the client port, so both protocols share their threads then.
+  const Lanes lanes = start_lanes(
+      machine, config->etcd.port.has_value() && !coordinator::admits_workloads(config->auth));
   const bool has_one_lane = lanes.edges.front() == lanes.engine && lanes.etcd_edges.empty();
   const std::unique_ptr<ports::Gate> gate = machine.make_gate(
       lanes.edges.size() + lanes.etcd_edges.size(),

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/config/zoo_config.h"
 #include "platform/base/text/strings.h"
 
@@ -83,7 +84,7 @@ bool can_be_proved(const std::string& scheme, const ZooConfig& config) {
   const bool tls = config.secure_client_port.has_value() || config.client_port_takes_tls;
   return scheme == "ip" || (scheme == "digest" && config.digest_enabled) ||
          (scheme == "sasl" && config.auth.takes_logins()) ||
-         (scheme == "synod" && !config.auth.rights.empty()) ||
+         ((scheme == "synod" || scheme == workload_scheme) && !config.auth.rights.empty()) ||
          (scheme == "x509" && tls && config.client_tls.client_auth != TlsKeys::Certificates::none);
 }
 
@@ -181,7 +182,8 @@ Status check_auth(ZooConfig& config) {
           "clients must authenticate with {}, which is not available: {}", scheme,
           scheme == "sasl"   ? "set java.security.auth.login.config to a JAAS file with users"
           : scheme == "x509" ? "it requires secureClientPort with ssl.clientAuth=need"
-                             : "the schemes are ip, digest, sasl and x509"));
+          : scheme == workload_scheme ? "it requires synod.rights"
+                                      : "the schemes are ip, digest, sasl and x509"));
     }
   }
   return {};

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "coordination/coordinator/config/keys.h"
+#include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/config/zoo_config.h"
 #include "platform/base/text/strings.h"
 
@@ -209,7 +210,8 @@ Status check_tls(ZooConfig& config) {
 ports::Tls client_tls_of(const ZooConfig& config) {
   const TlsKeys& keys = config.client_tls;
   ports::Tls tls = keys.files;
-  tls.require_peer_certificate = keys.client_auth == Certificates::need;
+  tls.require_peer_certificate =
+      keys.client_auth == Certificates::need && !admits_workloads(config.auth);
   if (keys.client_auth == Certificates::none) {
     tls.authority_path.clear();
   }

@@ -61,6 +61,7 @@ class Call : public std::enable_shared_from_this<Call> {
   void on_end(std::function<void()> callback);
 
   keyspace::Caller caller;
+  Bytes task_prefix;             // of the keys that a task is limited to; empty: it is no task
   bool requires_leader = false;  // the client would rather fail than wait for one
 
  private:

@@ -40,6 +40,9 @@ Bytes encode_member(const Context& context, const EtcdMember& member) {
 }  // namespace
 
 void publish_member(Context& context) {
+  if (!context.options.port.has_value()) {
+    return;  // it serves only tasks
+  }
   EnsembleSettings changed = published_settings(own_member(context));
   context.edge.read_shared([&changed](const Shared& shared) {
     std::erase_if(changed, [&settings = shared.state.settings()](const auto& wanted) {

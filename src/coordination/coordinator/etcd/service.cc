@@ -7,7 +7,9 @@
 #include "coordination/coordinator/etcd/calls.h"
 #include "coordination/coordinator/etcd/credentials.h"
 #include "coordination/coordinator/etcd/pages.h"
+#include "coordination/coordinator/etcd/task_limits.h"
 #include "coordination/coordinator/messages/output_limit.h"
+#include "coordination/coordinator/messages/task_peer.h"
 #include "coordination/etcdwire/gateway.h"
 #include "platform/access/rights.h"
 #include "platform/base/text/strings.h"
@@ -106,6 +108,11 @@ class Service::Parts {
     const bool is_json = !is_grpc(request);
     const etcdwire::Method* method = is_json ? etcdwire::find_gateway_method(request.path)
                                              : etcdwire::find_grpc_method(request.path);
+    const std::string_view task = task_of(request.peer);
+    if (!task.empty() && !task_may_call(method, request.path)) {
+      return responder.respond(
+          error_response(etcdwire::error_of(keyspace::Failure::permission_denied), is_json));
+    }
     if (is_json && method == nullptr) {
       return serve_page(context_, request, std::move(responder));
     }
@@ -129,6 +136,7 @@ class Service::Parts {
     const http::RequestBody body = responder.body();
     auto call = std::make_shared<Call>(*method, is_json, std::move(responder), context_.counts,
                                        context_.output);
+    call->task_prefix = task.empty() ? Bytes() : Bytes(namespace_of(task)) + "/";
     call->requires_leader =
         request.headers.get(is_json ? "grpc-metadata-hasleader" : "hasleader") == "true";
     admit({std::move(call), std::move(request), body, is_json}, false);
@@ -140,6 +148,9 @@ class Service::Parts {
     const etcdwire::MethodId method = call.method().id;
     if (is_draining_ || (call.requires_leader && context_.edge.lost_leader())) {
       return call.fail(is_draining_ ? keyspace::Failure::stopped : keyspace::Failure::no_leader);
+    }
+    if (!call.task_prefix.empty() && has_unprotected_keys()) {
+      return call.fail({7, "tasks need etcd's authentication where synod.etcd.port is set"});
     }
     const keyspace::Failure unknown = check_caller(arrival, is_current);
     const bool needs_no_quorum = method == etcdwire::MethodId::status ||
@@ -155,6 +166,12 @@ class Service::Parts {
       failure != keyspace::Failure::none ? arrival.call->fail(failure)
                                          : admit(std::move(arrival), true);
     });
+  }
+
+  // The port's clients may keep theirs under a namespace's name, as Kubernetes does in /registry.
+  bool has_unprotected_keys() const {
+    return context_.options.port.has_value() &&
+           !context_.edge.read([](const keyspace::Store& s) { return s.users().enabled(); });
   }
 
   // Before anything of the call reaches the log or opens a stream. Apply checks again.
@@ -179,7 +196,8 @@ class Service::Parts {
     token = token.empty() ? request.headers.get("authorization") : token;
     token.remove_prefix(token.starts_with("Bearer ") ? token.find(' ') + 1 : 0);
     if (token.empty()) {
-      caller.user = common_name_of(request.peer.certificate_subject);
+      caller.user =
+          task_of(request.peer).empty() ? common_name_of(request.peer.certificate_subject) : "";
       return true;
     }
     const Bytes key =
@@ -219,6 +237,11 @@ class Service::Parts {
     const auto message = fits ? etcdwire::Message::parse(bytes) : std::nullopt;
     if (!message.has_value()) {
       call.fail(fits ? keyspace::Failure::malformed : keyspace::Failure::too_large);
+    } else if (!call.task_prefix.empty() && !context_.edge.read([&](const keyspace::Store& store) {
+                 return task_may_request(call.task_prefix, call.method().id, *message, store);
+               })) {
+      call.fail(keyspace::Failure::permission_denied);
+      return std::nullopt;
     }
     return message;
   }
@@ -266,6 +289,9 @@ class Service::Parts {
     const MethodId method = call->method().id;
     if (method == MethodId::snapshot) {
       return serve_snapshot(context_, call);
+    }
+    if (method == MethodId::member_list && !call->task_prefix.empty()) {
+      return call->answer(members_for_task(context_.edge.header(0)));
     }
     const auto serve = method <= MethodId::compact        ? serve_kv
                        : method <= MethodId::lease_leases ? serve_lease

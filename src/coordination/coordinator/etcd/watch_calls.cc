@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "coordination/coordinator/etcd/calls.h"
+#include "coordination/coordinator/etcd/task_limits.h"
 #include "coordination/coordinator/etcd/watch_outbox.h"
 
 namespace synod::coordinator::etcd {
@@ -125,6 +126,8 @@ class WatchStream final : public OpenCall {
     });
     const std::string refusal =
         denied != keyspace::Failure::none ? reason_of(denied)
+        : !lies_within(options.keys, call().task_prefix)
+            ? reason_of(keyspace::Failure::permission_denied)
         : options.start < 0 ? std::string(etcdwire::error_of(keyspace::Failure::compacted).text)
         : context_.watches.size() >= watches_max ? "too many watches"
         : options.keys.is_empty()                ? "mvcc: watcher range is empty"

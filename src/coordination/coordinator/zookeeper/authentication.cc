@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <array>
 
+#include "coordination/coordinator/config/workloads.h"
+#include "coordination/coordinator/messages/task_peer.h"
+#include "coordination/coordinator/zookeeper/task_limits.h"
 #include "platform/base/text/base64.h"
 
 namespace synod::coordinator {
@@ -41,7 +44,7 @@ zkwire::Id address_identity(std::string_view host) {
 
 std::vector<zkwire::Id> first_identities(const ports::Peer& peer, const ClientAuth& auth) {
   std::vector<zkwire::Id> ids{address_identity(peer.address.host)};
-  if (!peer.certificate_subject.empty()) {
+  if (!peer.certificate_subject.empty() && task_of(peer).empty()) {
     if (peer.certificate_subject == auth.x509_super) {
       ids.push_back({"super", ""});
     }
@@ -78,7 +81,8 @@ std::vector<zkwire::Id> login_identities(const std::string& user, const ClientAu
 bool is_proved(const std::vector<zkwire::Id>& identities, const ClientAuth& auth) {
   return auth.required.empty() ||
          std::any_of(identities.begin(), identities.end(),
-                     [&](const zkwire::Id& id) { return auth.required.count(id.scheme) != 0; });
+                     [&](const zkwire::Id& id) { return auth.required.count(id.scheme) != 0; }) ||
+         (admits_workloads(auth) && is_task(identities));
 }
 
 std::optional<std::vector<zkwire::Id>> authenticate(const zkwire::AuthRequest& request,

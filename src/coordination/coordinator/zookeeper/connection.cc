@@ -4,9 +4,12 @@
 
 #include <algorithm>
 
+#include "coordination/coordinator/config/workloads.h"
+#include "coordination/coordinator/messages/task_peer.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "coordination/coordinator/zookeeper/long_reads.h"
 #include "coordination/coordinator/zookeeper/slow_request.h"
+#include "coordination/coordinator/zookeeper/task_limits.h"
 #include "platform/base/check.h"
 
 namespace synod::coordinator {
@@ -39,6 +42,9 @@ EdgeConnection::EdgeConnection(ZooKeeperDoor& door, Id id, std::unique_ptr<ports
       established_(taken_at_),
       heard_(established_) {
   identities_ = first_identities(stream_->peer(), edge().options().auth);
+  if (!task_of(stream_->peer()).empty()) {
+    log_in_as_task();
+  }
 }
 
 void EdgeConnection::start() { stream_->attach(edge().lane(), *this); }
@@ -469,7 +475,9 @@ void EdgeConnection::changed(const znode::SessionEffect& effect) {
 
 void EdgeConnection::deliver(const znode::Trigger& trigger, const Bytes& frame) {
   if (phase_ != Phase::open ||
-      !znode::permits(*trigger.acl, zkwire::perm::read, identities_, edge().switches())) {
+      !znode::permits(*trigger.acl, zkwire::perm::read, identities_, edge().switches()) ||
+      (has_task_limits(identities_, edge().options().auth) &&
+       !task_may_read(trigger.path, edge().options().auth))) {
     return;
   }
   if (edge().options().planted == PlantedBug::watch_after_reply) {
@@ -489,6 +497,12 @@ void EdgeConnection::deliver(const znode::Trigger& trigger, const Bytes& frame) 
 void EdgeConnection::sweep(Instant now, bool serving_lost) {
   if (phase_ == Phase::open && door_.rights_logins().contains(id_)) {
     drop_revoked_identities();
+  }
+  // Without an error, so that the session of a task survives the expiry of its token.
+  if (admits_workloads(edge().options().auth) && !is_proved(identities_, edge().options().auth) &&
+      (!task_of(stream_->peer()).empty() ||
+       now - established_ > edge().options().handshake_timeout)) {
+    close("the client has no valid identity");
   }
   if (phase_ == Phase::closing) {
     return;

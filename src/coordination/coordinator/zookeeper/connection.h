@@ -104,6 +104,7 @@ class EdgeConnection final : public Client {
   void take_frame(ByteView frame);
   void take_request(const zkwire::RequestHeader& header, ByteView body);
   void take_write(const zkwire::RequestHeader& header, ByteView body);
+  bool exceeds_task_limits(const zkwire::Request& request);
   void take_client_write(const zkwire::RequestHeader& header, znode::ClientWrite write,
                          std::size_t size_bytes);
   void take_auth(const zkwire::RequestHeader& header, ByteView body);
@@ -112,6 +113,7 @@ class EdgeConnection final : public Client {
   void answer_kerberos(const zkwire::RequestHeader& header, Result<ports::KerberosStep> step);
   void refuse_login(const zkwire::RequestHeader& header, const std::string& why);
   bool add_identities(std::vector<zkwire::Id> ids);
+  void log_in_as_task();
   void drop_revoked_identities();
   void take_sync(const zkwire::RequestHeader& header, ByteView body);
   void push_write(const zkwire::RequestHeader& header, zkwire::OpCode op,

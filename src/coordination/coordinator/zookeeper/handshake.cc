@@ -6,6 +6,8 @@
 #include <string_view>
 
 #include "coordination/coordinator/zookeeper/connection.h"
+#include "coordination/coordinator/zookeeper/four_letter.h"
+#include "coordination/coordinator/zookeeper/task_limits.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::coordinator {
@@ -55,6 +57,12 @@ bool EdgeConnection::answer_four_letter_word() {
     out_ = word == "PRI " ? answer_to_http2() : answer_to_http();
     door_.warn_of_wrong_protocol(address(), "HTTP (which belongs at admin.serverPort)");
     close("HTTP on the client port");
+    return true;
+  }
+  if (has_task_limits(identities_, edge().options().auth) && is_four_letter_word(word) &&
+      !(is_task(identities_) && task_may_ask(word))) {
+    out_ = fmt::format("{} is not executed because it requires a client certificate.\n", word);
+    close("a four-letter word without a certificate");
     return true;
   }
   const std::optional<std::string> answer = door_.four_letter_word(word);

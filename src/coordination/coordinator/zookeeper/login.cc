@@ -1,6 +1,7 @@
 // How a client proves who it is once it has a session: by an auth request, or by a SASL login.
 #include <algorithm>
 
+#include "coordination/coordinator/messages/task_peer.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "coordination/coordinator/zookeeper/connection.h"
 #include "coordination/coordinator/zookeeper/digest_md5.h"
@@ -26,6 +27,15 @@ bool EdgeConnection::add_identities(std::vector<zkwire::Id> ids) {
     }
   }
   return true;
+}
+
+// Its token was verified when the connection was admitted.
+void EdgeConnection::log_in_as_task() {
+  const ports::Peer& peer = stream_->peer();
+  const RightsLogin login{"", std::string(task_of(peer)),
+                          std::int64_t{peer.certificate_expires_s} * 1000};
+  static_cast<void>(add_identities(ids_of_task(login.task_of)));
+  door_.rights_logins()[id_].push_back(login);
 }
 
 // The connection stays, and with it the session and its ephemeral nodes: a client that connects

@@ -7,6 +7,7 @@
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "coordination/coordinator/zookeeper/connection.h"
 #include "coordination/coordinator/zookeeper/long_reads.h"
+#include "coordination/coordinator/zookeeper/task_limits.h"
 #include "coordination/znode/quotas.h"
 #include "coordination/znode/reads.h"
 #include "platform/base/check.h"
@@ -241,6 +242,9 @@ void EdgeConnection::take_request(const zkwire::RequestHeader& header, ByteView 
     take_write(header, body);
   } else if (op == OpCode::sync) {
     take_sync(header, body);
+  } else if (reads_tree(op) && has_task_limits(identities_, edge().options().auth) &&
+             !task_may_read(op, body, edge().options().auth)) {
+    push_ready(header, last_zxid_, Code::no_auth, zkwire::EmptyReply{}, false);
   } else if (edge().options().linearizable_reads && reads_tree(op) && !reads_only()) {
     take_barred(header, body);
   } else if (work_->pending.empty() && !is_long_read(edge(), header, body)) {
@@ -308,6 +312,10 @@ void EdgeConnection::take_write(const zkwire::RequestHeader& header, ByteView bo
     push_write(header, op, znode::FailWrite{Code::marshalling_error});
   } else if (op == OpCode::close_session) {
     push_write(header, op, znode::CloseSession{});
+  } else if (exceeds_task_limits(*request)) {
+    if (phase_ == Phase::open) {
+      push_write(header, op, znode::FailWrite{Code::no_auth});
+    }
   } else if (op == OpCode::reconfig) {
     if (const Code code = edge().options().reconfig; code != Code::ok) {
       push_write(header, op, znode::FailWrite{code});
@@ -323,6 +331,19 @@ void EdgeConnection::take_write(const zkwire::RequestHeader& header, ByteView bo
     empty_impossible_names(*request);
     take_client_write(header, {op, std::move(request).value()}, body.size());
   }
+}
+
+// Also true if the connection has closed meanwhile.
+bool EdgeConnection::exceeds_task_limits(const zkwire::Request& request) {
+  const ClientAuth& auth = edge().options().auth;
+  if (!has_task_limits(identities_, auth)) {
+    return false;
+  }
+  bool may = false;
+  edge().with_state([&](const znode::State& state) {
+    may = task_may_write(request, state.tree(), {identities_, edge().switches()}, auth);
+  });
+  return !may || phase_ != Phase::open;
 }
 
 void EdgeConnection::take_client_write(const zkwire::RequestHeader& header,

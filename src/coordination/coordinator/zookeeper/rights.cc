@@ -35,7 +35,8 @@ void read_token(const znode::Tree& tree, const std::string& rights, std::string 
   }
 }
 
-// Of a task: its place and the folders above it.
+}  // namespace
+
 std::vector<zkwire::Id> ids_of_task(std::string place) {
   std::vector<zkwire::Id> ids;
   while (place.size() > 1) {
@@ -44,8 +45,6 @@ std::vector<zkwire::Id> ids_of_task(std::string place) {
   }
   return ids;
 }
-
-}  // namespace
 
 RightsLogin rights_login(const znode::Tree& tree, const std::string& rights, std::string_view token,
                          WallTime now) {

@@ -27,6 +27,9 @@ struct RightsLogin {
   friend bool operator==(const RightsLogin&, const RightsLogin&) = default;
 };
 
+// Of a task: its place and the folders above it.
+std::vector<zkwire::Id> ids_of_task(std::string place);
+
 // `rights`: where they lie, "/mesos.rights". Of an identity that is not valid: one without ids.
 RightsLogin rights_login(const znode::Tree& tree, const std::string& rights, std::string_view token,
                          WallTime now);

@@ -1,0 +1,33 @@
+// What a client may do whose only proof is a task's identity. ACLs apply on top of this.
+//
+// Open znodes were protected by the need for a certificate, so an open ACL alone lets a task read,
+// but not write.
+//
+// Purity  Functions of their arguments.
+#pragma once
+
+#include <string_view>
+
+#include "coordination/coordinator/config/client_auth.h"
+#include "coordination/znode/acl.h"
+#include "coordination/znode/reads.h"
+#include "coordination/znode/tree.h"
+
+namespace synod::coordinator {
+
+bool is_task(const znode::Identities& identities);
+// Tasks are admitted, and the client has no other proof: it is a task, or still anonymous.
+bool has_task_limits(const znode::Identities& identities, const ClientAuth& auth);
+
+// Within its namespace's znode, or within one whose ACL lets it write by name.
+bool task_may_write(const zkwire::Request& request, const znode::Tree& tree, znode::Reader task,
+                    const ClientAuth& auth);
+// Any path but those of the cluster's records, some of which every certificate may read. The
+// masters' election is not among them.
+bool task_may_read(std::string_view path, const ClientAuth& auth);
+// The same of each path in a request that reads.
+bool task_may_read(zkwire::OpCode op, ByteView body, const ClientAuth& auth);
+// Those that say nothing of other clients, their paths, or the configuration.
+bool task_may_ask(std::string_view four_letter_word);
+
+}  // namespace synod::coordinator
