@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "network/names/dns/answers.h"
 #include "network/names/dns/resolv_conf.h"
 
 namespace synod::dataplane {
@@ -64,6 +65,10 @@ void Dataplane::start_virtual_ips(const DataplanePorts& ports, names::Directory&
   virtual_ips_ =
       std::make_unique<VirtualIps>(lane_, network_, ports.listening_datagrams, directory,
                                    steering_.get(), std::move(options), gateway_.handler());
+  if (steering_ != nullptr && options_.coordinators) {
+    coordinators_ = std::make_unique<CoordinatorRelay>(lane_, network_, directory, *steering_,
+                                                       *options_.coordinators);
+  }
 }
 
 void Dataplane::start_dns(const DataplanePorts& ports, names::Directory& directory) {
@@ -111,6 +116,9 @@ void Dataplane::start_dns(const DataplanePorts& ports, names::Directory& directo
     });
   }
   dns.local_answer = [this](const ports::Address& from, const names::dns::Question& question) {
+    if (names::dns::is_cluster_name(question)) {
+      return coordinators_ != nullptr ? coordinators_->answer(question) : std::nullopt;
+    }
     return gateway_.is_container(from.host) ? group_names_->answer(from.host, question)
                                             : std::nullopt;
   };

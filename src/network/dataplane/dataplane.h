@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "network/dataplane/coordinator_relay.h"
 #include "network/dataplane/firewall_probe.h"
 #include "network/dataplane/gateway.h"
 #include "network/dataplane/group_names.h"
@@ -38,6 +39,7 @@ struct DataplaneOptions {
   GatewayOptions gateway;
   std::optional<VirtualIpOptions> virtual_ips;  // nullopt: names resolve to machines
   std::optional<SteeringOptions> steering;      // nullopt: virtual IPs are loopback addresses
+  std::optional<CoordinatorRelayOptions> coordinators;  // needs `steering`
   std::optional<names::core::IpRange> overlay;
   std::string overlay_subnet;  // empty: it follows from `address`
 
@@ -67,7 +69,9 @@ class Dataplane {
   std::vector<names::PortFailure> failures(std::size_t count_max) const;
   // "": containers reach the app where its instances are.
   std::string address_for_containers(const names::core::Row& row) const;
-  std::size_t connections() const { return gateway_.connections(); }
+  std::size_t connections() const {
+    return gateway_.connections() + (coordinators_ != nullptr ? coordinators_->connections() : 0);
+  }
 
   // A successor has the listeners and the kernel's rules. Open connections are still carried.
   void retire(const Successor& successor);
@@ -86,6 +90,7 @@ class Dataplane {
   names::DnsForwarder forwarder_;
   std::unique_ptr<Steering> steering_;
   std::unique_ptr<VirtualIps> virtual_ips_;
+  std::unique_ptr<CoordinatorRelay> coordinators_;
   std::unique_ptr<Overlay> overlay_;
   std::unique_ptr<OverlayProbe> overlay_probe_;
   std::unique_ptr<FirewallProbe> firewall_probe_;

@@ -184,8 +184,7 @@ bool DnsServer::is_pending(const dns::Question& question) const {
 
 bool DnsServer::is_ready(Asked* asked, bool* is_known) const {
   const dns::Question& question = asked->question;
-  if (options_.local_answer && !asked->message.empty() && question.fault == dns::Code::ok &&
-      !dns::is_cluster_name(question)) {
+  if (options_.local_answer && !asked->message.empty() && question.fault == dns::Code::ok) {
     asked->local = options_.local_answer(asked->from, question);
   }
   *is_known = asked->local ? asked->local->code != dns::Code::failed : can_answer(question);

@@ -4,6 +4,7 @@
 
 #include "orchestration/containerizer/forward_probe.sh.h"
 #include "orchestration/containerizer/host_firewall.sh.h"
+#include "orchestration/containerizer/interface_name.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "platform/ports/address.h"
 
@@ -51,15 +52,6 @@ std::string locked(const std::string& script) {
 }
 
 constexpr char pinned_networks[] = "/var/run/netns/";  // ip-netns(8)
-
-// Names of interfaces have 15 characters.
-std::string interface_of(const std::string& container_id) {
-  std::string digits;
-  for (const char c : container_id) {
-    digits += c == '-' || digits.size() == 10 ? "" : std::string(1, c);
-  }
-  return "synod" + digits;
-}
 
 std::string record_of_group(const std::string& container_id) {
   return quoted(group_networks_directory + ("/" + container_id));

@@ -185,6 +185,8 @@ Result<DataplaneSettings> settings_of(machine::Machine& machine, const NamesFlag
   settings.xds_port = static_cast<std::uint16_t>(flags.xds_port);
   settings.follows_used_alone = flags.follows == "used";
   settings.threads = flags.threads;
+  settings.identities =
+      options.secrets_directory.empty() ? "" : options.secrets_directory + "/identities";
   const auto total = agent::total_resources(options, machine.host());
   const resources::Ranges task_ports = total.ok() ? total->ranges("ports") : resources::Ranges();
   for (const resources::Range& range : task_ports.intervals()) {

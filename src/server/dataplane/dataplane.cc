@@ -21,6 +21,7 @@
 #include "platform/machine/datagrams.h"
 #include "platform/machine/handover.h"
 #include "platform/machine/machine.h"
+#include "platform/ports/submit.h"
 #include "server/config/commands.h"
 #include "server/config/coordinators_file.h"
 #include "server/config/flags.h"
@@ -28,6 +29,7 @@
 #include "server/dataplane/abandonment.h"
 #include "server/dataplane/dataplane_files.h"
 #include "server/dataplane/reserved_ports.h"
+#include "server/dataplane/task_finder.h"
 #include "server/dataplane/task_resolver.h"
 #include "server/session/session.h"
 #include "server/session/stale_mark.h"
@@ -107,6 +109,7 @@ class DataplaneProcess {
   void await_table(Instant until);
   Status serve();
   dataplane::DataplaneOptions options();
+  dataplane::CoordinatorRelayOptions relay_options();
   void serve_xds();
   void retire();
   void tick();
@@ -124,6 +127,7 @@ class DataplaneProcess {
   const std::unique_ptr<ports::DatagramNetwork> datagrams_ = machine::make_datagram_network();
   machine::Handover handover_;
   ports::Tls tls_;
+  zkclient::ConnectString coordinators_;
   std::vector<ports::HostPort> schedulers_;
   std::unique_ptr<names::Node> node_;
   std::vector<std::unique_ptr<dataplane::Worker>> workers_;
@@ -186,6 +190,7 @@ Status DataplaneProcess::follow_table() {
                                         with_kept_coordinators(settings_.master, {work_dir_})));
   SYNOD_TRY_ASSIGN(tls_, member_tls(settings_.tls, own_environment()));
   options.connect.roster = keep_coordinators(lane_, "", options.connect);
+  coordinators_ = options.connect;
   options.session_timeout = settings_.session_timeout;
   options.tls = tls_;
   options.file = work_dir_ + "/names";
@@ -321,6 +326,28 @@ dataplane::DataplaneOptions DataplaneProcess::options() {
             static_cast<unsigned char>(hash[1]),
         [this](const ports::Address& at) { return handover_.is_inherited(at); }};
   }
+  if (coordinators_.tls.enabled() && !settings_.identities.empty()) {
+    options.coordinators = relay_options();
+  }
+  return options;
+}
+
+dataplane::CoordinatorRelayOptions DataplaneProcess::relay_options() {
+  dataplane::CoordinatorRelayOptions options;
+  options.find_task = [this](const ports::Address& from, const ports::Address& to, auto found) {
+    ports::submit(
+        lane_, *callers_lane_,
+        [identities = settings_.identities, from, to] { return task_behind(identities, from, to); },
+        std::move(found));
+  };
+  options.coordinators = [this] { return zkclient::member_servers(coordinators_); };
+  options.tls_towards = [this](const ports::HostPort& server) {
+    ports::Tls tls = zkclient::tls_towards(coordinators_, server);
+    tls.certificate_path.clear();
+    tls.key_path.clear();
+    return tls;
+  };
+  options.connections_max = std::min<std::size_t>(descriptors_ / 32, 8192);
   return options;
 }
 

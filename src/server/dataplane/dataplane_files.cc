@@ -47,6 +47,7 @@ std::string to_text(const DataplaneSettings& settings) {
       {"task_ports", task_ports},
       {"virtual_ips", range_json(settings.virtual_ips)},
       {"resolver", settings.resolver},
+      {"identities", settings.identities},
       {"container_network", range_json(settings.container_network)},
       {"container_resolver", settings.container_resolver},
       {"overlay", range_json(settings.overlay)},
@@ -81,6 +82,7 @@ Result<DataplaneSettings> dataplane_settings_from(const std::string& text) {
   }
   settings.virtual_ips = names::core::parse_ip_range(string("virtual_ips"));
   settings.resolver = string("resolver");
+  settings.identities = string("identities");
   settings.container_network = names::core::parse_ip_range(string("container_network"));
   settings.container_resolver = string("container_resolver");
   settings.overlay = names::core::parse_ip_range(string("overlay"));

@@ -42,6 +42,7 @@ struct DataplaneSettings {
   // Only for an agent that runs as root.
   std::optional<names::core::IpRange> virtual_ips;
   std::string resolver;
+  std::string identities;  // the directory of its tasks' identities
   // Only if it runs containers.
   std::optional<names::core::IpRange> container_network;
   std::string container_resolver;

@@ -398,6 +398,7 @@ void Launcher::started(const core::ContainerId& id, Result<std::unique_ptr<ports
   Container& container = *it->second;
   container.child = std::move(*child);
   container.process = container.child->id();
+  identities_.record_executor(to_string(id), *container.process, container.group_id());
   watch_process(container);
   report_(core::Spawned{
       id, core::ProcessRef{container.process->pid, container.process->start_time, boot_id_}});

@@ -88,6 +88,23 @@ bool TaskIdentities::cancel(const std::string& container) {
 
 // ---- files
 
+void TaskIdentities::record_executor(const std::string& container, ports::ProcessId process,
+                                     const std::string& group) {
+  if (!held_.contains(container)) {
+    return;
+  }
+  const Value record =
+      Value::object({{"pid", process.pid}, {"start_time", process.start_time}, {"group", group}});
+  ports_.journal_lane.post([&disk = ports_.disk, &log = ports_.lane.log(),
+                            path = directory_of(container) + "/executor",
+                            text = json::to_string(record)] {
+    const std::string agent_user;
+    if (const Status written = disk.write_private(path, &agent_user, text); !written.ok()) {
+      log.warning("agent", "{}", written.error().message);
+    }
+  });
+}
+
 void TaskIdentities::write_files(const std::string& container, std::vector<File> files) {
   const Held& held = held_.at(container);
   write(container, held.owner, Value::object({{"made", held.made_ms}}), std::move(files));

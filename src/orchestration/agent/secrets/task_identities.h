@@ -36,6 +36,9 @@ class TaskIdentities final : public TaskCredentials {
 
   // The plan says where the task finds it. `done` on this turn or a later one: it may start.
   void provide(const std::string& container, containerizer::Plan* plan, std::function<void()> done);
+  // Before the task's command starts: the data plane recognizes its processes by this record.
+  void record_executor(const std::string& container, ports::ProcessId process,
+                       const std::string& group);
   // False if no start waits for it.
   bool cancel(const std::string& container);
   // Also when another master leads, which may have what is missing.

@@ -1,0 +1,238 @@
+#include "network/dataplane/coordinator_relay.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "network/names/dns/answers.h"
+#include "platform/ports/entropy.h"
+#include "platform/ports/sockets/tcp_controls.h"
+
+namespace synod::dataplane {
+namespace {
+
+constexpr char relay_name[] = "local.coordinators.synod";
+constexpr char relay_rules[] = " coordinators";  // no app has such a name
+constexpr std::pair<std::uint16_t, const char*> relayed_protocols[] = {{2181, "zookeeper"},
+                                                                       {2379, "etcd"}};
+constexpr std::ptrdiff_t relayed_per_task_max = 128;
+constexpr std::size_t relay_high_water_bytes = 256 << 10;
+// A coordinator whose machine is off must not use up the client's own timeout.
+constexpr Duration next_coordinator_after = Duration::millis(300);
+constexpr Duration coordinator_dial_timeout = Duration::seconds(10);
+constexpr Duration relay_warning_interval = Duration::seconds(60);
+
+}  // namespace
+
+class CoordinatorRelay::Connection {
+ public:
+  Connection(CoordinatorRelay& relay, std::uint64_t number, std::unique_ptr<ports::Stream> caller)
+      : relay_(relay), number_(number) {
+    task_.stream = std::move(caller);
+  }
+
+  const std::string& container() const { return container_; }
+
+  void begin(std::string container, std::string greeting) {
+    container_ = std::move(container);
+    greeting_ = std::move(greeting);
+    untried_ = relay_.options_.coordinators();
+    try_next();
+  }
+
+ private:
+  struct Side final : ports::StreamHandler {
+    explicit Side(Connection& connection) : owner(connection) {}
+    Side& other() { return this == &owner.task_ ? owner.coordinator_ : owner.task_; }
+
+    void on_bytes(ByteView bytes) override {
+      has_spoken = true;
+      if (!other().is_closed) {
+        other().stream->write(Bytes(bytes));
+        if (other().stream->buffered() > relay_high_water_bytes) {
+          stream->pause_reading();
+        }
+      }
+    }
+    void on_drained() override {
+      if (!other().is_closed) {
+        other().stream->resume_reading();
+      }
+    }
+    // Clients of four-letter words close their half before they read.
+    void on_eof() override {
+      this == &owner.task_ && !other().is_closed ? other().stream->shutdown_write()
+                                                 : stream->close();
+    }
+    void on_closed(const Error& reason) override {
+      is_closed = true;
+      if (this == &owner.coordinator_ && !has_spoken && reason.code == ErrorCode::io) {
+        owner.relay_.warn(reason.message + "; is `workload` among its enforce.auth.schemes?");
+      }
+      other().is_closed ? owner.end() : other().stream->close();
+    }
+
+    Connection& owner;
+    std::unique_ptr<ports::Stream> stream;
+    bool has_spoken = false;
+    bool is_closed = false;
+  };
+
+  void try_next() {
+    if (untried_.empty()) {
+      return attempts_ == 0 ? end() : void();
+    }
+    std::swap(untried_[relay_.lane_.entropy().next() % untried_.size()], untried_.back());
+    const ports::HostPort server = untried_.back();
+    untried_.pop_back();
+    ++attempts_;
+    relay_.network_.resolve(
+        relay_.lane_, server,
+        dialing_.wrap([this, server](const Result<std::vector<ports::Address>>& found) {
+          found.ok() ? dial(found->front(), server) : failed(found.error());
+        }));
+    relay_.lane_.after(next_coordinator_after, dialing_.wrap([this] { try_next(); }));
+  }
+
+  void dial(const ports::Address& address, const ports::HostPort& server) {
+    dials_.push_back(relay_.network_.dial(
+        relay_.lane_, address, {coordinator_dial_timeout, relay_.options_.tls_towards(server)},
+        dialing_.wrap([this](Result<std::unique_ptr<ports::Stream>> stream) {
+          stream.ok() ? connected(std::move(*stream)) : failed(stream.error());
+        })));
+  }
+
+  void failed(const Error& error) {
+    if (--attempts_ == 0 && untried_.empty()) {
+      relay_.warn(error.message);
+    }
+    try_next();
+  }
+
+  void connected(std::unique_ptr<ports::Stream> stream) {
+    dialing_.reset();
+    relay_.lane_.after(Duration(), dialing_.wrap([this] { dials_.clear(); }));
+    coordinator_.stream = std::move(stream);
+    coordinator_.stream->attach(relay_.lane_, coordinator_);
+    coordinator_.stream->write(std::exchange(greeting_, ""));
+    // We answer the task's own probes, so we must notice a lost machine, and a lost container.
+    ports::keep_alive(*coordinator_.stream, Duration::seconds(5), Duration::seconds(1));
+    task_.stream->attach(relay_.lane_, task_);
+    ports::keep_alive(*task_.stream);
+  }
+
+  void end() {
+    dialing_.reset();
+    relay_.lane_.after(Duration(), relay_.scope_.wrap([&relay = relay_, number = number_] {
+      relay.connections_.erase(number);
+    }));
+  }
+
+  CoordinatorRelay& relay_;
+  const std::uint64_t number_;
+  std::string container_;
+  std::string greeting_;
+  std::vector<ports::HostPort> untried_;
+  std::vector<std::unique_ptr<ports::Dial>> dials_;
+  std::size_t attempts_ = 0;  // under way
+  Side task_{*this};
+  Side coordinator_{*this};
+  ports::Scope dialing_;
+};
+
+// No app has the range's last address.
+CoordinatorRelay::CoordinatorRelay(ports::Lane& lane, ports::Network& network,
+                                   names::Directory& directory, Steering& steering,
+                                   CoordinatorRelayOptions options)
+    : lane_(lane),
+      network_(network),
+      directory_(directory),
+      steering_(steering),
+      options_(std::move(options)),
+      address_(steering.range().at(steering.range().size() - 1)) {
+  directory_.add(*this);
+  listen();
+}
+
+CoordinatorRelay::~CoordinatorRelay() { directory_.remove(*this); }
+
+// Before the table is known, our rules would replace a predecessor's for all apps.
+void CoordinatorRelay::listen() {
+  if (!listeners_.empty() || !directory_.is_known() || !steering_.is_available()) {
+    return;
+  }
+  Translations translations;
+  for (const auto& relayed : relayed_protocols) {
+    const ports::Address at{address_, steering_.slot(listeners_.size())};
+    auto listener =
+        at.port == 0
+            ? Error{ErrorCode::io, "no port is free"}
+            : network_.listen(lane_, at, {}, [this, relayed](std::unique_ptr<ports::Stream> one) {
+                accept(std::move(one), relayed.first, relayed.second);
+              });
+    if (!listener.ok()) {
+      warn(listener.error().message);
+      listeners_.clear();
+      lane_.after(Duration::seconds(5), scope_.wrap([this] { listen(); }));
+      return;
+    }
+    listeners_.push_back(std::move(*listener));
+    translations[{{address_, relayed.first}, Protocol::tcp}] = at;
+  }
+  steering_.set(relay_rules, translations);
+}
+
+std::optional<names::dns::Answer> CoordinatorRelay::answer(
+    const names::dns::Question& question) const {
+  if (question.name != relay_name || !steering_.is_available()) {
+    return std::nullopt;
+  }
+  names::dns::Answer told{.zone = names::dns::zone};
+  if (listeners_.empty() || steering_.is_pending(relay_rules)) {
+    told.code = names::dns::Code::failed;
+  } else if (question.type == names::dns::Type::a) {
+    told.records.push_back({question.name, names::dns::Type::a, address_});
+  }
+  return told;
+}
+
+void CoordinatorRelay::accept(std::unique_ptr<ports::Stream> stream, std::uint16_t port,
+                              const char* protocol) {
+  if (connections_.size() >= options_.connections_max) {
+    return warn("too many connections");
+  }
+  const ports::Address from = stream->peer().address;
+  const std::uint64_t number = ++last_number_;
+  connections_[number] = std::make_unique<Connection>(*this, number, std::move(stream));
+  options_.find_task(
+      from, {address_, port},
+      scope_.wrap([this, number, protocol](const CoordinatorRelayOptions::Task& task) {
+        carry(number, task, protocol);
+      }));
+}
+
+void CoordinatorRelay::carry(std::uint64_t number, const CoordinatorRelayOptions::Task& task,
+                             const char* protocol) {
+  const auto is_of_task = [&task](const auto& one) {
+    return one.second->container() == task.container;
+  };
+  if (task.token.empty()) {
+    warn("the caller is not a task with an identity");
+  } else if (std::ranges::count_if(connections_, is_of_task) >= relayed_per_task_max) {
+    warn("too many connections of the container " + task.container);
+  } else {
+    return connections_.at(number)->begin(task.container,
+                                          fmt::format("task {} {}\n", protocol, task.token));
+  }
+  connections_.erase(number);
+}
+
+void CoordinatorRelay::warn(const std::string& text) {
+  if (!warned_at_ || lane_.now() - *warned_at_ >= relay_warning_interval) {
+    warned_at_ = lane_.now();
+    lane_.log().warning("dataplane", "{}: {}", relay_name, text);
+  }
+}
+
+}  // namespace synod::dataplane
