@@ -6,6 +6,7 @@
 #include "orchestration/containerizer/compose_service.h"
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/images/health_check.h"
+#include "orchestration/containerizer/images/passwd_entry.h"
 #include "orchestration/containerizer/network.h"
 #include "orchestration/containerizer/plan.h"
 #include "orchestration/containerizer/preparation.h"
@@ -258,6 +259,31 @@ Status choose_user(const Options& options, const Request& request, const HostFil
   return {};
 }
 
+// For its namespace's user, whom the image does not know. Java does not start without one.
+void add_passwd_entry(const ImageFiles& image, const Surroundings& around, Plan& plan) {
+  Container& container = *plan.container;
+  const auto is_its_own = [](const Mount& one) {
+    return one.target == "/etc/passwd" || one.target == "/etc";
+  };
+  if (!around.user || container.volumes_owner.empty() ||
+      std::ranges::any_of(container.mounts, is_its_own)) {
+    return;
+  }
+  const User& user = *around.user;
+  if (const auto known = find_user(std::to_string(user.uid), image.passwd, "");
+      known.ok() && !known->home.empty()) {
+    return;
+  }
+  Mount mount;
+  mount.source = around.bundle + private_directory + "/passwd";
+  mount.target = "/etc/passwd";
+  mount.read_only = true;
+  mount.file = Mount::File{"0:0", "0644"};
+  plan.directories.push_back(around.bundle + private_directory);
+  plan.files.push_back({mount.source, with_passwd_entry(image.passwd, user.uid, user.gid, "/")});
+  container.mounts.push_back(std::move(mount));
+}
+
 // A line of its preparation.
 std::string fallback_warning(const HostFiles& host, const Plan& plan) {
   const std::string warning =
@@ -391,6 +417,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
       is_command ? mesos::volume_labels_of(request.tasks.front()) : mesos::VolumeLabels();
   SYNOD_TRY(add_setup(options, request, image, volumes, directory, plan));
   hide_cluster_directory(options.work_dir, &container);
+  add_passwd_entry(image, around, plan);
   add_docker_socket(request, volumes, directory, plan);
   SYNOD_TRY_ASSIGN(Bundle bundle, make_bundle(container, command, image, around));
   add_service_files(options, image, bundle, volumes, directory, plan);

@@ -23,6 +23,7 @@
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/dataplane/docker_socket.h"
+#include "server/dataplane/task_account.h"
 #include "server/dataplane/task_resolver.h"
 #include "server/main/agent_work_dir.h"
 #include "server/main/seccomp_filter.h"
@@ -149,6 +150,10 @@ int executor_main(const std::vector<std::string>& arguments) {
   if (const Status filtered = filter_system_calls(*options); !filtered.ok()) {
     options->cannot_start = filtered.error().message;
   }
+  if (!resolv_conf.empty()) {
+    add_task_account(options->command_user, options->sandbox,
+                     resolv_conf.substr(0, resolv_conf.rfind('/')));
+  }
   const bool is_in_group_network = !options->network_file.empty() && options->image.bundle.empty();
   keep_task_resolv_conf(is_in_group_network ? options->network_directory + "/resolv.conf"
                                             : resolv_conf);
@@ -215,7 +220,11 @@ int shim_main(const std::vector<std::string>& arguments) {
     std::fprintf(stderr, "synod shim: expected --state_directory=DIR -- COMMAND\n");
     return exit_usage;
   }
-  machine::distrust_below(options.state_directory.substr(0, options.state_directory.rfind('/')));
+  const std::string sandbox = options.state_directory.substr(0, options.state_directory.rfind('/'));
+  if (!resolv_conf.empty()) {
+    add_task_account(options.user, sandbox, resolv_conf.substr(0, resolv_conf.rfind('/')));
+  }
+  machine::distrust_below(sandbox);
   options.output = executor::take_output_options(&options.environment);
   machine::Machine machine({});
   int code = exit_success;
