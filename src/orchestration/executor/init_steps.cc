@@ -30,6 +30,9 @@ void InitSteps::run_next() {
   }
   child_ = std::move(*child);
   output_.take(*child_);
+  if (step.started) {
+    step.started();
+  }
   timeout_timer_ = lane_.after(step.timeout, scope_.wrap([this] {
     timed_out_ = true;
     signal_(child_->id(), ports::signal_kill);

@@ -23,6 +23,7 @@ class InitSteps {
     std::string label;  // begins a sentence: "Init step migrate"
     ports::ProcessSpec process;
     Duration timeout;
+    std::function<void()> started = {};
   };
   // Signals the step whose process this is, with all that it started.
   using Signal = std::function<void(ports::ProcessId process, int number)>;

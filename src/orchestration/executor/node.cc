@@ -177,7 +177,7 @@ void Node::launch(const v1::TaskInfo& task) {
   initialize([this] { run_command(); });
 }
 
-std::vector<InitSteps::Step> Node::init_steps() const {
+std::vector<InitSteps::Step> Node::init_steps() {
   std::vector<InitSteps::Step> steps;
   const auto process_of = [this](const std::vector<std::string>& argv) {
     ports::ProcessSpec spec;
@@ -196,7 +196,9 @@ std::vector<InitSteps::Step> Node::init_steps() const {
         {"Writing its files", process_of({"/bin/sh", "-c", options_.files_script}), files_timeout});
   }
   for (const mesos::InitStep& step : setup_.init_steps) {
-    steps.push_back({"Init step " + step.name, process_of(step.argv), step.timeout});
+    steps.push_back(
+        {"Init step " + step.name, process_of(step.argv), step.timeout,
+         [this, name = step.name] { send(v1::TASK_STARTING, "running its init step " + name); }});
   }
   return steps;
 }

@@ -92,7 +92,7 @@ class Node {
   void launch_in_image();
   void run_command();
   void initialize(std::function<void()> then);
-  std::vector<InitSteps::Step> init_steps() const;
+  std::vector<InitSteps::Step> init_steps();
   void signal_step(ports::ProcessId process, int number);
   void renew_lease(const std::string& message);
   void watch_lease();

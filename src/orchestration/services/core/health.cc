@@ -29,7 +29,9 @@ void count_unready(const Core::Entry& entry, const Instance& instance, Census* c
     case Phase::waiting: keep_first(&census->waiting, instance); break;
     case Phase::storing:
     case Phase::launching:
-      keep_first(app.container.empty() && app.fetch.empty() ? &census->starting : &census->pulling,
+      keep_first(app.container.empty() && app.fetch.empty() && instance.probe.empty()
+                     ? &census->starting
+                     : &census->pulling,
                  instance);
       break;
     case Phase::running:
@@ -63,6 +65,11 @@ std::optional<Cause> unready_cause(const Core::Entry& entry, const Census& censu
   }
   if (census.waiting != nullptr) {
     return placement_cause(entry, *census.waiting);
+  }
+  if (census.pulling != nullptr && !census.pulling->probe.empty()) {
+    return Cause{reasons::starting, instance_name(entry, *census.pulling) + " is " +
+                                        census.pulling->probe + " on " +
+                                        census.pulling->agent_name};
   }
   if (census.pulling != nullptr) {
     return Cause{reasons::pulling_image, instance_name(entry, *census.pulling) +

@@ -497,6 +497,7 @@ void Core::on(const Update& event, Effects& effects) {
     std::tie(entry, instance) = find_task(event.task_id);  // if it was taken back
   } else if (event.state == TaskState::running && instance->phase == Phase::launching) {
     instance->losses = 0;
+    instance->probe.clear();
     // Whoever answers for one of the leader before does not say since when it runs.
     instance->started_ms = ran_before ? instance->staged_ms : event.at_ms;
     set_phase(*entry, *instance, Phase::running, event.now);
@@ -506,6 +507,10 @@ void Core::on(const Update& event, Effects& effects) {
   } else if (instance->phase == Phase::launching) {
     instance->until = event.now + ask_again_after;
     watch(*entry, *instance);
+    if (event.state == TaskState::starting && !event.uuid.empty() && !event.message.empty()) {
+      instance->probe = event.message;  // its executor names the init step
+      unsettled_.insert({entry->app.name, instance->index});
+    }
   }
   if (instance != nullptr && !event.address.empty() && instance->address != event.address &&
       ran(*entry, *instance).bridged) {

@@ -161,6 +161,9 @@ class StatusRig {
     Update update{now, id, "A1", TaskState::running, uuid, "", "", wall()};
     if (command == "pull") {
       update.state = TaskState::staging;
+    } else if (command == "init") {
+      update.state = TaskState::starting;
+      update.message = uuid.empty() ? "Reconciliation" : "running its init step format";
     } else if (command == "503") {
       update.probe = "GET /health returned 503";
     } else {
@@ -323,6 +326,16 @@ TEST_F(AppStatusTest, a_pause_an_image_pull_and_a_dependency_stop_the_deadline) 
   pass(60);
   EXPECT_EQ(outcome(both, "db") + ", " + state("db"), "running, Progressing PullingImage");
   EXPECT_EQ(outcome(both) + ", " + state(), "running, Progressing WaitingForDependency");
+}
+
+TEST_F(AppStatusTest, an_init_step_is_not_called_a_pull) {
+  App formatting = app("init");
+  formatting.container = "image";
+  deploy(formatting);
+  pass(60);
+  EXPECT_EQ(state(), "Progressing Starting");
+  EXPECT_NE(health().cause.message.find("web.1 is running its init step format on a1"),
+            std::string::npos);
 }
 
 TEST_F(AppStatusTest, each_new_instance_restarts_the_deadline) {

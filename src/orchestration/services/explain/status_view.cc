@@ -206,7 +206,8 @@ void add_instance_status(const core::Core::Entry& entry, const core::Instance& i
                                                                              : "starting";
   row->set("ready", ready)
       .set("health_state", state)
-      .set("probe", has_no_check ? std::string() : instance.probe)
+      .set("probe",
+           has_no_check || instance.phase != core::Phase::running ? std::string() : instance.probe)
       .set("crash_loop", core::recent_crashes(entry, instance) >= core::crash_loop_min);
 }
 

@@ -235,7 +235,10 @@ Why why_waiting(const Entry& entry, const core::Instance& instance, const Surrou
 
 Why why_launching(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
   constexpr Duration usual_start = Duration::seconds(15);
-  Why why{"starting", false, "it is starting on " + instance.agent_name, ""};
+  Why why{"starting", false,
+          "it is " + (instance.probe.empty() ? "starting" : instance.probe) + " on " +
+              instance.agent_name,
+          ""};
   if (instance.phase == Phase::launching && around.now - instance.since > usual_start) {
     const Duration patience = core::Core::patience_with(core::Core::ran(entry, instance), instance);
     why.next = "is killed and retried unless it starts";
