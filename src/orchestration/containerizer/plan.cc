@@ -128,6 +128,10 @@ Result<std::string, Refusal> user_for(const Options& options, const Request& req
                    true};
   }
   if (auto why = why_beyond(*walls, named, container, options.hardening)) {
+    if (command.user().empty() && !why_beyond(*walls, "", container, options.hardening)) {
+      why = "the framework names the user " + named + ": name none, or " + walls->user +
+            " (for Spark, in SPARK_USER). Otherwise " + *why;
+    }
     return Refusal{false, *std::move(why), true};
   }
   if (options.hardening && options.is_root && !options.switch_user && !walls->root) {

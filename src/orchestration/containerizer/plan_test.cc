@@ -8,6 +8,7 @@
 #include "orchestration/containerizer/network.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/v1.h"
+#include "platform/access/limits.h"
 
 namespace synod::containerizer {
 namespace {
@@ -477,6 +478,23 @@ TEST(Cgroups, what_was_found_is_told_in_words) {
   EXPECT_EQ(in_words({CgroupVersion::v1, "/cg", "mesos", true, true, true}, both), "cgroups v1");
   EXPECT_EQ(in_words({CgroupVersion::v2, "/cg", "mesos", true, false, false}, both),
             "cgroups v2 without the controller of memory");
+}
+
+TEST(Plan, a_refusal_blames_the_user_of_the_framework_before_it_advises_root) {
+  const World world;
+  access::Walls walls;
+  walls.place = "/shop";
+  walls.user = "70000";
+  const auto made = plan(world.options, Request{{"a1", "f1", "t1", "c1"},
+                                                RunKind::command,
+                                                world.framework,
+                                                world.executor,
+                                                world.tasks,
+                                                access::to_text(walls)});
+  ASSERT_FALSE(made.ok());
+  EXPECT_TRUE(
+      made.error().message.starts_with("the framework names the user root: name none, or 70000"))
+      << made.error().message;
 }
 
 TEST(Plan, durations_read_as_mesos_writes_them) {

@@ -63,6 +63,18 @@ Result<SchedulerSettings> settings_of(Java& java, jobject object) {
   SYNOD_TRY_ASSIGN(settings.tls, ports::member_tls("", process_environment()));
   SYNOD_TRY_ASSIGN(settings.master,
                    parse_master(java.text(java.field(object, "master", "Ljava/lang/String;"))));
+  if (const auto* named = std::get_if<ports::HostPort>(&settings.master);
+      named != nullptr && !settings.tls.enabled()) {
+    settings.cluster = own_cluster(*named, process_environment());
+  }
+  if (settings.cluster) {
+    settings.tls = settings.cluster->tls;
+    // Spark names whoever submits. That is no choice, and the namespace has a user of its own.
+    if (field_of(settings.framework, 1).body == process_user()) {
+      settings.framework = mesos::without_fields(settings.framework, {1});
+      append_field(settings.framework, 1, "");
+    }
+  }
   return settings;
 }
 

@@ -79,6 +79,17 @@ std::vector<Bytes> launched_by(ByteView accept) {
   return tasks;
 }
 
+mesosclient::Authorize authorize_by(const SchedulerSettings& settings) {
+  if (!settings.cluster || !settings.authorization.empty()) {
+    return mesosclient::authorized_by(settings.authorization);
+  }
+  return [token_now = settings.cluster->token](http::Headers& headers) {
+    if (const std::string token = token_now(); !token.empty()) {
+      headers.set("Authorization", "Bearer " + token);
+    }
+  };
+}
+
 }  // namespace
 
 SchedulerSession::SchedulerSession(ports::Lane& lane, ports::Network& network,
@@ -90,9 +101,7 @@ SchedulerSession::SchedulerSession(ports::Lane& lane, ports::Network& network,
       framework_id_(field_of(settings_.framework, 3).body),
       network_(network),
       subscription_(
-          lane, network,
-          {"/api/v1/scheduler", mesosclient::authorized_by(settings_.authorization), settings_.tls,
-           silence_max},
+          lane, network, {"/api/v1/scheduler", authorize_by(settings_), settings_.tls, silence_max},
           [this](ByteView event) { on_event(event); },
           [this](const Ending& ending) { on_ended(ending); }),
       backoff_(pause_first, pause_max) {
@@ -107,6 +116,9 @@ SchedulerSession::~SchedulerSession() {
 }
 
 void SchedulerSession::start() {
+  if (settings_.cluster) {
+    return retry();
+  }
   watch_ =
       std::make_unique<LeaderWatch>(lane_, network_, settings_.master,
                                     [this](const ports::HostPort& leader) { set_leader(leader); });
@@ -185,11 +197,24 @@ void SchedulerSession::retry() {
   was_redirected_ = false;
   lane_.cancel(retry_timer_);
   retry_timer_ = lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] {
+    if (settings_.cluster) {
+      return try_next_master();
+    }
     watch_->refresh();
     if (leader_) {
       subscribe(*leader_);
     }
   }));
+}
+
+// One that does not lead names the leader.
+void SchedulerSession::try_next_master() {
+  const std::vector<ports::HostPort> masters = settings_.cluster->masters();
+  if (masters.empty()) {
+    return retry();
+  }
+  leader_ = masters[masters_tried_++ % masters.size()];
+  subscribe(*leader_);
 }
 
 // --- events
@@ -255,6 +280,10 @@ void SchedulerSession::ask_about_tasks(std::optional<ByteView> agent) {
 void SchedulerSession::on_update(const Bytes& status) {
   if (!tasks_.take_update(status)) {
     return;
+  }
+  if (field_of(status, 2).value == task_error) {  // Spark and others do not show why
+    lane_.log().warning("driver", "task {} was rejected: {}", body_of(status, 1, 1),
+                        field_of(status, 4).body);
   }
   const bool was_taken = driver_.hear("statusUpdate", {Message{"TaskStatus", status}});
   const ByteView uuid = field_of(status, 11).body;

@@ -18,6 +18,7 @@
 #include "orchestration/jvm/driver.h"
 #include "orchestration/jvm/leader.h"
 #include "orchestration/jvm/live_tasks.h"
+#include "orchestration/jvm/own_cluster.h"
 #include "orchestration/mesosclient/subscription.h"
 #include "platform/base/backoff.h"
 
@@ -30,6 +31,8 @@ struct SchedulerSettings {
   bool acknowledges = true;   // by itself, after statusUpdate()
   std::string authorization;  // the HTTP field; empty: none
   ports::Tls tls;
+  std::optional<OwnCluster>
+      cluster;  // its masters stand in for `master`, its token for no `authorization`
 };
 
 // Calls of the v1 API by their numbers.
@@ -78,6 +81,7 @@ class SchedulerSession final : public Session {
   void on_failure(ByteView failure);
   void on_ended(const mesosclient::Ending& ending);
   void retry();
+  void try_next_master();
   void post(SchedulerCall type, Bytes body);
   void on_accept_posted(ByteView accept, mesosclient::Outcome outcome, const std::string& why);
   // Tells of each task that an ACCEPT wanted to launch.
@@ -104,6 +108,7 @@ class SchedulerSession final : public Session {
   std::optional<ports::HostPort> leader_;
   std::optional<ports::HostPort> former_;  // who led before
   bool was_redirected_ = false;
+  std::size_t masters_tried_ = 0;  // of settings_.cluster
   Backoff backoff_;
   ports::TimerId retry_timer_;
   std::vector<std::function<void()>> ended_;  // whom to tell of the end
