@@ -101,6 +101,17 @@ bool others_serve(const Core::Entry& entry, const Instance& instance) {
          });
 }
 
+// Until it runs, `probe` holds the init step that its executor has named. True if that has changed.
+bool hear_init_step(Instance& instance, const Update& event) {
+  const bool names_step =
+      event.state == TaskState::starting && !event.uuid.empty() && !event.message.empty();
+  if (instance.phase != Phase::launching || (!names_step && event.state != TaskState::running)) {
+    return false;
+  }
+  const std::string step = names_step ? event.message : "";
+  return std::exchange(instance.probe, step) != step;
+}
+
 }  // namespace
 
 void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now) {
@@ -492,12 +503,14 @@ void Core::on(const Update& event, Effects& effects) {
     // A single run that was late has been, after all.
     instance->ends_for_good |= instance->is_late && runs_once(entry->app);
   }
+  if (instance != nullptr && hear_init_step(*instance, event)) {
+    unsettled_.insert({entry->app.name, instance->index});
+  }
   if (instance == nullptr) {
     found_stray(event, effects);
     std::tie(entry, instance) = find_task(event.task_id);  // if it was taken back
   } else if (event.state == TaskState::running && instance->phase == Phase::launching) {
     instance->losses = 0;
-    instance->probe.clear();
     // Whoever answers for one of the leader before does not say since when it runs.
     instance->started_ms = ran_before ? instance->staged_ms : event.at_ms;
     set_phase(*entry, *instance, Phase::running, event.now);
@@ -507,10 +520,6 @@ void Core::on(const Update& event, Effects& effects) {
   } else if (instance->phase == Phase::launching) {
     instance->until = event.now + ask_again_after;
     watch(*entry, *instance);
-    if (event.state == TaskState::starting && !event.uuid.empty() && !event.message.empty()) {
-      instance->probe = event.message;  // its executor names the init step
-      unsettled_.insert({entry->app.name, instance->index});
-    }
   }
   if (instance != nullptr && !event.address.empty() && instance->address != event.address &&
       ran(*entry, *instance).bridged) {
