@@ -4,11 +4,13 @@
 
 #include "orchestration/containerizer/forward_probe.sh.h"
 #include "orchestration/containerizer/host_firewall.sh.h"
-#include "orchestration/containerizer/interface_name.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "platform/ports/address.h"
+#include "platform/ports/sockets/interface_name.h"
 
 namespace synod::containerizer {
+
+using ports::interface_of;
 
 namespace {
 

@@ -12,10 +12,10 @@
 #include <sstream>
 #include <vector>
 
-#include "orchestration/containerizer/interface_name.h"
 #include "platform/json/value.h"
 #include "platform/machine/posix/proc.h"
 #include "platform/machine/user_behind.h"
+#include "platform/ports/sockets/interface_name.h"
 
 namespace synod::cli {
 namespace {
@@ -113,8 +113,8 @@ std::string container_at(const std::vector<RunningTask>& tasks, const std::strin
     std::string destination;
     std::istringstream(line) >> interface >> destination;
     const auto is_there = [&interface](const RunningTask& task) {
-      return containerizer::interface_of(task.container) == interface ||
-             (!task.group.empty() && containerizer::interface_of(task.group) == interface);
+      return ports::interface_of(task.container) == interface ||
+             (!task.group.empty() && ports::interface_of(task.group) == interface);
     };
     const auto it = destination == wanted ? std::ranges::find_if(tasks, is_there) : tasks.end();
     if (it != tasks.end()) {

@@ -5,6 +5,7 @@
 
 #include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/messages/task_peer.h"
+#include "coordination/zkwire/frame.h"
 
 namespace synod::coordinator {
 namespace {

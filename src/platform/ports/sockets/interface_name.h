@@ -3,7 +3,7 @@
 
 #include <string>
 
-namespace synod::containerizer {
+namespace synod::ports {
 
 // Names of interfaces have 15 characters.
 inline std::string interface_of(const std::string& container_id) {
@@ -14,4 +14,4 @@ inline std::string interface_of(const std::string& container_id) {
   return "synod" + digits;
 }
 
-}  // namespace synod::containerizer
+}  // namespace synod::ports
