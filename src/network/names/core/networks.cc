@@ -28,27 +28,21 @@ struct NetworkUsers {
   std::set<std::string_view> guests;  // they name it
 };
 
-// "" if no single owner has the most groups in common with it.
-std::string_view nearest_owner(const NetworkUsers& users, std::string_view group) {
+// Those that have the most groups in common with it.
+std::vector<std::string_view> nearest_owners(const NetworkUsers& users, std::string_view group) {
   if (users.owners.contains(group)) {
-    return group;
+    return {group};
   }
-  for (; !group.empty(); group = group_of(group.substr(0, group.size() - 1))) {
-    const auto first = users.owners.lower_bound(group);
-    const auto is_within = [&](auto owner) {
-      return owner != users.owners.end() && owner->starts_with(group);
-    };
-    if (is_within(first)) {
-      return is_within(std::next(first)) ? std::string_view() : *first;
+  std::vector<std::string_view> nearest;
+  for (;; group = group_of(group.substr(0, group.size() - 1))) {
+    for (auto owner = users.owners.lower_bound(group);
+         owner != users.owners.end() && owner->starts_with(group); ++owner) {
+      nearest.push_back(*owner);
+    }
+    if (!nearest.empty() || group.empty()) {
+      return nearest;
     }
   }
-  return {};
-}
-
-bool stay_apart(const NetworkUsers& users) {
-  return users.owners.size() > 1 && std::ranges::none_of(users.guests, [&](std::string_view guest) {
-           return nearest_owner(users, guest).empty();
-         });
 }
 
 }  // namespace
@@ -98,16 +92,23 @@ Networks::Networks(const std::map<std::string, const Labels*>& apps, Sharing sha
     }
   }
   for (auto& [app, networks] : by_app_) {
+    OfApp further;
     for (auto& [key, network] : networks) {
       const NetworkUsers& its = users[network.name];
       // No group begins with a slash or a colon.
       if (its.guests.empty()) {
         network.id = std::string(group_of(app)) + ":" + key;
-      } else if (sharing == Sharing::nearest && stay_apart(its)) {
-        network.id = ":" + std::string(nearest_owner(its, group_of(app))) + ":" + network.name;
+      } else if (sharing == Sharing::nearest && its.owners.size() > 1) {
+        for (const std::string_view owner : nearest_owners(its, group_of(app))) {
+          Network& one = network.id.empty() ? network : further[key + ":" + std::string(owner)];
+          one = {":" + std::string(owner) + ":" + network.name, network.name};
+        }
       } else {
         network.id = "/" + network.name;
       }
+    }
+    networks.merge(further);
+    for (const auto& [key, network] : networks) {
       members_[network.id].insert(app);
     }
   }

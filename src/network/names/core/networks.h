@@ -5,7 +5,7 @@
 //
 // A network belongs to the app's group. Its name is PROJECT_NETWORK, as under Docker. Once any app
 // gives a network a name, all networks of that name are one. But if projects of one name in several
-// groups have it, and each app that names it is nearest to one of these, they stay apart.
+// groups have it, they stay apart, and an app that names it is on those of the nearest.
 //
 // Purity  Functions of their arguments.
 #pragma once
@@ -41,7 +41,8 @@ class Networks {
     std::string id;
     std::string name;
   };
-  using OfApp = std::map<std::string, Network, std::less<>>;  // by the NETWORK of its labels
+  // By the NETWORK of its labels. Where that means several, the others are NETWORK:GROUP.
+  using OfApp = std::map<std::string, Network, std::less<>>;
 
   // `widest`: what they may become when other projects are deleted, which permissions must cover.
   enum class Sharing { nearest, widest };

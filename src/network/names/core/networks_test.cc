@@ -38,5 +38,19 @@ TEST(Networks, ANameMeansTheNearestProject) {
   EXPECT_EQ(Networks(apps, Networks::Sharing::widest).neighbors_of("prod/site/db").size(), 3U);
 }
 
+TEST(Networks, AnAmbiguousNameDoesNotJoinTheProjectsThatHaveIt) {
+  const Labels site = labels_of("site", "default:db");
+  const Labels tool = labels_of("tool", "site:tool", "site=site_default");
+  const Networks networks({{"pay/site/db", &site},
+                           {"shop/a/site/db", &site},
+                           {"shop/b/site/db", &site},
+                           {"shop/tool/a", &tool},
+                           {"tool/a", &tool}});
+  using Apps = std::set<std::string>;
+  EXPECT_EQ(networks.neighbors_of("pay/site/db"), (Apps{"pay/site/db", "tool/a"}));
+  EXPECT_EQ(networks.neighbors_of("shop/tool/a"),
+            (Apps{"shop/a/site/db", "shop/b/site/db", "shop/tool/a", "tool/a"}));
+}
+
 }  // namespace
 }  // namespace synod::names::core

@@ -15,9 +15,12 @@ std::vector<std::string_view> visible_names(const LocalView& view, const core::R
   const core::Networks::OfApp& its = view.networks.of(row.app.name);
   std::vector<std::string_view> names;
   for (const core::LocalName& one : core::local_names_of(row.app.labels)) {
-    if (const auto network = its.find(one.network);
-        network != its.end() && of_asker.contains(network->second.id)) {
-      names.push_back(one.name);
+    for (auto network = its.lower_bound(one.network);
+         network != its.end() && network->first.starts_with(one.network); ++network) {
+      const std::string_view rest = std::string_view(network->first).substr(one.network.size());
+      if ((rest.empty() || rest.front() == ':') && of_asker.contains(network->second.id)) {
+        names.push_back(one.name);
+      }
     }
   }
   return names;

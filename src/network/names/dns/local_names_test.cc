@@ -32,6 +32,13 @@ class LocalNamesTest : public testing::Test {
     table_.put({app, {}, {{"discovery.names", names}, {"discovery.names.vip", vip}}}, instances);
   }
 
+  void put_in_project(const std::string& app, const core::Labels& labels) {
+    const core::Row row = *table_.find(app);
+    core::App changed = row.app;
+    changed.labels.insert(labels.begin(), labels.end());
+    table_.put(changed, row.instances);
+  }
+
   std::string ask(const std::string& asker, const std::string& name, Type type = Type::a) const {
     const core::Networks networks(table_);
     const LocalView view{
@@ -56,6 +63,18 @@ class LocalNamesTest : public testing::Test {
   core::Table table_;
   int tasks_ = 0;
 };
+
+TEST_F(LocalNamesTest, projects_of_one_name_see_a_common_guest_but_not_each_other) {
+  put("tool/a", "x:tool", {"10.0.0.7"});
+  put_in_project("tool/a", {{"discovery.networks", "x=site_back"}});
+  for (const char* app : {"shop/db", "blog/db"}) {
+    put_in_project(app, {{"compose.project", "site"}});
+  }
+  EXPECT_EQ(ask("shop/db", "tool"), "10.0.0.7");
+  EXPECT_EQ(ask("blog/db", "tool"), "10.0.0.7");
+  EXPECT_EQ(ask("blog/db", "sql.example.com"), "not local");
+  EXPECT_EQ(ask("tool/a", "db"), "10.0.0.3 10.0.0.6");
+}
 
 TEST_F(LocalNamesTest, a_name_is_all_containers_healthy_or_not) {
   EXPECT_EQ(ask("shop/web", "db"), "10.0.0.3");

@@ -28,14 +28,26 @@ std::vector<std::string> ambiguous_networks(const Request& request,
       }
     }
   }
-  Names warnings;
+  std::set<std::string> deployed;  // the ids of their networks
   for (const json::Value& app : request.deploy) {
-    for (const auto& [key, network] : networks.of(app["id"].as_string().substr(1))) {
-      if (owners[network.id].size() > 1) {
+    deployed.merge(networks.ids_of(app["id"].as_string().substr(1)));
+  }
+  Names warnings;
+  for (const auto& [app, own] : labels) {
+    std::map<std::string, Names> meant;  // groups, by the network's name
+    Names concerned;
+    for (const auto& [key, network] : networks.of(app)) {
+      meant[network.name].merge(Names(owners[network.id]));
+      if (deployed.contains(network.id)) {
+        concerned.insert(network.name);
+      }
+    }
+    for (const std::string& name : concerned) {
+      if (meant[name].size() > 1) {
         warnings.insert(
-            fmt::format("the network {} joins the projects in {}; give its other users a --group "
-                        "beside the one that is meant",
-                        network.name, fmt::join(owners[network.id], " and ")));
+            fmt::format("the network {} leads /{} to the projects in {}; give it a --group beside "
+                        "the one that is meant",
+                        name, app.substr(0, app.rfind('/')), fmt::join(meant[name], " and ")));
       }
     }
   }
