@@ -33,12 +33,13 @@ void GroupNames::on_replaced() {
 void GroupNames::on_change(const names::core::Change& change) {
   std::set<std::string> groups;
   for (const names::core::AppChange& one : change.apps) {
-    if (one.is_gone || one.app) {
-      networks_.reset();
-    }
     const std::string group(names::dns::group_of(one.name));
     const names::core::Row* row = directory_.table().find(one.name);
-    if (containers_.contains(group) || (row != nullptr && names::dns::has_local_names(row->app))) {
+    const bool has_names = row != nullptr && names::dns::has_local_names(row->app);
+    if ((one.is_gone || one.app) && networks_ && (has_names || !networks_->of(one.name).empty())) {
+      networks_.reset();
+    }
+    if (containers_.contains(group) || has_names) {
       groups.insert(group);
     }
   }
@@ -80,19 +81,32 @@ void GroupNames::isolate(const std::set<std::string>& changed) {
     }
   }
   std::map<std::string, std::set<std::string>> addresses;  // by network
-  if (!by_networks.empty()) {
-    for (const auto& [id, apps] : networks().members()) {
-      for (const std::string& app : apps) {
-        for (const auto& [task, instance] : directory_.table().find(app)->instances) {
-          if (machine_.reaches_container(instance)) {
-            addresses[id].insert(instance.container_address.value_or(""));
-          }
+  // Only this machine can tell that a container here is new, so it guards those of others too.
+  std::map<std::set<std::string>, IsolationRule> elsewhere;
+  for (const auto& [id, apps] : networks().members()) {
+    for (const std::string& app : apps) {
+      const names::core::Row& row = *directory_.table().find(app);
+      for (const auto& [task, instance] : row.instances) {
+        if (!machine_.reaches_container(instance)) {
+          continue;
+        }
+        const std::string address = instance.container_address.value_or("");
+        addresses[id].insert(address);
+        if (names::core::is_isolated(row.app.labels) && !machine_.has_address(instance.address) &&
+            directory_.covers(names::all_names)) {
+          elsewhere[networks().ids_of(app)].containers.insert(address);
         }
       }
     }
   }
   remember(addresses);
   std::vector<IsolationRule> rules;
+  for (auto& [own, rule] : elsewhere) {
+    for (const std::string& id : own) {
+      rule.neighbors.insert(recent_[id].begin(), recent_[id].end());
+    }
+    rules.push_back(std::move(rule));
+  }
   for (auto& [own, rule] : by_networks) {
     for (const auto& [id, on_it] : addresses) {
       rule.strangers.insert(on_it.begin(), on_it.end());
