@@ -419,6 +419,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   hide_cluster_directory(options.work_dir, &container);
   add_passwd_entry(image, around, plan);
   add_docker_socket(request, volumes, directory, plan);
+  add_service_name(request, volumes, directory, plan);
   SYNOD_TRY_ASSIGN(Bundle bundle, make_bundle(container, command, image, around));
   add_service_files(options, image, bundle, volumes, directory, plan);
   SYNOD_TRY(own_container_files(image, bundle.user, container));
@@ -448,8 +449,8 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   add_config(directory, bundle.config, plan);
   const PreparationPlace place{request.key.container_id, options.work_dir, plan.sandbox,
                                options.program, volumes};
-  if (const std::string text =
-          preparation(container, place) + for_userns + apparmor_lines(options, host, container);
+  if (const std::string text = shared_name_files(plan) + preparation(container, place) +
+                               for_userns + apparmor_lines(options, host, container);
       !text.empty()) {
     plan.files.push_back({directory + "/prepare", text});
   }

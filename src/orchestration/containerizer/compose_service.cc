@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "orchestration/containerizer/keep_layer.sh.h"
+#include "orchestration/containerizer/network.h"
 #include "orchestration/containerizer/preparation.h"
+#include "orchestration/containerizer/share_network.sh.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
@@ -26,7 +28,54 @@ std::string exposed_by(const ImageFiles& image) {
   return ports;
 }
 
+// Any framework can write the label; only a master gives the limits.
+std::string place_of_service(const Request& request, const mesos::VolumeLabels& labels) {
+  const auto walls = access::walls_from(request.walls);
+  return walls.ok() ? walls->place : labels.app;
+}
+
 }  // namespace
+
+Status add_service_network(const Options& options, const Request& request, Plan& plan) {
+  if (!plan.container || !plan.container->labels.contains(network_owner_label)) {
+    return {};
+  }
+  Container& container = *plan.container;
+  const std::string& owner = container.labels.at(network_owner_label);
+  const std::string place =
+      request.tasks.empty()
+          ? ""
+          : place_of_service(request, mesos::volume_labels_of(request.tasks.front()));
+  const std::string group = place.substr(0, place.rfind('/'));
+  if (group.empty() || owner.find('/') != std::string::npos ||
+      container.network != Container::Network::none) {
+    return Error{ErrorCode::invalid_argument,
+                 "only a Compose service can share the network of another, within its project"};
+  }
+  const std::string& id = request.key.container_id;
+  const std::string provisioner = provisioner_directory(options.work_dir);
+  // It is pinned, recorded and removed as the network of a task without an image.
+  GroupNetwork network =
+      group_network(id, provisioner + "/network/" + task_networks_directory + "/" + id, {}, "");
+  network.script = std::string(share_network_sh) + ": >" +
+                   quoted(group_networks_directory + ("/" + id)) + " && share_network";
+  for (const std::string& word :
+       {options.runtime, provisioner + "/containers", group + "/" + owner,
+        network.file.substr(network.file.rfind('/') + 1), network.directory}) {
+    network.script += " " + quoted(word);
+  }
+  container.joined_network = network.file;
+  plan.network = std::move(network);
+  return {};
+}
+
+std::string shared_name_files(const Plan& plan) {
+  if (!plan.network || !plan.container || !plan.container->labels.contains(network_owner_label)) {
+    return "";
+  }
+  const std::string from = quoted(plan.network->directory);
+  return "ln -f " + from + "/hosts " + from + "/resolv.conf . || exit\n";
+}
 
 std::string link_group(const Request& request, const Container& container) {
   const auto isolates = [](const auto& label) {
@@ -43,9 +92,7 @@ void add_docker_socket(const Request& request, const mesos::VolumeLabels& labels
   if (container.docker_socket.empty()) {
     return;
   }
-  // Any framework can write the label; only a master gives the limits.
-  const auto walls = access::walls_from(request.walls);
-  const std::string place = walls.ok() ? walls->place : labels.app;
+  const std::string place = place_of_service(request, labels);
   // Without access control, a proxy on the host's network serves all projects, as under Docker.
   const bool sees_all = request.walls.empty() && container.network == Container::Network::host;
   plan.process.env["SYNOD_DOCKER_API"] = sees_all ? "*" : place.size() > 1 ? place.substr(1) : "-";
@@ -55,6 +102,14 @@ void add_docker_socket(const Request& request, const mesos::VolumeLabels& labels
   mount.target = container.docker_socket;
   mount.file = Mount::File{"0:0", "0666"};
   container.mounts.push_back(std::move(mount));
+}
+
+void add_service_name(const Request& request, const mesos::VolumeLabels& labels,
+                      const std::string& directory, Plan& plan) {
+  if (!labels.app.empty() && plan.container && !plan.container->is_held &&
+      plan.container->network != Container::Network::host) {
+    plan.files.push_back({directory + "/service", place_of_service(request, labels) + "\n"});
+  }
 }
 
 void add_service_files(const Options& options, const ImageFiles& image, const Bundle& bundle,

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <optional>
 
+#include "orchestration/containerizer/compose_service.h"
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/mount_words.h"
 #include "orchestration/mesos/task_setup.h"
@@ -165,6 +166,11 @@ Status read_processes_max(const std::string& value, Container& container) {
 }
 
 Status read_network(const std::string& key, const std::string& value, Container& container) {
+  if (constexpr std::string_view service = "service:"; value.starts_with(service)) {
+    container.labels[network_owner_label] = value.substr(service.size());
+    container.network = Container::Network::none;  // of its own
+    return {};
+  }
   if (value != "host" && value != "none" && value != "bridge") {
     return wrong(key, value, "host, bridge or none");
   }

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "orchestration/containerizer/checks.h"
+#include "orchestration/containerizer/compose_service.h"
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/host_links.h"
 #include "orchestration/containerizer/ignored_fields.h"
@@ -768,8 +769,8 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   made.cgroups = plan_cgroups(options.cgroups, cgroup_name(request.key), made.limits);
   made.process = process_of(options, request, made.sandbox, *user);
   made.process.cgroups = made.cgroups.directories;
-  for (const auto add : {add_plain_network, add_group_network, add_seccomp, add_terminal,
-                         add_executor_socket, add_process_hiding, add_secrets}) {
+  for (const auto add : {add_plain_network, add_group_network, add_service_network, add_seccomp,
+                         add_terminal, add_executor_socket, add_process_hiding, add_secrets}) {
     if (const Status added = add(options, request, made); !added.ok()) {
       return Refusal{added.error().code == ErrorCode::invalid_argument, added.error().message};
     }

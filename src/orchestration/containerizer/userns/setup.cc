@@ -7,6 +7,7 @@
 #include "orchestration/containerizer/outer_network.sh.h"
 #include "orchestration/containerizer/preparation.h"
 #include "orchestration/containerizer/shell_word.h"
+#include "orchestration/containerizer/unmapped_owners.sh.h"
 #include "platform/base/text/strings.h"
 #include "platform/json/value.h"
 
@@ -274,6 +275,9 @@ Result<std::string> add_user_namespace(const Options& options, const IdMap& ids,
   const std::string command = userns_command(options, ids);
   std::string lines = share_directories(command + " share " + likely_users(ids, image, bundle.user),
                                         bundle.user, container, plan);
+  lines += std::string(unmapped_owners_sh) + "warn_of_unmapped_owners " +
+           quoted(provisioner_directory(options.work_dir) + "/images/" + image.id + "/unmapped") +
+           "\n";
   if (container.has_init) {
     lines += ": >user; : >init\nmust " + command + " init user ." + init_file + "\n";
   }
