@@ -27,6 +27,12 @@ services:
   once: {image: $IMAGE, command: [sh, -c, 'echo ran >>/data/runs'], volumes: ['data:/data']}
 volumes: {data: }
 """
+SIDECAR = """
+services:
+  vpn: {image: $IMAGE, hostname: tunnel, command: [sh, -c, 'trap exit TERM; sleep 999 & wait'], ports: ['8096:80']}
+  app: {image: $IMAGE, network_mode: 'service:vpn'}
+  other: {image: $IMAGE, hostname: other}
+"""
 
 
 def published_ports(engine: Engine) -> None:
@@ -56,6 +62,22 @@ def published_ports(engine: Engine) -> None:
     site.do('down')
 
 
+def shared_network(engine: Engine) -> None:
+    seen, site = engine.seen, engine.project('side', SIDECAR)
+    site.do('up -d')
+    seen["a sidecar at its owner's port"] = eventually(lambda: fetch('http://192.0.2.1:8096', outside=True), 'tunnel')
+    seen["a sidecar by its owner's name"] = site.inside('other', 'wget -qO- vpn')
+    seen['a sidecar by its own name'] = site.inside('other', 'resolve app')
+    seen["a sidecar's neighbor"] = site.inside('app', 'wget -qO- other')
+    site.inside('vpn', 'echo "# changed" >>/etc/resolv.conf')
+    seen["a sidecar's name servers"] = site.inside('app', 'tail -1 /etc/resolv.conf')
+    site.do('restart vpn')
+    seen['a sidecar after the restart of its owner'] = eventually(lambda: fetch('http://127.0.0.1:8096'), 'tunnel')
+    site.do('stop vpn')
+    seen['a sidecar without its owner'] = site.states() + site.inside('app', 'ip -o route')
+    site.do('down')
+
+
 def reboot(engine: Engine) -> None:
     seen, site = engine.seen, engine.project('boot', POLICIES)
     site.do('up -d')
@@ -73,4 +95,4 @@ def reboot(engine: Engine) -> None:
     site.do('down -v')
 
 
-PARTS = (published_ports, reboot)
+PARTS = (published_ports, shared_network, reboot)

@@ -41,6 +41,7 @@ services:
     tty: true
     read_only: true
     tmpfs: [/tmp]
+  rider: {{image: box, command: sh -c '{STAY}', network_mode: 'service:web', stop_grace_period: 0s}}
 volumes: {{pages: }}
 '''
 
@@ -87,13 +88,14 @@ class Teams:
         self.run('apply', site, '--group=/shop/site')
         wait_for('port 80', lambda: fetch('http://127.0.0.1:8080') == 'page')
         logs = self.run('logs', 'shop/site/web')
-        expect_in(logs.stdout + logs.stderr, 'reopened', 'again')
+        expect_in(logs.stdout + logs.stderr, 'reopened', 'again', 'give them another owner there: /www/unmapped\n')
         expect('web', self.inside('shop/site/web', '''cat /proc/sys/net/core/somaxconn /proc/sys/kernel/shmmni
             touch /out/new /bin/kept; chmod 4755 /out/new; echo >>/etc/hosts; chown 0 /out/old || echo denied
             grep -c " /read [^ ]* ro" /proc/mounts'''), ['777', '555', 'denied', '1'])
         expect("root's file on the host", os.stat(f'{site}/out/new').st_uid, 70000)
         expect('side', self.inside('shop/site/side', 'id -u; id -G; cat /tmp/tty'),
                ['1234', '1235', '55', '77', '/dev/pts/0'])
+        expect("web's network", self.inside('shop/site/rider', 'wget -qO- 127.0.0.1; echo; id -u'), ['page', '0'])
         expect_in(self.as_sam('compose', *project, 'exec', '-u', '0', 'side', 'sh', '-c', 'id; ls /proc/1/root/'),
                   'uid=0', 'Permission denied')
         self.run('restart', 'shop/site/web')

@@ -193,7 +193,7 @@ constexpr Key rows[] = {
     {"services.*.memswap_limit", opaque, ignored},
     {"services.*.models", opaque, rejected, "Synod does not run AI models"},
     {"services.*.network_mode", text, honored,
-     "`bridge`, `host` or `none`. `service:` and `container:` are rejected."},
+     "`bridge`, `host`, `none` or [`service:NAME`](#networks)."},
     {"services.*.networks", named, honored, "See [Networks](#networks)."},
     {"services.*.networks.*", section},
     {"services.*.networks.*.aliases", texts},

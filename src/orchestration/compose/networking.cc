@@ -133,8 +133,8 @@ void add_mtu(Draft* draft) {
   }
 }
 
-void add_hostname(Draft* draft) {
-  const Node& written = draft->service["hostname"];
+void add_hostname(const Node& service, Draft* draft) {
+  const Node& written = service["hostname"];
   std::string hostname = written.text;
   const std::vector<std::pair<std::string, std::string>> templates = {
       {"{{.Task.Slot}}", "{{ instance }}"},
@@ -151,8 +151,8 @@ void add_hostname(Draft* draft) {
   }
   constexpr std::size_t stem_size_max = 56;  // a host name has 63 characters
   if (hostname.empty()) {
-    hostname = id_of(draft->service.key.substr(0, stem_size_max)) +
-               (has_replicas(draft->service) ? "-{{ instance }}" : "");
+    hostname = id_of(service.key.substr(0, stem_size_max)) +
+               (has_replicas(service) ? "-{{ instance }}" : "");
   }
   draft->parameter("hostname", hostname);
 }
@@ -239,20 +239,37 @@ Json mapping_of(const Node& port, Draft* draft) {
   return mapping;
 }
 
+void share_network(const Node& owner, Draft* draft) {
+  const Node& service = draft->service;
+  for (const std::string key : {"ports", "extra_hosts", "dns", "dns_search", "dns_opt"}) {
+    if (!service[key].children.empty()) {
+      draft->reject(service[key], key, "belongs to " + owner.key + ", whose network it shares");
+    }
+  }
+  add_hostname(service["hostname"].is_null() ? owner : service, draft);
+  draft->parameter("network", "service:" + id_of(owner.key));
+  draft->app.set("portDefinitions", Json::array());
+}
+
 }  // namespace
 
 void add_networking(Draft* draft) {
   const Node& service = draft->service;
   const std::string mode = network_mode_of(draft->project, service);
+  if (const Node& owner = network_owner_of(draft->project, service);
+      &owner != &service && mode != "host") {
+    return share_network(owner, draft);
+  }
   add_resolver(draft, mode == "bridge");
   if (mode != "host" || !service["hostname"].is_null()) {
-    add_hostname(draft);
+    add_hostname(service, draft);
   }
   if (mode != "bridge") {
     if (mode == "none") {
       draft->parameter("network", "none");
     } else if (mode != "host") {
-      draft->reject(service["network_mode"], "network_mode", "must be bridge, host or none");
+      draft->reject(service["network_mode"], "network_mode",
+                    "must be bridge, host, none or service:NAME, with a service that is enabled");
     }
     if (!service["ports"].children.empty()) {
       draft->ignore("ports (without a bridge network)");

@@ -18,6 +18,10 @@ class Placer {
       if (is_built(service, is_stack)) {
         local_[service.key] = "a build";
       }
+      if (network_mode_of(project, service) == "service") {
+        shared_network_ =
+            service.key + " shares the network of " + network_owner_of(project, service).key;
+      }
       for (const Node& mount : mounts_of(project, service)) {
         const std::string& source = mount["source"].text;
         // In a stack, other paths are those of whichever node runs the service.
@@ -45,8 +49,8 @@ class Placer {
     }
     const bool is_connected = std::ranges::all_of(
         facts_.agents, [](const Agent& agent) { return agent.has_overlay || !agent.is_active; });
-    return machines_ > 1 && is_connected && (is_stack_ || local_.empty()) ? spread()
-                                                                          : on_one_machine();
+    const bool may_span = shared_network_.empty() && (is_stack_ || local_.empty());
+    return machines_ > 1 && is_connected && may_span ? spread() : on_one_machine();
   }
 
  private:
@@ -101,12 +105,100 @@ class Placer {
     return chosen->pin;
   }
 
+  // That of a port such as 127.0.0.1:8080, which is of use on one machine. "": it has none, or the
+  // file itself says where the service runs.
+  std::string port_address(const Node& service) const {
+    if (is_stack_ || is_global(service) || replicas_of(service) > 1 ||
+        !service["deploy"]["placement"]["constraints"].children.empty()) {
+      return "";
+    }
+    for (const Node& port : service["ports"].children) {
+      const std::string& address = port["host_ip"].text;
+      if (!address.empty() && address != "0.0.0.0" && address.find(':') == std::string::npos) {
+        return address;
+      }
+    }
+    return "";
+  }
+
+  // The one at that address, or else one of this machine; nullptr if there is neither.
+  const Agent* agent_for_port(const Node& service) const {
+    const std::string address = port_address(service);
+    const Agent* chosen = nullptr;
+    for (const Agent& agent : facts_.agents) {
+      if (agent.is_active && agent.machine == address) {
+        return &agent;
+      }
+      if (agent.is_active && agent.is_local && !address.empty() && chosen == nullptr) {
+        chosen = &agent;
+      }
+    }
+    return chosen;
+  }
+
+  // nullopt if it has none, or its agent was removed.
+  std::optional<Pin> deployed_pin(const std::string& service) const {
+    const auto deployed = facts_.deployed.find(service);
+    const auto pin = deployed == facts_.deployed.end() ? std::nullopt : deployed->second;
+    return pin && !is_removed(*pin) ? pin : std::nullopt;
+  }
+
+  // A port decides only where nothing is deployed or stored yet: moving would leave files behind.
+  std::optional<Pin> pin_for_ports() const {
+    for (const Node& service : services_) {
+      if (machines_ == 1 || port_address(service).empty()) {
+        continue;
+      }
+      if (auto pin = deployed_pin(service.key); pin && users_.empty() && local_.empty()) {
+        return pin;
+      }
+      if (const Agent* agent = agent_for_port(service);
+          agent != nullptr && facts_.deployed.empty() && holders("").empty() && local_.empty()) {
+        return agent->pin;
+      }
+    }
+    return std::nullopt;
+  }
+
+  // The same for one service of a project that spans machines. Returns whether it is tied.
+  bool tie_to_its_port(const Node& service, Placement* placement) const {
+    const std::string& name = service.key;
+    if (port_address(service).empty() || placement->agent_of(name)) {
+      return false;
+    }
+    if (const auto pin = deployed_pin(name)) {
+      placement->pins[name] = *pin;
+      return true;
+    }
+    const Agent* agent = agent_for_port(service);
+    const std::set<std::string> together =
+        placement->colocated.contains(name) ? placement->colocated : std::set{name};
+    if (agent == nullptr || std::ranges::any_of(together, [this](const std::string& one) {
+          return facts_.deployed.contains(one) || !holders(one).empty();
+        })) {
+      return false;
+    }
+    for (const std::string& one : together) {
+      placement->colocated.erase(one);
+      if (together.size() == 1 && follows_its_volumes(service)) {
+        placement->first_homes[one] = *agent;
+      } else {
+        placement->pins[one] = agent->pin;
+      }
+    }
+    return true;
+  }
+
   Result<Placement> on_one_machine() const {
     Placement placement;
-    const bool needs_pin = !local_.empty() || !users_.empty() || machines_ == 1;
-    SYNOD_TRY_ASSIGN(const Pin pin, choose("", !local_.empty()));
+    const std::optional<Pin> for_ports = pin_for_ports();
+    const bool needs_pin = !local_.empty() || !users_.empty() || machines_ == 1 ||
+                           !shared_network_.empty() || for_ports.has_value();
+    SYNOD_TRY_ASSIGN(const Pin pin,
+                     for_ports ? Result<Pin>(*for_ports) : choose("", !local_.empty()));
     for (const Node& service : services_) {
-      if (is_global(service) && machines_ > 1 && !local_.contains(service.key)) {
+      if (is_global(service) && machines_ > 1 && !local_.contains(service.key) &&
+          shared_network_.empty()) {
         continue;
       }
       if (needs_pin) {
@@ -116,11 +208,12 @@ class Placer {
       }
     }
     const bool is_by_files = !local_.empty() && !is_stack_;
-    placement.explanation =
-        fmt::format("stays on one machine{}: {}", needs_pin ? " (agent " + pin.value + ")" : "",
-                    is_by_files      ? local_reason()
-                    : machines_ == 1 ? "the cluster has no other"
-                                     : "to span machines, all agents need --container_overlay");
+    placement.explanation = fmt::format(
+        "stays on one machine{}: {}", needs_pin ? " (agent " + pin.value + ")" : "",
+        is_by_files                ? local_reason()
+        : machines_ == 1           ? "the cluster has no other"
+        : !shared_network_.empty() ? shared_network_
+                                   : "to span machines, all agents need --container_overlay");
     std::vector<std::string> narrowed;
     for (const Node& service : services_) {
       if (is_global(service) && placement.pins.contains(service.key)) {
@@ -222,6 +315,12 @@ class Placer {
       }
       tied.push_back(name + " (" + (local_.contains(name) ? local_.at(name) : reason) + ")");
     }
+    for (const Node& service : services_) {
+      if (tie_to_its_port(service, &placement)) {
+        std::erase(tied, service.key + " (a volume)");
+        tied.push_back(service.key + " (a port at " + port_address(service) + ")");
+      }
+    }
     placement.explanation = fmt::format("spans {} machines", machines_);
     if (!tied.empty()) {
       placement.explanation += fmt::format("; tied to one of them: {}", fmt::join(tied, ", "));
@@ -235,6 +334,7 @@ class Placer {
   std::map<std::string, std::string> local_;            // services that need this machine, and why
   std::map<std::string, std::set<std::string>> users_;  // services, by named volume
   std::set<std::string> writers_;                       // services that write to one
+  std::string shared_network_;  // which service shares that of which; "": none does
   std::size_t machines_ = 0;
 };
 

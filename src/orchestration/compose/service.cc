@@ -67,7 +67,25 @@ std::int64_t replicas_of(const Node& service) {
 
 bool is_global(const Node& service) { return service["deploy"]["mode"].text.starts_with("global"); }
 
+const Node& network_owner_of(const Project& project, const Node& service) {
+  constexpr std::string_view prefix = "service:";
+  const Node* owner = &service;
+  // Each depends on the next, so there is no cycle.
+  while ((*owner)["network_mode"].text.starts_with(prefix)) {
+    const Node* next =
+        project.model["services"].find((*owner)["network_mode"].text.substr(prefix.size()));
+    if (next == nullptr) {
+      break;
+    }
+    owner = next;
+  }
+  return *owner;
+}
+
 std::string network_mode_of(const Project& project, const Node& service) {
+  if (const Node& owner = network_owner_of(project, service); &owner != &service) {
+    return network_mode_of(project, owner) == "host" ? "host" : "service";
+  }
   for (const Node& joined : service["networks"].children) {
     const Node& network = project.model["networks"][joined.key];
     if (network["name"].text == "host" || network["driver"].text == "host") {

@@ -16,7 +16,9 @@ const Node& either(const Node& first, const Node& second);
 
 std::int64_t replicas_of(const Node& service);
 bool is_global(const Node& service);
-// "bridge", "host", "none", or what else network_mode says.
+// The service whose network it shares by `network_mode: service:NAME`, or else itself.
+const Node& network_owner_of(const Project& project, const Node& service);
+// "bridge", "host", "none", "service", or what else network_mode says.
 std::string network_mode_of(const Project& project, const Node& service);
 // A stack runs the images that it names, as under Swarm.
 bool is_built(const Node& service, bool is_stack);

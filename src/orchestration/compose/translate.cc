@@ -27,6 +27,7 @@ Json finished_app(Draft* draft) {
   add_lifecycle(draft);
   add_scheduling(draft);
   add_container_identity(draft);
+  follow_network_owner(draft);
   if (const auto reruns = draft->site.reruns.find(service.key);
       reruns != draft->site.reruns.end()) {
     draft->labels.set(reruns_label, std::to_string(reruns->second));

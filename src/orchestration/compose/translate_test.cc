@@ -66,7 +66,10 @@ TEST(ComposeTranslate, a_project_has_the_defaults_of_compose) {
         "{key:docker-api,value:/s}"},
        {"volumes: ['/a:/a:rshared']", "", "cannot propagate"},
        {"volumes: [{type: bind, source: none, target: /t}]", "", "does not exist"},
-       {"network_mode: 'service:b'", "", "must be bridge, host or none"},
+       {"network_mode: 'container:b'", "", "must be bridge, host, none or service:NAME"},
+       {"network_mode: 'service:b'", parameters,
+        "{key:hostname,value:b},{key:network,value:service:b}"},
+       {"network_mode: 'service:b', ports: ['80']", "", "belongs to b, whose network it shares"},
        {"gpus: all, cpuset: '1'", "",
         "GPUs are not supported\ncompose.yaml:3: services.a.cpuset"}});
 }
@@ -166,6 +169,34 @@ TEST_F(ComposePlacement, of_several_copies_of_a_volume_the_newest_is_used) {
   }
   facts.agents[0].volumes = {{"p_v", 0}};  // an agent of 0.5.0
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::HasSubstr("a copy of unknown age on h1"));
+}
+
+TEST_F(ComposePlacement, a_port_at_one_address_starts_a_new_service_on_that_machine) {
+  const std::string loopback = "ports: ['127.0.0.1:80:80']";
+  EXPECT_THAT(placed(loopback), testing::EndsWith(": a (a port at 127.0.0.1) a@h2"));
+  EXPECT_THAT(placed("ports: ['10.0.0.3:80:80']"), testing::EndsWith(" a@h3"));
+  EXPECT_THAT(placed(loopback + ", volumes: ['v:/v']"), testing::EndsWith(" a starts on h2"));
+  EXPECT_EQ(placed(loopback + ", scale: 2"), "spans 3 machines");
+  facts.agents[0].has_overlay = false;
+  EXPECT_THAT(placed(loopback), testing::EndsWith(" a@h2 b@h2"));
+  facts.agents[0].has_overlay = true;
+  facts.agents[1].is_local = false;
+  EXPECT_EQ(placed(loopback), "spans 3 machines");
+}
+
+TEST_F(ComposePlacement, a_port_moves_neither_a_container_nor_data) {
+  const std::string loopback = "ports: ['127.0.0.1:80:80']";
+  facts.agents[2].volumes = {{"p_v", 1}};
+  EXPECT_THAT(placed(loopback + ", volumes: ['v:/v']"), testing::EndsWith(" a starts on h3"));
+  facts.deployed["a"] = std::nullopt;
+  EXPECT_EQ(placed(loopback), "spans 3 machines");
+  facts.deployed["a"] = facts.agents[0].pin;
+  EXPECT_THAT(placed(loopback), testing::EndsWith(" a@h1"));
+}
+
+TEST_F(ComposePlacement, a_shared_network_keeps_a_project_on_one_agent) {
+  EXPECT_EQ(placed("network_mode: 'service:b'"),
+            "stays on one machine (agent h1): a shares the network of b a@h1 b@h1");
 }
 
 TEST_F(ComposePlacement, a_pin_ends_with_the_removal_of_its_agent) {

@@ -6,6 +6,7 @@
 
 #include "orchestration/compose/draft.h"
 #include "orchestration/compose/scalars.h"
+#include "orchestration/compose/service.h"
 #include "platform/base/checksum.h"
 
 namespace synod::compose {
@@ -95,10 +96,25 @@ void add_container_identity(Draft* draft) {
   draft->parameter("label", std::string(layer_prefix) + key);
 }
 
+void follow_network_owner(Draft* draft) {
+  const std::vector<ServiceApp>& before = draft->translation.apps;
+  const auto owner = std::ranges::find(before, network_owner_of(draft->project, draft->service).key,
+                                       &ServiceApp::service);
+  if (owner != before.end() && network_mode_of(draft->project, draft->service) != "host") {
+    const Json version = Json(owner->app).set("instances", 0).set("upgradeStrategy", Json());
+    draft->labels.set("compose.network",
+                      fmt::format("{:08x}", crc32c(0, json::to_string(version))));
+  }
+}
+
 std::set<std::string> restarted_with(const Project& project,
                                      const std::set<std::string>& services) {
   std::set<std::string> dependents;
   for (const Node& service : project.model["services"].children) {
+    if (const Node& owner = network_owner_of(project, service);
+        &owner != &service && services.contains(owner.key)) {
+      dependents.insert(service.key);
+    }
     for (const Node& other : service["depends_on"].children) {
       if (services.contains(other.key) && read_boolean(other["restart"].text).value_or(false)) {
         dependents.insert(service.key);

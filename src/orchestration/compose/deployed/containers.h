@@ -15,10 +15,14 @@ namespace synod::compose {
 
 struct Draft;
 
-// The last step of a service's translation.
+// Once the service's own keys are translated.
 void add_container_identity(Draft* draft);
+// After that. A new version of the service whose network it shares has a new network, so this one
+// restarts then, with its files.
+void follow_network_owner(Draft* draft);
 
-// Those that depend on one of `services` with `restart: true`, which `links` implies.
+// Those that share the network of one of `services`, or depend on one with `restart: true`, which
+// `links` implies.
 std::set<std::string> restarted_with(const Project& project, const std::set<std::string>& services);
 
 // Of an app of /v2/apps; "" if its containers keep no files.
