@@ -23,7 +23,7 @@ def order(cluster: Cluster, item: str, all_items: list[str]) -> None:
 
 def story(cluster: Cluster) -> None:
     os.environ['DB_PASSWORD'] = 'of the test'
-    expect_in(cluster.run('up', '--detach', '-f', EXAMPLE, timeout=300).stdout, 'nginx is published at 127.0.0.1:8000')
+    expect_in(cluster.run('up', '--detach', '-f', EXAMPLE, timeout=300).stdout, 'nginx is published at 0.0.0.0:8000')
     order(cluster, 'tea', ['tea'])
     print(' company: an order arrives', flush=True)
 

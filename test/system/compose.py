@@ -101,7 +101,7 @@ class Story:
     def up_runs_the_project(self) -> None:
         expect_in(self.synod('plan', self.shop, code=2), 'shop/web: is new', 'the secret /shop/password would be')
         expect_in(self.synod('up', '--detach', '-f', f'{self.shop}/compose.yaml'), 'ignored keys: logging.driver',
-                  'the project shop stays on one machine', 'web is published at 127.0.0.1:8080')
+                  'the project shop stays on one machine', 'web is published at 0.0.0.0:8080')
         wait_for('the published port', lambda: fetch('http://127.0.0.1:8080') == 'web')
         with socket.socket(type=socket.SOCK_DGRAM) as udp:
             udp.settimeout(10)

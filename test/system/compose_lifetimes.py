@@ -77,6 +77,31 @@ def a_container_keeps_its_files_and_logs(d):
     compose('down')
 
 
+def kill_reaches_the_one_offs_of_a_service(d):
+    compose = project(d, 'shot', {'a': BOX, 'b': BOX})
+    for service in 'a', 'b':
+        compose('run', '-d', service)
+    compose('kill', 'a')
+    wait_for('its end', lambda: [name[:10] for name in compose.containers()] == ['shot-b-run'])
+    expect_in(project(d, 'shot', {'c': BOX})('down', '--remove-orphans'), 'still runs and is kept')
+    compose = project(d, 'shot', {'b': BOX})
+    expect('after the down of another file', [name[:10] for name in compose.containers('-a')], ['shot-b-run'])
+    compose('down', '--remove-orphans')
+
+
+def a_replaced_dependency_gets_new_volumes_too(d):
+    def described(word):
+        a = {**BOX, 'volumes': ['/v'], 'environment': {'V': word}}
+        return project(d, 'anew', {'a': a, 'b': {**BOX, 'depends_on': ['a']}})
+    compose = described('one')
+    compose('up', '-d')
+    inside(compose, 'a', 'touch /v/old')
+    for word, files in ('one', ['old']), ('two', []):
+        described(word)('up', '-d', '-V', 'b')
+        expect(f'its files with {word}', inside(compose, 'a', 'ls /v'), files)
+    compose('down', '-v')
+
+
 def renewed_volumes_stay_the_current_ones(d):
     compose = project(d, 'renew', {'a': {**BOX, 'volumes': ['/v']}})
     compose('up', '-d')
@@ -132,7 +157,7 @@ def addresses_are_the_real_ones(d):
     memory = {'driver_opts': {'type': 'tmpfs', 'device': 'tmpfs', 'o': 'size=4m,uid=9'}}
     services = {'a': {**BOX, 'ports': ['80'], 'volumes': ['m:/m']}, 'b': {**BOX, 'ports': ['8093:80']}}
     compose = project(d, 'net', services, volumes={'m': memory})
-    expect_in(compose('up', '-d'), 'every other address')
+    expect_in(compose('up', '-d'), 'a is published at 0.0.0.0:', 'b is published at 0.0.0.0:8093\n')
     expect('a fixed port', compose('port', 'b', '80'), '0.0.0.0:8093\n')
     address = compose('port', 'a', '80').strip()
     expect_in(address, '0.0.0.0:')
@@ -183,6 +208,7 @@ def main():
                 return SKIPPED
             run_checks(options, Day(cluster, hub), removing_a_container_frees_its_files, a_live_one_off_is_no_orphan,
                        a_container_keeps_its_files_and_logs, renewed_volumes_stay_the_current_ones,
+                       kill_reaches_the_one_offs_of_a_service, a_replaced_dependency_gets_new_volumes_too,
                        copies_keep_owners_and_reach_stopped_services, up_exits_as_the_tests_do,
                        a_timeout_holds_for_one_stop, addresses_are_the_real_ones,
                        no_service_starts_without_its_absent_volume)

@@ -10,7 +10,10 @@ import argparse
 import json
 import os
 import re
+import shlex
 import shutil
+import signal
+import subprocess
 import sys
 import time
 
@@ -49,6 +52,12 @@ services:
   writer: {image: $IMAGE, command: sh -c 'echo run >>/data/runs; exec serve', volumes: [data:/data]}
   reader: {image: $IMAGE, volumes: [data:/data:ro], depends_on: [writer]}
   web: {image: $IMAGE, scale: 3, ports: ['8001:80']}
+volumes: {data: }
+'''
+LOOPBACK = '''
+services:
+  web: {image: $IMAGE, ports: ['80', '127.0.0.1:8002:80']}
+  db: {image: $IMAGE, ports: ['127.0.0.1:8003:80'], volumes: [data:/data]}
 volumes: {data: }
 '''
 BOUND = 'services: {a: {image: $IMAGE, scale: 2}, b: {image: $IMAGE, volumes: [".:/here"]}}'
@@ -147,6 +156,59 @@ class Story:
             expect('its files', self.synod('exec', 'kept/db', '--', 'sh', '-c', 'ls /data').split(), ['rows'])
         expect('volumes that were removed', self.synod('down', '-f', kept, '-v').count('was removed'), 2)
 
+    def compose(self, directory: str, *words: str, on: int = 1) -> str:
+        return self.synod('compose', '-f', f'{directory}/compose.yaml', *words, on=on)
+
+    def a_loopback_port_is_on_the_machine_of_its_user(self) -> None:
+        project = self.write('local', LOOPBACK)
+        for here, other in (3, 1), (2, 3):
+            expect_in(self.compose(project, 'up', '-d', on=here), 'web is published at 127.0.0.1:8002\n')
+            for port, name in (8002, 'web'), (8003, 'db'):
+                wait_for('its port', lambda here=here, port=port, name=name: name == subprocess.getoutput(shlex.join(
+                    [*self.machines.switch.on(here), 'curl', '-sm2', '--noproxy', '*', f'127.0.0.1:{port}'])).strip())
+            before, node = self.machines_of('local_'), self.machines.switch.address(here)
+            expect_in(self.compose(project, 'up', '-d', on=other), f'127.0.0.1:8002 on the node {node}, not here')
+            expect('its machines', self.machines_of('local_'), before)
+            expect_in(self.compose(project, 'ps', on=other), f'127.0.0.1:8002->80/tcp on {node}')
+            chosen = self.compose(project, 'port', 'web', '80', '--protocol=tcp', on=other).strip()
+            expect('a port of the node', (chosen.split(':')[0], fetch(f'http://{chosen}')), (node, 'web'))
+            self.compose(project, 'down', '-v')
+
+    def the_first_packet_to_another_machine_is_filtered(self) -> None:
+        def on(number: int, **more: object) -> dict[str, object]:
+            rule = f'node.hostname == {self.machines.switch.address(number)}'
+            return {'image': self.image, 'deploy': {'placement': {'constraints': [rule]}}, **more}
+
+        def deploy() -> None:
+            with open(f'{project}/compose.yaml', 'w', encoding='utf-8') as f:
+                json.dump({'services': services, 'networks': {'back': {}}}, f)
+            self.compose(project, 'up', '-d')
+
+        def got(name: str) -> list[str]:
+            return wait_for(name, lambda: re.findall(r'got=\w*', self.compose(project, 'logs', name)), 60, 0.3)
+        project, services = self.write('wall', ''), {'db': on(2, networks=['back'])}
+        deploy()
+        address = self.compose(project, 'exec', '-T', 'db', 'sh', '-c', 'hostname -i').strip()
+        probe = f'trap exit TERM; echo "got=$$(timeout {{}} wget -qO- {address})"; sleep 999 & wait'
+        services['stranger'] = on(3, command=['sh', '-c', probe.format(2)])
+        services['friend'] = on(3, command=['sh', '-c', probe.format(60)], networks=['back'])
+        spaces = ';'.join(f'ip netns pids {self.machines.switch.name(number)}' for number in (2, 3))
+        planes = [int(pid) for pid in subprocess.getoutput(spaces).split()
+                  if subprocess.getoutput(f'ps -o args= {pid}').split()[1:2] == ['dataplane']]
+        expect('data planes', len(planes), 2)
+        rules = shlex.join([*self.machines.switch.on(3), 'nft', 'list', 'ruleset'])
+        wait_for('its filter', lambda: address in subprocess.getoutput(rules), 30, 0.2)
+        try:
+            for pid in planes:
+                os.kill(pid, signal.SIGSTOP)  # so that none learns of the new ones
+            deploy()
+            expect('the stranger', got('stranger'), ['got='])
+        finally:
+            for pid in planes:
+                os.kill(pid, signal.SIGCONT)
+        expect('the friend', got('friend'), ['got=db'])
+        self.compose(project, 'down')
+
     def a_stack_spans_machines(self) -> str:
         stack = self.write('shop', STACK)
         expect_in(self.synod('apply', stack), 'the stack shop spans 3 machines', 'and on every other node')
@@ -203,6 +265,8 @@ def main() -> int:
         story.a_database_that_was_taken_down_can_still_move()
         story.a_restored_database_is_not_confused_with_its_former_copy()
         story.an_anonymous_volume_ties_its_service_to_a_machine()
+        story.a_loopback_port_is_on_the_machine_of_its_user()
+        story.the_first_packet_to_another_machine_is_filtered()
         stack = story.a_stack_spans_machines()
         story.it_survives_the_loss_of_a_machine()
         story.synod('down', '-f', stack)

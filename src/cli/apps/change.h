@@ -20,6 +20,7 @@ struct ChangeOptions {
   const TargetOptions& target;
   // For how long instances may fail and restart before the command gives up.
   Duration failures_tolerated = {};
+  std::function<void()> meanwhile = {};  // called at each look at a deployment
 
   bool as_json() const { return target.output == "json"; }
 };

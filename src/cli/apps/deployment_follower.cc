@@ -26,6 +26,9 @@ class DeploymentFollower {
     Json last;
     do {
       auto deployment = read(id);
+      if (options_.meanwhile) {
+        options_.meanwhile();
+      }
       if (deployment.ok()) {
         last = std::move(*deployment);
         if (const auto exit = show(last)) {
@@ -39,6 +42,9 @@ class DeploymentFollower {
         waiting_.tell("deployment", "no scheduler", deployment.error().message);
       }
     } while (waiting_.goes_on());
+    if (options_.meanwhile && session_.interrupted()) {
+      return waiting_.exit_code();  // the caller decides whether it continues
+    }
     const std::string_view app = last["app"].as_string();
     print(fmt::format("{} {}: {}; the deployment continues: {}", session_.interrupted() ? "\n" : "",
                       app.empty() ? id : app, waiting_.how_it_ended(),

@@ -145,12 +145,28 @@ class KillVerb final : public ComposeVerb {
   }
 
  private:
+  // Unlike `stop` and `down`, Compose's `kill` reaches the containers of `run` too.
+  static std::vector<DeployedService> with_one_offs(const DeployedProject& project,
+                                                    const std::vector<std::string>& named) {
+    const compose::Node& enabled = project.open.project.model["services"];
+    std::vector<DeployedService> found = project.services;
+    std::erase_if(found, [&](const DeployedService& one) {
+      const std::string service = one.definition["labels"][compose::oneoff_label].is_null()
+                                      ? one.service
+                                      : one.service.substr(0, one.service.rfind("-run-"));
+      return named.empty() ? !enabled.is_null() && enabled.find(service) == nullptr
+                           : std::ranges::count(named, service) == 0 &&
+                                 std::ranges::count(named, one.service) == 0;
+    });
+    return found;
+  }
+
   static Status send(const ComposeCall& call, int number) {
     Session session;
     SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
     const ConversationOptions options{
         {containerizer::signal_command, std::to_string(number)}, false, false, {}};
-    for (const DeployedService& one : project.chosen(call.project.services)) {
+    for (const DeployedService& one : with_one_offs(project, call.project.services)) {
       const auto running = [&] {
         return running_containers(session, project, one.service, 0).value_or({});
       };

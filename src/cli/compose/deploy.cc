@@ -9,6 +9,7 @@
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
 #include "cli/compose/builder.h"
+#include "cli/compose/containers/published_ports.h"
 #include "cli/compose/limits_advice.h"
 #include "cli/compose/operation.h"
 #include "cli/compose/preflight.h"
@@ -21,7 +22,6 @@
 #include "orchestration/compose/service.h"
 #include "orchestration/controllers/projects/core/networks.h"
 #include "orchestration/controllers/projects/core/removal.h"
-#include "server/config/port_ranges.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 
@@ -172,6 +172,9 @@ class Deployer {
       if (open_.flags.is_compose_verb && site_.layers.contains(one.service) &&
           site_.layers[one.service] != compose::layer_of(one.app)) {
         replaced.insert(one.service);
+        if (choices_.renews_volumes) {
+          site_.renewed[one.service] = session_.lane().wall().millis;
+        }
       }
     }
     renewed.merge(compose::restarted_with(open_.project, replaced));
@@ -238,17 +241,11 @@ class Deployer {
             as_typed("synod start " + open_.group.substr(1) + "/" + compose::id_of(service)));
       }
     }
-    const auto follows = [](const compose::PublishedPort& a, const compose::PublishedPort& b) {
-      return a.service == b.service && a.address == b.address && a.protocol == b.protocol &&
-             a.is_on_all_nodes == b.is_on_all_nodes && a.port + 1 == b.port;
-    };
-    for (const PortRun& run : port_runs(translation_.ports, follows)) {
-      const compose::PublishedPort& port = translation_.ports[run.first];
-      say(fmt::format("{} is published at {}:{}{}{}", port.service, address_of(port),
-                      run.from(port.port), port.protocol == "udp" ? "/udp" : "",
-                      port.is_on_all_nodes && site_.placement.spans ? ", and on every other node"
-                      : port.address.empty() ? ", and at every other address of its machine"
-                                             : ""));
+    PublishedPorts published(session_, target_);
+    for (const compose::ServiceApp& one : translation_.apps) {
+      for (const std::string& line : published.sentences(one.service, one.app)) {
+        say(line);
+      }
     }
   }
 
@@ -433,16 +430,6 @@ class Deployer {
     }
     SYNOD_TRY(translate());
     return {};
-  }
-
-  std::string address_of(const compose::PublishedPort& port) const {
-    const auto pin = site_.placement.agent_of(port.service);
-    for (const compose::Agent& agent : survey_.facts.agents) {
-      if (port.is_on_all_nodes ? agent.is_active : pin == agent.pin) {
-        return port.address.empty() ? agent.machine : port.address;
-      }
-    }
-    return port.address.empty() ? "ITS-NODE" : port.address;
   }
 
   Session& session_;

@@ -21,7 +21,7 @@ struct DeployChoices {
   // Scripts rely on `apply` to run an unchanged migration only once.
   bool reruns_completed = false;
   bool isolates_new_project = false;
-  bool renews_volumes = false;        // the anonymous ones of `recreated`
+  bool renews_volumes = false;        // the anonymous ones of all that are replaced
   std::string* unfollowed = nullptr;  // gets the ID of the deployment, which is then not waited for
 };
 

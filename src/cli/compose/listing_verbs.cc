@@ -8,11 +8,11 @@
 #include "cli/client/logs.h"
 #include "cli/client/services_client.h"
 #include "cli/compose/container_io.h"
+#include "cli/compose/containers/published_ports.h"
 #include "cli/compose/survey.h"
 #include "cli/compose/verb.h"
 #include "orchestration/compose/scalars.h"
 #include "platform/base/text/strings.h"
-#include "server/config/port_ranges.h"
 
 namespace synod::cli {
 namespace {
@@ -40,40 +40,8 @@ Json::Array containers_of(const Json& app) {
   return app["tasks"].items();
 }
 
-Json publishers_of(const Json& definition, const Json& instance) {
-  Json publishers = Json::array();
-  const Json::Array& mappings = definition["container"]["portMappings"].items();
-  const Json::Array& ports = instance["ports"].items();
-  for (std::size_t i = 0; i < std::min(mappings.size(), ports.size()); ++i) {
-    const Json& mapping = mappings[i];
-    const bool is_on_all_nodes = mapping["publish"].as_bool() && mapping["hostPort"].as_int() == 0;
-    publishers.push(
-        Json::object({{"URL", mapping["hostIp"].is_null() ? Json("0.0.0.0") : mapping["hostIp"]},
-                      {"TargetPort", mapping["containerPort"]},
-                      {"PublishedPort", is_on_all_nodes ? mapping["servicePort"] : ports[i]},
-                      {"Protocol", mapping["protocol"]}}));
-  }
-  return publishers;
-}
-
-std::string publishers_in_words(const Json& publishers) {
-  std::vector<std::string> words;
-  const auto follows = [](const Json& a, const Json& b) {
-    return a["URL"] == b["URL"] && a["Protocol"] == b["Protocol"] &&
-           a["PublishedPort"].as_int() + 1 == b["PublishedPort"].as_int() &&
-           a["TargetPort"].as_int() + 1 == b["TargetPort"].as_int();
-  };
-  for (const PortRun& run : port_runs(publishers.items(), follows)) {
-    const Json& one = publishers.items()[run.first];
-    words.push_back(fmt::format("{}:{}->{}/{}", one["URL"].as_string(),
-                                run.from(one["PublishedPort"].as_int()),
-                                run.from(one["TargetPort"].as_int()), one["Protocol"].as_string()));
-  }
-  return fmt::format("{}", fmt::join(words, ", "));
-}
-
 Json container_row(const std::string& project, const DeployedService& service, const Json& app,
-                   const Json& instance, AgentBook& agents) {
+                   const Json& instance, AgentBook& agents, PublishedPorts& published) {
   const std::string name(instance["name"].as_string());
   const std::string state = container_state(instance);
   const Launch launch = newest_launch(app, name);
@@ -92,8 +60,8 @@ Json container_row(const std::string& project, const DeployedService& service, c
     status =
         (state == "exited" ? "Exited" : "Restarting") + (code ? fmt::format(" ({})", *code) : "");
   }
-  const Json publishers =
-      state == "running" ? publishers_of(service.definition, instance) : Json::array();
+  const auto publishers =
+      state == "running" ? published.of(service.definition, instance) : std::vector<Publisher>();
   const std::string_view id = instance["task_id"].as_string();
   std::string_view image = service.definition["container"]["docker"]["image"].as_string();
   if (!service.definition["labels"][compose::digest_label].is_null()) {
@@ -109,7 +77,7 @@ Json container_row(const std::string& project, const DeployedService& service, c
                        {"Health", health},
                        {"ExitCode", exit_code},
                        {"Ports", publishers_in_words(publishers)},
-                       {"Publishers", publishers}});
+                       {"Publishers", publishers_as_json(publishers)}});
 }
 
 Status check_listing_format(const std::string& format) {
@@ -170,12 +138,14 @@ class PsVerb final : public ComposeVerb {
     SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
     const std::vector<std::string>& named = call.project.services;
     AgentBook agents(session, project.target);
+    PublishedPorts published(session, project.target);
     Json::Array rows;
     for (const DeployedService& one : named.empty() ? project.services : project.chosen(named)) {
       SYNOD_TRY_ASSIGN(const Json app, find_app(session, project.target, one.app));
       for (const Json& instance : containers_of(app)) {
         if (is_shown(container_state(instance))) {
-          rows.push_back(container_row(project.open.project.name, one, app, instance, agents));
+          rows.push_back(
+              container_row(project.open.project.name, one, app, instance, agents, published));
         }
       }
     }
@@ -227,15 +197,18 @@ class PortVerb final : public ComposeVerb {
                      running_containers(session, project, call.project.services[0], index_));
     const DeployedService service = project.chosen(call.project.services).front();
     SYNOD_TRY_ASSIGN(const Json app, find_app(session, project.target, service.app));
+    PublishedPorts published(session, project.target);
     for (const Json& instance : app["tasks"].items()) {
-      const Json publishers = publishers_of(service.definition, instance);
-      for (const Json& one : publishers.items()) {
-        if (instance["task_id"].as_string() == tasks.front() &&
-            std::to_string(one["TargetPort"].as_int()) == port &&
-            one["Protocol"].as_string() == protocol_) {
-          fmt::print("{}:{}\n", one["URL"].as_string(), one["PublishedPort"].as_int());
-          return exit_success;
+      for (const Publisher& one : published.of(service.definition, instance)) {
+        if (instance["task_id"].as_string() != tasks.front() ||
+            std::to_string(one.target) != port || one.protocol != protocol_) {
+          continue;
         }
+        if (!one.only_on.empty()) {
+          fmt::print(stderr, " warning: this address is on the node {}, not here\n", one.only_on);
+        }
+        fmt::print("{}:{}\n", one.host, one.port);
+        return exit_success;
       }
     }
     return Error{ErrorCode::not_found,

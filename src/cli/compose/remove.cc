@@ -48,7 +48,9 @@ Status remove_project(Session& session, const Target& target, OpenProject open, 
                                 removes_volumes,
                                 open.flags.is_compose_verb};
   for (const json::Value& app : facts.apps) {
-    if (is_of_project(app, open) && app["labels"][compose::oneoff_label].as_string() == "held" &&
+    const std::string_view one_off = app["labels"][compose::oneoff_label].as_string();
+    if (is_of_project(app, open) &&
+        (one_off == "held" || (!one_off.empty() && open.flags.removes_orphans)) &&
         has_ended(session, target, app)) {
       choices.abandoned.emplace(app["id"].as_string());
     }

@@ -17,19 +17,6 @@ namespace {
 
 using Json = json::Value;
 
-compose::Agent agent_of(const Json& view, Session& session) {
-  compose::Agent agent;
-  agent.pin = pin_of(view);
-  agent.id_and_name = fmt::format("{} {}", view["id"].as_string(), view["name"].as_string());
-  agent.machine =
-      ports::parse_host_port(std::string(view["address"].as_string()), 0).value_or({}).host;
-  agent.is_active = view["state"].as_string() == "active";
-  agent.is_local = ports::is_loopback({agent.machine, 0}) ||
-                   std::ranges::count(session.machine().network().local_addresses(), agent.machine,
-                                      &ports::Address::host) != 0;
-  return agent;
-}
-
 // A new master knows nothing of an agent or its volumes until it registers again. Those that are up
 // do so within seconds; a project that was placed meanwhile could miss its data.
 Result<ClusterView> view_after_recovery(Session& session, const Target& target) {
@@ -156,6 +143,19 @@ compose::Pin pin_of(const Json& agent) {
   const std::string name(agent["attributes"]["name"].as_string());
   return name.empty() ? compose::Pin{"hostname", std::string(agent["hostname"].as_string())}
                       : compose::Pin{"name", name};
+}
+
+compose::Agent agent_of(const Json& view, Session& session) {
+  compose::Agent agent;
+  agent.pin = pin_of(view);
+  agent.id_and_name = fmt::format("{} {}", view["id"].as_string(), view["name"].as_string());
+  agent.machine =
+      ports::parse_host_port(std::string(view["address"].as_string()), 0).value_or({}).host;
+  agent.is_active = view["state"].as_string() == "active";
+  agent.is_local = ports::is_loopback({agent.machine, 0}) ||
+                   std::ranges::count(session.machine().network().local_addresses(), agent.machine,
+                                      &ports::Address::host) != 0;
+  return agent;
 }
 
 Result<Json> ask_scheduler(Session& session, const Target& target, const std::string& method,

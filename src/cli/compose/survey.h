@@ -20,6 +20,7 @@ bool is_of_project(const json::Value& app, const OpenProject& open);
 
 // Of an agent in the cluster view.
 compose::Pin pin_of(const json::Value& agent);
+compose::Agent agent_of(const json::Value& view, Session& session);
 
 struct Survey {
   json::Value::Array apps;  // of the cluster

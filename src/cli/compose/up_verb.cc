@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cli/client/services_client.h"
+#include "cli/compose/containers/attachment.h"
 #include "cli/compose/containers/exit_watch.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/machine_cluster.h"
@@ -143,17 +144,64 @@ class UpVerb final : public ComposeVerb {
     Session session;
     SYNOD_TRY_ASSIGN(const Target target, find_target(session, call.cluster));
     const ChangeOptions options{"compose", Duration::seconds(wait_seconds_), call.cluster};
-    ExitWatch watch(session, target);
     if (aborts()) {
-      SYNOD_TRY_ASSIGN(const DeployedProject before, find_deployed_project(session, call));
-      SYNOD_TRY(watch.skip_ended(before.services));
-      choices.unfollowed = &deployment_;
+      return run_until_an_exit(session, target, call, open, options, std::move(choices));
     }
-    SYNOD_TRY_ASSIGN(const int exit,
-                     keeps_deployed_
-                         ? deploy_missing(session, call, open, options, choices)
-                         : Result<int>(deploy_project(session, target, open, options, choices)));
-    if (exit != exit_success || detaches_ || waits_) {
+    if (!detaches_ && !waits_) {
+      return run_attached(session, target, call, open, options, choices);
+    }
+    SYNOD_TRY_ASSIGN(const int exit, keeps_deployed_
+                                         ? deploy_missing(session, call, open, options, choices)
+                                         : deploy_project(session, target, open, options, choices));
+    return session.interrupted() ? exit_interrupted : exit;
+  }
+
+  MergedLogs logs_of(const std::vector<DeployedService>& attached) const {
+    MergedLogs logs = logs_of_services(attached, !no_prefix_);
+    logs.follow = true;
+    logs.times.are_shown = timestamps_;
+    return logs;
+  }
+
+  Result<int> run_attached(Session& session, const Target& target, const ComposeCall& call,
+                           const OpenProject& open, const ChangeOptions& options,
+                           const DeployChoices& choices) {
+    SYNOD_TRY_ASSIGN(const DeployedProject before, find_deployed_project(session, call));
+    const std::set<Launch> known = known_runs(session, target, before.chosen(open.flags.services));
+    std::unique_ptr<LogStream> stream;
+    ChangeOptions attaching = options;
+    attaching.meanwhile = [&] {
+      if (stream != nullptr) {
+        stream->poll();
+      } else if (const auto project = find_deployed_project(session, call); project.ok()) {
+        const std::vector<DeployedService> attached = project->chosen(open.flags.services);
+        stream = attach_to(session, target, attached, known, logs_of(attached));
+      }
+    };
+    SYNOD_TRY_ASSIGN(
+        int exit, keeps_deployed_
+                      ? deploy_missing(session, call, open, options, choices, attaching.meanwhile)
+                      : deploy_project(session, target, open, attaching, choices));
+    if (!session.interrupted() && (exit == exit_success || keeps_deployed_)) {
+      attaching.meanwhile();
+    }
+    if (stream != nullptr && !session.interrupted()) {
+      stream->catch_up();
+      exit = exit == exit_success ? stream->follow() : exit;
+    }
+    must_stop_ = session.interrupted() && stream != nullptr;
+    return session.interrupted() ? exit_interrupted : exit;
+  }
+
+  Result<int> run_until_an_exit(Session& session, const Target& target, const ComposeCall& call,
+                                const OpenProject& open, const ChangeOptions& options,
+                                DeployChoices choices) {
+    ExitWatch watch(session, target);
+    SYNOD_TRY_ASSIGN(const DeployedProject before, find_deployed_project(session, call));
+    SYNOD_TRY(watch.skip_ended(before.services));
+    choices.unfollowed = &deployment_;
+    if (const int exit = deploy_project(session, target, open, options, choices);
+        exit != exit_success) {
       return session.interrupted() ? exit_interrupted : exit;
     }
     SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
@@ -162,19 +210,15 @@ class UpVerb final : public ComposeVerb {
       names.push_back(exit_service_);
     }
     const std::vector<DeployedService> attached = project.chosen(names);
-    MergedLogs logs = logs_of_services(attached, !no_prefix_);
-    logs.follow = true;
-    logs.times.are_shown = timestamps_;
+    MergedLogs logs = logs_of(attached);
     logs.skipped = watch.skipped();
     std::optional<Result<int>> outcome;
-    if (aborts()) {
-      logs.is_over = [&] {
-        outcome = look_for_exit(session, project, attached, watch);
-        return outcome.has_value();
-      };
-    }
+    logs.is_over = [&] {
+      outcome = look_for_exit(session, project, attached, watch);
+      return outcome.has_value();
+    };
     const int followed = print_merged_logs(session, target, logs);
-    must_stop_ = session.interrupted() || aborts();
+    must_stop_ = true;
     has_container_exit_ = outcome && !session.interrupted();
     return session.interrupted() ? exit_interrupted : outcome.value_or(followed);
   }
@@ -228,8 +272,9 @@ class UpVerb final : public ComposeVerb {
   }
 
   static Result<int> deploy_missing(Session& session, const ComposeCall& call,
-                                    const OpenProject& open, const ChangeOptions& options,
-                                    DeployChoices choices) {
+                                    const OpenProject& open, ChangeOptions options,
+                                    DeployChoices choices,
+                                    const std::function<void()>& meanwhile = {}) {
     SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
     const compose::Node& services = open.project.model["services"];
     for (const compose::Node& service : services.children) {
@@ -251,6 +296,7 @@ class UpVerb final : public ComposeVerb {
         return exit;
       }
     }
+    options.meanwhile = meanwhile;  // only now will all services exist
     return choices.services.empty()
                ? exit_success
                : deploy_project(session, project.target, open, options, choices);

@@ -64,37 +64,49 @@ class Printer {
         !skipped.ok() && skipped.error().code == ErrorCode::permission_denied) {
       return fail("logs", skipped.error());
     }
-    Instant looked = session_.lane().now();
-    while (true) {
-      bool ended = false;
-      const std::vector<Status> statuses = print_new();
-      for (std::size_t i = 0; i < tails_.size(); ++i) {
-        std::unique_ptr<LogTail>& tail = tails_[i];
-        const Status& printed = statuses[i];
-        if (!printed.ok() && printed.error().code == ErrorCode::permission_denied) {
-          return fail("logs", printed.error());
-        }
-        // One that never began, or whose agent is lost, has nothing more to say.
-        if (tail->is_over() || (!printed.ok() && !subject_.is_current(tail->launch()))) {
-          ended = true;
-          tail.reset();
-        }
+    do {
+      const Result<bool> is_over = print_round();
+      if (!is_over.ok()) {
+        return fail("logs", is_over.error());
       }
-      std::erase(tails_, nullptr);
-      if (ended || tails_.empty() || session_.lane().now() - looked >= subject_interval) {
-        const bool is_over = options_.is_over && options_.is_over();
-        subject_.look();
-        looked = session_.lane().now();
-        add(subject_.launches());
-        if (options_.is_over ? is_over : tails_.empty() && !subject_.goes_on()) {
-          print_new();
-          return exit_success;
-        }
+      if (*is_over) {
+        print_new();
+        break;
       }
-      if (!session_.wait(follow_interval)) {
-        return exit_success;
+    } while (session_.wait(follow_interval));
+    return exit_success;
+  }
+
+  // Returns whether following is over. It fails only for lack of permission.
+  Result<bool> print_round() {
+    bool ended = false;
+    const std::vector<Status> statuses = print_new();
+    for (const Status& printed : statuses) {
+      if (!printed.ok() && printed.error().code == ErrorCode::permission_denied) {
+        return printed.error();
       }
     }
+    for (std::size_t i = 0; i < tails_.size(); ++i) {
+      std::unique_ptr<LogTail>& tail = tails_[i];
+      // One that never began, or whose agent is lost, has nothing more to say.
+      if (tail->is_over() || (!statuses[i].ok() && !subject_.is_current(tail->launch()))) {
+        ended = true;
+        tail.reset();
+      }
+    }
+    std::erase(tails_, nullptr);
+    if (!ended && !tails_.empty() && session_.lane().now() - looked_ < subject_interval) {
+      return false;
+    }
+    const bool is_over = options_.is_over && options_.is_over();
+    look();
+    return options_.is_over ? is_over : tails_.empty() && !subject_.goes_on();
+  }
+
+  void look() {
+    subject_.look();
+    looked_ = session_.lane().now();
+    add(subject_.launches());
   }
 
  private:
@@ -165,6 +177,60 @@ class Printer {
   std::map<Launch, std::string> known_;
   std::unique_ptr<LastLines> held_;  // until the old lines are printed
   std::vector<std::unique_ptr<LogTail>> tails_;
+  Instant looked_ = session_.lane().now();
+};
+
+LogsOptions options_of_merged(const MergedLogs& logs) {
+  LogsOptions options;
+  options.follow = logs.follow;
+  options.tail = logs.tail;
+  options.times = logs.times;
+  options.prefix_of = logs.prefix_of;
+  options.merges_streams = true;
+  options.skipped = logs.skipped;
+  options.is_over = logs.is_over;
+  return options;
+}
+
+class MergedLogStream final : public LogStream {
+ public:
+  MergedLogStream(Session& session, const Target& target, const MergedLogs& logs)
+      : session_(session),
+        options_(options_of_merged(logs)),
+        subject_(session, target, ""),
+        agents_(session, target) {}
+
+  bool open(const MergedLogs& logs) {
+    if (!subject_.find_members(logs.names)) {
+      return false;
+    }
+    std::map<Launch, std::string> launches = logs.earlier;
+    launches.insert(subject_.launches().begin(), subject_.launches().end());
+    static_cast<void>(printer_.print(launches));  // follow() reports what lasts
+    return true;
+  }
+
+  void poll() override {
+    if (session_.lane().now() - polled_ >= follow_interval) {
+      static_cast<void>(printer_.print_round());
+      polled_ = session_.lane().now();
+    }
+  }
+
+  void catch_up() override {
+    printer_.look();
+    static_cast<void>(printer_.print_round());
+  }
+
+  int follow() override { return printer_.follow(); }
+
+ private:
+  Session& session_;
+  const LogsOptions options_;
+  LogSubject subject_;
+  AgentBook agents_;
+  Printer printer_{session_, options_, subject_, agents_};
+  Instant polled_ = session_.lane().now();
 };
 
 int print_logs(Session& session, const Target& target, const LogsOptions& options) {
@@ -206,14 +272,7 @@ int print_merged_logs(Session& session, const Target& target, const MergedLogs& 
                               : fail(logs.command, Error{ErrorCode::not_found,
                                                          logs.names.front() + " was not found"});
   }
-  LogsOptions options;
-  options.follow = logs.follow;
-  options.tail = logs.tail;
-  options.times = logs.times;
-  options.prefix_of = logs.prefix_of;
-  options.merges_streams = true;
-  options.skipped = logs.skipped;
-  options.is_over = logs.is_over;
+  const LogsOptions options = options_of_merged(logs);
   AgentBook agents(session, target);
   Printer printer(session, options, subject, agents);
   auto launches = subject.previous_of_stopped(agents);
@@ -226,6 +285,12 @@ int print_merged_logs(Session& session, const Target& target, const MergedLogs& 
   return printed.ok() || printed.error().code == ErrorCode::not_found
              ? exit_success
              : fail(logs.command, printed.error());
+}
+
+std::unique_ptr<LogStream> open_log_stream(Session& session, const Target& target,
+                                           const MergedLogs& logs) {
+  auto stream = std::make_unique<MergedLogStream>(session, target, logs);
+  return stream->open(logs) ? std::move(stream) : nullptr;
 }
 
 int logs_main(const std::vector<std::string>& arguments) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -30,5 +31,20 @@ struct MergedLogs {
 // Both streams go to standard output. A stopped app is shown by its last run, and one that has not
 // started is no error. The exit code.
 int print_merged_logs(Session& session, const Target& target, const MergedLogs& logs);
+
+// The same with `follow`, for a command that has other things to do at first.
+class LogStream {
+ public:
+  virtual ~LogStream() = default;
+  // Prints what is new, if it is time to ask again.
+  virtual void poll() = 0;
+  // Prints all that there is by now.
+  virtual void catch_up() = 0;
+  // Until all has ended. The exit code.
+  virtual int follow() = 0;
+};
+// nullptr if none of the apps exists.
+std::unique_ptr<LogStream> open_log_stream(Session& session, const Target& target,
+                                           const MergedLogs& logs);
 
 }  // namespace synod::cli

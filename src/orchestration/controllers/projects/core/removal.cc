@@ -23,16 +23,26 @@ void choose_apps(compose::Project* file, const DownChoices& choices, const json:
     const std::string service(app["labels"][compose::service_label].as_string());
     const bool is_enabled = file->model["services"].find(service) != nullptr;
     const bool is_disabled = !is_enabled && file->disabled["services"].find(service) != nullptr;
+    const bool is_live_one_off =
+        !app["labels"][compose::oneoff_label].is_null() && !choices.abandoned.contains(id);
+    const std::string original = service.substr(0, service.rfind("-run-"));
     const bool is_of_disabled =
-        !app["labels"][compose::oneoff_label].is_null() && !choices.abandoned.contains(id) &&
-        file->disabled["services"].find(service.substr(0, service.rfind("-run-"))) != nullptr;
+        is_live_one_off && file->disabled["services"].find(original) != nullptr;
     if (key_of(app) != request.project) {
       request.remove.erase(id);
     } else if ((is_disabled || is_of_disabled) && choices.spares_profiles) {
       removal->notes.push_back(id.substr(1) + " is kept, because its profile was not given");
-    } else if (is_enabled || is_disabled || choices.abandoned.contains(id)
+    } else if (is_live_one_off && choices.spares_profiles && choices.removes_orphans &&
+               file->model["services"].find(original) == nullptr) {
+      // Compose ends a one-off with its service, and takes none that runs for an orphan.
+      request.remove.erase(id);
+      request.prunes = false;
+      removal->notes.push_back(
+          fmt::format("{0} still runs and is kept; `synod delete {0}` ends it", id.substr(1)));
+    } else if (is_enabled || is_disabled
                    ? is_named(choices, service)
-                   : choices.removes_orphans) {
+                   : choices.removes_orphans ||
+                         (choices.abandoned.contains(id) && is_named(choices, service))) {
       compose::add_resources_of_disabled(file, service);
       request.remove.insert(id);
     } else if (request.remove.erase(id); choices.services.empty()) {
