@@ -6,6 +6,7 @@
 Needs root; 77 without, or where images cannot be run.
 """
 import hashlib
+import itertools
 import json
 import os
 import pathlib
@@ -13,12 +14,13 @@ import shutil
 import signal
 import subprocess
 import sys
+import urllib.request
 
 from cluster import Cluster, wait_for, why_no_images
 from compose_daily import Day
 from compose_data import inside, project
 from compose_lifetimes import BOX, MAIN, running
-from compose_rig import Hub, expect, fetch, image_of
+from compose_rig import Hub, expect, expect_in, fetch, image_of
 from images import SKIPPED, enter_network
 from reported import parse_options, run_checks
 
@@ -110,6 +112,90 @@ def ports_are_open_at_all_addresses_or_reported(d):
     compose('down')
 
 
+def a_sidecar_shares_the_network_of_a_service(d):
+    def deploy(word, *command):
+        vpn = running(f'echo "# {word}" >>/etc/resolv.conf; trap exit TERM; sleep 999 & wait', ports=['8095:80'])
+        services = {'vpn': vpn, 'app': {**BOX, 'network_mode': 'service:vpn'}, 'other': BOX}
+        compose = project(d, 'side', services)
+        compose(*command) if command else d.synod('apply', compose.directory)
+        return compose
+
+    def is_shared(word):
+        wait_for('the port of its owner', lambda: fetch('http://127.0.0.1:8095') == 'vpn')
+        wait_for('the same names', lambda: inside(compose, 'app', 'tail -1 /etc/resolv.conf') == ['#', word])
+        expect('a neighbor', inside(compose, 'app', 'wget -qO- other'), ['other'])
+    compose = deploy('one', 'up', '-d')
+    is_shared('one')
+    inside(compose, 'app', 'touch /own')
+    before = d.tasks('side_')
+    deploy('one', 'up', '-d')
+    expect('tasks after the same file', d.tasks('side_'), before)
+    deploy('two')
+    is_shared('two')
+    compose('restart', 'vpn')
+    is_shared('two')
+    expect('its files', inside(compose, 'app', 'ls /own'), ['/own'])
+    expect('a one-off', compose('run', '--rm', '-T', 'app', 'sh', '-c', 'wget -qO- localhost').split(), ['vpn'])
+    compose('down')
+    wait_for('the end of its network', lambda: not list(pathlib.Path(d.c.directory).glob('a1/*/network/groups/*')))
+
+
+def attached_up_shows_each_run_of_a_crash_loop(d):
+    script = 'echo x >>/runs; echo run $$(wc -l </runs); exit 1'
+    compose = project(d, 'loop', {'a': running(script, restart='always')})
+    with subprocess.Popen([*compose.command, 'up', '--no-log-prefix'], cwd=compose.directory, env=compose.env,
+                          text=True, stdout=subprocess.PIPE) as process:
+        runs = list(itertools.islice((line.strip() for line in process.stdout if line.startswith('run ')), 3))
+        process.send_signal(signal.SIGINT)
+        process.communicate()
+    expect('its log', sorted(runs), ['run 1', 'run 2', 'run 3'])
+    expect('after Ctrl-C', (process.returncode, compose('ps', '-q')), (130, ''))
+    compose('down')
+
+
+def store_image_as_release_0_5_0(d, name):
+    """It did not record the digest of a tag. This replaces the agent's other images."""
+    image = image_of(FILES, Cmd=['sh', '-c', MAIN])
+    store = pathlib.Path(d.c.directory, 'a1/provisioner')
+    old = store / 'images' / image.digest.removeprefix('sha256:')
+    (old / 'rootfs/bin').mkdir(parents=True)
+    shutil.copy(shutil.which('busybox'), old / 'rootfs/bin/sh')
+    (old / 'config.json').write_bytes(image.blobs[json.loads(image.manifest)['config']['digest']])
+    agent = d.c.of_role('agent')[0]['pid']
+    os.kill(agent, signal.SIGSTOP)
+    (store / 'index').write_text(json.dumps({'format': 1, 'images': {old.name: [name, image.digest]}}))
+    os.kill(agent, signal.SIGKILL)
+
+
+def a_project_of_release_0_5_0_is_adopted_without_a_restart(d):
+    """apps.json is what the translator of that release made of compose.yaml."""
+    def call(method, role, route, body):
+        request = urllib.request.Request(f'http://{d.c.addresses(role)[0]}{route}', body.encode(), method=method,
+                                         headers={'Content-Type': 'application/json'})
+        with urllib.request.urlopen(request, timeout=30) as answer:
+            return json.load(answer)
+    stored = pathlib.Path(__file__).with_name('compose_0_5_0')
+    store_image_as_release_0_5_0(d, 'docker.io/library/box:latest')
+    d.hub.write('old', {'key': 'word'})
+    compose = d.compose('old', (stored / 'compose.yaml').read_text())
+    call('PUT', 'master', '/synod/v1/secrets/old/key', 'word')
+    compare = '/synod/v1/secrets-compare/old/key'
+    revision = wait_for('its secret', lambda: call('POST', 'master', compare, 'word').get('at'))
+    call('PUT', 'services', '/v2/apps?force=true&partialUpdate=false',
+         (stored / 'apps.json').read_text().replace('REVISION', str(revision)))
+    wait_for('its deployment', lambda: fetch(f'http://{d.c.addresses("services")[0]}/v2/deployments') == '[]', 60, 0.3)
+    before = {name: row['ID'] for name, row in compose.containers().items()}
+    expect('its containers', sorted(before), ['old-db-1', 'old-web-1', 'old-web-2'])
+    d.synod('apply', compose.directory)
+    expect('its record', [row['group'] for row in records(d, 'old')], ['/old'])
+    expect('its migration', inside(compose, 'db', 'cat /data/runs'), ['ran'])
+    compose('up', '-d')
+    expect('after apply and up', {name: row['ID'] for name, row in compose.containers().items()}, before)
+    expect('its names', inside(compose, 'web', 'wget -qO- sql'), ['db'])
+    expect_in(compose('down', '-v'), 'old_data was removed')
+    expect('after down', ('/old/key' in d.synod('secret', 'ls'), records(d, 'old')), (False, []))
+
+
 def oci_layers_in_a_docker_manifest_run(d):
     image = image_of({**FILES, '/word': 'mixed'}, Cmd=['sh', '-c', MAIN])
     manifest = {**json.loads(image.manifest), 'mediaType': 'application/vnd.docker.distribution.manifest.v2+json'}
@@ -158,7 +244,8 @@ def main():
             run_checks(options, Day(cluster, hub), a_renamed_secret_goes_with_its_project, ctrl_c_cancels_down,
                        down_outlives_its_client_and_its_leader, the_first_packet_is_filtered,
                        ports_are_open_at_all_addresses_or_reported, oci_layers_in_a_docker_manifest_run,
-                       dependencies_hold_after_a_reboot)
+                       a_sidecar_shares_the_network_of_a_service, attached_up_shows_each_run_of_a_crash_loop,
+                       dependencies_hold_after_a_reboot, a_project_of_release_0_5_0_is_adopted_without_a_restart)
     finally:
         hub.close()
     return 0
