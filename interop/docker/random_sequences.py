@@ -32,7 +32,6 @@ from sequences.scripts import TEAM_SEEDS, Step, generate, simpler  # noqa: E402
 from sequences.team import Team  # noqa: E402
 
 PR_SET_CHILD_SUBREAPER = 36
-BATCH = 20  # scripts that share their reboots
 
 
 def box(scratch: str) -> object:
@@ -132,6 +131,7 @@ def main() -> int:
     parser.add_argument('--steps', type=int, default=15)
     parser.add_argument('--shrink', type=int, default=25, help='how many simpler scripts to try for a difference')
     parser.add_argument('--jobs', type=int, default=4, help='scripts at once')
+    parser.add_argument('--batch', type=int, default=20, help='scripts that share their reboots and report together')
     parser.add_argument('--on', choices=('synod', 'rig', 'docker'), default='synod',
                         help="rig: every tenth seed, as a team's user; docker: only record")
     parser.add_argument('--resume', action='store_true', help="keep what is recorded of Synod's half too")
@@ -140,8 +140,9 @@ def main() -> int:
     options = parser.parse_args()
     every = TEAM_SEEDS if options.on == 'rig' else 1
     seeds = [seed for seed in range(options.seed, options.seed + options.count) if seed % every == 0]
-    alike = [[seed for seed in seeds[i:i + 2 * BATCH] if seed % 2 == odd]
-             for i in range(0, len(seeds), 2 * BATCH) for odd in (0, 1)]
+    size = options.batch * (1 if options.on == 'rig' else 2)  # the seeds of a rig are all even
+    alike = [[seed for seed in seeds[i:i + size] if seed % 2 == odd]
+             for i in range(0, len(seeds), size) for odd in (0, 1)]
     failed = compared = 0
     with contextlib.closing(Engines(options)) as engines:
         for batch in alike:
