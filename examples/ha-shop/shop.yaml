@@ -8,12 +8,6 @@
 #   curl -fX PUT -H 'Host: shop.example.com' http://10.0.0.200/orders/first
 id: /shop
 apps:
-  - id: zk                                # Patroni elects the primary here
-    ensemble: {members: 3, replaceAfterSeconds: 300}
-    cpus: 0.05
-    mem: 128
-    disk: 256
-
   - id: db
     instances: 3
     stableIdentity: true
@@ -44,9 +38,10 @@ apps:
     files:
       - path: patroni.yaml
         template: |
+          namespace: /shop/patroni        # it elects the primary in the coordinators, where only /shop's tasks may write this
           scope: shop
           name: db{{ instance }}
-          zookeeper: {hosts: ["zk.shop.synod:2181"]}
+          zookeeper: {hosts: ["local.coordinators.synod:2181"]}
           restapi:
             listen: 0.0.0.0:{{ port.patroni }}
             connect_address: {{ node.ip }}:{{ port.patroni }}

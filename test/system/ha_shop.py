@@ -19,8 +19,7 @@ from machines.software import EXTRAS, SOURCES, Software, make_root, told
 ADDRESS = types.SimpleNamespace(address='10.0.0.200')
 OUTAGE_MAX = 40
 # Only the waits before a replacement, which do not decide how long an outage is.
-SOONER = {'replaceAfterSeconds: 300': 'replaceAfterSeconds: 45',
-          'stopAfterSeconds: 240, replaceLostAfterSeconds: 300': 'stopAfterSeconds: 30, replaceLostAfterSeconds: 45'}
+SOONER = {'stopAfterSeconds: 240, replaceLostAfterSeconds: 300': 'stopAfterSeconds: 30, replaceLostAfterSeconds: 45'}
 FAULTS = {'power': (Machine.lose_power, Machine.power_on), 'link': (Machine.lose_network, Machine.regain_network)}
 PAGE = Page('high-availability')
 
@@ -54,9 +53,6 @@ def is_redundant(rig, lost=None):
     senders = running('walsender', 'streaming')
     demand(len(senders) == 2 and len(set(senders + running('walreceiver'))) == 3, 'no primary with two replicas')
     demand(len(running('python3 shop.py')) == 2, 'not two web servers')
-    ensemble = rig.ask('ensemble show shop/zk')
-    members = {member['agent'] for member in ensemble.get('members', [])} - {str(lost)}
-    demand(ensemble.get('state') == 'Healthy' and len(members) == 3, f'the ensemble: {ensemble}')
     demand(len(set(rig.control_plane()) - {lost}) == 3, 'the control plane is not whole')
     return senders[0]
 
@@ -89,12 +85,21 @@ def has_all_orders(client):
     demand(not lost, f'{len(lost)} of {len(acknowledged)} acknowledged orders are lost')
 
 
+def other_teams_cannot_reconfigure(rig):
+    script = ('import kazoo.client; zk = kazoo.client.KazooClient("local.coordinators.synod:2181"); zk.start(); '
+              'path = "/shop/patroni/shop/config"; zk.set(path, zk.get(path)[0])')
+    printed = rig.synod(f"run --foreground --name pay/meddler --mem 128 -- /usr/bin/python3 -c '{script}' 2>&1",
+                        user='pia', code=1)
+    demand('NoAuthError' in printed, printed)
+
+
 def test(rig, check):
     rig.up(control=4, flat=True)
     rig.synod('node set --replace-after 60s')
     deploy(rig)
     client = Client(place, 0.25)
     eventually(lambda: is_redundant(rig), 120, 3)
+    check('other teams cannot reconfigure it', other_teams_cannot_reconfigure, rig)
     check('plan --lose expects it',
           lambda: [eventually(lambda: rig.synod(f'plan --lose {node}')) for node in rig.nodes])
     for fault in FAULTS:

@@ -27,8 +27,6 @@ def test(rig, check):
 
     begin = time.monotonic()
     print(scheduled_backups.destroy_and_restore(rig, page, server, (4, 5, 6)))
-    page.type(rig.laptop, 'synod ensemble delete --wipe --force NAME', NAME='shop/zk')
-    ha_shop.PAGE.type(rig.laptop, 'synod apply')
     check('it takes orders at the same address', eventually, lambda: ha_shop.place('after'), 180)
     print(f'            {time.monotonic() - begin:.0f} s after the machines were destroyed')
     check(f'the {len(before)} orders from before the backup are there',
