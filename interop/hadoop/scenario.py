@@ -6,7 +6,6 @@ import glob
 import json
 import os
 import pathlib
-import shutil
 import signal
 import socket
 import subprocess
@@ -17,26 +16,12 @@ import typing
 import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / 'test/system'))
+sys.path[:0] = [str(ROOT / 'test/system'), str(ROOT / 'interop')]
 from cluster import Cluster, Failed, wait_for, why_no_images  # noqa: E402
-from image_registry import Image, shell_files, with_libraries  # noqa: E402
 from images import SKIPPED, enter_network  # noqa: E402
+from java_image import java_image  # noqa: E402
 
 COUNTS = 'be\t600000\nnot\t300000\nor\t300000\nto\t600000\n'
-PROGRAMS = ('bash cat chmod cp date df dirname du env find head id kill ln ls mkdir mv readlink rm setsid sleep stat '
-            'yes getconf').split()
-
-
-def java_image(directory: str) -> str:
-    home = pathlib.Path(shutil.which('java') or 'java').resolve().parents[1]
-    files = shell_files(*PROGRAMS) | {'/tmp/': '0:0:1777', '/bin/bash': 'file:/bin/bash'}
-    for path in home.glob('*/**/*'):
-        if path.is_file() and path.relative_to(home).parts[0] in ('bin', 'conf', 'lib'):
-            files[str(path)] = f'file:{path}'
-            for library in with_libraries(str(path))[1:] if path.suffix == '.so' or path.name == 'java' else []:
-                files.setdefault(os.path.normpath(library), f'file:{library}')
-    Image({'Env': [f'PATH={home}/bin:/usr/bin:/bin', f'JAVA_HOME={home}']}, [files], 'zstd').write_layout(directory)
-    return directory
 
 
 def deny_other_names() -> None:
@@ -147,9 +132,10 @@ def main() -> int:
         if why_not := why_no_images(cluster.addresses('agent')):
             print(f'interop hadoop: skipped: {why_not}')
             return SKIPPED
+        java_image({}).write_layout(cluster.directory + '/image')
         file = pathlib.Path(cluster.directory, 'hadoop.yaml')
         file.write_text((ROOT / 'examples/hadoop/hadoop.yaml').read_text()
-                        .replace('eclipse-temurin:17-jre', java_image(cluster.directory + '/image'))
+                        .replace('eclipse-temurin:17-jre', cluster.directory + '/image')
                         .replace('hostPath: /opt/hadoop', 'hostPath: ' + os.environ['HADOOP_JARS']))
         with subprocess.Popen([cluster.synod, 'apply', '--dir', cluster.directory, file]) as apply:
             try:
