@@ -24,13 +24,20 @@ Json whole_definition(const Draft& draft) {
       .push(draft.parameters);
 }
 
-// Without what follows from its number of replicas, from other services, and from the contents of
-// its configs and secrets: Compose replaces no container for these.
+// Without what follows from its number of replicas, from other services, from where it is placed,
+// and from the contents of its configs and secrets: Compose replaces no container for these.
 Json own_definition(const Draft& draft) {
-  Json app = draft.app;
-  for (const char* field : {"instances", "upgradeStrategy", "dependencies", "files"}) {
-    app.set(field, Json());
+  constexpr std::string_view derived[] = {"instances", "upgradeStrategy", "dependencies",
+                                          "files",     "colocate",        "constraints"};
+  Json app = Json::object();
+  for (const auto& [name, value] : draft.app.members()) {
+    if (std::ranges::count(derived, name) == 0) {
+      app.set(name, value);
+    }
   }
+  const std::vector<std::string> rules =
+      texts_of(draft.service["deploy"]["placement"]["constraints"]);
+  app.set("constraints", Json::Array(rules.begin(), rules.end()));
   Json parts = Json::array().push(app).push(draft.docker).push(draft.container["volumes"]);
   // Two containers with the same files cannot overlap, so a new config would drop requests.
   const bool overlaps = draft.service["deploy"]["update_config"]["order"].text == "start-first";
@@ -38,7 +45,8 @@ Json own_definition(const Draft& draft) {
     parts.push(overlaps ? file : file["path"]);
   }
   for (const auto& [name, value] : draft.labels.members()) {
-    if (!name.starts_with("discovery.") && (overlaps || name != secrets_label)) {
+    if (!name.starts_with("discovery.") && name != pin_label && name != first_home_label &&
+        (overlaps || name != secrets_label)) {
       parts.push(name).push(value);
     }
   }
