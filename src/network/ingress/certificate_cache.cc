@@ -130,7 +130,8 @@ void CertificateCache::take(const std::string& version, const Result<http::Respo
 void CertificateCache::retry(const std::string& why) {
   is_busy_ = true;
   ++next_;
-  if (++failures_ >= quiet_failures && failures_ < quiet_failures + schedulers_.size()) {
+  ++failures_;
+  if (failures_ >= quiet_failures && failures_ < quiet_failures + schedulers_.size()) {
     ports_.lane.log().warning("ingress", "the cluster's certificates are not current: {}", why);
   }
   ports_.lane.after(Duration::millis(failures_ < quiet_failures ? 200 : 2000), scope_.wrap([this] {

@@ -13,11 +13,11 @@ constexpr char c1_lead_byte = '\xc2';
 
 std::string escape_except(std::string_view text, std::string_view kept) {
   // Every log line comes here, and most are printable up to their end.
-  const char* first = text.data();
-  for (const char* end = first + text.size(); first != end && *first >= ' ' && *first <= '~';) {
+  const auto* first = text.begin();
+  for (const auto* end = text.end(); first != end && *first >= ' ' && *first <= '~';) {
     ++first;
   }
-  std::string escaped(text.data(), first);
+  std::string escaped(text.begin(), first);
   for (const char c : text.substr(escaped.size())) {
     const auto byte = static_cast<unsigned char>(c);
     const bool is_c1 = byte >= 0x80 && byte <= 0x9f && escaped.ends_with(c1_lead_byte);
