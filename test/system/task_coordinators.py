@@ -220,6 +220,13 @@ def init_step(rig):
             said := rig.laptop.attempt(f'synod {command} -o json').stdout), said[-2000:]))
 
 
+def a_new_coordinator_follows_the_others(rig):
+    for node in rig.control_plane():
+        node.shell('grep -q workload /etc/synod/joined.cfg; sed -i /^enforce.auth/d /etc/synod/joined.cfg')
+    eventually(lambda: rig.synod('node promote h4', timeout=240), 240)
+    demand('workload' not in rig[4].read('/etc/synod/joined.cfg'), 'it has opened the cluster to tasks')
+
+
 def test(rig, check):
     rig.up(control=3)
     install(rig)
@@ -232,9 +239,11 @@ def test(rig, check):
     check("a namespace's user has a passwd entry", accounts, rig)
     check('the status names the init step', init_step, rig)
     check('a session survives restarts', restarts, rig)
+    rig.join(rig.boot(4))
     rig.synod('acl open')
     rig.laptop.environment = ['SYNOD_TLS=/root/writer.pem']
     check('without access control the limits are the same', lambda: (znodes(rig), keys(rig), anonymous(rig)))
+    check('a new coordinator admits tasks only if the others do', a_new_coordinator_follows_the_others, rig)
 
 
 if __name__ == '__main__':

@@ -101,7 +101,8 @@ std::string zoo_config_text(const JoinWishes& wishes, const coordinator::ZooConf
       text +=
           fmt::format("{0}keyStore.location={1}\n{0}trustStore.location={1}\n", whose, wishes.tls);
     }
-    text += "enforce.auth.enabled=true\nenforce.auth.schemes=x509,workload\n";
+    text += wishes.admits_tasks ? "enforce.auth.enabled=true\nenforce.auth.schemes=x509,workload\n"
+                                : "";
   }
   if (const std::string digest =
           wishes.super.empty() ? wishes.super_digest : coordinator::digest_identity(wishes.super);

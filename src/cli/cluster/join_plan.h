@@ -29,6 +29,7 @@ struct JoinWishes {
   std::string login_path = {};  // then: the file with its login
   std::string data_dir = {};    // of the coordinator
   std::string zoo_config = {};  // the file to be written for it
+  bool admits_tasks = true;     // a closed coordinator, by their identity
   // The file of the ensemble's coordinator that this machine has already; it stays as it is.
   std::string own_zoo_config = {};
   std::uint32_t server_id = 0;    // that the data has already; 0: any

@@ -80,6 +80,7 @@ Result<JoinPlan> plan_role(const NodePaths& paths, const std::string& host,
   wishes.super_digest = role["super_digest"].as_string();
   wishes.tls = paths.certificate;
   wishes.closed = true;
+  wishes.admits_tasks = role["admits_tasks"].as_bool();
   wishes.has_login = wishes.coordinator;
   wishes.login_path = paths.login;
   wishes.data_dir = paths.data;

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "coordination/coordinator/config/workloads.h"
+#include "coordination/coordinator/config/zoo_config.h"
 #include "orchestration/controllers/nodes/machines.h"
 #include "orchestration/controllers/nodes/node_requests.h"
 #include "orchestration/controllers/nodes/node_routes.h"
@@ -11,9 +13,11 @@
 #include "orchestration/rights/doors.h"
 #include "platform/access/secrets.h"
 #include "platform/machine/crypto/certificate_facts.h"
+#include "server/config/content.h"
 #include "server/config/expiry.h"
 #include "server/node/cluster_ca.h"
 #include "server/node/issuer.h"
+#include "server/node/node_file.h"
 #include "server/node/standing_route.h"
 
 namespace synod::cli {
@@ -34,6 +38,16 @@ bool has_agent_at(const master::Picture& picture, const std::string& host) {
   return std::ranges::any_of(picture.view->agents, [&host](const auto& agent) {
     return agent->info->ip == host && agent->state == master::core::AgentView::State::connected;
   });
+}
+
+// A new coordinator must not open a cluster to tasks that the operator has not opened.
+bool own_coordinator_admits_tasks(const std::string& certificate) {
+  const NodePaths installed("");
+  const NodePaths own = certificate == installed.certificate
+                            ? installed
+                            : NodePaths(certificate.substr(0, certificate.rfind('/')));
+  const auto config = coordinator::parse_zoo_config(read_content(own.zoo_config).value_or(""));
+  return config.ok() && coordinator::admits_workloads(config->auth);
 }
 
 http::Response begin_leaving(nodes::NodeRound& round, const std::string& host,
@@ -67,6 +81,7 @@ MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& 
       lane_(host.lane),
       path_(options.zk.path),
       login_(options.zk.digest),
+      certificate_(options.tls.certificate_path),
       secret_keys_(options.secret_keys),
       controller_(controller),
       ca_(ca),
@@ -249,6 +264,7 @@ json::Value MachineRoutes::role_of(const nodes::NodeRound& round, const std::str
   if (server != nullptr) {
     role.set("login", login_).set("super_digest", round.stored.super_digest);
     role.set("secrets_keys", access::text_of_secret_keys(keys));
+    role.set("admits_tasks", own_coordinator_admits_tasks(certificate_));
   }
   return role;
 }

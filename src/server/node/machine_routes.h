@@ -42,6 +42,7 @@ class MachineRoutes {
   ports::Lane& lane_;
   const std::string path_;
   const std::string login_;
+  const std::string certificate_;  // its path
   const decltype(master::Options::secret_keys) secret_keys_;
   nodes::Controller& controller_;
   MachineCa& ca_;
