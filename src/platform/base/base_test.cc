@@ -51,6 +51,22 @@ Result<int> quarter(int n) {
   return half(h);
 }
 
+TEST(Result, owns_its_value_through_copies_moves_and_assignments) {
+  const auto value = std::make_shared<int>();
+  Result<std::shared_ptr<int>> first = value;
+  auto second = first;
+  EXPECT_EQ(value.use_count(), 3);
+  first = Error{ErrorCode::io, "a message that is too long for a small string"};
+  first = first.error();
+  EXPECT_EQ(value.use_count(), 2);
+  std::swap(first, second);
+  EXPECT_EQ(*first, value);
+  EXPECT_EQ(second.error().message, "a message that is too long for a small string");
+  first = second;
+  EXPECT_EQ(value.use_count(), 1);
+  static_assert(!std::is_copy_constructible_v<Result<std::unique_ptr<int>>>);
+}
+
 TEST(Result, try_assign_returns_the_first_error) {
   EXPECT_EQ(*quarter(8), 2);
   EXPECT_EQ(quarter(6).error().message, "odd");

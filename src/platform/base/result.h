@@ -7,8 +7,10 @@
 // Threads: a value type; no sharing.
 #pragma once
 
+#include <new>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -57,24 +59,34 @@ template <typename T, typename E = Error>
 class [[nodiscard]] Result {
  public:
   // Implicit on purpose: `return value;` and `return Error{...};` both read well.
-  Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}
-  Result(E error) : state_(std::in_place_index<1>, std::move(error)) {}
+  Result(T value) : value_(std::move(value)), ok_(true) {}
+  Result(E error) : error_(std::move(error)), ok_(false) {}
 
-  bool ok() const { return state_.index() == 0; }
+  Result(const Result& other) requires std::is_copy_constructible_v<T> { construct(other); }
+  Result(Result&& other) noexcept { construct(std::move(other)); }
+  // By value, because `other` may be a part of this.
+  Result& operator=(Result other) noexcept {
+    destroy();
+    construct(std::move(other));
+    return *this;
+  }
+  ~Result() { destroy(); }
+
+  bool ok() const { return ok_; }
   explicit operator bool() const { return ok(); }
 
   // Precondition: ok().
   T& value() & {
     SYNOD_CHECK(ok());
-    return std::get<0>(state_);
+    return value_;
   }
   const T& value() const& {
     SYNOD_CHECK(ok());
-    return std::get<0>(state_);
+    return value_;
   }
   T&& value() && {
     SYNOD_CHECK(ok());
-    return std::get<0>(std::move(state_));
+    return std::move(value_);
   }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
@@ -82,22 +94,43 @@ class [[nodiscard]] Result {
   T* operator->() { return &value(); }
   const T* operator->() const { return &value(); }
 
-  T value_or(T otherwise) && {
-    return ok() ? std::get<0>(std::move(state_)) : std::move(otherwise);
-  }
+  T value_or(T otherwise) && { return ok() ? std::move(value_) : std::move(otherwise); }
 
   // Precondition: !ok().
   const E& error() const& {
     SYNOD_CHECK(!ok());
-    return std::get<1>(state_);
+    return error_;
   }
   E&& error() && {
     SYNOD_CHECK(!ok());
-    return std::get<1>(std::move(state_));
+    return std::move(error_);
   }
 
  private:
-  std::variant<T, E> state_;
+  template <typename Other>
+  void construct(Other&& other) {
+    ok_ = other.ok_;
+    if (ok_) {
+      ::new (&value_) T(std::forward<Other>(other).value_);
+    } else {
+      ::new (&error_) E(std::forward<Other>(other).error_);
+    }
+  }
+
+  void destroy() {
+    if (ok_) {
+      value_.~T();
+    } else {
+      error_.~E();
+    }
+  }
+
+  // Not a std::variant, which costs the compiler dozens of instantiations for each T.
+  union {
+    T value_;
+    E error_;
+  };
+  bool ok_;
 };
 
 template <typename E>

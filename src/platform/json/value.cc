@@ -45,6 +45,16 @@ std::string written(const Value& value, Layout layout) {
 
 }  // namespace
 
+Value::Value(const char* value) : value_(std::string(value)) {}
+Value::Value(std::string value) : value_(std::move(value)) {}
+Value::Value(std::string_view value) : value_(std::string(value)) {}
+Value::Value(Array value) : value_(std::move(value)) {}
+Value::Value(const Value& other) = default;
+Value::Value(Value&& other) noexcept = default;
+Value& Value::operator=(const Value& other) = default;
+Value& Value::operator=(Value&& other) noexcept = default;
+Value::~Value() = default;
+
 Value::Value(std::uint64_t value) {
   if (value <= static_cast<std::uint64_t>(INT64_MAX)) {
     value_ = static_cast<std::int64_t>(value);

@@ -38,10 +38,16 @@ class Value {
   Value(std::uint64_t value);
   Value(std::uint32_t value) : value_(static_cast<std::int64_t>(value)) {}
   Value(double value) : value_(value) {}
-  Value(const char* value) : value_(std::string(value)) {}
-  Value(std::string value) : value_(std::move(value)) {}
-  Value(std::string_view value) : value_(std::string(value)) {}
-  Value(Array value) : value_(std::move(value)) {}
+  // Not inline: they would be most of the code that builds a document, and of its compile time.
+  Value(const char* value);
+  Value(std::string value);
+  Value(std::string_view value);
+  Value(Array value);
+  Value(const Value& other);
+  Value(Value&& other) noexcept;
+  Value& operator=(const Value& other);
+  Value& operator=(Value&& other) noexcept;
+  ~Value();
 
   static Value array() { return Value(Array{}); }
   static Value object();
