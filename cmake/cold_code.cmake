@@ -6,6 +6,12 @@ set(SYNOD_COLD_TARGETS
   "services_(apply|metronome)" master_zkbrowser coordinator_config ${SYNOD_UNOPTIMIZED})
 list(JOIN SYNOD_COLD_TARGETS "|" SYNOD_COLD_TARGETS)
 set(SYNOD_COLD_TARGETS "^synod_(${SYNOD_COLD_TARGETS})$")
+# Folders that serve requests, but whose time goes into system calls or into other folders, are optimized lightly.
+set(SYNOD_WARM_TARGETS
+  "agent|agent_.*" executor "services_(explain|forecast|jobs|marathon|spec|view)" "master_(registry|views)" rights
+  names election coordinator coordinator_admin zkdata mirror yaml "machine_(crypto|posix)")
+list(JOIN SYNOD_WARM_TARGETS "|" SYNOD_WARM_TARGETS)
+set(SYNOD_WARM_TARGETS "^synod_(${SYNOD_WARM_TARGETS})$")
 set(SYNOD_COLD OFF)
 if(SYNOD_PRECOMPILE AND CMAKE_CXX_FLAGS MATCHES "-O2" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(SYNOD_COLD ON)
@@ -16,10 +22,19 @@ function(synod_unoptimized target)
   target_compile_options(${target} PRIVATE -O0 -ffunction-sections)
 endfunction()
 
+# Inlines only small functions, like -Oz, which could not share the precompiled headers of -O2.
+function(synod_lightly_optimized target)
+  target_compile_options(${target} PRIVATE -O1 -ffunction-sections
+    "SHELL:-mllvm -inline-threshold=25" "SHELL:-mllvm -inlinehint-threshold=25")
+endfunction()
+
 # Of the copies of an inline function or template the linker keeps the first. That must be an optimized one.
 function(synod_link_optimized_first program)
   get_property(optimized GLOBAL PROPERTY SYNOD_OPTIMIZED_TARGETS)
+  set(warm ${optimized})
+  list(FILTER warm INCLUDE REGEX "${SYNOD_WARM_TARGETS}")
+  list(REMOVE_ITEM optimized ${warm})
   get_target_property(links ${program} LINK_LIBRARIES)
-  set_target_properties(${program} PROPERTIES LINK_LIBRARIES "${optimized};${links}")
+  set_target_properties(${program} PROPERTIES LINK_LIBRARIES "${optimized};${warm};${links}")
   target_link_options(${program} PRIVATE -Wl,--gc-sections)
 endfunction()

@@ -11,6 +11,8 @@
 #include "pch.h"
 
 #ifdef SYNOD_PRECOMPILE_PLATFORM
-#include "platform/http/client.h"
-#include "platform/http/server.h"
+#include "orchestration/containerizer/plan.h"
+#include "orchestration/master/core/core.h"
+#include "orchestration/rights/keeper.h"
+#include "orchestration/services/core/core.h"
 #endif

@@ -8,7 +8,8 @@ add_custom_command(OUTPUT ${made}
 add_library(synod_xds_messages STATIC ${made})
 target_include_directories(synod_xds_messages SYSTEM PUBLIC "${out}")
 target_link_libraries(synod_xds_messages PUBLIC protobuf::libprotobuf)
-target_compile_options(synod_xds_messages PRIVATE -O1 -g0 -w)
+target_compile_options(synod_xds_messages PRIVATE -O1 -g0 -w -fno-exceptions)
+set_target_properties(synod_xds_messages PROPERTIES CXX_STANDARD 17)  # as in cmake/messages
 
 synod_folder(names/ads LINKS synod_base synod_names synod_names_core synod_names_xds synod_routing synod_names_calls synod_access
   synod_http synod_grpc synod_ports synod_xds_messages
