@@ -8,11 +8,14 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <cstring>
 #include <map>
 #include <mutex>
 #include <optional>
 #include <tuple>
+#include <utility>
 
 #include "platform/machine/crypto/key_store.h"
 #include "platform/machine/crypto/open_connections.h"
@@ -305,19 +308,48 @@ class OpenSslTransport final : public TlsTransport {
   std::uint32_t peer_issued_s() const override { return peer_issued_s_; }
   std::uint32_t peer_expires_s() const override { return peer_expires_s_; }
 
+  // All records that have arrived together, as without TLS. An end behind them is reported next.
   IoResult read(char* target, std::size_t size) override {
+    if (read_end_ != nullptr) {
+      return *std::exchange(read_end_, nullptr);
+    }
     clear_tls_errors();
     std::size_t got = 0;
-    const int result = SSL_read_ex(ssl_, target, size, &got);
+    int result = 0;
+    do {
+      std::size_t part = 0;
+      result = SSL_read_ex(ssl_, target + got, size - got, &part);
+      got += result == 1 ? part : 0;
+    } while (result == 1 && got < size && SSL_has_pending(ssl_) == 1);
     needs_input_ = result != 1;
-    return result == 1 ? IoResult{IoResult::Kind::done, got, {}} : outcome(result, "TLS read");
+    if (result != 1) {
+      IoResult end = outcome(result, "TLS read");
+      if (got == 0) {
+        return end;
+      }
+      if (end.kind != IoResult::Kind::want_read) {
+        read_end_ = std::make_unique<IoResult>(std::move(end));
+      }
+    }
+    return {IoResult::Kind::done, got, {}};
   }
 
-  // One piece at a time: a write to be repeated must show the same bytes again.
+  // Small pieces share a record and a system call. OpenSSL wants a repeated write to begin with the
+  // same bytes, which holds because pieces are only appended.
   IoResult write(std::span<const iovec> pieces) override {
+    std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> record;
+    iovec next = pieces[0];
+    if (pieces.size() > 1 && next.iov_len < record.size()) {
+      next = {record.data(), 0};
+      for (const iovec& piece : pieces) {
+        const std::size_t size = std::min(piece.iov_len, record.size() - next.iov_len);
+        std::memcpy(record.data() + next.iov_len, piece.iov_base, size);
+        next.iov_len += size;
+      }
+    }
     clear_tls_errors();
     std::size_t sent = 0;
-    const int result = SSL_write_ex(ssl_, pieces[0].iov_base, pieces[0].iov_len, &sent);
+    const int result = SSL_write_ex(ssl_, next.iov_base, next.iov_len, &sent);
     return result == 1 ? IoResult{IoResult::Kind::done, sent, {}} : outcome(result, "TLS write");
   }
 
@@ -329,7 +361,9 @@ class OpenSslTransport final : public TlsTransport {
   }
 
   // What was read ahead may be only part of a record.
-  bool has_pending() const override { return !needs_input_ && SSL_has_pending(ssl_) == 1; }
+  bool has_pending() const override {
+    return read_end_ != nullptr || (!needs_input_ && SSL_has_pending(ssl_) == 1);
+  }
   bool resets_on_close() const override { return true; }
 
  private:
@@ -389,9 +423,10 @@ class OpenSslTransport final : public TlsTransport {
   Descriptor socket_;
   std::optional<OpenConnection> listed_;  // after the socket, so that it ends first
   SSL* ssl_;
+  std::unique_ptr<IoResult> read_end_;
   std::uint32_t peer_issued_s_ = 0;
   std::uint32_t peer_expires_s_ = 0;
-  bool needs_input_ = false;  // the last read got nothing
+  bool needs_input_ = false;  // the last SSL_read got nothing
 };
 
 // The first protocol of this listener that the client names (ALPN). If there is none, the handshake

@@ -12,11 +12,15 @@ namespace synod::machine {
 namespace {
 
 struct TlsEnd final : ports::StreamHandler {
-  void on_bytes(ByteView bytes) override { heard.append(bytes); }
+  void on_bytes(ByteView bytes) override {
+    heard.append(bytes);
+    ++deliveries;
+  }
   void on_eof() override { stream->close(); }
   void on_closed(const Error&) override { closed = true; }
   std::unique_ptr<ports::Stream> stream;
   Bytes heard;
+  int deliveries = 0;
   bool closed = false;
 };
 
@@ -145,6 +149,38 @@ TEST_F(TlsTest, a_paused_reader_gets_the_rest_when_it_resumes) {
   ASSERT_TRUE(real.eventually([&] { return client.stream->buffered() == 0; }));
   real.on_lane([&] { server.stream->resume_reading(); });
   EXPECT_TRUE(real.eventually([&] { return server.heard.size() == 1'000'000; }));
+}
+
+TEST_F(TlsTest, small_writes_of_one_turn_arrive_together_and_before_the_end) {
+  connect();
+  ASSERT_TRUE(meets());
+  real.on_lane([&] {
+    for (int i = 0; i < 200; ++i) {
+      client.stream->write("piece");
+    }
+    client.stream->shutdown_write();
+  });
+  ASSERT_TRUE(real.eventually([&] { return server.closed; }));
+  EXPECT_EQ(server.heard.size(), 1000U);
+  EXPECT_LE(server.deliveries, 4);
+}
+
+TEST_F(TlsTest, pieces_keep_their_order_when_writes_are_repeated) {
+  connect();
+  ASSERT_TRUE(meets());
+  real.on_lane([&] { server.stream->pause_reading(); });
+  Bytes sent;
+  for (std::size_t i = 0; sent.size() < (24 << 20); ++i) {
+    real.on_lane([&] {
+      for (const std::size_t size : {i % 100, i * 7919 % 20'000, i % 3000}) {
+        const Bytes piece(size, static_cast<char>(sent.size()));
+        sent += piece;
+        client.stream->write(piece);
+      }
+    });
+  }
+  real.on_lane([&] { server.stream->resume_reading(); });
+  EXPECT_TRUE(real.eventually([&] { return server.heard == sent; }));
 }
 
 TEST_F(TlsTest, a_strange_server_is_refused) {
