@@ -180,6 +180,9 @@ void Http1Upstream::fail() {
   if (handler_ == nullptr) {
     return close();
   }
+  if (is_reused_ && keeps_alive_ && !has_response_bytes_) {
+    context_.pool().note_dropped_request(backend_, idle_since_);
+  }
   handler_->on_failed(has_response_bytes_ ? UpstreamFailure::broken : UpstreamFailure::no_response);
 }
 

@@ -44,6 +44,9 @@ Upstream* Pool::acquire(const std::string& instance, std::size_t port, const Wan
     return nullptr;
   }
   Backend& backend = by_port->second[port];
+  if (wanted.needs_recent && !wanted.is_http2 && backend.closes_after == Duration()) {
+    return nullptr;
+  }
   const Duration recent = backend.closes_after ? *backend.closes_after / 2 : recently_used_within;
   const Instant since = wanted.needs_recent ? now - recent : Instant();
   Upstream* found =
@@ -110,6 +113,13 @@ void Pool::note_closed_idle(Backend& backend, Instant idle_since) {
   if (const Duration idle = now - idle_since; idle < recently_used_within * 2) {
     backend.closes_after = std::min(idle, backend.closes_after.value_or(idle));
     backend.closed_early_at = now;
+  }
+}
+
+void Pool::note_dropped_request(Backend& backend, Instant idle_since) {
+  if (const Instant now = context_.lane().now(); now - idle_since < recently_used_within * 2) {
+    backend.closed_early_at = now;
+    backend.closes_after = Duration();
   }
 }
 

@@ -38,6 +38,7 @@ struct Backend {
   std::vector<Http2Upstream*> multiplexed;
   std::optional<Instant> unanswered_since;
   // How soon it has closed an idle connection, if that was early; forgotten after a while.
+  // Zero: no kept connection is safe.
   std::optional<Duration> closes_after;
   Instant closed_early_at;
   std::unique_ptr<ports::Dial> probe;
@@ -68,6 +69,8 @@ class Pool {
   bool keep(Backend& backend, const std::string& owner, Http1Upstream& connection);
   void unkeep(Backend& backend, const std::string& owner, Http1Upstream& connection);
   void note_closed_idle(Backend& backend, Instant idle_since);
+  // The instance closed a kept connection after a request had arrived, and gave no response.
+  void note_dropped_request(Backend& backend, Instant idle_since);
   void drop(Backend& backend, BackendConnection& connection);
 
   void tick(Instant now);

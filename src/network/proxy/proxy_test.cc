@@ -211,6 +211,20 @@ TEST_F(KeptConnectionTest, a_post_that_the_instance_has_read_is_not_repeated) {
   EXPECT_EQ(status(), "HTTP/1.1 502");
 }
 
+TEST_F(KeptConnectionTest, an_instance_that_has_dropped_a_request_gets_posts_on_new_connections) {
+  real.on_lane([this] { served.front().name.clear(); });
+  send(plain_get);
+  ASSERT_TRUE(instance_gets(Bytes(plain_post) + plain_get));
+  real.on_lane([this] { served.front().stream.reset(); });
+  EXPECT_EQ(status(), "HTTP/1.1 200");
+  for (int i = 0; i < 6; ++i) {
+    real.on_lane([this] { clients.front().received.clear(); });
+    send(plain_post);
+    EXPECT_EQ(status(), "HTTP/1.1 200");
+  }
+  real.on_lane([this] { EXPECT_GE(std::ranges::count(served, "a", &TestPeer::name), 3); });
+}
+
 TEST_F(ProxyTest, another_protocol_is_tunneled_with_its_half_close) {
   send("\x16\x03\x01 hello");
   ASSERT_TRUE(instance_gets("\x16\x03\x01 hello"));
