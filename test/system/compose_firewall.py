@@ -68,6 +68,16 @@ def strangers_are_kept_out_from_the_start(rig):
     demand(not reaches('stranger'), 'it is reached later')
 
 
+def the_schedulers_port_is_not_promised(rig):
+    rig.synod('acl limit /clash ports+=8080')
+    compose = deploy(rig, 'clash', {'web': {**BOX, 'ports': ['8080:80']}})
+    said = compose('up -d')
+    demand(f'not published on {rig[1].address}' in said, said)
+    address = compose('port web 80').strip()
+    eventually(lambda: demand(fetch(f'http://{address}') == 'here', f'{address} is closed'))
+    compose('down')
+
+
 def test(rig, check):
     def reloaded():
         for node in rig.nodes:
@@ -85,6 +95,7 @@ def test(rig, check):
     check('a node boots with it', rebooted)
     check('a connection outlives its data plane', a_connection_outlives_its_data_plane, rig)
     site('down')
+    check("the scheduler's port is not promised", the_schedulers_port_is_not_promised, rig)
     check('strangers are kept out from the start', strangers_are_kept_out_from_the_start, rig)
 
 

@@ -16,7 +16,7 @@ constexpr char all_addresses[] = "0.0.0.0";
 
 bool continues_ports(const Publisher& a, const Publisher& b) {
   return a.host == b.host && a.protocol == b.protocol && a.is_on_all_nodes == b.is_on_all_nodes &&
-         a.port + 1 == b.port && a.target + 1 == b.target;
+         a.port + 1 == b.port && a.target + 1 == b.target && a.taken_on == b.taken_on;
 }
 
 }  // namespace
@@ -30,12 +30,46 @@ const std::map<std::string, compose::Agent>& PublishedPorts::agents() {
     for (const json::Value& row : view->json["agents"].items()) {
       agents.emplace(row["id"].as_string(), agent_of(row, session_));
     }
+    for (const char* role : {"coordinators", "masters", "schedulers", "agents"}) {
+      for (const json::Value& row : view->json[role].items()) {
+        const auto at = ports::parse_host_port(std::string(row["address"].as_string()), 0);
+        if (at.ok()) {
+          servers_[at->port].insert(at->host);
+        }
+      }
+    }
   }
   return agents;
 }
 
+// The data plane leaves these ports to the servers.
+void PublishedPorts::avoid_servers(Publisher* publisher) {
+  const auto servers = servers_.find(publisher->port);
+  if (!publisher->is_on_all_nodes || publisher->protocol == "udp" || servers == servers_.end()) {
+    return;
+  }
+  std::string other;
+  for (const auto& [id, agent] : agents()) {
+    if (servers->second.contains(agent.machine)) {
+      publisher->taken_on.insert(agent.machine);
+    } else if (agent.is_active && other.empty()) {
+      other = agent.machine;
+    }
+  }
+  if (!publisher->taken_on.empty()) {
+    publisher->host = other;
+  }
+}
+
 std::vector<Publisher> PublishedPorts::of(const json::Value& definition,
                                           const json::Value& instance) {
+  std::vector<Publisher> open = all_of(definition, instance);
+  std::erase_if(open, [](const Publisher& one) { return one.host.empty(); });
+  return open;
+}
+
+std::vector<Publisher> PublishedPorts::all_of(const json::Value& definition,
+                                              const json::Value& instance) {
   std::vector<Publisher> publishers;
   const json::Value::Array& mappings = definition["container"]["portMappings"].items();
   const json::Value::Array& given = instance["ports"].items();
@@ -56,6 +90,7 @@ std::vector<Publisher> PublishedPorts::of(const json::Value& definition,
     } else if (!is_here && ports::is_loopback({one.host, 0})) {
       one.only_on = node->second.machine;
     }
+    avoid_servers(&one);
     publishers.push_back(std::move(one));
   }
   return publishers;
@@ -74,7 +109,7 @@ std::vector<std::string> PublishedPorts::sentences(const std::string& service,
     if (instance["old"].as_bool() || instance["task_id"].as_string().empty()) {
       continue;
     }
-    const std::vector<Publisher> all = of(definition, instance);
+    const std::vector<Publisher> all = all_of(definition, instance);
     const bool has_other_nodes =
         !all.empty() && std::ranges::any_of(agents(), [&](const auto& one) {
           return one.second.machine != agents().begin()->second.machine;
@@ -84,15 +119,21 @@ std::vector<std::string> PublishedPorts::sentences(const std::string& service,
       if (one.is_on_all_nodes && !is_first) {
         continue;
       }
-      lines.push_back(fmt::format("{} is published at {}:{}{}{}", service, one.host,
-                                  run.from(one.port), one.protocol == "udp" ? "/udp" : "",
-                                  !one.only_on.empty()
-                                      ? " on the node " + one.only_on + ", not here"
-                                  : one.is_on_all_nodes && has_other_nodes
-                                      ? ", and on every other node, if their firewalls allow it"
-                                  : one.is_at_all_addresses && one.host != all_addresses
-                                      ? ", and at every other address of its machine"
-                                      : ""));
+      if (!one.taken_on.empty()) {
+        lines.push_back(
+            fmt::format("warning: {} is not published on {}, where Synod itself uses port {}; {}",
+                        service, fmt::join(one.taken_on, ", "), run.from(one.port),
+                        one.host.empty() ? "choose another port" : "it is at " + one.host));
+        continue;
+      }
+      lines.push_back(
+          fmt::format("{} is published at {}:{}{}{}", service, one.host, run.from(one.port),
+                      one.protocol == "udp" ? "/udp" : "",
+                      !one.only_on.empty() ? " on the node " + one.only_on + ", not here"
+                      : one.is_on_all_nodes && has_other_nodes ? ", and on every other node"
+                      : one.is_at_all_addresses && one.host != all_addresses
+                          ? ", and at every other address of its machine"
+                          : ""));
     }
     is_first = is_first && all.empty();
   }

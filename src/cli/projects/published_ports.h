@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,8 @@ struct Publisher {
   bool is_at_all_addresses = false;
   bool is_on_all_nodes = false;
   std::string only_on = {};  // the address of another node, if `host` is a loopback address there
+  // The nodes on which a server of Synod has this port. If no other is left, `host` is empty.
+  std::set<std::string> taken_on = {};
 };
 
 class PublishedPorts {
@@ -35,10 +38,14 @@ class PublishedPorts {
  private:
   // By ID. Empty if the masters do not tell.
   const std::map<std::string, compose::Agent>& agents();
+  // of(), and those that are open nowhere.
+  std::vector<Publisher> all_of(const json::Value& definition, const json::Value& instance);
+  void avoid_servers(Publisher* publisher);
 
   Session& session_;
   const Target& target_;
   std::optional<std::map<std::string, compose::Agent>> agents_;
+  std::map<std::int64_t, std::set<std::string>> servers_;  // their machines, by port
 };
 
 // As Compose prints them: "0.0.0.0:8080->80/tcp, ...", and its list Publishers.
