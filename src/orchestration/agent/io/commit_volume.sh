@@ -4,18 +4,24 @@
 # (agent/runner/volume_recovery.h).
 #
 # $3 the namespace of a named volume, $4 the name under which the old volume is kept, if it is,
-# $5 set if that must be of the same namespace, $6 this program.
+# $5 set if that must be of the same namespace, $6 this program, $7 the owner of an anonymous volume.
 set -e
-upload=$1 volume=$2 namespace=$3 aside=$4 only_own=$5 synod=$6
+upload=$1 volume=$2 namespace=$3 aside=$4 only_own=$5 synod=$6 owner=$7
 name=${volume#volumes/} parent=${volume%/*}
 
-record_namespace() {
-  [ -n "$namespace" ] || return 0
-  mkdir -p meta/volume_namespaces
-  fresh=meta/volume_namespaces/${upload##*/}
-  printf '%s\n' "$namespace" >"$fresh"
+# $1 a folder of records, $2 what it is to say of the volume.
+record() {
+  [ -n "$2" ] || return 0
+  mkdir -p "$1"
+  fresh=$1/${upload##*/}
+  printf '%s\n' "$2" >"$fresh"
   sync -- "$fresh"
-  mv -T -- "$fresh" "meta/volume_namespaces/$name"
+  mv -T -- "$fresh" "$1/$name"
+}
+
+record_owners() {
+  record meta/volume_namespaces "$namespace"
+  record meta/volume_owners "$owner"
 }
 
 # Afterwards $1 has the old volume.
@@ -36,7 +42,7 @@ exec 8<"$parent"
 flock 8 2>/dev/null || true
 [ -d "$upload" ]
 if [ ! -e "$volume" ]; then
-  record_namespace
+  record_owners
   mv -T -- "$upload" "$volume"
 elif [ -n "$only_own" ] && [ "$(cat "meta/volume_namespaces/$name" 2>/dev/null)" != "$namespace" ]; then
   echo "$volume belongs to another namespace" >&2
@@ -52,10 +58,10 @@ elif [ -n "$aside" ]; then
   mv -T -- "$upload" "$aside"
   swap_with "$aside"
   rm -f -- "meta/volume_owners/$name"
-  record_namespace
+  record_owners
 else
   swap_with "$upload"
-  record_namespace
+  record_owners
 fi
 exec 8<&-
 sync -f -- "$volume" meta

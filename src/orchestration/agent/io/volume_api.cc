@@ -337,7 +337,8 @@ void VolumeApi::commit(const http::Request& request, http::Responder responder) 
   run(commit_volume_sh,
       {upload_path(volume, id), volume, is_named ? query_value(request, "namespace") : "",
        sets_aside ? volume + std::string(containerizer::set_aside_mark) + id.substr(0, 8) : "",
-       is_named && query_value(request, "only_own") == "true" ? "1" : "", host_.program},
+       is_named && query_value(request, "only_own") == "true" ? "1" : "", host_.program,
+       is_named ? query_value(request, "owner") : ""},
       std::move(responder), nullptr, id);
   transfers_.erase(id);
 }

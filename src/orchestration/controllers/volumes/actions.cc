@@ -38,7 +38,8 @@ AppView app_view_of(const core::Core& core, const Operation& operation) {
     return view;
   }
   const core::Core::Entry& entry = found->second;
-  view.is_stateful = is_stateful(entry);
+  view.is_stateful =
+      is_stateful(entry) || (operation.kind == Kind::move && has_movable_containers(entry));
   view.is_changing = core.is_taking();
   view.instances = entry.removed ? 0 : entry.app.instances;
   view.changed_ms = entry.app.changed_ms;
@@ -145,9 +146,13 @@ void Actions::scale(const Operation& operation, std::uint32_t instances,
 }
 
 void Actions::commit(const Operation& operation, const Part& part, const Agents::Answered& done) {
-  const std::string query = fmt::format(
+  std::string query = fmt::format(
       "/transfers/{}?namespace={}{}{}", part.upload, http::percent_encode(part.name_space),
       part.sets_aside ? "&set_aside=true" : "", operation.is_restricted ? "&only_own=true" : "");
+  // A container that never starts there would not record it, and `down -v` would leave it.
+  if (operation.kind == Kind::move && is_anonymous_name(part.name, operation.app, part.instance)) {
+    query += "&owner=" + http::percent_encode(anonymous_owner(operation.app));
+  }
   agents_.ask(part.to_agent, "PUT", query, {}, done);
 }
 

@@ -219,6 +219,12 @@ Result<Situation> VolumeApi::situation_of(const http::Request& request,
   const std::string name(body["app"].as_string());
   wanted.place = access::place_of_app(
       std::string(wanted.kind == Kind::import ? body["path"].as_string() : name));
+  const auto entry = core_.apps().find(name);
+  const bool moves_containers = wanted.kind == Kind::move && entry != core_.apps().end() &&
+                                has_movable_containers(entry->second);
+  if (moves_containers && !is_stateful(entry->second)) {
+    situation.apps.push_back(stateful_app_of(entry->second));
+  }
   const auto app = std::ranges::find_if(situation.apps, [&](const StatefulApp& one) {
     const bool is_meant =
         wanted.kind != Kind::import
@@ -247,7 +253,7 @@ Result<Situation> VolumeApi::situation_of(const http::Request& request,
     return Error{ErrorCode::invalid_argument,
                  "name the path that is to own the volume: --for /NAMESPACE"};
   }
-  if (situation.app.volumes.empty() && wanted.kind != Kind::remove) {
+  if (situation.app.volumes.empty() && wanted.kind != Kind::remove && !moves_containers) {
     return Error{ErrorCode::unsupported,
                  situation.app.is_pod
                      ? "the named volumes of pods cannot be copied"

@@ -25,9 +25,17 @@ bool is_stateful(const core::Core::Entry& entry) {
          !entry.app.name.starts_with(core::run_prefix);
 }
 
+bool has_movable_containers(const core::Core::Entry& entry) {
+  const core::App& app = entry.app;
+  return !entry.removed && !app.layer.empty() && !app.global &&
+         (app.keeps == core::Keeps::volumes ||
+          (!core::is_bound_to_home(app) && app.instances == 0));
+}
+
 StatefulApp stateful_app_of(const core::Core::Entry& entry) {
   StatefulApp app{
       entry.app.name, !entry.app.pod.empty(), entry.app.global, entry.app.instances, {}, {}};
+  app.is_tied = core::is_bound_to_home(entry.app);
   for (const core::Volume& volume : entry.app.volumes) {
     app.volumes.push_back({false, volume.path, volume.type == core::DiskType::root});
   }
@@ -39,7 +47,7 @@ StatefulApp stateful_app_of(const core::Core::Entry& entry) {
                                                      container));
   }
   for (const containerizer::Mount& mount : container.mounts) {
-    if (mount.is_named && !mount.source.empty() && !app.mounts(mount.source)) {
+    if (app.is_tied && mount.is_named && !mount.source.empty() && !app.mounts(mount.source)) {
       app.volumes.push_back({true, mount.source});
     }
   }
@@ -48,8 +56,8 @@ StatefulApp stateful_app_of(const core::Core::Entry& entry) {
     Home& home = app.homes[place];
     home.has_task = home.has_task || !instance.task_id.empty();
     if (home.agent_id.empty()) {
-      home.agent_id = instance.home;
-      home.agent_name = instance.home_name;
+      home.agent_id = app.is_tied ? instance.home : instance.agent_id;
+      home.agent_name = app.is_tied ? instance.home_name : instance.agent_name;
       home.reservation = core::reservation_name(app.name_of(place), instance.generation);
     }
   }
@@ -64,6 +72,18 @@ std::vector<StatefulApp> stateful_apps(const core::Core& core) {
     }
   }
   return apps;
+}
+
+std::string anonymous_owner(const std::string& app) {
+  return "/" + core::group_of(app) + ":" + app.substr(app.rfind('/') + 1);
+}
+
+// "shop_db.1.anonymous.data-5f3a1c22"; after `up -V`, "shop_db.1-r1766738400000.anonymous...".
+bool is_anonymous_name(const std::string& name, const std::string& app, std::uint32_t instance) {
+  const std::string own = core::as_word(app) + "." + std::to_string(instance);
+  const std::size_t mark = name.find(".anonymous.", own.size());
+  return mark != std::string::npos && name.starts_with(mark == own.size() ? own : own + "-r") &&
+         name.find(containerizer::set_aside_mark) == std::string::npos;
 }
 
 std::string volume_path(const StatefulApp& app, std::uint32_t instance, const AppVolume& volume) {

@@ -16,6 +16,7 @@ struct AppVolume {
   bool is_named = false;
   std::string name;  // of a persistent volume: its containerPath
   bool is_on_main_disk = true;
+  bool is_anonymous = false;  // of one Compose container; its agent keeps it like a named one
 
   const char* kind() const { return is_named ? "named" : "persistent"; }
 };
@@ -34,6 +35,7 @@ struct StatefulApp {
   std::uint32_t instances = 0;
   std::vector<AppVolume> volumes;
   std::map<std::uint32_t, Home> homes;  // by the number of the instance
+  bool is_tied = true;  // else its homes are only where its containers have last run
 
   bool mounts(const std::string& named) const;
   Home home_of(std::uint32_t instance) const;
@@ -55,8 +57,16 @@ struct StoredVolume {
 };
 
 bool is_stateful(const core::Core::Entry& entry);
+// A Compose service whose anonymous volumes can be moved. If only its image declares them, nothing
+// keeps it on their agent, so it must be stopped.
+bool has_movable_containers(const core::Core::Entry& entry);
 StatefulApp stateful_app_of(const core::Core::Entry& entry);
 std::vector<StatefulApp> stateful_apps(const core::Core& core);
+
+// The `owner` of the app's anonymous volumes: "/shop:db".
+std::string anonymous_owner(const std::string& app);
+// Whether the volume of that name is an anonymous one of the instance.
+bool is_anonymous_name(const std::string& name, const std::string& app, std::uint32_t instance);
 
 // Of a persistent volume: where its seed would lie.
 std::string volume_path(const StatefulApp& app, std::uint32_t instance, const AppVolume& volume);

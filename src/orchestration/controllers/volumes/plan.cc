@@ -89,6 +89,7 @@ class Planner {
           SYNOD_TRY(add_part(site, volume));
         }
       }
+      SYNOD_TRY(kind == Kind::move ? add_anonymous_parts(site) : Status());
       add_note(site);
     }
     if (kind == Kind::remove && !request_.has_consent) {
@@ -196,7 +197,8 @@ class Planner {
     if (volume.is_named || is_home) {
       SYNOD_TRY_ASSIGN(there, find(site.agent_id, part->to_path, own.reservation));
     }
-    if ((there || (has_current && request_.kind != Kind::move)) && !request_.has_consent) {
+    if ((there || (has_current && request_.kind != Kind::move)) && !request_.has_consent &&
+        !volume.is_anonymous) {
       return needs_consent(fmt::format("this replaces the data in the volume {} on {}", volume.name,
                                        there ? site.agent_name : own.agent_name));
     }
@@ -248,6 +250,38 @@ class Planner {
                  fmt::format("the backup has no {} volume {}", volume.kind(), volume.name)};
   }
 
+  Error unavailable(const Site& site) const {
+    return {ErrorCode::unreachable,
+            fmt::format("the volumes of {} are on {}, which is not available",
+                        app_.name_of(site.instance), app_.home_of(site.instance).agent_name)};
+  }
+
+  // Only the agent knows them, because the image declares some.
+  Result<std::vector<std::string>> anonymous_volumes(const Site& site) const {
+    const AgentFacts* agent = facts_.find(app_.home_of(site.instance).agent_id);
+    if (agent == nullptr || !agent->volumes.ok()) {
+      return unavailable(site);
+    }
+    std::vector<std::string> names;
+    for (const StoredVolume& stored : *agent->volumes) {
+      std::string name = stored.path.substr(stored.path.find('/') + 1);
+      if (stored.owner == anonymous_owner(app_.name) &&
+          is_anonymous_name(name, app_.name, site.instance)) {
+        names.push_back(std::move(name));
+      }
+    }
+    return names;
+  }
+
+  // An older copy on the new agent is set aside.
+  Status add_anonymous_parts(const Site& site) {
+    SYNOD_TRY_ASSIGN(const std::vector<std::string> names, anonymous_volumes(site));
+    for (const std::string& name : names) {
+      SYNOD_TRY(add_part(site, {.is_named = true, .name = name, .is_anonymous = true}));
+    }
+    return {};
+  }
+
   Status add_part(const Site& site, const AppVolume& volume) {
     const Kind kind = request_.kind;
     const Home own = app_.home_of(site.instance);
@@ -262,9 +296,7 @@ class Planner {
                  ? Error{ErrorCode::not_found,
                          fmt::format("{} does not have the volume {} of {}", own.agent_name,
                                      volume.name, app_.name_of(site.instance))}
-                 : Error{ErrorCode::unreachable,
-                         fmt::format("the volumes of {} are on {}, which is not available",
-                                     app_.name_of(site.instance), own.agent_name)};
+                 : unavailable(site);
     } else if (facts_.is_reachable(own.agent_id)) {
       part.from_agent = own.agent_id;
       part.from_path = there ? there->path : "";
@@ -273,7 +305,8 @@ class Planner {
       part.left_path = kind == Kind::backup ? "" : volume_path(app_, site.instance, volume);
     }
     if (kind == Kind::move) {
-      if (volume.is_named && own.agent_id != app_.home_of(sites_.front().instance).agent_id) {
+      if (volume.is_named && !volume.is_anonymous &&
+          own.agent_id != app_.home_of(sites_.front().instance).agent_id) {
         return Error{ErrorCode::busy, "one agent can have only one volume named " + volume.name};
       }
       SYNOD_TRY(choose_destination(site, volume, true, &part));
@@ -289,6 +322,10 @@ class Planner {
     if (request_.kind == Kind::move) {
       notes.push_back(fmt::format("moved the volumes of {} from {} to {}", name, own.agent_name,
                                   site.agent_name));
+    } else if (request_.kind == Kind::backup) {
+      for (const std::string& volume : anonymous_volumes(site).value_or({})) {
+        notes.push_back("warning: the anonymous volume " + volume + " is not in the backup");
+      }
     } else if (request_.kind == Kind::remove) {
       removed_ += fmt::format("{}{} on {}", removed_.empty() ? "" : ", ", name, own.agent_name);
       notes = {"removed the volumes of " + removed_};
@@ -377,6 +414,9 @@ Result<std::vector<Site>> choose_sites(const Situation& situation) {
   std::vector<Site> sites;
   for (const std::uint32_t instance : instances) {
     const Home own = app.home_of(instance);
+    if (!app.is_tied && !facts.is_reachable(own.agent_id)) {
+      continue;  // it would not wait for that agent either
+    }
     const bool writes = request.kind == Kind::restore || request.kind == Kind::import;
     SYNOD_TRY(writes ? check_consent_to_leave(situation, instance) : Status());
     if (named != nullptr && named->id != own.agent_id) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/core.h"
 
 namespace synod::services::core {
@@ -44,6 +45,17 @@ std::optional<Reservation> parse_reservation(std::string_view name) {
 }
 
 bool is_only_volumes(const Kept& kept) { return kept.scalars.empty(); }
+
+Note relocation_note(const App& app, const Instance& instance) {
+  const bool is_wiped = instance.home.empty();
+  return {app.name,
+          instance.index,
+          is_wiped ? "wiped" : "moved",
+          is_wiped ? "its volumes are given up, as requested"
+                   : "its volumes are on " + instance.home_name + " now",
+          "",
+          ""};
+}
 
 }  // namespace
 
@@ -109,6 +121,10 @@ void Core::relocate(Entry& entry, const Wipe& event, Effects& effects) {
   const std::uint32_t index = event.instances.front();
   const auto known = entry.instances.find(index);
   const bool has_task = known != entry.instances.end() && !known->second.task_id.empty();
+  if (relocate_container(event, &entry)) {
+    mark(entry, index);
+    return answer_with(store(entry), event.request);
+  }
   if (entry.removed || !is_bound_to_home(entry.app) || has_task ||
       (entry.app.keeps != Keeps::volumes && !event.home->first.empty())) {
     effects.push_back(
@@ -133,10 +149,7 @@ void Core::relocate(Entry& entry, const Wipe& event, Effects& effects) {
     instance.home = instance.agent_id = agent;
     instance.home_name = instance.agent_name = name;
     instance.home_is_new = !agent.empty() && !entry.app.volumes.empty();
-    effects.push_back(Note{entry.app.name, index, agent.empty() ? "wiped" : "moved",
-                           agent.empty() ? "its volumes are given up, as requested"
-                                         : "its volumes are on " + name + " now",
-                           "", ""});
+    effects.push_back(relocation_note(entry.app, instance));
   }
   set_phase(entry, instance, entry.places.contains(index) ? Phase::waiting : Phase::resting,
             event.now);

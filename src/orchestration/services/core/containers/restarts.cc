@@ -34,6 +34,33 @@ bool returns_to_its_files(const App& app, const Instance& instance) {
          !app.labels.contains("compose.oneoff");
 }
 
+void keep_agents_of_containers(const App* before, Core::Entry* entry) {
+  const App& app = entry->app;
+  if (app.keeps != Keeps::volumes || !app.volumes.empty() || before == nullptr) {
+    return;
+  }
+  const bool may_stay = !app.colocated && app.constraints == before->constraints;
+  for (auto& [index, instance] : entry->instances) {
+    if (returns_to_its_files(*before, instance) && instance.lost_task.empty()) {
+      const bool stays = may_stay && instance.phase != Phase::waiting;
+      instance.home = stays ? instance.agent_id : "";
+      instance.home_name = stays ? instance.agent_name : "";
+      instance.home_is_new = false;
+    }
+  }
+}
+
+bool relocate_container(const Wipe& event, Core::Entry* entry) {
+  const auto found = entry->instances.find(event.instances.front());
+  if (entry->removed || entry->app.layer.empty() || is_bound_to_home(entry->app) ||
+      found == entry->instances.end() || !found->second.task_id.empty()) {
+    return false;
+  }
+  found->second.agent_id = event.home->first;
+  found->second.agent_name = event.home->second;
+  return true;
+}
+
 bool may_be_delayed(const App& app, const Instance& instance, Instant now) {
   return (returns_to_its_files(app, instance) && now < instance.until) ||
          may_await_dependency(app, instance, now);
