@@ -83,6 +83,29 @@ void give_first_home(bool is_new, Core::Entry* entry) {
   instance.home_name = instance.agent_name = agent.substr(space + 1);
 }
 
+// An app that waits stays in its deployment when it is only scaled or submitted again. But one that
+// is stopped needs no dependency, and a request may ignore those that it does not deploy.
+void waive_conditions(const Deploy& event, Core::Entry* entry) {
+  const App& app = entry->app;
+  const auto has_condition = [&app](const std::string& other) {
+    return Core::condition_on(app, other).has_value();
+  };
+  if (app.instances == 0 && !app.global && !entry->on_hold &&
+      std::ranges::all_of(entry->after, has_condition)) {
+    entry->after.clear();
+  } else if (event.overrides.ignores_conditions) {
+    std::erase_if(entry->after, [&](const std::string& other) {
+      return has_condition(other) && std::ranges::count(event.apps, other, &App::name) == 0;
+    });
+  }
+}
+
+std::string desired_in_words(const App& app) {
+  return app.global           ? "one instance desired on each matching node"
+         : app.instances == 0 ? "stopped"
+                              : std::to_string(app.instances) + " desired";
+}
+
 }  // namespace
 
 std::pair<const Core::Entry*, const Instance*> Core::look_up(const std::string& task_id) const {
@@ -209,6 +232,8 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   await_image(is_new ? nullptr : &before, &entry);
   entry.home = event.home;
   give_first_home(is_new, &entry);
+  keep_agents_of_containers(is_new ? nullptr : &before, &entry);
+  waive_conditions(event, &entry);
   review_suspensions(is_new ? nullptr : &before, entry);
   entry.failed_dependency.clear();
   has_reserved_roles_ = has_reserved_roles_ || !reserved_role(app).empty();
@@ -222,11 +247,7 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   }
   retry(entry, now);
   answer_with(store(entry), event.request);
-  const std::uint32_t wanted = entry.app.instances;
-  const std::string text = app.global    ? "one instance desired on each matching node"
-                           : wanted == 0 ? "stopped"
-                                         : std::to_string(wanted) + " desired";
-  effects.push_back(Note{entry.app.name, 0, "wanted", text, "", ""});
+  effects.push_back(Note{entry.app.name, 0, "wanted", desired_in_words(entry.app), "", ""});
   join(entry, event.id);
   wait_anew(entry, event.chosen);
 }
