@@ -159,6 +159,17 @@ def restart_does_not_wait_for_a_sick_dependency(d):
     compose('down')
 
 
+def a_broken_dependency_holds_up_neither_stop_nor_no_deps(d):
+    compose = project(d, 'broken', {'db': {**BOX, 'command': 'nosuch'}, 'web': {**BOX, 'depends_on': ['db']}})
+    compose('up', '-d', code=1)
+    compose('stop', 'web')
+    compose('up', '-d', code=1)
+    for flags in [], ['--force-recreate']:
+        compose('up', '-d', '--no-deps', *flags, 'web')
+        expect('what runs', sorted(compose.containers()), ['broken-web-1'])
+    compose('down')
+
+
 def the_first_packet_is_filtered(d):
     services = {'db': {**BOX, 'networks': ['back']}, 'other': BOX}
     compose = project(d, 'wall', services, networks={'back': {}})
@@ -339,6 +350,7 @@ def main():
                        down_outlives_its_client_and_its_leader, the_first_packet_is_filtered,
                        containers_that_start_together_are_filtered, a_saved_firewall_does_not_bring_back_old_filters,
                        stop_and_restart_outlive_their_client, restart_does_not_wait_for_a_sick_dependency,
+                       a_broken_dependency_holds_up_neither_stop_nor_no_deps,
                        ports_are_open_at_all_addresses_or_reported, oci_layers_in_a_docker_manifest_run,
                        a_sidecar_shares_the_network_of_a_service, attached_up_shows_each_run_of_a_crash_loop,
                        up_waits_for_services_that_it_does_not_print, a_check_writes_nothing_into_the_log,

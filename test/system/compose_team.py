@@ -4,7 +4,7 @@ import json
 import shutil
 import sys
 
-from compose_rig import image_of
+from compose_rig import busybox_files, image_of
 from machines import faults, sandbox
 from machines.checks import demand, eventually
 
@@ -82,13 +82,46 @@ def copies_of_a_volume_do_not_end_the_spanning(rig):
     compose('down -v')
 
 
-def a_shared_volume_is_not_split(rig):
-    compose = deploy(rig, 'shop/split', {'a': {**BOX, 'scale': 2, 'volumes': ['/own']}})
+def agents_of_volumes(rig, project):
+    return [row['agent'] for row in rig.ask('volume ls')['volumes'] if row['name'].startswith(f'shop_{project}')]
+
+
+def replicas_follow_a_shared_volume(rig):
+    """The file declares the anonymous volume of a, and the image that of b."""
+    rig.registry.push('library/keeper', 'latest', image_of(busybox_files('/run'), Volumes={'/own': {}}))
+    services = {'a': {**BOX, 'scale': 2, 'volumes': ['/own']},
+                'b': {**BOX, 'scale': 2, 'image': 'keeper', 'volumes': []}}
+    compose = deploy(rig, 'shop/split', services)
+
+    def in_each(script):
+        return [compose(f"exec -T --index {number} {name} sh -c '{script}' {name}{number}").split()
+                for name in 'ab' for number in (1, 2)]
+    demand(len(set(agents_of_volumes(rig, 'split'))) == 2, 'the replicas are not spread')
+    in_each('echo $0 >/own/f; chown 70 /own/f')
+    for service in services.values():
+        service['volumes'].append('v:/v')
+    deploy(rig, 'shop/split', services, volumes={'v': {}})
+    seen = in_each('cat /own/f; stat -c %u /own/f; echo >>/v/f; wc -l </v/f')
+    demand(seen == [['a1', '70', '1'], ['a2', '70', '2'], ['b1', '70', '3'], ['b2', '70', '4']], seen)
     before = compose('ps -q')
-    rig.laptop.write('/srv/shop-split.json', json.dumps(
-        {'services': {'a': {**BOX, 'scale': 2, 'volumes': ['/own', 'v:/v']}}, 'volumes': {'v': {}}}))
-    said = compose('up -d 2>&1 || true')
-    demand('would get an empty' in said and compose('ps -q') == before, said)
+    compose('up -d')
+    demand(compose('ps -q') == before, 'an unchanged up has replaced containers')
+    compose('down -v')
+    demand(not agents_of_volumes(rig, 'split'), 'volumes are left')
+
+
+def anonymous_volumes_stay_with_a_named_one(rig):
+    keeper = {**BOX, 'image': 'keeper'}
+    compose = deploy(rig, 'shop/one', {'a': keeper})
+    compose('exec -T a sh -c "touch /own/f"')
+    deploy(rig, 'shop/one', {'a': {**keeper, 'volumes': ['v:/v']}}, volumes={'v': {}})
+    compose('exec -T a sh -c "cp /own/f /v"')
+    said = rig.synod('volume backup shop/one/a /tmp/one.tar', user='ann')
+    demand('is not in the backup' in said, said)
+    other, = {'h1', 'h2'} - set(agents_of_volumes(rig, 'one'))
+    rig.synod(f'volume move shop/one/a {other}', user='ann')
+    compose('exec -T a sh -c "cat /own/f /v/f"')
+    demand(agents_of_volumes(rig, 'one') == [other, other], 'a copy is left')
     compose('down -v')
 
 
@@ -130,7 +163,8 @@ def test(rig, check):
     check("a network's name stays in its namespace", network_stays_in_its_namespace, rig)
     check('files that a user namespace cannot own are named', high_owners_are_named, rig)
     check('copies of a volume do not move a project to one machine', copies_of_a_volume_do_not_end_the_spanning, rig)
-    check('a shared volume is not split between machines', a_shared_volume_is_not_split, rig)
+    check('replicas follow a shared volume', replicas_follow_a_shared_volume, rig)
+    check('anonymous volumes stay with a named one', anonymous_volumes_stay_with_a_named_one, rig)
     check('files and logs outlive a power cut', all_is_kept_through_a_power_cut, rig)
     check('a silent agent is passed over', goes_on)
 

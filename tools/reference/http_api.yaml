@@ -185,7 +185,7 @@ groups:
       PUT /v2/apps:
         at: {scheduler: change}
         does: Create or update several apps in one deployment
-        query: [force, partialUpdate]
+        query: [force, partialUpdate, ignoreConditions]
         body: [AppUpdate]
         gives: {200: DeploymentStarted}
       PATCH /v2/apps:
@@ -301,7 +301,8 @@ groups:
         does: Begin a change of a Compose project
         body: {name!: string, group!: string, deploy: [object], spans: boolean, remove: [string], secrets: [string],
                external: [string], prune: boolean, volumes: [string], anonymous_of: [string], only_ended: boolean,
-               stop: [string], start: [string], restart: [string], changes: object, grace_seconds: integer}
+               stop: [string], start: [string], restart: [string], changes: object, grace_seconds: integer,
+               moves: object, no_deps: boolean}
         gives: {201: ProjectOperation}
       GET /synod/v1/projects/operations/{id}:
         {internal: true, at: {scheduler: read}, does: Get it, gives: {200: ProjectOperation}}

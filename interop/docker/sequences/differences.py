@@ -47,10 +47,6 @@ def is_by_reboot(d: Difference, only_in_docker: bool) -> bool:
     )
 
 
-def is_refused_volume(d: Difference) -> bool:
-    return (d.aspect, *d.values()) == ('exit', '0', '1') and 'where its other volumes tie it' in d.values('errors')[1]
-
-
 INTENDED: dict[str, Callable[[Difference], bool]] = {
     'Anonymous volumes after `down`': lambda d: (
         d.only_synod_keeps('anonymous', 'image') and any(map(d.has_had, ('down', 'rm -f', '--remove-orphans')))
@@ -68,7 +64,6 @@ INTENDED: dict[str, Callable[[Difference], bool]] = {
     '`up` of a service that has just crashed twice': lambda d: (
         (d.aspect, *d.values()) == ('exit', '0', '1') and 'is in a crash loop' in d.values('errors')[1]
     ),
-    'A volume for containers that other volumes tie to different machines': is_refused_volume,
     'A stopped service after `down` of another': lambda d: (
         d.values('exit') == ('1', '0') and bool(re.search(r'network \w+ not found', d.values('errors')[0]))
     ),
@@ -87,6 +82,6 @@ def first_unlisted(steps: list[Step], docker: list[Seen], synod: list[Seen]) -> 
                 continue
             if not any(rule(one) for rule in INTENDED.values()):
                 return number, one
-            if aspect == 'running' or one.values('exit') == ('1', '0') or is_refused_volume(one):
+            if aspect == 'running' or one.values('exit') == ('1', '0'):
                 return number, None
     return len(steps), None

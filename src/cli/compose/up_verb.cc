@@ -336,6 +336,7 @@ class UpVerb final : public ComposeVerb {
     const std::vector<std::string>& named = open.flags.services;
     DeployChoices choices;
     choices.renews_volumes = renews_volumes_;
+    choices.no_dependencies = no_dependencies_ && !named.empty();
     choices.reruns_completed = true;
     choices.isolates_new_project = true;
     choices.pulls = pull_ == "always" ? Pulls::always : Pulls::missing;

@@ -373,9 +373,15 @@ class Deployer {
                             .spans = site_.placement.spans,
                             .remove = open_.flags.removes_orphans ? orphans() : projects::Names(),
                             .external = projects::secrets_in(open_.project, open_.group, true),
-                            .prunes = open_.flags.removes_orphans};
+                            .prunes = open_.flags.removes_orphans,
+                            .no_dependencies = choices_.no_dependencies};
     for (const compose::ServiceApp& one : translation_.apps) {
       asked.deploy.push_back(one.app);
+      if (const auto move = site_.placement.moves.find(one.service);
+          move != site_.placement.moves.end()) {
+        const std::string& agent = move->second.id_and_name;
+        asked.moves.set(one.app["id"].as_string(), agent.substr(0, agent.find(' ')));
+      }
     }
     for (const auto& [path, value] : translation_.secrets) {
       asked.secrets.insert(path);
@@ -407,6 +413,11 @@ class Deployer {
     }
     say(fmt::format("{} {} {}", site_.is_stack ? "the stack" : "the project", open_.project.name,
                     site_.placement.explanation));
+    for (const auto& [service, agent] : site_.placement.moves) {
+      if (is_chosen(service)) {
+        say(service + " stops while its anonymous volumes move to " + agent.pin.value);
+      }
+    }
     if (site_.is_stack && !open_.flags.is_stack) {
       say("it has " + open_.why_a_stack + ", so the defaults of `docker stack deploy` apply");
     } else if (const std::string sign = compose::sign_of_stack(open_.project);

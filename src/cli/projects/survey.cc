@@ -8,6 +8,7 @@
 #include "cli/projects/project_volumes.h"
 #include "orchestration/compose/deployed/identity.h"
 #include "orchestration/compose/scalars.h"
+#include "orchestration/compose/service.h"
 #include "orchestration/controllers/projects/core/project.h"
 #include "server/calls/services_client.h"
 #include "server/session/cluster_view.h"
@@ -53,6 +54,22 @@ HeldVolumes list_with_ages(Session& session, const Target& target, const OpenPro
     }
   }
   return volumes;
+}
+
+void note_volumes_on(const std::string& id, const OpenProject& open, compose::Agent* agent,
+                     Survey* survey) {
+  std::set<std::string> owners;
+  for (const compose::HeldVolume& volume : survey->volumes.held) {
+    if (volume.agent_id == id) {
+      agent->volumes[volume.name] = volume.changed_at_ms;
+      owners.insert(volume.owner);
+    }
+  }
+  for (auto& [service, storage] : survey->facts.storage) {
+    if (owners.contains(open.group + ":" + compose::id_of(service))) {
+      storage.anonymous_on.insert(agent->pin.value);
+    }
+  }
 }
 
 void ask_agents(Session& session, const Target& target, const OpenProject& open, Survey* survey) {
@@ -113,11 +130,7 @@ void ask_agents(Session& session, const Target& target, const OpenProject& open,
         warnings.insert("cannot ask the agents whether they have an overlay; if so, give --spread");
       }
     }
-    for (const compose::HeldVolume& volume : volumes.held) {
-      if (volume.agent_id == id) {
-        agent.volumes[volume.name] = volume.changed_at_ms;
-      }
-    }
+    note_volumes_on(id, open, &agent, survey);
   }
   survey->warnings.assign(warnings.begin(), warnings.end());
 }
@@ -133,7 +146,6 @@ Status find_homes(Session& session, const Target& target, const OpenProject& ope
     }
     auto& storage =
         survey->facts.storage[std::string((*own)["labels"][compose::service_label].as_string())];
-    storage.mounted = compose::volumes_of_app(*own);
     for (const Json& instance : app["tasks"].items()) {
       const std::string_view name = instance["name"].as_string();
       const auto agent = std::ranges::find(agents, instance["agent_id"],
@@ -249,9 +261,10 @@ Result<Survey> survey_cluster(Session& session, const Target& target, OpenProjec
     if (!is_of_project(app, open)) {
       continue;
     }
+    const std::string service(app["labels"][compose::service_label].as_string());
+    survey.facts.storage[service].mounted = compose::volumes_of_app(app);
     const std::string pin(app["labels"][compose::pin_label].as_string());
-    auto& deployed =
-        survey.facts.deployed[std::string(app["labels"][compose::service_label].as_string())];
+    auto& deployed = survey.facts.deployed[service];
     if (const std::size_t equals = pin.find('='); equals != std::string::npos) {
       deployed = compose::Pin{pin.substr(0, equals), pin.substr(equals + 1)};
     }

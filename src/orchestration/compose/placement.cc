@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "orchestration/compose/deployed/added_volumes.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 
@@ -285,58 +286,16 @@ class Placer {
     return std::ranges::count(facts_.agents, pin, &Agent::pin) == 0;
   }
 
-  // The names of the agents that its replicas are tied to, or will be.
-  std::set<std::string> homes_of(const Node& service, const Placement& placement) const {
-    std::set<std::string> agents;
-    if (const auto storage = facts_.storage.find(service.key); storage != facts_.storage.end()) {
-      for (const auto& [replica, home] : storage->second.homes) {
-        if (replica <= replicas_of(service)) {
-          agents.insert(home.value);
+  VolumeUsers users_of_one_copy() const {
+    VolumeUsers found;
+    for (const Node& service : services_) {
+      for (const auto& [volume, users] : users_) {
+        if (users.contains(service.key) && needs_one_copy(service.key)) {
+          found[volume][service.key] = replicas_of(service);
         }
-      }
-    } else if (const auto pin = placement.agent_of(service.key);
-               pin && !facts_.deployed.contains(service.key)) {
-      agents.insert(pin->value);
-    }
-    return agents;
-  }
-
-  // A replica that other volumes tie to an agent would get an empty copy of its own there.
-  Status check_added_volumes(const Placement& placement) const {
-    for (const auto& [volume, users] : users_) {
-      std::set<std::string> holding;
-      for (const Agent& agent : facts_.agents) {
-        if (agent.volumes.contains(volume)) {
-          holding.insert(agent.pin.value);
-        }
-      }
-      std::set<std::string> places = holding;
-      std::map<std::string, std::string> adding;  // services, by the agents that lack it
-      for (const Node& service : services_) {
-        const auto storage = facts_.storage.find(service.key);
-        const bool has_it =
-            storage != facts_.storage.end() && storage->second.mounted.contains(volume);
-        for (const std::string& home : users.contains(service.key) && needs_one_copy(service.key)
-                                           ? homes_of(service, placement)
-                                           : std::set<std::string>()) {
-          places.insert(home);
-          if (!has_it && !holding.contains(home)) {
-            adding[home] = service.key;
-          }
-        }
-      }
-      if (places.size() > 1 && !adding.empty()) {
-        const auto& [home, service] = *adding.rbegin();
-        places.erase(home);
-        return Error{
-            ErrorCode::busy,
-            fmt::format("{0} would get an empty {1} on {2}, where its other volumes tie it, and "
-                        "not the one on {3}. `synod volume move` moves named volumes; after "
-                        "`synod compose down {0}` it leaves its anonymous ones behind",
-                        service, volume, home, *places.begin())};
       }
     }
-    return {};
+    return found;
   }
 
   Result<Placement> spread() const {
@@ -375,7 +334,7 @@ class Placer {
         tied.push_back(service.key + " (a port at " + port_address(service) + ")");
       }
     }
-    SYNOD_TRY(check_added_volumes(placement));
+    SYNOD_TRY(follow_added_volumes(users_of_one_copy(), is_stack_, facts_, &placement));
     placement.explanation = fmt::format("spans {} machines", machines_);
     if (!tied.empty()) {
       placement.explanation += fmt::format("; tied to one of them: {}", fmt::join(tied, ", "));
@@ -404,7 +363,11 @@ std::optional<Pin> Placement::agent_of(const std::string& service) const {
 }
 
 Result<Placement> place(const Project& project, bool is_stack, const ClusterFacts& facts) {
-  return Placer(project, is_stack, facts).place();
+  SYNOD_TRY_ASSIGN(Placement placement, Placer(project, is_stack, facts).place());
+  if (!is_stack) {
+    placement.moves = moves_for(placement, facts);
+  }
+  return placement;
 }
 
 }  // namespace synod::compose

@@ -36,8 +36,9 @@ struct Agent {
 
 // Of a deployed service.
 struct Storage {
-  std::set<std::string> mounted;      // named volumes
-  std::map<std::int64_t, Pin> homes;  // by replica, the agent that its volumes tie it to
+  std::set<std::string> mounted;       // named volumes
+  std::map<std::int64_t, Pin> homes;   // by replica, the agent that its volumes tie it to
+  std::set<std::string> anonymous_on;  // the agents with its anonymous volumes, by `Pin::value`
 };
 
 struct ClusterFacts {
@@ -53,6 +54,8 @@ struct Placement {
   std::set<std::string> colocated = {};  // services that share an agent of the scheduler's choice
   // New services that start where their volumes are, and may move with them later.
   std::map<std::string, Agent> first_homes = {};
+  // Deployed services whose anonymous volumes must first be moved to that agent.
+  std::map<std::string, Agent> moves = {};
   std::string explanation = {};  // follows the project's name
 
   // nullopt: the scheduler decides where the service starts.

@@ -171,15 +171,32 @@ TEST_F(ComposePlacement, of_several_copies_of_a_volume_the_newest_is_used) {
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::HasSubstr("a copy of unknown age on h1"));
 }
 
-TEST_F(ComposePlacement, no_replica_gets_an_empty_copy_of_a_volume_that_it_is_to_share) {
+TEST_F(ComposePlacement, replicas_follow_a_volume_that_they_are_to_share) {
+  const auto project =
+      TestProject("services: {a: {image: x, scale: 2, volumes: ['v:/v']}}\nvolumes: {v: }").load();
+  const auto pin_and_move = [&] {
+    auto placement = place(*project, false, facts);
+    return placement.ok() ? placement->pins["a"].value + " " + placement->moves["a"].pin.value
+                          : placement.error().message;
+  };
   facts.deployed["a"] = std::nullopt;
-  facts.storage["a"].homes = {{1, {"name", "h1"}}, {2, {"name", "h2"}}};
-  EXPECT_THAT(placed("volumes: ['/x', 'v:/v'], scale: 2"), testing::HasSubstr("empty p_v on h2"));
-  EXPECT_THAT(placed("volumes: ['/x', 'v:/v']"), testing::EndsWith("a (a volume)"));
+  Storage& storage = facts.storage["a"];
+  EXPECT_EQ(pin_and_move(), " ");
+  storage.anonymous_on = {"h2"};
+  EXPECT_EQ(pin_and_move(), "h2 ");
+  storage = {{}, {{1, {"name", "h1"}}, {2, {"name", "h2"}}}, {"h1", "h2"}};
+  EXPECT_EQ(pin_and_move(), "h1 h1");
   facts.agents[2].volumes = {{"p_v", 1}};
-  EXPECT_THAT(placed("volumes: ['/x', 'v:/v']"), testing::HasSubstr("not the one on h3"));
-  facts.storage["a"].mounted = {"p_v"};
-  EXPECT_THAT(placed("volumes: ['/x', 'v:/v'], scale: 2"), testing::EndsWith("a (a volume)"));
+  EXPECT_EQ(pin_and_move(), "h3 h3");
+  storage.mounted = {"p_other"};
+  EXPECT_THAT(pin_and_move(), testing::HasSubstr("empty p_v on h2"));
+  storage.mounted = {"p_v"};
+  EXPECT_EQ(pin_and_move(), " ");
+  storage.mounted = {};
+  facts.agents[1].is_active = false;
+  EXPECT_THAT(pin_and_move(), testing::HasSubstr("empty p_v on h2"));
+  storage = {};
+  EXPECT_EQ(pin_and_move(), "h3 ");
 }
 
 TEST_F(ComposePlacement, two_volumes_on_two_agents_are_no_copies_of_each_other) {

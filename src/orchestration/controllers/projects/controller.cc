@@ -4,6 +4,7 @@
 
 #include "orchestration/compose/translate.h"
 #include "orchestration/controllers/apply/local_call.h"
+#include "orchestration/controllers/projects/core/moves.h"
 #include "orchestration/controllers/projects/core/operation_json.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/explain/idempotency.h"
@@ -210,6 +211,12 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
       return Error{ErrorCode::full, "the project has too many services, secrets and volumes"};
     }
     for (const auto& [other, entry] : operations_) {
+      if (entry.operation.request.project == key && !operation.request.moves.members().empty() &&
+          std::ranges::any_of(entry.operation.steps, is_move)) {
+        return Error{ErrorCode::busy, "a command of " + entry.author + " is moving its volumes"};
+      }
+    }
+    for (const auto& [other, entry] : operations_) {
       if (is_superseded(entry.operation, operation.request)) {
         cancel(other, "superseded by a later command of " + services::author_of(from));
       }
@@ -234,19 +241,21 @@ void ProjectController::cancel(const std::string& id, const std::string& why,
 }
 
 operations::Action ProjectController::next_action(const std::string& id, Entry& entry) {
-  return {std::to_string(entry.calls),
-          [this, id, &entry](ports::Scope& scope, const operations::Action::Done& done) {
-            http::Request request = http_request_of(next_call(entry.operation));
-            request.headers.set(services::author_header, entry.author);
-            request.headers.set(services::idempotency_header, id);
-            request.pass = access::Pass(entry.caller, nullptr, 0);
-            entry.call =
-                applies::call_locally(routes_, std::move(request),
-                                      scope.wrap([&entry, done](const http::Response& response) {
-                                        entry.response = response;
-                                        done(Bytes());
-                                      }));
-          }};
+  return {
+      std::to_string(entry.calls),
+      [this, id, &entry](ports::Scope& scope, const operations::Action::Done& done) {
+        http::Request request = http_request_of(next_call(entry.operation));
+        request.headers.set(services::author_header, entry.author);
+        // All moves have one route, so each needs a key of its own.
+        const Step& step = entry.operation.steps.front();
+        request.headers.set(services::idempotency_header, is_move(step) ? id + step.object : id);
+        request.pass = access::Pass(entry.caller, nullptr, 0);
+        entry.call = applies::call_locally(
+            routes_, std::move(request), scope.wrap([&entry, done](const http::Response& response) {
+              entry.response = response;
+              done(Bytes());
+            }));
+      }};
 }
 
 operations::Decision ProjectController::decide(const std::string& id,

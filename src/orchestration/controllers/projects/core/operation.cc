@@ -7,6 +7,7 @@
 
 #include "orchestration/compose/volume_names.h"
 #include "orchestration/controllers/projects/core/lifecycle.h"
+#include "orchestration/controllers/projects/core/moves.h"
 
 namespace synod::projects {
 namespace {
@@ -196,6 +197,11 @@ bool conflicts(const Request& earlier, const Step& step, const Json& app) {
 }  // namespace
 
 Status check_ownership(const Request& request, const Json::Array& apps) {
+  for (const auto& [id, agent] : request.moves.members()) {
+    if (app_with_id(request.deploy, id) == nullptr) {
+      return Error{ErrorCode::invalid_argument, "moves: " + id + " is not in deploy"};
+    }
+  }
   for (const Json& app : apps) {
     const std::string id = text_of(app, "id");
     if (key_of(app) != request.project &&
@@ -245,6 +251,7 @@ Result<Operation> begin(Request request, const Json::Array& apps, Projects* proj
   Names unused = asked.prunes ? project.secrets : Names();
   if (deploys) {
     std::erase_if(unused, [&](const std::string& one) { return asked.secrets.contains(one); });
+    add_move_steps(&operation);
     steps.push_back({Kind::deploy});
   }
   if (deploys && !unused.empty()) {
@@ -271,14 +278,16 @@ Call next_call(const Operation& operation) {
     case Kind::deploy:
       return {"PUT",
               "/v2/apps",
-              {{"force", "true"}, {"partialUpdate", "false"}},
+              {{"force", "true"},
+               {"partialUpdate", "false"},
+               {"ignoreConditions", operation.request.no_dependencies ? "true" : "false"}},
               json::to_string(operation.request.deploy)};
     case Kind::await_deployment: return {"GET", "/synod/v1/deployments/" + operation.deployment};
     case Kind::remove_secret: return {"DELETE", "/synod/v1/secrets" + step.object};
     case Kind::check_volume:
     case Kind::remove_volume:
     case Kind::forget_volume: break;
-    default: return lifecycle_call(operation);
+    default: return is_move(step) ? move_call(step) : lifecycle_call(operation);
   }
   return {"DELETE",
           volumes,
@@ -293,6 +302,9 @@ bool advance(Operation* operation, Projects* projects, int status, const Json& b
   const Step step = operation->steps.front();
   if (status == 503 || status == 307 || (status == 200 && must_wait(step, body))) {
     return false;
+  }
+  if (is_move(step)) {
+    return advance_move(operation, status, body);
   }
   if (step.kind >= Kind::check_ended) {
     return advance_lifecycle(operation, status, body);

@@ -32,6 +32,9 @@ struct Request {
   Names restart = {};
   json::Value changes = json::Value::object();  // by ID, fields that an app starts with
   std::int64_t grace_seconds = -1;              // until SIGKILL; negative: each app's own
+  // By ID of `deploy`, the agent that gets the app's anonymous volumes first.
+  json::Value moves = json::Value::object();
+  bool no_dependencies = false;  // `deploy` waits for no app outside it
 };
 
 struct Step {
@@ -46,6 +49,9 @@ struct Step {
     list_volumes,
     remove_volume,
     forget_volume,
+    // Those of moves.h.
+    move_volumes,
+    await_move,
     // Those of lifecycle.h.
     check_ended,
     stop_app,

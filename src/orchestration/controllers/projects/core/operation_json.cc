@@ -10,11 +10,12 @@ namespace {
 
 using Json = json::Value;
 
-constexpr std::array<std::string_view, 19> step_names = {
+constexpr std::array<std::string_view, 21> step_names = {
     "check_volumes",    "check_volume",  "delete_app",   "await_deletion", "deploy",
     "await_deployment", "remove_secret", "list_volumes", "remove_volume",  "forget_volume",
-    "check_ended",      "stop_app",      "await_stop",   "start_app",      "change_app",
-    "restart_app",      "await_start",   "retry_app",    "await_instance"};
+    "move_volumes",     "await_move",    "check_ended",  "stop_app",       "await_stop",
+    "start_app",        "change_app",    "restart_app",  "await_start",    "retry_app",
+    "await_instance"};
 
 std::string_view name_of(const Step& step) {
   return step_names.at(static_cast<std::size_t>(step.kind));
@@ -45,6 +46,11 @@ Status check_names(const Request& request) {
       return Error{ErrorCode::invalid_argument, "changes are objects, for apps that it starts"};
     }
   }
+  for (const auto& [id, agent] : request.moves.members()) {
+    if (!is_plain_path(id) || compose::directory_of(id) != key.group || !agent.is_string()) {
+      return Error{ErrorCode::invalid_argument, "moves are IDs of agents, by apps of the group"};
+    }
+  }
   if (std::ranges::any_of(request.deploy, [&](const Json& app) { return key_of(app) != key; })) {
     return Error{ErrorCode::invalid_argument,
                  "each app must be in the group, and have the label compose.project"};
@@ -70,7 +76,9 @@ Json to_json(const Request& request) {
                        {"start", list_of(request.start)},
                        {"restart", list_of(request.restart)},
                        {"changes", request.changes},
-                       {"grace_seconds", request.grace_seconds}});
+                       {"grace_seconds", request.grace_seconds},
+                       {"moves", request.moves},
+                       {"no_deps", request.no_dependencies}});
 }
 
 Result<Request> request_from(const Json& json) {
@@ -88,7 +96,9 @@ Result<Request> request_from(const Json& json) {
                   names_in(json["start"]),
                   names_in(json["restart"]),
                   json["changes"].is_object() ? json["changes"] : Json::object(),
-                  json["grace_seconds"].as_int(-1)};
+                  json["grace_seconds"].as_int(-1),
+                  json["moves"].is_object() ? json["moves"] : Json::object(),
+                  json["no_deps"].as_bool()};
   const Json read = to_json(request);
   for (const auto& [name, value] : json.members()) {
     if (!(value.is_array() && read[name].is_array()) && value != read[name]) {

@@ -72,6 +72,28 @@ TEST_F(ProjectOperations, a_secret_stays_if_it_is_external_or_the_deployment_fai
   EXPECT_THAT(play(up), ElementsAre());
 }
 
+TEST_F(ProjectOperations, up_deploys_after_a_move_and_restarts_the_service_if_that_fails) {
+  const auto step_after = [this](int status, std::string_view outcome) {
+    auto one =
+        begin({.project = key_, .deploy = {apps_[0]}, .moves = parsed(R"({"/a-b/db":"S1"})")},
+              apps_, &projects_);
+    const json::Value copying = parsed(R"({"id": "m", "step": "copying", "state": "succeeded"})");
+    while (advance(&*one, &projects_, 200, copying)) {
+      one = operation_from(to_json(*one));
+    }
+    EXPECT_EQ(next_call(*one).path, "/synod/v1/volume-operations/m");
+    EXPECT_TRUE(advance(&*one, &projects_, status, parsed(outcome)));
+    EXPECT_EQ(one->steps.size(), 1U);
+    return std::pair(one->steps.front().kind, one->failure.empty());
+  };
+  const std::pair restarts(Step::Kind::start_app, false);
+  EXPECT_EQ(step_after(200, R"({"step": "done"})"), std::pair(Step::Kind::deploy, true));
+  EXPECT_EQ(step_after(200, R"({"step": "done", "failure": {"message": "full"}})"), restarts);
+  EXPECT_EQ(step_after(404, "{}"), restarts);
+  EXPECT_FALSE(
+      begin({.project = key_, .moves = parsed(R"({"/a-b/other":"S1"})")}, apps_, &projects_).ok());
+}
+
 TEST_F(ProjectOperations, the_later_of_up_and_down_wins) {
   const Request up{.project = key_, .deploy = {apps_[0]}};
   for (const Request* first : {&up, &down_}) {
