@@ -171,7 +171,7 @@ void Pool::probe(Backend& backend) {
   backend.is_probing = true;
   backend.probe = cluster.network.dial(
       cluster.lane, backend.address, {.timeout = probe_timeout},
-      [&cluster, &backend, since = backend.unanswered_since](auto stream) {
+      [&cluster, &backend, since = backend.unanswered_since](const auto& stream) {
         backend.is_probing = false;
         const bool is_unanswered = std::exchange(backend.unanswered_since, std::nullopt) == since;
         if (is_unanswered && !stream.ok() &&

@@ -92,7 +92,7 @@ TEST(Handover, SocketsPassToASuccessorButNotToOneThatGivesUp) {
   second.run([&] { second.take_over(); });
   EXPECT_TRUE(real.eventually([&] { return first.replaced == 1; }));
   real.on_lane([&] {
-    dial = real.machine().network().dial(real.lane(), addresses.back(), {}, [](auto) {});
+    dial = real.machine().network().dial(real.lane(), addresses.back(), {}, [](const auto&) {});
     client->send(addresses[0], "query");
   });
   first.run([&] { first.udp->send(client->address(), "late reply"); });
