@@ -45,6 +45,13 @@ if(SYNOD_TESTS AND NOT SYNOD_SANITIZE AND CMAKE_CXX_FLAGS MATCHES "-O2" AND
   set_tests_properties(instructions PROPERTIES TIMEOUT 300 LABELS rest PROCESSORS 2)
 endif()
 
+# Linked as the program is, or they would measure unoptimized copies of templates that it never runs.
+if(SYNOD_COLD)
+  foreach(program synod_bench instructions_bench)
+    synod_link_optimized_first(${program})
+  endforeach()
+endif()
+
 # A plain `./dev test` runs none of them, and so does not wait for them.
 set(benchmarks synod_bench coordination_bench allocator_bench master_bench instructions_bench)
 set_target_properties(${benchmarks} PROPERTIES EXCLUDE_FROM_ALL ON)
