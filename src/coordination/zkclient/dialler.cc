@@ -16,6 +16,13 @@ constexpr Duration told_after = Duration::seconds(2);
 // A machine that is gone answers nothing: whoever waits long for it loses the session meanwhile.
 constexpr Duration alone_for = Duration::millis(100);
 
+// A server without a leader closes each connection after its TLS handshake. Clients that keep
+// returning at once would take the CPU that the election needs. A new leader grants each session
+// its whole timeout, of which this pause uses little.
+Duration pause_in_outage(Duration searched, Duration session_timeout) {
+  return std::min(searched / 4, session_timeout / 8);
+}
+
 }  // namespace
 
 Dialler::Dialler(ports::Lane& lane, ports::Network& network, const ClientOptions& options,
@@ -59,7 +66,8 @@ void Dialler::begin() {
   } else {
     tell_of_a_long_search();
     const Duration most =
-        std::min(pause_most, pause_least * (std::int64_t{1} << std::min(rounds_, 7)));
+        std::max(std::min(pause_most, pause_least * (std::int64_t{1} << std::min(rounds_, 7))),
+                 pause_in_outage(lane_.now() - searching_since_, options_.session_timeout));
     pause = Duration::nanos(
         most.nanos() / 2 + static_cast<std::int64_t>(lane_.entropy().next() %
                                                      static_cast<std::uint64_t>(most.nanos() / 2)));

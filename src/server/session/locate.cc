@@ -86,7 +86,12 @@ Result<std::string> leading_master(Session& session, const std::string& zk) {
                        ? fmt::format("no master is registered at {} in {}", path, where)
                        : fmt::format("no coordinator of {} responds", where)};
     }
-    if (detectors.size() == 1 && deadline.elapsed() >= second_detector_after) {
+    if (deadline.elapsed() >= detection_patience) {
+      // All servers are slow: the second would only burden them with handshakes that it abandons.
+      if (detectors.size() > 1 && !detectors.back().is_known()) {
+        detectors.pop_back();
+      }
+    } else if (detectors.size() == 1 && deadline.elapsed() >= second_detector_after) {
       start(detector_timeout);
     }
     if (!session.wait(detection_interval)) {
