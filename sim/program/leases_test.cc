@@ -71,6 +71,19 @@ class LeaseRun {
     return world_.now() - begin;
   }
 
+  // All apps, after an agent has killed this one: no master could lead, and its executor hung.
+  std::string apps_after_outage(const std::string& name) {
+    for (SimProcess* hung : running(writers_.at(name)->machine(), "executor")) {
+      hung->pause();
+    }
+    cut(*world_.find_machine("store"), true, true);
+    EXPECT_TRUE(wait([&] { return !writers_.contains(name); }));
+    repair();
+    await_writers();
+    send("GET", "/synod/v1/services", "");
+    return user_->program<ensembles::Operator>()->body();
+  }
+
  private:
   SimMachine& add_machine(const std::string& name, std::vector<std::string> roles) {
     MachineOptions options;
@@ -297,6 +310,12 @@ TEST(Leases, a_lease_of_15_seconds_moves_within_25) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     EXPECT_LT(LeaseRun(seed).time_to_move("short").millis(), 25'000) << "seed " << seed;
   }
+}
+
+TEST(Leases, an_expired_lease_is_no_crash) {
+  const std::string apps = LeaseRun(1).apps_after_outage("short");
+  EXPECT_NE(apps.find(R"("Ready")"), std::string::npos) << apps;
+  EXPECT_EQ(apps.find("InstanceFailed"), std::string::npos) << apps;
 }
 
 TEST(Leases, planted_bugs_are_found) {

@@ -82,7 +82,8 @@ void LoadWatch::end_revocable(const std::string& why) {
   std::vector<core::LimitReached> ends;  // each that is reported changes the core's lists
   for (const auto& [key, executor] : core_.executors()) {
     if (runs_on(executor) && doomed.contains(told_container(executor))) {
-      ends.push_back({executor.container, why, status.SerializePartialAsString(), true});
+      ends.push_back(
+          {executor.container, why, status.SerializePartialAsString(), core::TaskState::gone});
     }
   }
   executors_ended_ += doomed.size();

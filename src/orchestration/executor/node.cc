@@ -160,7 +160,7 @@ void Node::launch(const v1::TaskInfo& task) {
   output_.open();
   watch_lease();
   if (!lease_expired_.empty()) {
-    return end(v1::TASK_FAILED, lease_expired_, ports::ExitStatus{});
+    return end(v1::TASK_KILLED, lease_expired_, ports::ExitStatus{});
   }
   if (!options_.cannot_start.empty()) {
     return end(v1::TASK_FAILED, "Failed to start the command: " + options_.cannot_start,

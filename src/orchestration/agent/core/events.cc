@@ -73,8 +73,8 @@ void print(std::ostream& out, const ContainerGone& e) {
   out << "container-gone " << short_id(e.container) << ' ' << to_string(e.status);
 }
 void print(std::ostream& out, const LimitReached& e) {
-  out << (e.is_preempted ? "preempted " : "limit-reached ") << short_id(e.container) << ' '
-      << e.message;
+  out << (e.state == TaskState::gone ? "preempted " : "limit-reached ") << short_id(e.container)
+      << ' ' << e.message;
 }
 void print(std::ostream& out, const PressureChanged& e) {
   out << "pressure-changed " << (e.pressure.any() ? e.pressure.reason : "none");

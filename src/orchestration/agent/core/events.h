@@ -149,8 +149,8 @@ struct LimitReached {
   ContainerId container;
   std::string message;
   Bytes status;  // mesos.v1.TaskStatus with the reason and the figures
-  // What it used was only lent, and is needed now: its tasks have not failed, they are gone.
-  bool is_preempted = false;
+  // gone: what it used was only lent, and is needed now. killed: its lease has expired.
+  TaskState state = TaskState::failed;
 };
 
 struct PressureChanged {

@@ -58,9 +58,9 @@ void Core::on(const LimitReached& event) {
     return;  // it is being ended already, and why is known
   }
   note(NoteLevel::warning, "executor " + words(executor->spec.key) + ": " + event.message);
-  const TaskState state = event.is_preempted
+  const TaskState state = event.state == TaskState::gone
                               ? or_lost(executor->spec.key.framework, TaskState::gone)
-                              : TaskState::failed;
+                              : event.state;
   executor->termination = Termination{state, Reason::none, event.message, event.status};
   destroy(*executor, std::nullopt);
 }

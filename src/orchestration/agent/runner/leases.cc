@@ -71,7 +71,8 @@ void Leases::tick() {
       overdue.push_back({container,
                          "Killed because its node had no contact with a master for " +
                              std::to_string(lease.length.seconds()) + " s",
-                         {}});
+                         {},
+                         core::TaskState::killed});
     }
   }
   tick_after(pause);
