@@ -142,7 +142,10 @@ Result<Json> find_task(Session& session, const Target& target, const std::string
                        Living living) {
   SYNOD_TRY_ASSIGN(ClusterView view, read_cluster_view(session, target));
   auto task = find_meant_task(session, target, view, typed, living);
-  if (!task.ok() && task.error().code == ErrorCode::not_found && session.wait(picture_wait)) {
+  // The picture may still lack a new task, or have a replaced one beside it.
+  const bool may_be_stale = !task.ok() && (task.error().code == ErrorCode::not_found ||
+                                           task.error().code == ErrorCode::invalid_argument);
+  if (may_be_stale && session.wait(picture_wait)) {
     SYNOD_TRY_ASSIGN(view, read_cluster_view(session, target));
     task = find_meant_task(session, target, view, typed, living);
   }
