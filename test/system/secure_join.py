@@ -127,6 +127,8 @@ def create(nodes):
     with ThreadPoolExecutor() as at_once:
         for out in at_once.map(lambda n: nodes.join(n, first, '--token', control), (2, 3)):
             expect('a control plane node', out, 'as a control plane node')
+        roles = [node['role'] for node in nodes.document(1, 'nodes')['controller']['nodes']]
+        expect('the roles as the joins end', ' '.join(roles), '^control-plane control-plane control-plane$')
         outs = list(at_once.map(lambda n: nodes.join(n, first, '--token', control if n == 4 else worker), (4, 5)))
     expect('a spare', outs[0], 'spare')
     expect('a worker', outs[1], 'as a worker\n')

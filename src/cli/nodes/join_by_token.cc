@@ -282,17 +282,23 @@ class TokenJoin {
       const bool is_registered = role["registered"].as_bool();
       if (is_registered &&
           (role["number"].as_int() == 0 ? !role["needed"].as_bool() : role["works"].as_bool())) {
-        return role;
-      }
-      if (!session_.wait(Duration::millis(300))) {
-        return Error{ErrorCode::closed, "interrupted; the servers keep joining"};
-      }
-      if (deadline.has_passed()) {
+        // Until the votes are given, the loss of the first machine would end the cluster.
+        if (!role["vote_due"].as_bool()) {
+          return role;
+        }
+        if (deadline.has_passed()) {
+          std::fputs(" warning: its coordinator does not vote yet; see `synod nodes`\n", stderr);
+          return role;
+        }
+      } else if (deadline.has_passed()) {
         return Error{ErrorCode::timed_out,
                      is_registered ? "joined, but its control plane servers do not work yet; "
                                      "`synod nodes` in the cluster says why"
                                    : "started, but its agent has not registered; see its log. It "
                                      "needs TCP ports 2181 and 5050 of all control plane nodes"};
+      }
+      if (!session_.wait(Duration::millis(300))) {
+        return Error{ErrorCode::closed, "interrupted; the servers keep joining"};
       }
     }
   }

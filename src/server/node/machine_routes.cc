@@ -242,6 +242,7 @@ json::Value MachineRoutes::role_of(const nodes::NodeRound& round, const std::str
        {"eligible", is_eligible},
        {"needed", is_eligible && round.view.servers.size() < records.size},
        {"works", works},
+       {"vote_due", works && nodes::is_vote_due(records, round.view, host)},
        {"leaving", removal != nullptr},
        {"removed", removal != nullptr && removal->step >= nodes::Operation::Step::stop_servers},
        {"backup", works && (backup_age_ms >= backup_interval_ms || upgrade_.wants_backup_at(host))},

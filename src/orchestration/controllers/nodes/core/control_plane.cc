@@ -18,6 +18,9 @@ constexpr Duration move_backoff = Duration::seconds(3600);
 std::string up_condition(const std::string& host) { return "up " + host; }
 std::string down_condition(const std::string& host) { return "down " + host; }
 
+// To an odd number: two voters are less available than one.
+std::size_t growth_of(std::size_t voters) { return voters % 2 == 0 ? 1 : 2; }
+
 bool has_server(const View& view, std::uint32_t number) {
   return std::ranges::count(view.servers, number, &Server::number) != 0;
 }
@@ -267,9 +270,8 @@ class ControlPlane {
     });
   }
 
-  // To an odd number: two voters are less available than one.
   bool grow() {
-    const std::size_t count = voters_.size() % 2 == 0 ? 1 : 2;
+    const std::size_t count = growth_of(voters_.size());
     if (voters_.size() + count > records_.size || observers_.size() < count ||
         !is_ready(*observers_[count - 1])) {
       return false;
@@ -324,6 +326,15 @@ bool works(const View& view, const std::string& host) {
   const Server* server = server_at(view, host);
   return server != nullptr && server->serves && view.masters.contains(host) &&
          view.schedulers.contains(host) && !view.isolated.contains(host);
+}
+
+bool is_vote_due(const Records& records, const View& view, const std::string& host) {
+  const auto is_ready = [&](const Server& one) { return !one.votes && works(view, one.host); };
+  const auto voters =
+      static_cast<std::size_t>(std::ranges::count(view.servers, true, &Server::votes));
+  const Server* server = server_at(view, host);
+  return server != nullptr && is_ready(*server) && voters + growth_of(voters) <= records.size &&
+         std::cmp_greater_equal(std::ranges::count_if(view.servers, is_ready), growth_of(voters));
 }
 
 std::optional<Instant> replaced_at(const Records& records, const Timers& timers,

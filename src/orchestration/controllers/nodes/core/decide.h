@@ -68,6 +68,8 @@ Decision decide(const Records& records, const View& view, Timers& timers);
 
 // Whether the node's coordinator, master and app scheduler are all up, and reachable.
 bool works(const View& view, const std::string& host);
+// Whether the node is an observer that, alone or with another, can make the voters an odd number.
+bool is_vote_due(const Records& records, const View& view, const std::string& host);
 const Server* server_at(const View& view, const std::string& host);
 // When a control plane node that does not work is replaced; nullopt if it works.
 std::optional<Instant> replaced_at(const Records& records, const Timers& timers,

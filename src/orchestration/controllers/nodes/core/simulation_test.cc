@@ -198,6 +198,24 @@ TEST(NodeController, a_second_node_gets_no_vote_before_the_third) {
   EXPECT_EQ(five.servers.size(), 3U);
 }
 
+TEST(NodeController, a_vote_is_due_only_while_it_is_about_to_be_given) {
+  for (const int nodes : {2, 3, 5}) {
+    World world(nodes);
+    world.run(60);
+    View view = world.view();
+    for (const Server& server : view.servers) {
+      EXPECT_FALSE(is_vote_due(world.records, view, server.host)) << nodes << server.host;
+    }
+    for (Server& server : view.servers) {
+      server.votes = server.host == "h1";
+    }
+    const std::string last = view.servers.back().host;
+    EXPECT_EQ(is_vote_due(world.records, view, last), nodes > 2) << nodes;
+    view.servers[1].serves = false;
+    EXPECT_FALSE(is_vote_due(world.records, view, last)) << nodes;
+  }
+}
+
 TEST(NodeController, a_reboot_replaces_nothing_and_a_loss_does) {
   World world(5);
   world.run(60);
