@@ -108,6 +108,7 @@ class Join {
     wishes_.zoo_config = paths.zoo_config;
     wishes_.login_path = paths.login;
     wishes_.node_file = flags_.secure ? paths.node_file : "";
+    wishes_.admits_tasks = flags_.secure;  // else the operator opts in: it opens the client port
     wishes_.overlay = flags_.overlay;
     super_path_ = paths.super;
     SYNOD_TRY(look_for_coordinator());
