@@ -144,6 +144,11 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
     return code;
   }
   SYNOD_TRY(await_service(session, {line->peer.host, 2181}));
+  if (paths.has_units()) {
+    // Their sessions are gone. Until they notice, they send clients to a lost leader.
+    SYNOD_TRY(run_program(
+        session, {"systemctl", "try-restart", "synod-master.service", "synod-services.service"}));
+  }
   std::puts(
       as_typed(disk.exists(paths.node_file).value_or(false)
                    ? " this node serves alone; spares and the other surviving nodes now rejoin "
