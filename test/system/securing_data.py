@@ -1,5 +1,5 @@
 """After `synod cluster secure`, containers, stopped apps and projects that were down read their data;
-and a cluster that has access control already keeps its users."""
+and a cluster that has access control already keeps its users. Before `synod acl on`, audit mode says who would not."""
 import json
 import re
 import sys
@@ -90,9 +90,34 @@ def users_stay(rig):
     rig.join(rig.boot(3), 'worker')
 
 
+def audit_mode_names_images(rig):
+    node, _ = two_machines(rig)
+    node.shell('systemctl enable --now synod.target')
+    eventually(lambda: node.shell('synod status'), 60)
+    web = {**SMALL, 'id': '/front/web', 'cmd': 'sleep 9999', 'container': {'docker': {'image': 'busybox'}}}
+    node.write('/srv/apps.json', json.dumps([with_volume('/live/box', True), with_volume('/plain/db'), web]))
+    node.write('/srv/site/compose.yaml', json.dumps({'volumes': {'data': {}}, 'services': {'db': {
+        'image': 'busybox', 'volumes': ['data:/data'], 'command': ['sh', '-c', 'sleep 9999']}}}))
+    node.shell('synod apply /srv/apps.json; synod compose -f /srv/site/compose.yaml up -d', timeout=300)
+    has_started(node, 'live/box', 1)
+
+    def advised(said):
+        return dict(re.findall(r'^ +/(\S+): .*(synod acl limit .*)$', said, re.M))
+    advice = advised(node.shell('synod acl rehearse; synod acl rehearsed'))
+    demand(sorted(advice) == ['front/web', 'live/box', 'site/db'], f'audit mode advises {advice}')
+    node.shell(f"{advice['front/web']}; {advice['live/box']}")
+    said = node.shell('synod acl on --admin olga 2>&1')
+    demand(list(advised(said)) == ['site/db'], said)
+    node.environment = ['SYNOD_TOKEN=' + re.search(r'^synod_\S+', said, re.M)[0]]
+    node.shell('synod restart live/box; synod restart front/web')
+    node.shell('synod exec front/web -- sh -c "id -u" | grep -x 0')
+    has_started(node, 'live/box', 2)
+
+
 def test(rig, check):
     check('containers, stopped apps and projects keep their data', data_stays_readable, rig)
     check('a cluster with access control keeps its users', users_stay, rig)
+    check('audit mode names the images that would lose their users', audit_mode_names_images, rig)
 
 
 if __name__ == '__main__':

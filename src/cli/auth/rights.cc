@@ -281,7 +281,7 @@ int RightsCommand::rehearsed() {
                            text_in(grant, "place"));
     }
   }
-  print_beyond(session_, target_);
+  print_beyond(session_, target_, stdout);
   if (rows.empty()) {
     std::printf(" no request would have been denied so far\n");
     return exit_success;
@@ -336,6 +336,8 @@ int RightsCommand::set_state(const std::string& state) {
       !kept.ok()) {
     std::fprintf(stderr, " stopped apps may lose access to their volumes: %s\n",
                  kept.error().message.c_str());
+  } else if (state == "on") {
+    print_beyond(session_, target_, stderr);
   }
   Json body = Json::object({{"state", state}});
   if (!flags_.admin.empty()) {

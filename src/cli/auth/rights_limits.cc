@@ -202,7 +202,7 @@ void print_limits(const Json& answer) {
   }
 }
 
-void print_beyond(Session& session, const Target& target) {
+void print_beyond(Session& session, const Target& target, std::FILE* out) {
   http::Request request;
   request.target = "/synod/v1/rights/beyond";
   const auto answer = call_services(session, target, std::move(request));
@@ -210,11 +210,11 @@ void print_beyond(Session& session, const Target& target) {
       answer.ok() && answer->status == 200 ? json::parse(answer->body) : Result<Json>(Error{});
   const auto& found = json.ok() ? (*json)["beyond"].items() : Json::Array();
   if (!found.empty()) {
-    std::printf(" with access control on, these could not restart unchanged:\n");
+    std::fprintf(out, " with access control on, these could not restart unchanged:\n");
   }
   for (const Json& one : found) {
-    std::printf("   %s: %s\n", std::string(one["place"].as_string()).c_str(),
-                std::string(one["why"].as_string()).c_str());
+    std::fprintf(out, "   %s: %s\n", std::string(one["place"].as_string()).c_str(),
+                 std::string(one["why"].as_string()).c_str());
   }
 }
 

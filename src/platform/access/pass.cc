@@ -91,7 +91,9 @@ std::optional<Walls> Pass::walls_at(const std::string& place) const {
 std::optional<Walls> Pass::walls_once_on(const std::string& place) const {
   auto walls = book_ ? walls_of(book_->limits, place) : std::nullopt;
   if (walls && walls->user.empty()) {
-    walls->userns = false;  // what runs already keeps its user
+    // An inherited user comes without the default of a new namespace.
+    const auto own = book_->limits.places.find(top_of(place));
+    walls->userns = walls->userns && own != book_->limits.places.end() && own->second.userns;
   }
   return walls;
 }

@@ -55,4 +55,30 @@ std::optional<std::string> why_beyond(const access::Walls& walls, const core::Ap
   return container.ok() ? containerizer::why_beyond(walls, app.user, &*container) : std::nullopt;
 }
 
+std::optional<std::string> why_user_changes(const access::Walls& walls, const core::App& app) {
+  if (walls.root || app.container.empty() || app.user == walls.user) {
+    return std::nullopt;
+  }
+  ::mesos::v1::ContainerInfo info;
+  fill_container(app.container, &info);
+  const auto container = containerizer::container_from(info, "docker.io");
+  if (!container.ok() || !container->is_docker || container->user == walls.user) {
+    return std::nullopt;
+  }
+  const std::string top = access::top_of(walls.place);
+  // The source of a persistent volume is relative, like the name of a named one.
+  if (std::ranges::any_of(container->mounts, [](const containerizer::Mount& mount) {
+        return !mount.image && !mount.source.starts_with('/');
+      })) {
+    return "it loses access to its volumes unless you chown -R them to " + walls.user +
+           ", or make " + top + " as trusted as root on every agent: synod acl limit " + top +
+           " root=yes";
+  }
+  if (walls.userns) {
+    return std::nullopt;
+  }
+  return "its image will run as the user " + walls.user + "; if it needs root: synod acl limit " +
+         top + " userns=yes";
+}
+
 }  // namespace synod::services
