@@ -108,6 +108,14 @@ class Prometheus:
         print(f' {alert} fires', flush=True)
 
 
+def fill(client: KazooClient, parent: str) -> None:
+    """Until not even an empty znode fits."""
+    for size in (1_000_000, 100_000, 2_000, 0):
+        with contextlib.suppress(SystemZookeeperError):
+            for _ in range(100):
+                client.retry(client.create, f'{parent}/n', bytes(size), sequence=True)
+
+
 class Scenario:
     def __init__(self, stack: contextlib.ExitStack, directory: str):
         self.stack, self.directory = stack, directory
@@ -271,11 +279,11 @@ class Scenario:
             self.prometheus.fires('SynodCoordinatorDiskFull',
                                   lambda: client.retry(client.set, '/large', bytes(500_000)))
             self.small.kill()
-            for size in (100_000, 2_000, 0):  # until not even an empty znode fits
-                with contextlib.suppress(SystemZookeeperError):
-                    for _ in range(100):
-                        client.retry(client.create, '/large/n', bytes(size), sequence=True)
-        self.prometheus.fires('SynodStateNearLimit')
+            fill(client, '/large')
+            self.prometheus.fires('SynodStateNearLimit')
+            # Masters have a reserve beyond the limit, which only their own znodes use up.
+            client.create('/mesos.synod/large')
+            fill(client, '/mesos.synod/large')
         weights = [{'role': f'role{n}', 'weight': 2} for n in range(100)]
         for master in self.cluster.addresses('master'):  # the leader does not answer while it cannot write
             threading.Thread(target=call, args=(master, '/weights', 'PUT', weights), daemon=True).start()
