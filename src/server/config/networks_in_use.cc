@@ -60,13 +60,15 @@ std::vector<NetworkInUse> configured_networks() {
 }
 
 std::vector<NetworkInUse> networks_in_use() {
+  // 10.87.0.1: health checks of our own containers come from there.
+  constexpr std::string_view container_bridge = "0100570A:";
   std::vector<NetworkInUse> all = configured_networks();
   for (const char* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
     for_each_row(path, 3, [&](const auto& row) {
       constexpr std::string_view mapped = "0000000000000000FFFF0000";
       std::string_view peer = row[2].substr(0, row[2].find(':'));
       peer.remove_prefix(peer.starts_with(mapped) ? mapped.size() : 0);
-      if (peer.size() == 8) {
+      if (peer.size() == 8 && !row[1].starts_with(container_bridge)) {
         add_used_host(all, "a connection with ", proc_net_address(peer));
       }
     });
