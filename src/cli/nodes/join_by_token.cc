@@ -11,6 +11,7 @@
 #include "platform/access/digest.h"
 #include "platform/machine/crypto/authority.h"
 #include "platform/machine/crypto/certificate_facts.h"
+#include "platform/machine/crypto/revocations.h"
 #include "platform/machine/posix/socket_address.h"
 #include "server/config/content.h"
 #include "server/config/expiry.h"
@@ -29,6 +30,7 @@ constexpr std::uint16_t joined_master_port = 5050;
 constexpr Duration role_timeout = Duration::seconds(120);
 constexpr Duration expired_renewal_timeout = Duration::seconds(30);
 constexpr Duration agent_probe_timeout = Duration::seconds(5);
+constexpr int certificate_requests_max = 10;
 
 class TokenJoin {
  public:
@@ -232,6 +234,22 @@ class TokenJoin {
     }
   }
 
+  // A master of 0.6.0 also issues one in the second in which it has revoked that name.
+  Result<json::Value> ask_for_certificate(const json::Value& request) {
+    for (int asked = 1;; ++asked) {
+      SYNOD_TRY_ASSIGN(json::Value answer, ask_controller(session_, target_, "join", request));
+      const std::string pem(answer["certificates"].as_string());
+      const auto chain = machine::certificates_in(pem);
+      if (chain.empty() || !machine::is_revoked(machine::revocations_in(pem), chain.front())) {
+        return answer;
+      }
+      if (asked == certificate_requests_max || !session_.wait(Duration::seconds(1))) {
+        return Error{ErrorCode::refused,
+                     "the master issues only revoked certificates: check its clock"};
+      }
+    }
+  }
+
   Status enroll() {
     if (!token_) {
       return Error{ErrorCode::permission_denied,
@@ -249,8 +267,7 @@ class TokenJoin {
     const std::string signature =
         machine::sign_text(read_content(paths_.certificate).value_or(""), pair.public_key)
             .value_or("");
-    const auto answer = ask_controller(
-        session_, target_, "join",
+    const auto answer = ask_for_certificate(
         json::Value::object({{"token", to_string(*token_)},
                              {"host", host_},
                              {"public_key", pair.public_key},

@@ -20,6 +20,7 @@ synod_machines_test(acme_machines 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DI
 synod_machines_test(compose_team 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_team.py")
 synod_machines_test(compose_firewall 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_firewall.py")
 synod_machines_test(compose_upgrade 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_upgrade.py")
+synod_machines_test(rejoin_upgrade 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/rejoin_upgrade.py")
 synod_machines_test(task_coordinators 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/task_coordinators.py")
 synod_machines_test(ha_shop 3600 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/ha_shop.py")
 synod_machines_test(backup_faults 1800 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/backup_faults.py")
