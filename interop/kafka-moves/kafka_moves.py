@@ -49,7 +49,7 @@ def run(synod, stack):
         mirror.process.terminate()
         mirror.end()
         before, calm = sessions_of(ensemble.addresses), messages.slowest_since()
-        take_over(ensemble, synod, data)
+        take_over(ensemble, synod, data, apart=False)
         successors.__enter__()
         messages.go_on(200)
         # Work that needs the coordination service.
