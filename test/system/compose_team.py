@@ -43,6 +43,30 @@ def network_stays_in_its_namespace(rig):
     other('down')
 
 
+def a_new_data_plane_refuses_nobody(rig):
+    """A service without ports on another machine is reached by rules that depend on the overlay."""
+    def on(node):
+        return {'deploy': {'placement': {'constraints': [f'node.hostname == {node}']}}}
+    # It resolves the name once, as nginx does.
+    calls = ('until db=$$(wget -O- db. 2>&1 | grep -om1 "240[.0-9]*"); do usleep 100000; done; '
+             'while :; do wget -qO- $$db; usleep 5000; done >>/calls 2>&1')
+    compose = deploy(rig, 'shop/relay', {'db': running('echo ok >/index.html; httpd', scale=2, **on('h2')),
+                                         'a': running(f'({calls}) & :', ports=['81'], **on('h1'))})
+
+    def take_calls():
+        return set(compose('exec -T a sh -c "cat /calls; : >/calls"').splitlines())
+    eventually(lambda: demand((said := take_calls()) == {'ok'}, f'it got {said}'), 30)
+    for count, threads in enumerate((3, 4, 3), 1):
+        rig[1].shell(f"sed -i 's/ --dataplane_threads=.//; s/^SYNOD_AGENT_FLAGS=.*/& --dataplane_threads={threads}/' "
+                     '/etc/synod/synod.conf; systemctl restart synod-agent')
+        eventually(lambda count=count: rig[1].shell(
+            f'[ $(journalctl -u synod-agent | grep -c "steering virtual IPs") -gt {count} ]'), 30)
+    rig.wait_until_healthy()
+    said = take_calls()
+    demand(said == {'ok'}, said)
+    compose('down')
+
+
 def high_owners_are_named(rig):
     files = {'/bin/sh': f'file:{shutil.which("busybox")}', '/high/': '100000:100000:750'}
     rig.registry.push('library/high', 'latest', image_of(files))
@@ -161,6 +185,7 @@ def test(rig, check):
     check('stopped containers keep what is copied to them', keeps_files)
     check('whoever may change one service may restart it', one_app_is_enough)
     check("a network's name stays in its namespace", network_stays_in_its_namespace, rig)
+    check('a new data plane refuses nobody', a_new_data_plane_refuses_nobody, rig)
     check('files that a user namespace cannot own are named', high_owners_are_named, rig)
     check('copies of a volume do not move a project to one machine', copies_of_a_volume_do_not_end_the_spanning, rig)
     check('replicas follow a shared volume', replicas_follow_a_shared_volume, rig)

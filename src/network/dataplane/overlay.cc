@@ -138,6 +138,8 @@ Overlay::Overlay(ports::Lane& lane, ports::Processes& processes, names::Director
       own_(overlay_subnet(range, machine_, assigned_subnet).value_or(range)) {
   directory_.add(*this);
   if (directory_.is_known()) {
+    // At once: the first rules of a successor replace complete ones, and depend on reaches().
+    peers_ = overlay_peers(directory_.table(), range_, machine_, own_, {}).machines;
     apply_later(Duration());
   }
 }
