@@ -13,6 +13,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import urllib.error
 
 from kazoo.client import KazooClient
 
@@ -21,6 +22,7 @@ from cluster import Cluster, four_letter_word, wait_for  # noqa: E402
 from managed_ensembles import NAME, Ensembles, Writer, frozen  # noqa: E402
 from marathon_pods import expect  # noqa: E402
 from ports import free_base_port  # noqa: E402
+from residents import call  # noqa: E402
 
 
 @contextlib.contextmanager
@@ -58,6 +60,22 @@ def wipe(ensembles, members):
             shutil.rmtree(ensembles.directory(one) + '/data')
         for pid in pids:
             os.kill(pid, signal.SIGKILL)
+
+
+def a_silent_one_is_deleted(cluster):
+    """`delete --force` repeats its request until the ensemble is gone."""
+    ensembles = Ensembles(cluster)
+    cluster.run('ensemble', 'create', NAME, '--mem', '64Mi', '--members', '1')
+
+    def is_gone():
+        try:
+            call(cluster.addresses('services')[0], 'DELETE', f'/synod/v1/ensembles/{NAME}?wipe=true&force=true')
+        except urllib.error.HTTPError as error:
+            return error.code == 404
+        return False
+    with frozen(ensembles.pid(ensembles.healthy()[0])):
+        wait_for('the deletion', is_gone, timeout=20, interval=0.1)
+    print(' a silent one is deleted', flush=True)
 
 
 def a_majority_is_lost(cluster):
@@ -112,6 +130,7 @@ def main():
     parser.add_argument('--synod', required=True)
     logging.getLogger('kazoo').setLevel(logging.CRITICAL)
     with Cluster(parser.parse_args().synod, coordinators=1, masters=1, agents=3, services=1) as cluster:
+        a_silent_one_is_deleted(cluster)
         the_cluster_is_restored(cluster, a_majority_is_lost(cluster))
     print('ensemble_recovery: ok')
 

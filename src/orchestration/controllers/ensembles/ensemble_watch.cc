@@ -64,6 +64,9 @@ ensembles::Membership membership_from(std::string_view config, bool by_tls) {
 
 std::map<ensembles::MemberId, ports::HostPort> servers_to_ask(const ensembles::Ensemble& ensemble) {
   std::map<ensembles::MemberId, ports::HostPort> servers;
+  if (ensemble.removed) {
+    return servers;  // each repeated request to delete it would void a look that waits for them
+  }
   for (const ensembles::Member& member : ensemble.members) {
     if (member.is_placed() && ensembles::may_start(ensemble)) {
       servers[member.id] = {member.site.address, member.site.client_port};
