@@ -208,7 +208,12 @@ void print_beyond(Session& session, const Target& target, std::FILE* out) {
   const auto answer = call_services(session, target, std::move(request));
   const auto json =
       answer.ok() && answer->status == 200 ? json::parse(answer->body) : Result<Json>(Error{});
-  const auto& found = json.ok() ? (*json)["beyond"].items() : Json::Array();
+  Json::Array found;
+  for (const char* list : {"beyond", "user_changes"}) {
+    for (const Json& one : json.ok() ? (*json)[list].items() : Json::Array()) {
+      found.push_back(one);
+    }
+  }
   if (!found.empty()) {
     std::fprintf(out, " with access control on, these could not restart unchanged:\n");
   }

@@ -31,6 +31,8 @@ void serve_beyond(http::Router& router, const core::Core& core, const jobs::Core
         // Outside audit mode the caller's own has no limits.
         const access::Pass pass({}, doors.book(), 0);
         json::Value found = json::Value::array();
+        // Apart, because `cluster secure` prevents them by itself.
+        json::Value user_changes = json::Value::array();
         for (const auto& [name, entry] : core.apps()) {
           const std::string place = place_of(entry);
           auto walls = pass.walls_once_on(place);
@@ -41,18 +43,19 @@ void serve_beyond(http::Router& router, const core::Core& core, const jobs::Core
             walls->user = user;
             walls->root = walls->root || access::is_root(user);
           }
+          if (const auto why = why_beyond(*walls, entry.app)) {
+            found.push(json::Value::object({{"place", place}, {"why", *why}}));
+          }
           // Until the first launch under access control, images have run as their own users.
           const bool is_first = !doors.book()->limits.has_former;
-          for (const auto& why : {why_beyond(*walls, entry.app),
-                                  is_first ? why_user_changes(*walls, entry.app) : std::nullopt}) {
-            if (why) {
-              found.push(json::Value::object({{"place", place}, {"why", *why}}));
-            }
+          if (const auto why = is_first ? why_user_changes(*walls, entry.app) : std::nullopt) {
+            user_changes.push(json::Value::object({{"place", place}, {"why", *why}}));
           }
         }
         responder.respond(http::json_response(
             200,
             json::to_string(json::Value::object({{"beyond", std::move(found)},
+                                                 {"user_changes", std::move(user_changes)},
                                                  {"user", user},
                                                  {"namespaces", namespaces_in_use(core, jobs)}}))));
       });
