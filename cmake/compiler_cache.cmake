@@ -4,8 +4,9 @@ if(SYNOD_CCACHE)
   get_filename_component(root "${CMAKE_CURRENT_LIST_DIR}" DIRECTORY)
   # Precompiled headers need this much trust from ccache, and no more. In depend mode a miss does not
   # preprocess the source a second time. Huge pages save the compiler a twentieth of its time.
+  # The locale changes no object, and differs between a terminal, sudo and CI.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env GLIBC_TUNABLES=glibc.malloc.hugetlb=1
-    CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
+    CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime,locale
     CCACHE_DEPEND=true CCACHE_PCH_EXTSUM=true
     "CCACHE_BASEDIR=${root}" CCACHE_ABSSTDERR=true ${SYNOD_CCACHE})
 endif()
