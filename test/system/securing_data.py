@@ -114,7 +114,52 @@ def audit_mode_names_images(rig):
     has_started(node, 'live/box', 2)
 
 
+def add_jobs(node):
+    """Each appends to a file that only its present user can write."""
+    node.shell('mkdir -m 777 /srv/dumps')
+    mount = {'containerPath': '/dumps', 'hostPath': '/srv/dumps', 'mode': 'RW'}
+    node.write('/srv/jobs.json', json.dumps([
+        {'id': 'plain.dump', 'run': {**SMALL, 'cmd': 'echo x >>/srv/dumps/plain'}},
+        {'id': 'boxed.dump',
+         'run': {**SMALL, 'cmd': 'echo x >>/dumps/boxed', 'docker': {'image': 'busybox'}, 'volumes': [mount]}}]))
+    node.shell('synod job apply /srv/jobs.json')
+    run_jobs(node)
+
+
+def run_jobs(node):
+    for job in 'plain.dump', 'boxed.dump':
+        node.shell(f'synod job run {job}')
+
+
+def follow_advice(node, said):
+    for command in re.findall(r'^ */\S+: .*(synod acl limit .*)$', said, re.M):
+        node.shell(command)
+
+
+def jobs_survive_securing(rig):
+    node, _ = two_machines(rig)
+    node.shell(f'synod join --first {node.address}')
+    add_jobs(node)
+    follow_advice(node, node.shell('synod cluster secure 2>&1 || true'))
+    secure(node)
+    run_jobs(node)
+
+
+def jobs_survive_access_control(rig):
+    node, _ = two_machines(rig)
+    node.shell('systemctl enable --now synod.target')
+    eventually(lambda: node.shell('synod status'), 60)
+    add_jobs(node)
+    follow_advice(node, node.shell('synod acl rehearse; synod acl rehearsed'))
+    said = node.shell('synod acl on --admin olga 2>&1')
+    demand('/dump' not in said, said)
+    node.environment = ['SYNOD_TOKEN=' + re.search(r'^synod_\S+', said, re.M)[0]]
+    run_jobs(node)
+
+
 def test(rig, check):
+    check('jobs run after cluster secure, if its advice is followed', jobs_survive_securing, rig)
+    check('jobs run after acl on, if the advice of audit mode is followed', jobs_survive_access_control, rig)
     check('containers, stopped apps and projects keep their data', data_stays_readable, rig)
     check('a cluster with access control keeps its users', users_stay, rig)
     check('audit mode names the images that would lose their users', audit_mode_names_images, rig)

@@ -869,7 +869,7 @@ groups:
       GET /synod/v1/rights/rehearsed:
         {at: {master: own /, scheduler: own /}, does: List what this server would have denied in audit mode}
       GET /synod/v1/rights/beyond:
-        {internal: true, at: {scheduler: own /}, does: List the apps that exceed their namespace's limits}
+        {internal: true, at: {scheduler: own /}, does: List the apps and jobs that exceed their namespace's limits}
       GET /synod/v1/audit:
         at: {master: own, scheduler: own, agent: own}
         does: Read this server's recent audit records

@@ -199,8 +199,8 @@ class Proposal {
     return body["beyond"].items().empty()
                ? Status()
                : not_convertible(
-                     "with access control, the apps above could not restart: allow what they need "
-                     "with `synod acl limit`, on the leading master's machine");
+                     "with access control, the apps and jobs above could not start: allow what "
+                     "they need with `synod acl limit`, on the leading master's machine");
   }
 
   Status issue_certificates() {

@@ -1,4 +1,4 @@
-// Which apps could not start again as they are, once rights are on: for who rehearses them.
+// Which apps and jobs could not start again unchanged once access control is on.
 //
 // Threads  Confined to its server's Lane.
 #pragma once

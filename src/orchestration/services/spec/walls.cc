@@ -66,13 +66,21 @@ std::optional<std::string> why_user_changes(const access::Walls& walls, const co
     return std::nullopt;
   }
   const std::string top = access::top_of(walls.place);
+  const std::string or_trust = ", or make " + top +
+                               " as trusted as root on every agent: synod acl limit " + top +
+                               " root=yes";
   // The source of a persistent volume is relative, like the name of a named one.
   if (std::ranges::any_of(container->mounts, [](const containerizer::Mount& mount) {
         return !mount.image && !mount.source.starts_with('/');
       })) {
-    return "it loses access to its volumes unless you chown -R them to " + walls.user +
-           ", or make " + top + " as trusted as root on every agent: synod acl limit " + top +
-           " root=yes";
+    return "it loses access to its volumes unless you chown -R them to " + walls.user + or_trust;
+  }
+  // Root in a user namespace cannot write the host's files either.
+  for (const containerizer::Mount& mount : container->mounts) {
+    if (!mount.image && !mount.read_only) {
+      return "its image will run as an unprivileged user: let that user write to " + mount.source +
+             or_trust;
+    }
   }
   if (walls.userns) {
     return std::nullopt;
