@@ -75,6 +75,15 @@ static zhandle_t *open_session(Events *e, const clientid_t *id, int timeout) {
   return zh;
 }
 
+static void on_synced(int code, const char *path, const void *unused) {
+  (void)path;
+  (void)unused;
+  CHECK(code == ZOK);
+}
+
+// As in ZooKeeper, only a read behind a sync is sure to see what another server has acknowledged.
+static void catch_up(zhandle_t *zh) { EXPECT(ZOK, zoo_async(zh, "/", on_synced, NULL)); }
+
 static void operations(void) {
   Events e;
   zhandle_t *zh = open_session(&e, NULL, 6000);
@@ -216,6 +225,7 @@ static void sessions(void) {
   zookeeper_close(zh);
   // A session that nobody speaks for expires by itself.
   const clientid_t silent = session_of_the_dead("/silent");
+  catch_up(watcher);
   EXPECT(ZOK, zoo_wexists(watcher, "/silent", on_event, &other, &stat));
   CHECK(stat.ephemeralOwner == silent.client_id);
   CHECK(wait_for(&other, &other.count, 2));
@@ -233,10 +243,7 @@ static void access_control(void) {
   EXPECT(ZOK, zoo_add_auth(zh, "digest", "ben:passwd", 10, NULL, NULL));
   EXPECT(ZOK, zoo_create(zh, "/a", "x", 1, &ZOO_CREATOR_ALL_ACL, 0, NULL, 0));
   EXPECT(ZOK, zoo_get(zh, "/a", 0, buffer, &size, NULL));
-  // Its server may hear of the node later than the other one.
-  while (zoo_exists(stranger, "/a", 0, NULL) == ZNONODE) {
-    usleep(1000);
-  }
+  catch_up(stranger);
   EXPECT(ZNOAUTH, zoo_get(stranger, "/a", 0, buffer, &size, NULL));
   EXPECT(ZINVALIDACL, zoo_create(stranger, "/b", "", 0, &ZOO_CREATOR_ALL_ACL, 0, NULL, 0));
   EXPECT(ZOK, zoo_add_auth(stranger, "digest", "ben:passwd", 10, NULL, NULL));

@@ -1,5 +1,9 @@
 #!/usr/bin/python3
-"""kazoo, unmodified, against the servers of ZK_ADDRESSES: recipes, watches, sessions, access control."""
+"""kazoo, unmodified, against the servers of ZK_ADDRESSES: recipes, watches, sessions, access control.
+
+A read of another session's write follows a sync, as ZooKeeper requires. How stale plain reads are is checked in
+simulated time, by EarlyCommit.ByDefaultOtherServersHaveAnAcknowledgedWrite.
+"""
 import os
 import re
 import sys
@@ -215,6 +219,7 @@ def ephemerals_end_with_their_session(zk):
     short = client(timeout=2.0)
     short.create('/eph', b'', ephemeral=True)
     gone = threading.Event()
+    zk.sync('/eph')
     assert zk.exists('/eph', watch=lambda e: gone.set()) is not None
     short.stop()
     assert gone.wait(10)
@@ -231,6 +236,7 @@ def a_session_is_attached_again(zk):
     first.add_listener(lambda state: lost.append(state))
     session = first.client_id  # kazoo forgets it while it is disconnected
     second = attached_to(session)
+    zk.sync('/attached')
     assert zk.exists('/attached').owner_session_id == session[0]
     eventually('the first connection is cut', lambda: KazooState.SUSPENDED in lost)
     first.stop()
@@ -267,6 +273,7 @@ def a_session_that_is_killed_expires(zk):
 def access_is_checked(zk):
     ann = client(auth_data=[('digest', 'ann:secret')])
     ann.create('/private', b'x', acl=[make_digest_acl('ann', 'secret', all=True)])
+    zk.sync('/private')
     raises(NoAuthError, zk.get, '/private')
     raises(NoAuthError, zk.set, '/private', b'')
     assert ann.get('/private')[0] == b'x'
