@@ -322,11 +322,14 @@ std::string job_of_values(std::size_t count) {
 std::string runs_of_job(std::size_t count) {
   services::jobs::Core core([](const auto&, WallTime) { return std::nullopt; });
   services::jobs::Effects effects;
-  services::jobs::Job job;
-  job.id = "queue";
-  core.step(services::jobs::Lead{{1000}, "t", {}}, effects);
-  core.step(services::jobs::Put{{1000}, 1, job}, effects);
-  for (std::size_t i = 0; i < count; ++i) {
+  // Each start copies the record, so most runs are there from the beginning.
+  services::jobs::Record record;
+  record.job.id = "queue";
+  for (std::size_t i = 0; i < count - 100; ++i) {
+    record.runs.emplace_back().id = numbered("run", i);
+  }
+  core.step(services::jobs::Lead{{1000}, "t", {record}}, effects);
+  for (std::size_t i = record.runs.size(); i < count; ++i) {
     effects.clear();
     core.step(services::jobs::Start{{1000}, 2, "queue"}, effects);
   }
