@@ -17,6 +17,7 @@
 #include "platform/machine/watch.h"
 #include "platform/ports/scope.h"
 #include "platform/ports/socket_path.h"
+#include "platform/ports/turns.h"
 
 namespace synod::machine {
 namespace {
@@ -24,6 +25,9 @@ namespace {
 constexpr Duration accept_handshake_timeout = Duration::seconds(10);
 constexpr Duration accept_pause = Duration::millis(100);
 constexpr int turn_accepts_max = 64;
+// A handshake takes milliseconds of CPU time. Hundreds in one turn would delay heartbeats until the
+// leader is lost, and then all its clients would connect again at once.
+constexpr Duration handshake_time_slice = Duration::millis(10);
 // Handshakes under way at one port; beyond them the oldest gives way.
 constexpr std::size_t openings_max = 4096;
 constexpr char tls_first_byte = 0x16;
@@ -81,7 +85,8 @@ class Opening {
   }
 
   void accepted(Descriptor socket, ports::Address from, std::shared_ptr<TlsContext> tls,
-                bool takes_plain) {
+                bool takes_plain, ports::Turns& handshakes) {
+    handshakes_ = &handshakes;
     what_ = "accept " + ports::to_string(from);
     peer_.address = std::move(from);
     socket_ = std::move(socket);
@@ -136,6 +141,14 @@ class Opening {
   }
 
   void step() {
+    if (handshakes_ == nullptr) {
+      handshake();
+    } else {
+      handshakes_->queue(scope_.wrap([this] { handshake(); }));
+    }
+  }
+
+  void handshake() {
     const IoResult result = transport_->handshake(peer_.address);
     switch (result.kind) {
       case IoResult::Kind::done:
@@ -163,6 +176,7 @@ class Opening {
   }
 
   void fail(Error error) {
+    scope_.reset();  // a handshake can time out while it is queued
     waiter_.release();
     lane_.cancel(std::exchange(timer_, ports::TimerId()));
     Done done = std::move(done_);
@@ -180,6 +194,7 @@ class Opening {
   Descriptor socket_;                        // until the transport takes it
   std::shared_ptr<TlsContext> tls_context_;  // shared with the listener
   std::unique_ptr<TlsTransport> transport_;
+  ports::Turns* handshakes_ = nullptr;  // the listener's
   Waiter waiter_;
   ports::TimerId timer_;
   ports::Scope scope_;
@@ -233,7 +248,14 @@ class TcpListener final : public ports::Listener {
 
  private:
   void arm() {
-    waiter_.wait_readable([this] { accept_some(); });
+    waiter_.wait_readable([this] {
+      if (tls_ == nullptr) {
+        accept_some();
+      } else {
+        // Behind the handshakes in progress, so that a burst waits in the kernel's backlog.
+        handshakes_.queue([this] { accept_some(); });
+      }
+    });
   }
 
   void accept_some() {
@@ -286,7 +308,7 @@ class TcpListener final : public ports::Listener {
     openings_.emplace(id, std::move(opening));
     begun.set_timeout(accept_handshake_timeout, "TLS handshake with " + ports::to_string(from));
     begun.accepted(std::move(socket), std::move(from), tls_->context(lane_.now()),
-                   tls_->takes_plain());
+                   tls_->takes_plain(), handshakes_);
   }
 
   // Who has gone, or never spoke, is nobody's mistake.
@@ -324,6 +346,8 @@ class TcpListener final : public ports::Listener {
   Waiter waiter_;
   ports::TimerId pause_;
   ports::TimerId revocation_check_;
+  // One for each port, so that peers do not wait behind clients.
+  ports::Turns handshakes_{lane_, handshake_time_slice};
   std::map<std::uint64_t, std::unique_ptr<Opening>> openings_;
   std::uint64_t opening_last_ = 0;
   Instant refusal_said_;

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <fstream>
+#include <thread>
 
 #include "platform/machine/crypto/authority.h"
 #include "platform/machine/log.h"
@@ -135,6 +136,56 @@ TEST_F(TlsTest, bytes_pass_and_both_sides_know_each_other) {
   });
   ASSERT_TRUE(real.eventually([&] { return client.closed && server.closed; }));
   EXPECT_EQ(client.heard, large);
+}
+
+class TlsBurstTest : public TlsTest {
+ protected:
+  static constexpr std::size_t clients = 16;
+
+  ~TlsBurstTest() override {
+    real.on_lane([this] {
+      listener.reset();
+      dials.clear();
+      dialled.clear();
+    });
+  }
+
+  void burst(const std::function<void()>& accepted) {
+    real.on_lane([&] {
+      ports::Network& network = real.machine().network();
+      listener = network
+                     .listen(real.lane(), {"127.0.0.1", 0}, {.backlog = 64, .tls = server_tls},
+                             [accepted](auto) { accepted(); })
+                     .value();
+      while (dials.size() < clients) {
+        dials.push_back(network.dial(
+            real.lane(), listener->address(), {.timeout = Duration::seconds(30), .tls = client_tls},
+            [this](auto stream) { dialled.push_back(std::move(stream)); }));
+      }
+    });
+  }
+
+  std::vector<std::unique_ptr<ports::Dial>> dials;
+  std::vector<Result<std::unique_ptr<ports::Stream>>> dialled;
+  std::size_t handshakes = 0;
+  std::size_t timers = 0;
+};
+
+TEST_F(TlsBurstTest, timers_run_between_slow_handshakes) {
+  burst([this] {
+    EXPECT_EQ(timers, handshakes++);
+    real.lane().after(Duration(), [this] { ++timers; });
+    std::this_thread::sleep_for(std::chrono::milliseconds(15));  // a slow CPU
+  });
+  EXPECT_TRUE(real.eventually([this] { return timers == clients; }));
+}
+
+TEST_F(TlsBurstTest, a_listener_may_close_while_handshakes_wait) {
+  burst([this] {
+    ++handshakes;
+    listener.reset();
+  });
+  EXPECT_TRUE(real.eventually([this] { return handshakes == 1 && dialled.size() == clients; }));
 }
 
 TEST_F(TlsTest, a_paused_reader_gets_the_rest_when_it_resumes) {
