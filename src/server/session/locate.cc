@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <list>
 
 #include <optional>
@@ -25,6 +26,7 @@ constexpr Duration detector_timeout = Duration::seconds(4);
 constexpr Duration detection_patience = Duration::seconds(8);
 constexpr Duration closing_patience = Duration::millis(200);
 constexpr Duration detection_interval = Duration::millis(2);
+constexpr Duration slow_detection_interval = Duration::millis(50);
 constexpr Duration subscription_poll_interval = Duration::millis(100);
 constexpr char framework_name[] = "synod-services";
 
@@ -94,7 +96,9 @@ Result<std::string> leading_master(Session& session, const std::string& zk) {
     } else if (detectors.size() == 1 && deadline.elapsed() >= second_detector_after) {
       start(detector_timeout);
     }
-    if (!session.wait(detection_interval)) {
+    // Commands that wait for long must leave the CPU to the servers that they wait for.
+    if (!session.wait(
+            std::clamp(deadline.elapsed() / 20, detection_interval, slow_detection_interval))) {
       return Error{ErrorCode::closed, "interrupted"};
     }
     for (auto one = detectors.begin(); one != detectors.end(); ++one) {
