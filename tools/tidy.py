@@ -8,6 +8,7 @@ files of a folder are checked as one translation unit, and its tests as another.
 """
 import argparse
 import concurrent.futures
+import contextlib
 import json
 import os
 import re
@@ -19,6 +20,7 @@ from collections import defaultdict
 
 from lint_scripts import read_exempt
 from source_files import source_files
+from tidy_cache import pass_marker
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 TIDY = 'clang-tidy-22'  # the first release that skips system headers, which makes it several times faster
@@ -67,6 +69,18 @@ def check(root: str, flags: list[str], paths: list[str]) -> list[str]:
     return shown
 
 
+def check_if_changed(root: str, flags: list[str], paths: list[str]) -> list[str]:
+    marker = pass_marker(TIDY, root, flags, paths, [f'{ROOT}/.clang-tidy', __file__])
+    if marker and marker.exists():
+        return []
+    findings = check(root, flags, paths)
+    if marker and not findings:
+        with contextlib.suppress(OSError):  # the home directory may be read-only
+            marker.parent.mkdir(parents=True, exist_ok=True)
+            marker.touch()
+    return findings
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('build')
@@ -81,7 +95,7 @@ def main() -> int:
     paths = args.files or [path for path in sources if path not in exempt]
     flags = compiler_flags(args.build)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        for found in pool.map(lambda batch: check(args.root, flags, batch), batches(paths)):
+        for found in pool.map(lambda batch: check_if_changed(args.root, flags, batch), batches(paths)):
             findings += found
     for finding in dict.fromkeys(findings):
         print(finding)
