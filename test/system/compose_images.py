@@ -12,6 +12,7 @@ import sys
 from cluster import Cluster, wait_for, why_no_images
 from compose_daily import Day
 from compose_rig import Hub, busybox_files, expect, expect_in, image_of
+from image_space import room_for_images
 from images import SKIPPED, enter_network
 from reported import parse_options, run_checks
 
@@ -133,7 +134,7 @@ def main() -> int:
     hub = Hub()
     try:
         Releases.files = busybox_files(hub.directory)
-        with Cluster(os.path.abspath(options.synod), coordinators=1, masters=1, agents=2, services=1) as cluster:
+        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=1) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):
                 print(f'skipped: {why_not}')
                 return SKIPPED

@@ -17,6 +17,7 @@ from cluster import Cluster, why_no_images
 from compose_rig import Hub, expect, expect_in
 from image_pulls import noise
 from image_registry import Image, digest, shell_files
+from image_space import room_for_images
 from images import SKIPPED, enter_network
 from reported import parse_options, run_checks
 
@@ -180,7 +181,7 @@ def main():
     enter_network()
     hub = Hub()
     try:
-        with Cluster(os.path.abspath(options.synod), coordinators=1, masters=1, agents=1, services=1) as cluster:
+        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):
                 print(f'skipped: {why_not}')
                 return SKIPPED

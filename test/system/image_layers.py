@@ -5,20 +5,18 @@
 
 Needs root; 77 without, or where images cannot be run.
 """
-import contextlib
 import json
 import os
 import pathlib
 import shutil
 import subprocess
 import sys
-import tempfile
 import urllib.request
-from collections.abc import Iterator
 
 from cluster import Cluster, wait_for, why_no_images
 from compose_rig import expect
 from image_registry import Image, Registry, digest, shell_files
+from image_space import room_for_images
 from images import SKIPPED, enter_network
 from reported import parse_options, run_checks
 
@@ -108,22 +106,6 @@ def an_image_of_release_0_5_0_still_runs(s: Store) -> None:
     os.kill(s.c.of_role('agent')[0]['pid'], 9)
     wait_for('the layers that no image has', lambda: not s.layers())
     expect('its file', s.output('kept', 'cat /version'), 'kept')
-
-
-@contextlib.contextmanager
-def room_for_images() -> Iterator[None]:
-    """An agent removes unused images at once from a disk that is 90 % full; these checks need them kept."""
-    space = shutil.disk_usage(tempfile.gettempdir())
-    if space.free > space.total * 0.15:
-        yield
-        return
-    with tempfile.TemporaryDirectory() as directory:
-        subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=1g', 'images', directory], check=True)
-        tempfile.tempdir = directory
-        try:
-            yield
-        finally:
-            subprocess.run(['umount', '-l', directory], check=True)
 
 
 def main() -> int:

@@ -22,6 +22,7 @@ import image_defaults  # noqa: E402
 import image_pulls  # noqa: E402
 import image_wishes  # noqa: E402
 from image_registry import Image, Registry, shell_files  # noqa: E402
+from image_space import room_for_images  # noqa: E402
 from image_tasks import ImageTasks  # noqa: E402
 
 SKIPPED = 77
@@ -295,6 +296,11 @@ def main():
     parser.add_argument('--base-port', type=int)
     options = parser.parse_args()
     enter_network()
+    with room_for_images():
+        return run_steps(options)
+
+
+def run_steps(options):
     cluster = one_agent(options)
     # Credentials are looked for where docker keeps them.
     home = os.path.join(cluster.directory, 'home')
