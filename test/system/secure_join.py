@@ -8,6 +8,7 @@ Each machine is a network namespace. Ends with 77 where it may make none.
 """
 
 import argparse
+import contextlib
 import glob
 import json
 import os
@@ -83,6 +84,23 @@ class Nodes(Machines):
                 continue
         return found
 
+    @contextlib.contextmanager
+    def master_down(self, number):
+        with open(self.folder(number) + '/cluster.json') as file:
+            cluster = json.load(file)
+        os.kill(cluster['supervisor']['pid'], signal.SIGSTOP)
+        try:
+            master, = (one['pid'] for one in cluster['processes'] if one['role'] == 'master' and one['pid'])
+            os.kill(master, signal.SIGKILL)
+            yield
+        finally:
+            os.kill(cluster['supervisor']['pid'], signal.SIGCONT)
+
+    def failed_connections(self, number):
+        counters = subprocess.check_output([*self.switch.on(number), 'grep', '^Tcp:', '/proc/net/snmp'], text=True)
+        names, values = (line.split() for line in counters.splitlines())
+        return int(values[names.index('AttemptFails')])
+
     def power_off(self, number):
         def is_off():
             pids = self.pids(number)
@@ -125,7 +143,11 @@ def create(nodes):
     expect('a revoked token', nodes.join(2, first, '--token', revoked['token'], code=1), 'expired or was revoked')
 
     with ThreadPoolExecutor() as at_once:
-        for out in at_once.map(lambda n: nodes.join(n, first, '--token', control), (2, 3)):
+        with nodes.master_down(1):  # a join waits for a master that restarts
+            failed = nodes.failed_connections(2)
+            joins = at_once.map(lambda n: nodes.join(n, first, '--token', control), (2, 3))
+            wait_for('a refused connection', lambda: nodes.failed_connections(2) > failed)
+        for out in joins:
             expect('a control plane node', out, 'as a control plane node')
         roles = [node['role'] for node in nodes.document(1, 'nodes')['controller']['nodes']]
         expect('the roles as the joins end', ' '.join(roles), '^control-plane control-plane control-plane$')

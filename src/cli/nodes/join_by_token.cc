@@ -27,6 +27,8 @@ namespace synod::cli {
 namespace {
 
 constexpr std::uint16_t joined_master_port = 5050;
+// A master that loses the leadership exits and is started again.
+constexpr Duration master_restart_timeout = Duration::seconds(10);
 constexpr Duration role_timeout = Duration::seconds(120);
 constexpr Duration expired_renewal_timeout = Duration::seconds(30);
 constexpr Duration agent_probe_timeout = Duration::seconds(5);
@@ -171,8 +173,7 @@ class TokenJoin {
                      paths_.certificate};
   }
 
-  // Nothing secret is sent before the server has proved that the token's CA has signed for it.
-  Result<std::string> fetch_root() {
+  Result<http::Response> request_ca() {
     http::Client client(session_.lane(), session_.machine().network(),
                         {.tls = {.authority_path = "*"}});
     http::Request request;
@@ -183,6 +184,16 @@ class TokenJoin {
       session_.machine().stop();
     });
     session_.turn();
+    return answer;
+  }
+
+  // Nothing secret is sent before the server has proved that the token's CA has signed for it.
+  Result<std::string> fetch_root() {
+    Deadline deadline = session_.deadline(master_restart_timeout);
+    Result<http::Response> answer = request_ca();
+    while (!answer.ok() && !deadline.has_passed() && session_.wait(Duration::millis(300))) {
+      answer = request_ca();
+    }
     if (!answer.ok()) {
       return Error{
           ErrorCode::unreachable,
