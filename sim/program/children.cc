@@ -13,7 +13,11 @@ namespace synod::sim {
 namespace {
 
 // A run that takes longer than this on the wall is stuck.
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+constexpr unsigned seconds_max = 480;  // the same factor as for the timeouts of unit tests
+#else
 constexpr unsigned seconds_max = 120;
+#endif
 
 // One process for one seed: its verdict as text through a pipe, or the way in which it died.
 struct Child {
