@@ -452,11 +452,12 @@ synod_system_test(system_crowds_long 900 HUNT BUSY ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/crowds.py" --synod $<TARGET_FILE:synod> --long)
 synod_system_test(system_crowds_http 900 HUNT TIMED ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/crowds_http.py" --synod $<TARGET_FILE:synod>)
-foreach(name compose_data compose_lifetimes compose_projects volume_swap)
+foreach(name compose_data compose_lifetimes compose_projects volume_swap volume_full_disk)
   synod_system_test(system_${name} 300 ${system}
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
 endforeach()
-set_tests_properties(system_compose_data system_compose_lifetimes system_compose_projects PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(system_compose_data system_compose_lifetimes system_compose_projects system_volume_full_disk
+  PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_host_firewall 240 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/host_firewall.py")
 foreach(name overlay_routes network_limits ingress_restart release_gate)
   synod_system_test(system_${name} 240 ${system}

@@ -76,6 +76,8 @@ Arranged arrange_files(ports::Disk& disk, const core::ArrangeVolumes& order,
   for (const std::string& path : order.make) {
     note(arranged, path, make_volume(disk, path));
     hide_names_above(disk, path, 2);  // of volumes, and of roles
+    // In advance: the disk may be full when the volume is deleted. move_out() reports a failure.
+    static_cast<void>(disk.make_directories(containerizer::leaving_directory(path)));
   }
   return arranged;
 }
