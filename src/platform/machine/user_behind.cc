@@ -80,6 +80,19 @@ std::optional<inet_diag_msg> ask_kernel(const Question& question) {
   return answer;
 }
 
+// For a connection that it does not have, the kernel answers with a listener on that port. One
+// that only begins is another connection than ours. What no program holds any more belongs to
+// nobody, and the kernel says "0" then, as for root.
+std::optional<inet_diag_msg> connected_socket(const ports::Address& theirs,
+                                              const ports::Address& ours) {
+  const auto question = question_about(theirs, ours);
+  const auto answer = question ? ask_kernel(*question) : std::nullopt;
+  const bool is_it = answer && answer->idiag_state != TCP_LISTEN &&
+                     answer->id.idiag_dport == question->body.id.idiag_dport &&
+                     answer->idiag_state != TCP_SYN_SENT && answer->idiag_inode != 0;
+  return is_it ? answer : std::nullopt;
+}
+
 struct Close {
   void operator()(std::FILE* file) const { std::fclose(file); }
 };
@@ -153,19 +166,15 @@ std::optional<ports::UnixUser> user_behind(int socket, const ports::Address& fro
   if (ports::is_socket_path(from.host)) {
     return user_of_file(socket);
   }
-  const auto question = question_about(from, local_address_of(socket));
-  const auto answer = question ? ask_kernel(*question) : std::nullopt;
-  // What no program holds any more belongs to nobody, and the kernel says "0" then, as for root.
-  // One that only begins is another connection than ours.
-  if (!answer || answer->idiag_inode == 0 || answer->idiag_state == TCP_SYN_SENT) {
+  const auto answer = connected_socket(from, local_address_of(socket));
+  if (!answer) {
     return is_of_this_machine(from) ? std::optional(ports::UnixUser()) : std::nullopt;
   }
   return with_name(answer->idiag_uid);
 }
 
 std::uint32_t inode_of_socket(const ports::Address& theirs, const ports::Address& ours) {
-  const auto question = question_about(theirs, ours);
-  const auto answer = question ? ask_kernel(*question) : std::nullopt;
+  const auto answer = connected_socket(theirs, ours);
   return answer ? answer->idiag_inode : 0;
 }
 
@@ -178,7 +187,8 @@ bool can_identify_local_users() {
       ::listen(listener.get(), 1) != 0) {
     return true;  // another fault, which the servers report
   }
-  return inode_of_socket(local_address_of(listener.get()), {"0.0.0.0", 0}) != 0;
+  const auto question = question_about(local_address_of(listener.get()), {"0.0.0.0", 0});
+  return question && ask_kernel(*question);
 }
 
 }  // namespace synod::machine
