@@ -97,7 +97,7 @@ class ProcCallers final : public ports::Callers {
 
  private:
   int by_socket(const ports::Address& from, const ports::Address& to) const {
-    const std::uint32_t inode = inode_of_socket(from, to);
+    const std::uint32_t inode = owner_of_socket(from, to).inode;
     const std::string target = "socket:[" + std::to_string(inode) + "]";
     return inode == 0 ? 0 : first([&](int pid) { return has_descriptor(pid, target); });
   }

@@ -1,10 +1,13 @@
 #include "platform/machine/user_behind.h"
 
+#include <arpa/inet.h>
 #include <grp.h>
 #include <ifaddrs.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
+#include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
+#include <net/if.h>
 #include <netinet/tcp.h>
 #include <pwd.h>
 #include <sys/socket.h>
@@ -62,8 +65,30 @@ std::optional<Question> question_about(const ports::Address& theirs, const ports
   return question;
 }
 
-std::optional<inet_diag_msg> ask_kernel(const Question& question) {
-  const Descriptor kernel(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
+template <typename Body>
+struct KernelAnswer {
+  // 0 if it is absent.
+  template <typename Number>
+  Number attribute(int type) const {
+    Number value = 0;
+    rtattr head{};
+    for (std::size_t at = 0; at + RTA_LENGTH(sizeof(value)) <= attributes.size();
+         at += std::max<std::size_t>(RTA_ALIGN(head.rta_len), sizeof(head))) {
+      std::memcpy(&head, &attributes[at], sizeof(head));
+      if (head.rta_type == type) {
+        std::memcpy(&value, &attributes[at + sizeof(head)], sizeof(value));
+      }
+    }
+    return value;
+  }
+
+  Body body{};
+  std::string attributes;
+};
+
+template <typename Body, typename Request>
+std::optional<KernelAnswer<Body>> ask_kernel(int family, const Request& question) {
+  const Descriptor kernel(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, family));
   if (!kernel.is_open() || ::send(kernel.get(), &question, sizeof(question), 0) < 0) {
     return std::nullopt;
   }
@@ -71,26 +96,14 @@ std::optional<inet_diag_msg> ask_kernel(const Question& question) {
   alignas(nlmsghdr) std::array<char, 4096> buffer{};
   const ssize_t size = ::recv(kernel.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
   const auto* header = reinterpret_cast<const nlmsghdr*>(buffer.data());
-  if (size < static_cast<ssize_t>(NLMSG_LENGTH(sizeof(inet_diag_msg))) ||
-      header->nlmsg_type != SOCK_DIAG_BY_FAMILY) {
+  constexpr ssize_t fixed = NLMSG_SPACE(sizeof(Body));
+  if (size < fixed || header->nlmsg_type < NLMSG_MIN_TYPE) {
     return std::nullopt;
   }
-  inet_diag_msg answer{};
-  std::memcpy(&answer, NLMSG_DATA(header), sizeof(answer));
+  KernelAnswer<Body> answer;
+  std::memcpy(&answer.body, NLMSG_DATA(header), sizeof(Body));
+  answer.attributes.assign(buffer.data() + fixed, buffer.data() + size);
   return answer;
-}
-
-// For a connection that it does not have, the kernel answers with a listener on that port. One
-// that only begins is another connection than ours. What no program holds any more belongs to
-// nobody, and the kernel says "0" then, as for root.
-std::optional<inet_diag_msg> connected_socket(const ports::Address& theirs,
-                                              const ports::Address& ours) {
-  const auto question = question_about(theirs, ours);
-  const auto answer = question ? ask_kernel(*question) : std::nullopt;
-  const bool is_it = answer && answer->idiag_state != TCP_LISTEN &&
-                     answer->id.idiag_dport == question->body.id.idiag_dport &&
-                     answer->idiag_state != TCP_SYN_SENT && answer->idiag_inode != 0;
-  return is_it ? answer : std::nullopt;
 }
 
 struct Close {
@@ -166,16 +179,51 @@ std::optional<ports::UnixUser> user_behind(int socket, const ports::Address& fro
   if (ports::is_socket_path(from.host)) {
     return user_of_file(socket);
   }
-  const auto answer = connected_socket(from, local_address_of(socket));
-  if (!answer) {
+  const SocketOwner owner = owner_of_socket(from, local_address_of(socket));
+  if (owner.inode == 0) {
     return is_of_this_machine(from) ? std::optional(ports::UnixUser()) : std::nullopt;
   }
-  return with_name(answer->idiag_uid);
+  return with_name(owner.user);
 }
 
-std::uint32_t inode_of_socket(const ports::Address& theirs, const ports::Address& ours) {
-  const auto answer = connected_socket(theirs, ours);
-  return answer ? answer->idiag_inode : 0;
+// For a connection that it does not have, the kernel answers with a listener on that port. One
+// that only begins is another connection than ours. What no program holds any more belongs to
+// nobody, and the kernel says "0" then, as for root.
+SocketOwner owner_of_socket(const ports::Address& theirs, const ports::Address& ours) {
+  const auto question = question_about(theirs, ours);
+  const auto answer =
+      question ? ask_kernel<inet_diag_msg>(NETLINK_SOCK_DIAG, *question) : std::nullopt;
+  if (!answer) {
+    return {};
+  }
+  const inet_diag_msg& found = answer->body;
+  if (found.idiag_state == TCP_LISTEN || found.id.idiag_dport != question->body.id.idiag_dport ||
+      found.idiag_state == TCP_SYN_SENT || found.idiag_inode == 0) {
+    return {};
+  }
+  return {found.idiag_inode, found.idiag_uid,
+          answer->attribute<std::uint64_t>(INET_DIAG_CGROUP_ID)};
+}
+
+std::string interface_towards(const std::string& host) {
+  struct {
+    nlmsghdr header;
+    rtmsg body;
+    rtattr destination;
+    in_addr address;
+  } question{};
+  question.header = {sizeof(question), RTM_GETROUTE, NLM_F_REQUEST, 0, 0};
+  question.body.rtm_family = AF_INET;
+  question.body.rtm_dst_len = 32;
+  question.destination = {RTA_LENGTH(sizeof(in_addr)), RTA_DST};
+  const auto route = ::inet_pton(AF_INET, host.c_str(), &question.address) == 1
+                         ? ask_kernel<rtmsg>(NETLINK_ROUTE, question)
+                         : std::nullopt;
+  std::array<char, IF_NAMESIZE> name{};
+  if (route) {
+    ::if_indextoname(route->attribute<std::uint32_t>(RTA_OIF), name.data());
+  }
+  return name.data();
 }
 
 // The kernel's error is the same for a missing module and a missing socket, so this makes a socket.
@@ -188,7 +236,7 @@ bool can_identify_local_users() {
     return true;  // another fault, which the servers report
   }
   const auto question = question_about(local_address_of(listener.get()), {"0.0.0.0", 0});
-  return question && ask_kernel(*question);
+  return question && ask_kernel<inet_diag_msg>(NETLINK_SOCK_DIAG, *question);
 }
 
 }  // namespace synod::machine

@@ -22,10 +22,15 @@ TEST(UserBehind, AListenerOnTheCallersPortIsNotTheCaller) {
   const Descriptor bystander = listening_socket("0.0.0.0");
   const std::uint16_t port = local_address_of(bystander.get()).port;
   const ports::Address remote{"198.51.100.7", port};
-  EXPECT_EQ(inode_of_socket(remote, local_address_of(server.get())), 0U);
+  EXPECT_EQ(owner_of_socket(remote, local_address_of(server.get())).inode, 0U);
   EXPECT_FALSE(user_behind(server.get(), remote).has_value());
   EXPECT_FALSE(user_behind(server.get(), {"127.0.0.1", port}).value().is_owner);
   EXPECT_TRUE(can_identify_local_users());
+}
+
+TEST(UserBehind, ARouteNamesItsInterface) {
+  EXPECT_EQ(interface_towards("127.0.0.9"), "lo");
+  EXPECT_EQ(interface_towards("::1"), "");
 }
 
 }  // namespace

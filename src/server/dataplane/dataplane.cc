@@ -369,9 +369,12 @@ dataplane::DataplaneOptions DataplaneProcess::options() {
 
 dataplane::CoordinatorRelayOptions DataplaneProcess::relay_options() {
   dataplane::CoordinatorRelayOptions options;
-  options.find_task = [this](const ports::Address& from, const ports::Address& to, auto found) {
+  // Not behind the searches of /proc that traffic metrics make.
+  ports::Lane& finder = machine_.start_lane("task-finder");
+  options.find_task = [this, &finder](const ports::Address& from, const ports::Address& to,
+                                      auto found) {
     ports::submit(
-        lane_, *callers_lane_,
+        lane_, finder,
         [identities = settings_.identities, from, to] { return task_behind(identities, from, to); },
         std::move(found));
   };

@@ -1,18 +1,23 @@
 #include "server/dataplane/task_finder.h"
 
-#include <arpa/inet.h>
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <iomanip>
-#include <sstream>
+#include <limits>
 #include <vector>
 
 #include "platform/json/value.h"
+#include "platform/machine/posix/descriptor.h"
 #include "platform/machine/posix/proc.h"
 #include "platform/machine/user_behind.h"
 #include "platform/ports/sockets/interface_name.h"
@@ -52,33 +57,88 @@ bool is_own_directory(const fs::path& path) {
          facts.st_uid == ::geteuid();
 }
 
+std::optional<RunningTask> running_task(const fs::path& own) {
+  const json::Value record =
+      json::parse(machine::read_kernel_file(own / "executor").value_or("")).value_or({});
+  const auto process = machine::stat_of(record["pid"].as_int());
+  if (!process || process->start_time != record["start_time"].as_unsigned()) {
+    return std::nullopt;
+  }
+  return RunningTask{own.filename(), process->pid, std::string(record["group"].as_string())};
+}
+
 std::vector<RunningTask> running_tasks(const fs::path& identities) {
   std::vector<RunningTask> tasks;
-  if (!is_own_directory(identities.parent_path()) || !is_own_directory(identities)) {
-    return tasks;
-  }
   for (const fs::path& own : entries_of(identities)) {
-    const json::Value record =
-        json::parse(machine::read_kernel_file(own / "executor").value_or("")).value_or({});
-    const auto process = machine::stat_of(record["pid"].as_int());
-    if (process && process->start_time == record["start_time"].as_unsigned()) {
-      tasks.push_back({own.filename(), process->pid, std::string(record["group"].as_string())});
+    if (auto task = running_task(own)) {
+      tasks.push_back(*std::move(task));
     }
   }
   return tasks;
 }
 
-// 0: none. The youngest processes are the likeliest.
-std::int64_t holder_of(std::uint32_t inode) {
-  const std::string socket = fmt::format("socket:[{}]", inode);
-  std::vector<std::int64_t> pids = machine::all_pids();
-  std::ranges::sort(pids, std::greater());
-  std::erase(pids, ::getpid());  // has a descriptor for each connection of the machine
-  const auto found = std::ranges::find_if(pids, [&socket](std::int64_t pid) {
-    return std::ranges::any_of(entries_of(fmt::format("/proc/{}/fd", pid)),
-                               [&socket](const fs::path& one) { return target_of(one) == socket; });
+// As /proc/PID/cgroup has it; empty if it cannot be told. A cgroup's id is its file handle.
+fs::path cgroup_path(std::uint64_t id) {
+  constexpr int kernfs_handle = 0xfe;
+  alignas(file_handle) std::array<char, sizeof(file_handle) + sizeof(id)> buffer{};
+  auto* const handle = reinterpret_cast<file_handle*>(buffer.data());
+  handle->handle_bytes = sizeof(id);
+  handle->handle_type = kernfs_handle;
+  std::memcpy(&buffer[sizeof(file_handle)], &id, sizeof(id));
+  for (const std::string root : {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"}) {
+    const machine::Descriptor mount(::open(root.c_str(), O_RDONLY | O_CLOEXEC));
+    struct statfs facts = {};
+    if (::fstatfs(mount.get(), &facts) == 0 && facts.f_type == CGROUP2_SUPER_MAGIC) {
+      const machine::Descriptor group(::open_by_handle_at(mount.get(), handle, O_PATH | O_CLOEXEC));
+      const std::string path = target_of(fmt::format("/proc/self/fd/{}", group.get()));
+      return path.starts_with(root + "/") ? path.substr(root.size()) : "";
+    }
+  }
+  return {};
+}
+
+// Whoever may create cgroups can name one after a container, but cannot put its executor there.
+std::string container_of_cgroup(const fs::path& identities, std::uint64_t id) {
+  for (fs::path group = cgroup_path(id); group.has_filename(); group = group.parent_path()) {
+    if (const auto task = running_task(identities / group.filename())) {
+      const std::string lines =
+          "\n" +
+          machine::read_kernel_file(fmt::format("/proc/{}/cgroup", task->executor)).value_or("");
+      const std::string line = "\n0::" + group.string();
+      if (lines.find(line + "\n") != std::string::npos ||
+          lines.find(line + "/") != std::string::npos) {
+        return task->container;
+      }
+    }
+  }
+  return "";
+}
+
+// 0: none. A neighbor with many descriptors comes last: it has another user, or a larger table.
+std::int64_t holder_of(const machine::SocketOwner& socket) {
+  std::vector<std::pair<off_t, std::int64_t>> candidates;
+  for (const std::int64_t pid : machine::all_pids()) {
+    const std::string process = fmt::format("/proc/{}", pid);
+    struct stat facts = {};
+    // Since Linux 6.2 the size is the number of descriptors.
+    const bool is_likely = ::stat(process.c_str(), &facts) == 0 && facts.st_uid == socket.user &&
+                           ::stat((process + "/fd").c_str(), &facts) == 0;
+    if (pid != ::getpid()) {  // has a descriptor for each connection of the machine
+      candidates.emplace_back(is_likely ? facts.st_size : std::numeric_limits<off_t>::max(), pid);
+    }
+  }
+  std::ranges::sort(candidates, [](const auto& a, const auto& b) {
+    return std::tie(a.first, b.second) < std::tie(b.first, a.second);  // then the youngest
   });
-  return found == pids.end() ? 0 : *found;
+  const std::string target = fmt::format("socket:[{}]", socket.inode);
+  for (const auto& [size, pid] : candidates) {
+    const std::vector<fs::path> all = entries_of(fmt::format("/proc/{}/fd", pid));
+    if (std::any_of(all.rbegin(), all.rend(),
+                    [&target](const fs::path& one) { return target_of(one) == target; })) {
+      return pid;
+    }
+  }
+  return 0;
 }
 
 std::string mounts_of(std::int64_t pid) { return target_of(fmt::format("/proc/{}/ns/mnt", pid)); }
@@ -101,27 +161,32 @@ std::string container_of_process(const std::vector<RunningTask>& tasks, std::int
   return it == tasks.end() ? "" : it->container;
 }
 
-std::string container_at(const std::vector<RunningTask>& tasks, const std::string& host) {
-  in_addr address{};
-  if (::inet_pton(AF_INET, host.c_str(), &address) != 1) {
-    return "";
+std::string container_at(const fs::path& identities, const std::string& interface) {
+  for (const fs::path& own : entries_of(identities)) {
+    if (ports::interface_of(own.filename()) == interface && running_task(own)) {
+      return own.filename();
+    }
   }
-  const std::string wanted = fmt::format("{:08X}", address.s_addr);
-  std::istringstream routes(machine::read_kernel_file("/proc/net/route").value_or(""));
-  for (std::string line; std::getline(routes, line);) {
-    std::string interface;
-    std::string destination;
-    std::istringstream(line) >> interface >> destination;
-    const auto is_there = [&interface](const RunningTask& task) {
-      return ports::interface_of(task.container) == interface ||
-             (!task.group.empty() && ports::interface_of(task.group) == interface);
-    };
-    const auto it = destination == wanted ? std::ranges::find_if(tasks, is_there) : tasks.end();
-    if (it != tasks.end()) {
-      return it->container;
+  for (const RunningTask& task : running_tasks(identities)) {
+    if (!task.group.empty() && ports::interface_of(task.group) == interface) {
+      return task.container;
     }
   }
   return "";
+}
+
+std::string container_behind(const fs::path& identities, const ports::Address& from,
+                             const ports::Address& to) {
+  if (!is_own_directory(identities.parent_path()) || !is_own_directory(identities)) {
+    return "";
+  }
+  const machine::SocketOwner socket = machine::owner_of_socket(from, to);
+  if (socket.inode == 0) {
+    return container_at(identities, machine::interface_towards(from.host));
+  }
+  const std::string container = container_of_cgroup(identities, socket.cgroup);
+  return container.empty() ? container_of_process(running_tasks(identities), holder_of(socket))
+                           : container;
 }
 
 }  // namespace
@@ -129,10 +194,7 @@ std::string container_at(const std::vector<RunningTask>& tasks, const std::strin
 dataplane::CoordinatorRelayOptions::Task task_behind(const std::string& identities,
                                                      const ports::Address& from,
                                                      const ports::Address& to) {
-  const std::vector<RunningTask> tasks = running_tasks(identities);
-  const std::uint32_t inode = machine::inode_of_socket(from, to);
-  const std::string container =
-      inode != 0 ? container_of_process(tasks, holder_of(inode)) : container_at(tasks, from.host);
+  const std::string container = container_behind(identities, from, to);
   if (container.empty()) {
     return {};
   }
