@@ -168,6 +168,13 @@ Result<bool> Handover::inherit() {
   return true;
 }
 
+Status Handover::keep_copies(const std::set<ports::Address>& addresses) {
+  const Result<bool> copied = inherit();
+  predecessor_.reset();
+  std::erase_if(inherited_, [&](const auto& one) { return !addresses.contains(one.first.first); });
+  return copied.ok() ? Status() : copied.error();
+}
+
 Status Handover::take_over(std::function<void()> replaced) {
   const std::string next = path_ + ".new";
   SYNOD_TRY_ASSIGN(const SocketAddress address, to_socket_address({next, 0}));

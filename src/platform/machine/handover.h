@@ -38,6 +38,9 @@ class Handover final : public ports::Network, public ports::DatagramNetwork {
   Result<bool> inherit();
   bool is_inherited(const ports::Address& at) const { return inherited_.contains({at, false}); }
   void close_unclaimed() { inherited_.clear(); }
+  // Copies the running process's sockets at these addresses, and leaves it running. They stay open
+  // if it crashes; take_over() then offers them to the next one.
+  Status keep_copies(const std::set<ports::Address>& addresses);
   // `replaced` is called when a successor has taken over. Our listeners are inert by then; UDP
   // sockets still send for some seconds.
   Status take_over(std::function<void()> replaced);

@@ -276,6 +276,7 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
     const std::string file = options->work_dir + "/resolv.conf";
     options->executor_environment[resolver_file_variable] = file;
     made->refresh_resolv_conf(file, settings.resolver);
+    made->resolvers_ = {{settings.resolver, 53}, {settings.container_resolver, 53}};
   }
   options->also_serves = [&network = machine.network(), api = made->directory_.short_path("api")](
                              ports::Lane& lane, http::Router& router) -> std::shared_ptr<void> {
@@ -321,6 +322,33 @@ void AgentNames::start() {
   block_until([this] {
     return running() || child_ == nullptr || !machine_.processes().alive(child_->id());
   });
+  copy_resolver_sockets();
+}
+
+// One attempt for each process, because one that hangs blocks this Lane for some seconds.
+void AgentNames::copy_resolver_sockets() {
+  const auto current = running();
+  if (resolvers_.empty() || !current || current->settings != digest_ ||
+      std::exchange(copied_from_, current->process) == current->process) {
+    return;
+  }
+  is_offering_ = false;
+  resolver_sockets_ = std::make_unique<machine::Handover>(machine_.main_lane(), machine_.network(),
+                                                          directory_.short_path("handover"));
+  if (const Status copied = resolver_sockets_->keep_copies(resolvers_); !copied.ok()) {
+    machine_.log().warning("agent", "the data plane: {}", copied.error().message);
+  }
+}
+
+void AgentNames::offer_resolver_sockets() {
+  if (resolver_sockets_ == nullptr || std::exchange(is_offering_, true)) {
+    return;
+  }
+  // The next data plane has written its status by then, and is copied in turn.
+  const auto taken = [this] { supervise_later(Duration::millis(500)); };
+  if (!resolver_sockets_->take_over(taken).ok()) {
+    resolver_sockets_.reset();  // it must bind them itself
+  }
 }
 
 std::optional<DataplaneRecord> AgentNames::running() const {
@@ -344,7 +372,11 @@ void AgentNames::supervise() {
   if (fits && child_ != nullptr && child_->id() == current->process) {
     child_.reset();
   }
+  copy_resolver_sockets();
   if (!fits && (child_ == nullptr || !processes.alive(child_->id()))) {
+    if (!current) {
+      offer_resolver_sockets();
+    }
     if (const Status launched = launch(); !launched.ok()) {
       lane.log().error("agent", "cannot start the data plane: {}", launched.error().message);
       return supervise_later(backoff_.next(lane.entropy().next()));
@@ -373,6 +405,7 @@ Status AgentNames::launch() {
 
 void AgentNames::stop_dataplane() {
   scope_.reset();
+  resolver_sockets_.reset();
   stop_dataplanes(machine_.processes(), directory_.path());
 }
 

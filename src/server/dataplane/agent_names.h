@@ -2,14 +2,19 @@
 // running. A data plane with other settings or another binary is replaced; one that fits is left
 // alone, and stays when the agent exits.
 //
+// The agent holds copies of the resolvers' sockets, so that after a crash of the data plane queries
+// wait for the next one. Some clients give up for good if a name does not resolve.
+//
 // Threads  The main Lane.
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 
 #include "orchestration/agent/model/options.h"
 #include "platform/base/backoff.h"
+#include "platform/machine/handover.h"
 #include "platform/machine/machine.h"
 #include "platform/ports/scope.h"
 #include "server/config/flags.h"
@@ -51,6 +56,8 @@ class AgentNames {
   void supervise();
   void supervise_later(Duration delay);
   Status launch();
+  void copy_resolver_sockets();
+  void offer_resolver_sockets();
   void refresh_resolv_conf(const std::string& path, const std::string& resolver);
 
   machine::Machine& machine_;
@@ -58,6 +65,10 @@ class AgentNames {
   const std::string settings_;
   const std::string digest_;
   ports::ProcessSpec spec_;
+  std::set<ports::Address> resolvers_;
+  std::unique_ptr<machine::Handover> resolver_sockets_;
+  std::optional<ports::ProcessId> copied_from_;
+  bool is_offering_ = false;
   bool found_one_running_ = false;
   std::unique_ptr<ports::Child> child_;
   std::unique_ptr<ports::ProcessWatch> watch_;
