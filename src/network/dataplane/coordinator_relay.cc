@@ -24,6 +24,11 @@ constexpr Duration next_coordinator_after = Duration::millis(300);
 constexpr Duration coordinator_dial_timeout = Duration::seconds(10);
 constexpr Duration coordinator_silence_min = Duration::seconds(2);
 constexpr Duration coordinator_silence_max = Duration::seconds(11);
+constexpr Duration relay_check_interval = Duration::millis(250);
+// A node whose tasks do not use the coordinators costs them no sessions.
+constexpr Duration health_kept_for = Duration::seconds(60);
+constexpr Duration relay_drain_delay = Duration::seconds(3);  // the successor has its rules by then
+constexpr std::size_t relay_drain_share = 50;                 // of the connections, at each check
 constexpr Duration relay_warning_interval = Duration::seconds(60);
 
 }  // namespace
@@ -36,12 +41,14 @@ class CoordinatorRelay::Connection {
   }
 
   const std::string& container() const { return container_; }
+  // Empty until it is connected.
+  const ports::HostPort& server() const { return server_; }
 
   void begin(const CoordinatorRelayOptions::Task& task, std::string_view protocol) {
     container_ = task.container;
     greeting_ = fmt::format("task {} {}\n", protocol, task.token);
     has_session_ = protocol == "zookeeper";
-    untried_ = relay_.options_.coordinators();
+    untried_ = usable_coordinators(relay_.health_.poll());
     try_next();
   }
 
@@ -102,10 +109,13 @@ class CoordinatorRelay::Connection {
   }
 
   void dial(const ports::Address& address, const ports::HostPort& server) {
+    ports::Tls tls = zkclient::tls_towards(relay_.options_.coordinators, server);
+    tls.certificate_path.clear();
+    tls.key_path.clear();
     dials_.push_back(relay_.network_.dial(
-        relay_.lane_, address, {coordinator_dial_timeout, relay_.options_.tls_towards(server)},
-        dialing_.wrap([this](Result<std::unique_ptr<ports::Stream>> stream) {
-          stream.ok() ? connected(std::move(*stream)) : failed(stream.error());
+        relay_.lane_, address, {coordinator_dial_timeout, tls},
+        dialing_.wrap([this, server](Result<std::unique_ptr<ports::Stream>> stream) {
+          stream.ok() ? connected(std::move(*stream), server) : failed(stream.error());
         })));
   }
 
@@ -116,7 +126,8 @@ class CoordinatorRelay::Connection {
     try_next();
   }
 
-  void connected(std::unique_ptr<ports::Stream> stream) {
+  void connected(std::unique_ptr<ports::Stream> stream, const ports::HostPort& server) {
+    server_ = server;
     dialing_.reset();
     relay_.lane_.after(Duration(), dialing_.wrap([this] { dials_.clear(); }));
     coordinator_.stream = std::move(stream);
@@ -155,6 +166,7 @@ class CoordinatorRelay::Connection {
   CoordinatorRelay& relay_;
   const std::uint64_t number_;
   std::string container_;
+  ports::HostPort server_;
   std::string greeting_;
   bool has_session_ = false;
   std::vector<ports::HostPort> untried_;
@@ -174,9 +186,11 @@ CoordinatorRelay::CoordinatorRelay(ports::Lane& lane, ports::Network& network,
       directory_(directory),
       steering_(steering),
       options_(std::move(options)),
-      address_(steering.range().at(steering.range().size() - 1)) {
+      address_(steering.range().at(steering.range().size() - 1)),
+      health_(lane, network, options_.coordinators) {
   directory_.add(*this);
   listen();
+  move_connections();
 }
 
 CoordinatorRelay::~CoordinatorRelay() { directory_.remove(*this); }
@@ -228,6 +242,7 @@ void CoordinatorRelay::accept(std::unique_ptr<ports::Stream> stream, std::uint16
   }
   const ports::Address from = stream->peer().address;
   const std::uint64_t number = ++last_number_;
+  used_at_ = lane_.now();
   connections_[number] = std::make_unique<Connection>(*this, number, std::move(stream));
   options_.find_task(
       from, {address_, port},
@@ -245,10 +260,31 @@ void CoordinatorRelay::carry(std::uint64_t number, const CoordinatorRelayOptions
     warn("the caller is not a task with an identity");
   } else if (std::ranges::count_if(connections_, is_of_task) >= relayed_per_task_max) {
     warn("too many connections of the container " + task.container);
-  } else {
-    return connections_.at(number)->begin(task, protocol);
+  } else if (const auto it = connections_.find(number); it != connections_.end()) {
+    return it->second->begin(task, protocol);
   }
   connections_.erase(number);
+}
+
+void CoordinatorRelay::move_connections() {
+  lane_.after(relay_check_interval, scope_.wrap([this] { move_connections(); }));
+  if (connections_.empty()) {
+    return lane_.now() - used_at_ < health_kept_for ? void() : health_.stop();
+  }
+  for (const ports::HostPort& failed : failed_coordinators(health_.poll(), lane_.now())) {
+    const std::size_t ended = std::erase_if(
+        connections_, [&failed](const auto& one) { return one.second->server() == failed; });
+    if (ended > 0) {
+      lane_.log().warning("dataplane", "{}: closed {} connections to {}, which does not serve",
+                          relay_name, ended, ports::to_string(failed));
+    }
+  }
+  if (draining_since_ && lane_.now() - *draining_since_ >= relay_drain_delay) {
+    for (std::size_t due = 1 + connections_.size() / relay_drain_share;
+         due > 0 && !connections_.empty(); --due) {
+      connections_.erase(connections_.begin());
+    }
+  }
 }
 
 void CoordinatorRelay::warn(const std::string& text) {

@@ -1,7 +1,8 @@
 // local.coordinators.synod: tasks speak ZooKeeper's protocol (2181) or etcd's (2379) to it in
 // plaintext, and each connection is carried to a coordinator over TLS, under its task's identity.
 //
-// The node's certificate is never presented, so no fault here can lend it to a task.
+// The node's certificate is never presented on them, so no fault here can lend it to a task.
+// Clients know one address, so the relay ends their connections to a coordinator that has failed.
 //
 // Source   docs/decisions/3340-tasks-reach-the-coordinators.md.
 // Threads  Confined to its Lane.
@@ -15,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "network/dataplane/coordinator_health.h"
 #include "network/dataplane/steering.h"
 #include "network/names/directory.h"
 #include "network/names/dns/message.h"
@@ -32,8 +34,7 @@ struct CoordinatorRelayOptions {
   std::function<void(const ports::Address& from, const ports::Address& to,
                      std::function<void(const Task&)>)>
       find_task;
-  std::function<std::vector<ports::HostPort>()> coordinators;
-  std::function<ports::Tls(const ports::HostPort&)> tls_towards;
+  zkclient::ConnectString coordinators;
   std::size_t connections_max = 0;
 };
 
@@ -48,6 +49,8 @@ class CoordinatorRelay final : private names::DirectoryListener {
   // nullopt: another name. Code::failed: not yet.
   std::optional<names::dns::Answer> answer(const names::dns::Question& question) const;
   std::size_t connections() const { return connections_.size(); }
+  // Ends the connections, a few at a time: their clients reconnect, to the successor.
+  void drain() { draining_since_ = lane_.now(); }
 
  private:
   class Connection;
@@ -57,6 +60,7 @@ class CoordinatorRelay final : private names::DirectoryListener {
   void listen();
   void accept(std::unique_ptr<ports::Stream> stream, std::uint16_t port, const char* protocol);
   void carry(std::uint64_t number, const CoordinatorRelayOptions::Task& task, const char* protocol);
+  void move_connections();
   void warn(const std::string& text);
 
   ports::Lane& lane_;
@@ -68,6 +72,9 @@ class CoordinatorRelay final : private names::DirectoryListener {
   std::vector<std::unique_ptr<ports::Listener>> listeners_;
   std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;
   std::uint64_t last_number_ = 0;
+  CoordinatorHealth health_;
+  Instant used_at_;
+  std::optional<Instant> draining_since_;
   std::optional<Instant> warned_at_;
   ports::Scope scope_;
 };

@@ -189,6 +189,9 @@ void Dataplane::retire(const Successor& successor) {
   if (overlay_ != nullptr) {
     successor.has_overlay ? overlay_->freeze() : overlay_->uninstall([] {});
   }
+  if (coordinators_ != nullptr && successor.steers) {
+    coordinators_->drain();
+  }
   overlay_probe_.reset();
   firewall_probe_.reset();
   gateway_.drain();

@@ -73,7 +73,7 @@ class Dataplane {
     return gateway_.connections() + (coordinators_ != nullptr ? coordinators_->connections() : 0);
   }
 
-  // A successor has the listeners and the kernel's rules. Open connections are still carried.
+  // A successor has the listeners and the kernel's rules. Connections to apps are still carried.
   void retire(const Successor& successor);
   // Removes what it has put into the kernel, unless retired. `done` is called on a later turn.
   void uninstall(std::function<void()> done);

@@ -378,13 +378,7 @@ dataplane::CoordinatorRelayOptions DataplaneProcess::relay_options() {
         [identities = settings_.identities, from, to] { return task_behind(identities, from, to); },
         std::move(found));
   };
-  options.coordinators = [this] { return zkclient::member_servers(coordinators_); };
-  options.tls_towards = [this](const ports::HostPort& server) {
-    ports::Tls tls = zkclient::tls_towards(coordinators_, server);
-    tls.certificate_path.clear();
-    tls.key_path.clear();
-    return tls;
-  };
+  options.coordinators = coordinators_;
   options.connections_max = std::min<std::size_t>(descriptors_ / 32, 8192);
   return options;
 }
