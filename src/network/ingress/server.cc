@@ -135,7 +135,7 @@ void Server::on_change(const names::core::Change& change) {
 Result<const routing::Entry*, http::Response> Server::route(const http::ProxiedRequest& request) {
   if (request.target == readiness_path) {
     return is_ready() ? http::text_response(200, "Ready.\n")
-                      : http::text_response(503, "Stopping.\n");
+                      : http::text_response(503, is_cut_off_ ? "Cut off.\n" : "Stopping.\n");
   }
   const std::string& host = request.host;
   if (const auto proof = routing::challenge_response(directory_.table(), host, request.target)) {

@@ -49,7 +49,9 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   Status start();
   // One more endpoint. While its port is taken, the others are served all the same.
   void listen_also(const Endpoint& endpoint);
-  bool is_ready() const { return !listeners_.empty() && !is_stopping_; }
+  bool is_ready() const { return !listeners_.empty() && !is_stopping_ && !is_cut_off_; }
+  // From the majority, whose ingresses serve. Requests that still arrive are served.
+  void set_cut_off(bool is_cut_off) { is_cut_off_ = is_cut_off; }
   // The readiness URL fails from now on; all else is still served.
   void announce_stop() { is_stopping_ = true; }
   // Accepts no more connections; `done` once all requests are answered, or after a while.
@@ -79,6 +81,7 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   proxy::Proxy proxy_;
   std::vector<std::unique_ptr<ports::Listener>> listeners_;
   bool is_stopping_ = false;
+  bool is_cut_off_ = false;
   std::uint64_t turned_away_ = 0;
   std::function<void()> drained_;
   ports::TimerId timer_;

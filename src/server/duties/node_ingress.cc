@@ -8,15 +8,25 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstdio>
 #include <cstring>
+#include <fstream>
+#include <sstream>
 
 #include "orchestration/agent/io/piped_program.h"
 #include "orchestration/controllers/duties/core/ingress_plan.h"
+#include "platform/ports/scope.h"
+#include "server/duties/arp_socket.h"
 #include "server/duties/ingress_units.sh.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
 namespace {
+
+constexpr char keepalived_file[] = "/etc/synod/joined.keepalived";
+// The ingress is not ready while it is touched. Not in the ingress's own directory: we are root.
+constexpr char cut_off_file[] = "/run/synod-ingress.cut-off";
+constexpr Duration arp_tick = Duration::millis(duties::CutOffWatch::tick_ms);
 
 // The check succeeds if the ingress has made the file anew since the last one. The address is a
 // /32, so that it is never the source of the node's own connections.
@@ -115,9 +125,25 @@ Result<std::string> keepalived_config(const json::Value& order, const std::strin
                      to_clients);
 }
 
+// From keepalived's file, because an agent that starts while it is cut off gets no order.
+std::optional<ArpSocket> arp_of_configured_address() {
+  std::ifstream config(keepalived_file);
+  for (std::string word; config >> word;) {
+    if (std::string interface; word.ends_with("/32") && config >> interface >> interface) {
+      return ArpSocket(word.substr(0, word.find('/')), interface);
+    }
+  }
+  return std::nullopt;
+}
+
 class NodeIngress final : public NodeDuty {
  public:
-  explicit NodeIngress(Node node) : node_(std::move(node)) {}
+  explicit NodeIngress(Node node) : node_(std::move(node)) {
+    if (node_.has_units) {
+      arp_ = arp_of_configured_address();
+      tick();
+    }
+  }
 
   json::Value report() const override {
     json::Value all = json::Value::object(
@@ -147,13 +173,34 @@ class NodeIngress final : public NodeDuty {
     if (node_.has_units && command != applied_ && (script_ == nullptr || !script_->is_busy())) {
       apply(command);
     }
+    cut_off_.on_order();
+    if (arp_ && own_networks().contains(address_ + "/32")) {
+      arp_->claim();
+    }
   }
 
  private:
+  void tick() {
+    node_.lane.after(arp_tick, scope_.wrap([this] { tick(); }));
+    const ArpSocket::Heard heard = arp_ ? arp_->receive() : ArpSocket::Heard();
+    cut_off_.on_tick(heard.is_claimed, !heard.holders.empty());
+    const bool yielded = std::exchange(yields_, arp_ && cut_off_.must_yield());
+    if (yields_) {
+      const std::ofstream touched(cut_off_file);
+      arp_->probe();
+    } else if (yielded) {
+      std::remove(cut_off_file);
+    }
+    if (yields_ && !yielded) {
+      node_.lane.log().warning("agent", "cut off: leaving the ingress's address to the majority");
+    }
+  }
+
   void apply(const std::vector<std::string>& command) {
     const auto end = [this, command](const Result<Bytes>& outcome) {
       failure_ = outcome.ok() ? "" : "cannot change its units: " + outcome.error().message;
       applied_ = outcome.ok() ? command : std::vector<std::string>();
+      arp_ = arp_of_configured_address();
     };
     ports::ProcessSpec spec;
     spec.argv = command;
@@ -174,6 +221,10 @@ class NodeIngress final : public NodeDuty {
   std::string failure_;   // of the script
   std::vector<std::string> applied_;
   std::unique_ptr<agent::PipedProgram> script_;
+  std::optional<ArpSocket> arp_;
+  duties::CutOffWatch cut_off_;
+  bool yields_ = false;
+  ports::Scope scope_;
 };
 
 }  // namespace

@@ -147,8 +147,10 @@ std::unique_ptr<http::Server> serve_metrics(Session& session, const ingress::Ser
 }
 
 // keepalived removes the heartbeat each second, and gives the address up if there is none.
-void keep_beating(ports::Lane& lane, ports::Scope& scope, const ingress::Server& server,
+void keep_beating(ports::Lane& lane, ports::Scope& scope, ingress::Server& server,
                   const IngressFlags& given) {
+  // By the agent (server/duties/node_ingress.cc).
+  server.set_cut_off(is_recently_touched(given.run_dir + ".cut-off", lane.wall()));
   if (server.is_ready()) {
     const std::ofstream listening(given.run_dir + "/listening");
     if (given.ip == "0.0.0.0" || given.ip == "::") {

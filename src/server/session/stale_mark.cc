@@ -37,8 +37,12 @@ void StaleMark::look() {
 }
 
 bool has_stale_mark(const std::string& work_dir, WallTime now) {
+  return is_recently_touched(work_dir + stale_mark_file, now);
+}
+
+bool is_recently_touched(const std::string& path, WallTime now) {
   struct stat file {};
-  return ::stat((work_dir + stale_mark_file).c_str(), &file) == 0 &&
+  return ::stat(path.c_str(), &file) == 0 &&
          std::abs(now.millis - file.st_mtim.tv_sec * 1000) < stale_mark_life.millis();
 }
 

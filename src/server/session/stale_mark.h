@@ -30,5 +30,7 @@ class StaleMark {
 };
 
 bool has_stale_mark(const std::string& work_dir, WallTime now);
+// Of any file that is used so.
+bool is_recently_touched(const std::string& path, WallTime now);
 
 }  // namespace synod::cli

@@ -11,6 +11,9 @@
 namespace synod::duties {
 namespace {
 
+constexpr int claims_until_yield = 4;
+constexpr int unheld_ticks_max = 6;
+
 // Without leading zeros, which other programs read as octal.
 std::optional<std::uint32_t> decimal(std::string_view text, std::uint32_t most) {
   std::uint32_t number = 0;
@@ -32,6 +35,16 @@ std::optional<std::uint32_t> parse_ipv4(std::string_view address) {
 }
 
 }  // namespace
+
+void CutOffWatch::on_tick(bool is_claimed, bool is_held) {
+  unheld_ticks_ = must_yield() && !is_claimed && !is_held ? unheld_ticks_ + 1 : 0;
+  claims_ += is_claimed && !must_yield() ? 1 : 0;
+  if (unheld_ticks_ == unheld_ticks_max) {
+    *this = {};
+  }
+}
+
+bool CutOffWatch::must_yield() const { return claims_ >= claims_until_yield; }
 
 bool is_ipv4(std::string_view address) { return parse_ipv4(address).has_value(); }
 

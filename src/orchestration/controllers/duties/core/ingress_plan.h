@@ -50,6 +50,23 @@ std::string ingress_problem(const IngressSetting& setting, const IngressNodes& n
 // Why this node cannot hold the address; empty if it can.
 std::string why_cannot_hold(const std::string& address, const IngressReport& report);
 
+// Whether a node must leave the address to the majority. Silence alone is no reason: the last
+// survivor hears nobody either. Time is counted in ticks, so a pause of the node is none.
+class CutOffWatch {
+ public:
+  static constexpr int tick_ms = 500;
+
+  // The leading master has answered.
+  void on_order() { *this = {}; }
+  // `is_claimed`: by a holder that has just got an order. `is_held`: by any other machine.
+  void on_tick(bool is_claimed, bool is_held);
+  bool must_yield() const;
+
+ private:
+  int claims_ = 0;  // since our last order; all nodes ask equally often
+  int unheld_ticks_ = 0;
+};
+
 bool is_ipv4(std::string_view address);
 // Whether it is the address of a host in "10.0.0.1/24".
 bool is_in_network(std::string_view address, std::string_view network);

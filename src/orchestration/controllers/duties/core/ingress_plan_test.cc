@@ -66,5 +66,24 @@ TEST(IngressPlan, ExactlyOneNodeHoldsTheAddress) {
   EXPECT_THAT(ingress_problem(setting, nodes), HasSubstr("no node holds"));
 }
 
+TEST(CutOffWatch, YieldsOnlyWhileTheMajorityHoldsTheAddress) {
+  CutOffWatch watch;
+  const auto yields_after = [&watch](int ticks, bool is_claimed, bool is_held) {
+    for (int i = 0; i < ticks; ++i) {
+      watch.on_tick(is_claimed, is_held);
+    }
+    return watch.must_yield();
+  };
+  EXPECT_FALSE(yields_after(100, false, false)) << "the last survivor";
+  EXPECT_FALSE(yields_after(100, false, true)) << "neither side has a quorum";
+  EXPECT_FALSE(yields_after(3, true, true));
+  watch.on_order();
+  EXPECT_FALSE(yields_after(3, true, true));
+  EXPECT_TRUE(yields_after(1, true, true));
+  EXPECT_TRUE(yields_after(100, false, true)) << "the holder has lost its quorum, but serves";
+  EXPECT_TRUE(yields_after(5, false, false));
+  EXPECT_FALSE(yields_after(1, false, false)) << "the holder is gone";
+}
+
 }  // namespace
 }  // namespace synod::duties
