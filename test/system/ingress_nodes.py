@@ -6,6 +6,15 @@ from machines import faults, sandbox
 from machines.checks import demand, eventually
 
 
+def refuses_what_is_taken(rig):
+    gateway = rig[1].shell('ip route show default').split()[2]
+    rig.router.ip('router', 'address add 10.0.0.77/32 dev lo')
+    for address, reason in (gateway, 'is a gateway'), ('10.0.0.77', 'belongs to the machine'):
+        eventually(lambda: demand(
+            reason in (printed := rig.synod(f'ingress enable --address {address}', code=1)), printed), 30)
+    demand(rig.ask('ingress status')['address'] == ADDRESS, 'a refusal has changed the setting')
+
+
 def yields(rig, node):
     faults.cut(rig, str(node))
     eventually(lambda: answers(at=node.address, status=503))
@@ -23,6 +32,7 @@ def survives(rig, node):
 def test(rig, check):
     rig.up(control=3, flat=True)
     eventually(lambda: rig.synod(f'ingress enable --address {ADDRESS}'), 120)
+    check('an address that is in use is refused', refuses_what_is_taken, rig)
     first = holder(rig)
     check('a holder that is cut off yields', yields, rig, first)
     check('and serves again as the last survivor', survives, rig, first)

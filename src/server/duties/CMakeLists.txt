@@ -1,3 +1,3 @@
 synod_folder(server/duties LINKS synod_base synod_json synod_ports synod_machine synod_controllers_duties_core
-  synod_machine_posix synod_agent_io synod_server_config synod_server_session)
+  synod_names_dns synod_machine_posix synod_agent_io synod_server_config synod_server_session)
 synod_shell_scripts(synod_server_duties ingress_units.sh)

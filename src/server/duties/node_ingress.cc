@@ -13,8 +13,10 @@
 #include <fstream>
 #include <sstream>
 
+#include "network/names/dns/resolv_conf.h"
 #include "orchestration/agent/io/piped_program.h"
 #include "orchestration/controllers/duties/core/ingress_plan.h"
+#include "platform/machine/posix/proc.h"
 #include "platform/ports/scope.h"
 #include "server/duties/arp_socket.h"
 #include "server/duties/ingress_units.sh.h"
@@ -27,6 +29,7 @@ constexpr char keepalived_file[] = "/etc/synod/joined.keepalived";
 // The ingress is not ready while it is touched. Not in the ingress's own directory: we are root.
 constexpr char cut_off_file[] = "/run/synod-ingress.cut-off";
 constexpr Duration arp_tick = Duration::millis(duties::CutOffWatch::tick_ms);
+constexpr int arp_probes = 3;
 
 // The check succeeds if the ingress has made the file anew since the last one. The address is a
 // /32, so that it is never the source of the node's own connections.
@@ -136,6 +139,66 @@ std::optional<ArpSocket> arp_of_configured_address() {
   return std::nullopt;
 }
 
+bool is_own_gateway(const std::string& address) {
+  const std::string wanted = fmt::format("{:08X}", ::inet_addr(address.c_str()));
+  std::ifstream routes("/proc/net/route");
+  for (std::string line, word; std::getline(routes, line);) {
+    if (std::istringstream(line) >> word >> word >> word && word == wanted) {
+      return true;
+    }
+  }
+  return false;
+}
+
+bool is_own_name_server(const std::string& address) {
+  return std::ranges::any_of(
+      std::array{"/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"}, [&](const char* path) {
+        const std::string text = machine::read_kernel_file(path).value_or("");
+        return std::ranges::count(names::dns::name_servers_in(text), address) != 0;
+      });
+}
+
+// Finds out who uses an address, before the master stores it.
+class AddressProber {
+ public:
+  AddressProber(ports::Lane& lane, json::Value order)
+      : lane_(lane), order_(std::move(order)), address_(order_["address"].as_string()) {
+    std::string to_clients;
+    for (const auto& [network, interface] : own_networks()) {
+      to_clients = duties::is_in_network(address_, network) ? interface : to_clients;
+    }
+    arp_.emplace(address_, to_clients);
+    probe(arp_probes);
+  }
+
+  const json::Value& order() const { return order_; }
+  // Null until it is known.
+  const json::Value& result() const { return result_; }
+
+ private:
+  void probe(int left) {
+    if (left > 0) {
+      arp_->probe();
+      lane_.after(arp_tick, scope_.wrap([this, left] { probe(left - 1); }));
+      return;
+    }
+    const std::set<std::string> holders = arp_->receive().holders;
+    arp_.reset();
+    result_ =
+        json::Value::object({{"id", order_["id"]},
+                             {"gateway", is_own_gateway(address_)},
+                             {"name_server", is_own_name_server(address_)},
+                             {"holders", json::Value::Array(holders.begin(), holders.end())}});
+  }
+
+  ports::Lane& lane_;
+  const json::Value order_;
+  const std::string address_;
+  std::optional<ArpSocket> arp_;
+  json::Value result_;
+  ports::Scope scope_;
+};
+
 class NodeIngress final : public NodeDuty {
  public:
   explicit NodeIngress(Node node) : node_(std::move(node)) {
@@ -159,7 +222,10 @@ class NodeIngress final : public NodeDuty {
         networks.push(network);
       }
     }
-    return all.set("networks", std::move(networks));
+    const std::set<std::string> macs = own_mac_addresses();
+    return all.set("networks", std::move(networks))
+        .set("macs", json::Value::Array(macs.begin(), macs.end()))
+        .set("probe", prober_ ? prober_->result() : json::Value());
   }
 
   void follow(const json::Value& order, const std::string& host) override {
@@ -172,6 +238,11 @@ class NodeIngress final : public NodeDuty {
                                : ingress_off_command();
     if (node_.has_units && command != applied_ && (script_ == nullptr || !script_->is_busy())) {
       apply(command);
+    }
+    if (const json::Value& probe = order["probe"]; probe.is_null()) {
+      prober_.reset();
+    } else if (!prober_ || prober_->order() != probe) {
+      prober_.emplace(node_.lane, probe);
     }
     cut_off_.on_order();
     if (arp_ && own_networks().contains(address_ + "/32")) {
@@ -222,6 +293,7 @@ class NodeIngress final : public NodeDuty {
   std::vector<std::string> applied_;
   std::unique_ptr<agent::PipedProgram> script_;
   std::optional<ArpSocket> arp_;
+  std::optional<AddressProber> prober_;
   duties::CutOffWatch cut_off_;
   bool yields_ = false;
   ports::Scope scope_;

@@ -134,6 +134,10 @@ operations::Decision Duty::decide(const std::string& /*subject*/,
   decision.stored = [this, next] {
     record_ = next;
     for (const Request& one : std::exchange(taken_, {})) {
+      if (!one.outcome.ok() && one.outcome.error().code == ErrorCode::busy) {
+        taken_.push_back(one);
+        continue;
+      }
       one.reply(one.outcome.ok()
                     ? show(one.pass)
                     : http::error_response(

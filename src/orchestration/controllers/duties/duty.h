@@ -29,7 +29,7 @@ class Duty : public operations::Controller, public master::Extension {
   std::string metrics() const override { return ""; }
 
  protected:
-  // Returns the new record.
+  // Returns the new record. ErrorCode::busy: not yet; it is called again in the next round.
   using Change = std::function<Result<json::Value>(
       const json::Value& record, const json::Value& body, const nodes::NodeRound& round)>;
 

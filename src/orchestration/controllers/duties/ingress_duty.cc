@@ -1,10 +1,13 @@
 #include "orchestration/controllers/duties/ingress_duty.h"
 
+#include "platform/ports/entropy.h"
+
 namespace synod::duties {
 namespace {
 
 // Reports are some seconds apart, so a move looks like no holder, or two.
 constexpr Duration problem_delay = Duration::seconds(10);
+constexpr Duration probe_abandoned_after = Duration::seconds(5);
 constexpr std::size_t ingress_problem_size_max = 300;
 
 template <typename Texts>
@@ -47,7 +50,7 @@ IngressDuty::IngressDuty(const master::ExtensionHost& host, const master::Option
 
 // A field that is absent keeps its value.
 Result<json::Value> IngressDuty::enable(const json::Value& stored, const json::Value& body,
-                                        const nodes::NodeRound& round) const {
+                                        const nodes::NodeRound& round) {
   json::Value merged = stored;
   for (const auto& [name, value] : body.members()) {
     merged.set(name, value);
@@ -63,7 +66,28 @@ Result<json::Value> IngressDuty::enable(const json::Value& stored, const json::V
   if (const std::string why = why_refused(setting, nodes); !why.empty()) {
     return Error{ErrorCode::refused, "nothing was changed: " + why};
   }
+  if (!setting.address.empty() && setting.address != stored["address"].as_string()) {
+    SYNOD_TRY(check_unused(setting, round));
+  }
   return record_of(setting);
+}
+
+// One probe at a time. The wait ends, because a host that falls silent refuses the request.
+Status IngressDuty::check_unused(const IngressSetting& setting, const nodes::NodeRound& round) {
+  const Error wait{ErrorCode::busy, "the address is being probed"};
+  if (!probe_ || lane().now() - probe_->needed_at > probe_abandoned_after) {
+    probe_ = {setting, std::to_string(lane().entropy().next()), lane().now()};
+  }
+  if (probe_->setting.address != setting.address || probe_->setting.hosts != setting.hosts) {
+    return wait;
+  }
+  probe_->needed_at = lane().now();
+  const auto why = why_taken(setting, nodes_of(round));
+  if (!why) {
+    return wait;
+  }
+  probe_.reset();
+  return why->empty() ? Status() : Error{ErrorCode::refused, "nothing was changed: " + *why};
 }
 
 IngressNodes IngressDuty::nodes_of(const nodes::NodeRound& round) const {
@@ -81,7 +105,13 @@ IngressNodes IngressDuty::nodes_of(const nodes::NodeRound& round) const {
                      said["serves"].as_bool(),
                      said["holds"].is_string() && said["holds"] == record()["address"],
                      texts_in<std::vector<std::string>>(said["networks"]),
-                     std::string(said["problem"].as_string().substr(0, ingress_problem_size_max))};
+                     std::string(said["problem"].as_string().substr(0, ingress_problem_size_max)),
+                     texts_in<std::set<std::string>>(said["macs"])};
+      if (const json::Value& found = said["probe"];
+          probe_ && found["id"].as_string() == probe_->id) {
+        node.report->probe = {found["gateway"].as_bool(), found["name_server"].as_bool(),
+                              texts_in<std::set<std::string>>(found["holders"])};
+      }
     }
   }
   for (const auto& agent : round.picture->view->agents) {
@@ -110,11 +140,15 @@ std::vector<master::Problem> IngressDuty::problems() const {
 }
 
 json::Value IngressDuty::order_for(const std::string& host) const {
-  if (!setting_from(record()).hosts.contains(host)) {
-    return json::Value::object({{"run", false}});
+  json::Value order = json::Value::object({{"run", false}});
+  if (setting_from(record()).hosts.contains(host)) {
+    order.set("run", true).set("address", record()["address"]).set("peers", record()["peers"]);
   }
-  return json::Value::object(
-      {{"run", true}, {"address", record()["address"]}, {"peers", record()["peers"]}});
+  if (probe_ && probe_->setting.hosts.contains(host)) {
+    order.set("probe",
+              json::Value::object({{"id", probe_->id}, {"address", probe_->setting.address}}));
+  }
+  return order;
 }
 
 json::Value IngressDuty::document(const nodes::NodeRound& round, const access::Pass& pass) const {

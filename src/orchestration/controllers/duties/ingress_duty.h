@@ -18,9 +18,17 @@ class IngressDuty final : public Duty {
   json::Value order_for(const std::string& host) const override;
   json::Value document(const nodes::NodeRound& round, const access::Pass& pass) const override;
   Result<json::Value> enable(const json::Value& stored, const json::Value& body,
-                             const nodes::NodeRound& round) const;
+                             const nodes::NodeRound& round);
+  Status check_unused(const IngressSetting& setting, const nodes::NodeRound& round);
   IngressNodes nodes_of(const nodes::NodeRound& round) const;
 
+  // Of a new address, while its request waits.
+  struct Probe {
+    IngressSetting setting;
+    std::string id;
+    Instant needed_at;
+  };
+  std::optional<Probe> probe_;
   std::string problem_;
   Instant problem_since_;
 };

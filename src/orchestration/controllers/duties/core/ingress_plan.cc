@@ -113,6 +113,33 @@ std::string why_refused(const IngressSetting& setting, const IngressNodes& nodes
                                : fmt::to_string(fmt::join(reasons, "; "));
 }
 
+std::optional<std::string> why_taken(const IngressSetting& setting, const IngressNodes& nodes) {
+  // A node may still hold it for an earlier setting.
+  const auto is_foreign = [&nodes](const std::string& mac) {
+    return std::ranges::none_of(nodes, [&mac](const auto& one) {
+      return one.second.report && one.second.report->macs.contains(mac);
+    });
+  };
+  for (const auto& [host, node] : nodes) {
+    if (!setting.hosts.contains(host) || !node.report || node.report->macs.empty()) {
+      continue;
+    }
+    const std::optional<AddressProbe>& probe = node.report->probe;
+    if (!probe) {
+      return std::nullopt;
+    }
+    const auto other = std::ranges::find_if(probe->holders, is_foreign);
+    const std::string why = probe->is_gateway               ? "is a gateway of " + node.name
+                            : probe->is_name_server         ? "is a name server of " + node.name
+                            : other != probe->holders.end() ? "belongs to the machine " + *other
+                                                            : "";
+    if (!why.empty()) {
+      return fmt::format("{} {}: choose an unused address", setting.address, why);
+    }
+  }
+  return "";
+}
+
 std::string ingress_problem(const IngressSetting& setting, const IngressNodes& nodes) {
   std::vector<std::string> holders;
   bool is_any_silent = false;

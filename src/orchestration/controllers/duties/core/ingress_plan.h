@@ -23,6 +23,13 @@ struct IngressSetting {
   std::set<std::string> peers = {};
 };
 
+// What a node has found out about an address that is not yet stored.
+struct AddressProbe {
+  bool is_gateway = false;
+  bool is_name_server = false;
+  std::set<std::string> holders = {};  // MAC addresses
+};
+
 struct IngressReport {
   bool has_units = false;
   bool has_keepalived = false;
@@ -30,6 +37,8 @@ struct IngressReport {
   bool holds_address = false;
   std::vector<std::string> networks = {};  // "10.0.0.1/24"
   std::string problem = {};
+  std::set<std::string> macs = {};  // none from 0.7.0, which does not probe
+  std::optional<AddressProbe> probe = {};
 };
 
 struct IngressNode {
@@ -45,6 +54,8 @@ using IngressNodes = std::map<std::string, IngressNode>;  // by host
 IngressSetting choose_hosts(IngressSetting setting, const IngressNodes& nodes);
 // Why a new setting cannot work on its hosts; empty if it can.
 std::string why_refused(const IngressSetting& setting, const IngressNodes& nodes);
+// Who uses the setting's address already; empty: nobody. nullopt: a host is still probing.
+std::optional<std::string> why_taken(const IngressSetting& setting, const IngressNodes& nodes);
 // Empty if all is well. Silent nodes are reported elsewhere.
 std::string ingress_problem(const IngressSetting& setting, const IngressNodes& nodes);
 // Why this node cannot hold the address; empty if it can.

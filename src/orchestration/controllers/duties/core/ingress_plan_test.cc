@@ -56,6 +56,24 @@ TEST(IngressPlan, RefusesWhatCannotWork) {
   EXPECT_EQ(why(""), "");
 }
 
+TEST(IngressPlan, ANewAddressWaitsForTheProbeOfEachHost) {
+  IngressNodes nodes = two_and_a_spare();
+  const IngressSetting setting = choose_hosts({true, "10.0.0.200"}, nodes);
+  const auto why = [&] { return why_taken(setting, nodes).value_or("waits"); };
+  EXPECT_EQ(why(), "") << "agents of 0.7.0 do not probe";
+  for (auto& [host, node] : nodes) {
+    node.report->macs = {"mac" + host};
+  }
+  nodes["1"].report->probe.emplace();
+  EXPECT_EQ(why(), "waits");
+  nodes["2"].report->probe = {.holders = {"mac3"}};
+  EXPECT_EQ(why(), "");
+  nodes["2"].report->probe = {.holders = {"mac3", "printer"}};
+  EXPECT_THAT(why(), HasSubstr("belongs to the machine printer"));
+  nodes["1"].report->probe = {.is_name_server = true};
+  EXPECT_THAT(why(), HasSubstr("is a name server of h1"));
+}
+
 TEST(IngressPlan, ExactlyOneNodeHoldsTheAddress) {
   IngressNodes nodes = two_and_a_spare();
   const IngressSetting setting = choose_hosts({true, "10.0.0.200"}, nodes);
