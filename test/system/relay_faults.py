@@ -1,15 +1,17 @@
 """Clients of local.coordinators.synod know one address, so their node must fail over for them."""
-import shutil
+import base64
 import sys
 
 from machines import faults, sandbox
 from machines.checks import demand, eventually
 
 WATCHERS = 12
-# A watch never reconnects by itself while its connection is open.
-CLIENTS = f'''e="etcdctl --endpoints local.coordinators.synod:2379 --dial-timeout 60s"
-for n in $(seq {WATCHERS}); do $e watch /pay/word >watcher$n & done
-while :; do $e --command-timeout 2s put /pay/word $(cat /srv/word); sleep 0.5; done'''
+# They reconnect only when their connection ends. The key is /pay/word.
+CLIENTS = f'''url=local.coordinators.synod:2379/v3 key='"key":"L3BheS93b3Jk"'
+for n in $(seq {WATCHERS}); do
+  while sleep 0.2; do curl -sN $url/watch -d '{{"create_request":{{'$key'}}}}'; done >watcher$n &
+done
+while sleep 0.5; do curl -sm 5 $url/kv/put -d '{{'$key',"value":"'$(base64 /srv/word)'"}}'; done'''
 DATAPLANES = 'pgrep -f "^[^ ]*synod dataplane"'
 # The agent is paused, so the query certainly arrives while there is no data plane.
 CRASH = r'''import os, select, signal, socket, sys
@@ -29,8 +31,9 @@ assert client.recv(512).startswith(b'id')
 
 def all_hear(node, word):
     def counted():
-        count = int(node.shell(f'grep -rlx --include "watcher*" {word} /var/lib/synod/agent 2>/dev/null | wc -l'))
+        count = int(node.shell(f'grep -rlF --include "watcher*" {value} /var/lib/synod/agent 2>/dev/null | wc -l'))
         demand(count == WATCHERS, f'{count} of {WATCHERS} clients get events')
+    value = base64.b64encode(word.encode()).decode()
     node.write('/srv/word', word)
     eventually(counted, interval=0.5)
 
@@ -51,13 +54,12 @@ def upgrade(node):
 def test(rig, check):
     rig.up(control=3, workers=1)
     worker = rig[4]
-    shutil.copy(shutil.which('etcdctl'), f'{worker.root}/usr/bin')
     worker.write('/srv/word', 'started')
-    rig.apply({'id': '/pay/clients', 'cmd': CLIENTS, 'cpus': 1, 'mem': 1024,
+    rig.apply({'id': '/pay/clients', 'cmd': CLIENTS, 'mem': 256,
                'constraints': [['hostname', 'LIKE', 'h4']]}, user='pia')
     all_hear(worker, 'started')
     faults.cut(rig, 'h3', 'h1,h2')
-    check('clients leave a coordinator without a quorum', all_hear, worker, 'cut')
+    check('clients leave a coordinator without a quorum', all_hear, worker, 'isolated')
     faults.repair(rig)
     rig.wait_until_healthy()
     check('a DNS query outlives a crash of the data plane', crash, worker)
