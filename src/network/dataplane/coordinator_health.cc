@@ -8,7 +8,9 @@ namespace {
 // The client gives up after two thirds of it.
 constexpr Duration health_session_timeout = Duration::seconds(3);
 // After an election, sessions return within the client's longest pause of each other.
-constexpr Duration coordinator_failed_after = Duration::seconds(1);
+constexpr Duration coordinator_steady_after = Duration::seconds(1);
+// Sooner than an isolated coordinator cancels the watches that require a leader.
+constexpr Duration coordinator_failed_after = Duration::millis(500);
 
 }  // namespace
 
@@ -28,11 +30,8 @@ std::vector<ports::HostPort> failed_coordinators(const std::vector<CoordinatorSt
   bool any_serves = false;
   std::vector<ports::HostPort> failed;
   for (const CoordinatorState& one : all) {
-    if (now - one.since < coordinator_failed_after) {
-      continue;
-    }
-    any_serves |= one.serves;
-    if (!one.serves) {
+    any_serves |= one.serves && now - one.since >= coordinator_steady_after;
+    if (!one.serves && now - one.since >= coordinator_failed_after) {
       failed.push_back(one.server);
     }
   }

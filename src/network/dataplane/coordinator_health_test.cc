@@ -13,8 +13,8 @@ TEST(CoordinatorHealth, ClientsLeaveACoordinatorThatStaysDown) {
   const std::vector<CoordinatorState> all = {{{"h1", 2181}, true, at_ms(0)},
                                              {{"h2", 2181}, false, at_ms(5000)}};
   EXPECT_EQ(usable_coordinators(all), Servers{all[0].server});
-  EXPECT_EQ(failed_coordinators(all, at_ms(5500)), Servers());
-  EXPECT_EQ(failed_coordinators(all, at_ms(6000)), Servers{all[1].server});
+  EXPECT_EQ(failed_coordinators(all, at_ms(5250)), Servers());
+  EXPECT_EQ(failed_coordinators(all, at_ms(5500)), Servers{all[1].server});
 }
 
 TEST(CoordinatorHealth, ClientsStayThroughAnOutageOfAll) {
