@@ -8,6 +8,7 @@ namespace {
 // Reports are some seconds apart, so a move looks like no holder, or two.
 constexpr Duration problem_delay = Duration::seconds(10);
 constexpr Duration probe_abandoned_after = Duration::seconds(5);
+constexpr Duration reports_awaited_for = Duration::seconds(5);
 constexpr std::size_t ingress_problem_size_max = 300;
 
 template <typename Texts>
@@ -64,12 +65,24 @@ Result<json::Value> IngressDuty::enable(const json::Value& stored, const json::V
     return Error{ErrorCode::invalid_argument, "the address must be IPv4, such as 10.0.0.200"};
   }
   if (const std::string why = why_refused(setting, nodes); !why.empty()) {
-    return Error{ErrorCode::refused, "nothing was changed: " + why};
+    return Error{awaits_reports(setting) ? ErrorCode::busy : ErrorCode::refused,
+                 "nothing was changed: " + why};
   }
   if (!setting.address.empty() && setting.address != stored["address"].as_string()) {
     SYNOD_TRY(check_unused(setting, round));
   }
   return record_of(setting);
+}
+
+// Just after a join or a change of leader, a node that is up has not reported yet.
+bool IngressDuty::awaits_reports(const IngressSetting& setting) {
+  const Instant now = lane().now();
+  if (!reports_awaited_since_ || now - *reports_awaited_since_ > reports_awaited_for * 6) {
+    reports_awaited_since_ = now;
+  }
+  return now - *reports_awaited_since_ < reports_awaited_for &&
+         std::ranges::any_of(setting.hosts,
+                             [this](const auto& host) { return report_of(host).is_null(); });
 }
 
 // One probe at a time. The wait ends, because a host that falls silent refuses the request.

@@ -19,6 +19,7 @@ class IngressDuty final : public Duty {
   json::Value document(const nodes::NodeRound& round, const access::Pass& pass) const override;
   Result<json::Value> enable(const json::Value& stored, const json::Value& body,
                              const nodes::NodeRound& round);
+  bool awaits_reports(const IngressSetting& setting);
   Status check_unused(const IngressSetting& setting, const nodes::NodeRound& round);
   IngressNodes nodes_of(const nodes::NodeRound& round) const;
 
@@ -29,6 +30,7 @@ class IngressDuty final : public Duty {
     Instant needed_at;
   };
   std::optional<Probe> probe_;
+  std::optional<Instant> reports_awaited_since_;
   std::string problem_;
   Instant problem_since_;
 };
