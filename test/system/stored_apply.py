@@ -48,6 +48,29 @@ def a_later_apply_wins(cluster):
     demand('the sizes', [app(cluster, name)['mem'] for name in ('second', 'third')], [64, 32])
 
 
+def route_to(backend):
+    return {'apiVersion': 'gateway.networking.k8s.io/v1', 'kind': 'HTTPRoute',
+            'metadata': {'name': backend, 'namespace': 'site'},
+            'spec': {'parentRefs': [{'name': 'external'}], 'rules': [{'backendRefs': [{'name': backend, 'port': 80}]}]}}
+
+
+def a_later_command_wins(cluster):
+    apply(cluster, {'id': 'back', **IDLE, 'mem': 64})
+    objects = [{'id': 'back', **IDLE}, {'id': 'gone', **IDLE}, {'id': 'stopped', **SMALL}, {'id': 'task', 'run': SMALL},
+               {'id': 'quorum', 'ensemble': {'members': 1}, 'cpus': 0.01, 'mem': 64, 'disk': 64}, route_to('none')]
+    expect(cluster, 'apply ' + directory('late', *objects, {'id': 'restarted', **IDLE}))
+    first = detach(cluster, directory('late', gated('ahead'), *objects, {'id': 'restarted', **IDLE, 'mem': 48}))
+    for command in ('rollback back', 'delete gone', 'stop stopped', 'job rm task', 'ensemble delete --wipe quorum',
+                    'delete route:site/none', 'restart restarted'):
+        expect(cluster, command)
+    write('ahead.open', '')
+    expect(cluster, f'wait {first}', 'superseded', code=1)
+    steps = ask(cluster, f'/synod/v1/applies/{first}')['steps']
+    demand('what is deployed', [step['paths'] for step in steps if step['state'] != 'skipped'],
+           [['/ahead'], ['/restarted']])
+    demand('the sizes', [app(cluster, name)['mem'] for name in ('back', 'restarted')], [64, 48])
+
+
 def a_failure_or_a_cancellation_ends_it(cluster):
     expect(cluster, 'apply ' + directory('ends', {'id': 'spared', **IDLE}))
     directory('ends', {'id': 'bad', **SMALL, 'cmd': 'exit 1'}, {'id': 'never', **IDLE})
@@ -194,7 +217,7 @@ def it_outlives_its_command_and_its_leader(cluster):
 
 if __name__ == '__main__':
     sys.exit(run_checks(
-        __doc__, a_later_apply_wins, a_failure_or_a_cancellation_ends_it,
+        __doc__, a_later_apply_wins, a_later_command_wins, a_failure_or_a_cancellation_ends_it,
         prune_waits_for_a_promotion_and_a_rollback_does_not, a_returning_file_starts_its_app,
         another_repository_at_the_same_path_is_another_set, a_partial_file_is_not_guessed_silently,
         a_paused_job_stays_paused, names_are_not_guessed, a_lost_answer_repeats_nothing,

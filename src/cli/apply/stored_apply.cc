@@ -216,7 +216,7 @@ std::string progress_lines(const Json& apply) {
   std::string lines;
   for (const auto& [state, title] : {std::pair("succeeded", "done"),
                                      {"paused", "paused"},
-                                     {"skipped", "left to a later apply"},
+                                     {"skipped", "left to a later change"},
                                      {"pending", "not changed"}}) {
     std::vector<std::string> names;
     for (const Json& step : apply["steps"].items()) {

@@ -268,7 +268,8 @@ http::Handler IngressHosts::at_leader(Work work) {
   return operations::leader_route(leader_, std::bind_front(work, this));
 }
 
-void IngressHosts::serve(http::Router& router) {
+void IngressHosts::serve(http::Router& router, routes::Registry::Changed route_changed) {
+  routes_.report_changes_to(std::move(route_changed));
   using access::Right;
   using access::Where;
   routes::serve_routes(router, leader_, routes_,

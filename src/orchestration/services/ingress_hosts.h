@@ -28,7 +28,7 @@ class IngressHosts final : public ExposureRules {
                std::function<Api::LeaderStatus()> leader)
       : core_(core), names_(names), ports_(ports), leader_(std::move(leader)) {}
 
-  void serve(http::Router& router);
+  void serve(http::Router& router, routes::Registry::Changed route_changed);
   // This scheduler leads, and `names` knows it. Borrows the store.
   void lead(RecordStore& store, const StoreContent& content, ports::Lane& lane);
 

@@ -98,7 +98,10 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
           }),
       jobs_(lane, core_, options_.read_zone,
             {[this](const core::Event& event) { submit(event); },
-             [this](const jobs::Reply& reply) { job_api_.on_reply(reply); }}),
+             [this](const jobs::Reply& reply) { job_api_.on_reply(reply); },
+             [this](const std::string& job) {
+               applies_.on_change(applies::Kind::job, {access::place_of_job(job)});
+             }}),
       job_api_(
           lane, jobs_, [this] { return leader_status(); }, author_of),
       names_(
@@ -169,11 +172,15 @@ certificates::Controller::Sources Node::certificate_sources() {
 void Node::add_routes() {
   api_.serve(router_, [this](const std::string& app) { return job_api_.carried_run(app); });
   job_api_.serve(router_);
-  ensemble_api_.serve(router_);
+  ensemble_api_.serve(router_, [this](const std::string& name) {
+    applies_.on_change(applies::Kind::ensemble, {"/" + name});
+  });
   names_.serve(router_);
   calls_.serve(router_);
   port_failures_.serve(router_);
-  hosts_.serve(router_);
+  hosts_.serve(router_, [this](const std::string& name) {
+    applies_.on_change(applies::Kind::route, {"/" + name});
+  });
   certificates::serve_certificates(
       router_, [this] { return leader_status(); }, certificates_);
   hosts_.also_report(std::bind_front(certificates::problems_of_app, std::cref(certificates_)));
@@ -571,6 +578,9 @@ void Node::submit(const core::Event& event) {
   core_.step(narrowed ? *narrowed : event, effects);
   between_since_ =
       core_.is_between() ? std::optional(between_since_.value_or(lane_.now())) : std::nullopt;
+  if (const auto* change = std::get_if<core::Deploy>(&event)) {
+    applies_.on_change(*change, effects);
+  }
   store_->gather([&] {
     for (const core::Effect& effect : effects) {
       perform(effect);

@@ -114,6 +114,40 @@ void ApplyController::cancel(const std::string& id, const std::string& author,
   runner_.store(id, write_of(entry.record), std::move(stored));
 }
 
+void ApplyController::on_change(Kind kind, const std::set<std::string>& paths) {
+  for (auto& [id, entry] : all_) {
+    if (!is_submitting_ && supersede(entry.record.apply, kind, paths)) {
+      runner_.store(id, write_of(entry.record));
+    }
+  }
+}
+
+void ApplyController::on_change(const services::core::Deploy& change,
+                                const services::core::Effects& effects) {
+  const auto is_rejection = [&change](const services::core::Effect& effect) {
+    const auto* reply = std::get_if<services::core::Reply>(&effect);
+    return reply != nullptr && reply->request == change.request && !reply->error.empty();
+  };
+  // A step of many apps reaches the core some turns after its submission.
+  const auto is_its_step = [&change](const auto& one) {
+    const Record& record = one.second.record;
+    return action_of(record.apply) == Action::submit &&
+           deployment_of(record, record.apply.status.current) == change.id;
+  };
+  if (change.passing || std::ranges::any_of(effects, is_rejection) ||
+      std::ranges::any_of(all_, is_its_step)) {
+    return;
+  }
+  std::set<std::string> paths;
+  for (const services::core::App& app : change.apps) {
+    paths.insert("/" + app.name);
+  }
+  for (const std::string& name : change.removed) {
+    paths.insert("/" + name);
+  }
+  on_change(Kind::app, paths);
+}
+
 void ApplyController::set_status(Entry& entry, Status status) {
   Record& record = entry.record;
   record.apply.status = std::move(status);
@@ -163,6 +197,7 @@ void ApplyController::observe(const std::string& id, ports::Scope& scope,
 operations::Action ApplyController::call(Entry& entry, std::string name, http::Request request) {
   return {std::move(name), [this, &entry, request = std::move(request)](
                                ports::Scope& scope, const operations::Action::Done& done) {
+            is_submitting_ = true;
             entry.call = call_locally(
                 routes_, request,
                 scope.wrap([&entry, done, path = request.path](const http::Response& response) {
@@ -189,6 +224,7 @@ operations::Action ApplyController::call(Entry& entry, std::string name, http::R
                   }
                   done(Bytes());
                 }));
+            is_submitting_ = false;
           }};
 }
 

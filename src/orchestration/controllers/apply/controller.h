@@ -40,6 +40,12 @@ class ApplyController final : public operations::Controller {
   // A deployment that has begun continues.
   void cancel(const std::string& id, const std::string& author, std::function<void()> stored);
 
+  // A request has changed these objects. To be called before that change is stored, so that no
+  // leader finds it beside steps that would undo it.
+  void on_change(Kind kind, const std::set<std::string>& paths);
+  // `effects`: the core's response to it.
+  void on_change(const services::core::Deploy& change, const services::core::Effects& effects);
+
   void observe(const std::string& id, ports::Scope& scope,
                const std::function<void(synod::Status)>& done) override;
   operations::Decision decide(const std::string& id, const operations::Progress& progress) override;
@@ -58,6 +64,7 @@ class ApplyController final : public operations::Controller {
   std::map<std::string, Entry> all_;
   std::set<std::pair<std::int64_t, std::string>> ended_;  // the oldest first
   std::set<std::string> steps_znodes_;                    // by id
+  bool is_submitting_ = false;  // begin() has ordered the applies among themselves
   operations::Runner runner_;
 };
 

@@ -126,7 +126,8 @@ json::Value ensemble_view(const EnsembleController::Kept& kept) {
 
 }  // namespace
 
-void EnsembleApi::serve(http::Router& router) {
+void EnsembleApi::serve(http::Router& router, Changed changed) {
+  changed_ = std::move(changed);
   using access::Right;
   using access::Where;
   constexpr char one[] = "/synod/v1/ensembles/{id...}";
@@ -314,6 +315,7 @@ void EnsembleApi::put(const std::string& name, const http::Request& request,
   } else if (spec.mem_milli != before.mem_milli && !ensemble.adoption) {
     ++ensemble.restart;  // for the new limit of its state
   }
+  changed_(name);
   store(ensemble, is_new ? 201 : 200, std::move(responder));
 }
 
@@ -464,6 +466,7 @@ void EnsembleApi::remove(const std::string& name, const http::Request& request,
     ensemble.retired.clear();
   }
   ensemble.removed = true;
+  changed_(name);
   store(ensemble, 200, std::move(responder));
 }
 

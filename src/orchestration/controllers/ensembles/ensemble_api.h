@@ -25,7 +25,9 @@ class EnsembleApi {
         leader_(std::move(leader)),
         make_peer_pem_(std::move(make_peer_pem)) {}
 
-  void serve(http::Router& router);
+  // Called when a request defines or deletes an ensemble, before that is stored.
+  using Changed = std::function<void(const std::string& name)>;
+  void serve(http::Router& router, Changed changed);
 
  private:
   using Work = void (EnsembleApi::*)(const std::string& name, const http::Request&,
@@ -56,6 +58,7 @@ class EnsembleApi {
   const core::Core& apps_;
   std::function<Api::LeaderStatus()> leader_;
   MakePeerPem make_peer_pem_;
+  Changed changed_;
 };
 
 }  // namespace synod::services

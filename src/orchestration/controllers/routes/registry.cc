@@ -149,6 +149,7 @@ void Registry::remove(const std::string& name, const std::function<void()>& stor
 
 void Registry::write(const std::string& name, std::optional<Bytes> data,
                      const std::set<std::string>& rows, const std::function<void()>& stored) {
+  changed_(name);
   std::string znode = "@route." + name;
   std::ranges::replace(znode, '/', ':');
   std::map<std::string, Labels> changes;

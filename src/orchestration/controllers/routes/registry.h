@@ -34,6 +34,10 @@ class Registry {
   Registry(const names::core::Table& table, Publish publish)
       : table_(table), publish_(std::move(publish)) {}
 
+  // Called when a route is defined or deleted, before that is stored.
+  using Changed = std::function<void(const std::string& name)>;
+  void report_changes_to(Changed changed) { changed_ = std::move(changed); }
+
   // Borrows the store. Returns the znodes that cannot be read, which stay as they are.
   std::vector<std::string> lead(operations::Store& store,
                                 const std::map<std::string, Bytes>& znodes);
@@ -59,6 +63,7 @@ class Registry {
 
   const names::core::Table& table_;
   const Publish publish_;
+  Changed changed_;
   operations::Store* store_ = nullptr;
   std::map<std::string, Record> all_;
   std::map<std::string, std::set<std::string>> by_row_;

@@ -32,7 +32,8 @@ class JobApiTest : public testing::Test {
           real_.lane(), *client_, RecordStoreOptions{"/s", "/c", {}}, RecordStore::Callbacks());
       keeper_ = std::make_unique<JobKeeper>(
           real_.lane(), apps_, [](const std::string&) { return std::optional<Bytes>(); },
-          JobKeeper::Callbacks{[](const core::Event&) {}, [](const jobs::Reply&) {}});
+          JobKeeper::Callbacks{[](const core::Event&) {}, [](const jobs::Reply&) {},
+                               [](const std::string&) {}});
       api_ = std::make_unique<JobApi>(
           real_.lane(), *keeper_,
           [] {

@@ -61,6 +61,15 @@ void JobKeeper::lead(RecordStore& store, const std::string& token) {
 void JobKeeper::submit(const jobs::Event& event) {
   jobs::Effects effects;
   core_.step(event, effects);
+  const auto is_rejection = [](const jobs::Effect& effect) {
+    const auto* reply = std::get_if<jobs::Reply>(&effect);
+    return reply != nullptr && reply->answer != jobs::Answer::done;
+  };
+  const auto* put = std::get_if<jobs::Put>(&event);
+  const auto* removal = std::get_if<jobs::Remove>(&event);
+  if ((put != nullptr || removal != nullptr) && std::ranges::none_of(effects, is_rejection)) {
+    callbacks_.changed(put != nullptr ? put->job.id : removal->job);
+  }
   const bool within = std::exchange(performing_, true);
   for (const jobs::Effect& effect : effects) {
     perform(effect);

@@ -30,6 +30,7 @@ class JobKeeper {
   struct Callbacks {
     std::function<void(const core::Event&)> submit;  // to the core of apps
     std::function<void(const jobs::Reply&)> reply;
+    std::function<void(const std::string& job)> changed;  // by a request, before that is stored
   };
 
   JobKeeper(ports::Lane& lane, const core::Core& apps, ReadZone read_zone, Callbacks callbacks);

@@ -109,6 +109,25 @@ bool supersede(Apply& earlier, const Apply& later,
   return has_changed;
 }
 
+bool supersede(Apply& earlier, Kind kind, const std::set<std::string>& paths) {
+  Status& status = earlier.status;
+  if (status.state != State::running || action_of(earlier) == Action::prune) {
+    return false;
+  }
+  const auto is_changed = [&paths](const std::string& path) { return paths.contains(path); };
+  bool has_changed = earlier.prune && std::erase_if(earlier.prune->of(kind), is_changed) != 0;
+  for (std::size_t i = status.current + (status.is_submitted ? 1 : 0); i < earlier.steps.size();
+       ++i) {
+    const Step& step = earlier.steps[i];
+    const auto path = std::ranges::find_if(step.paths, is_changed);
+    if (step.kind == kind && path != step.paths.end() && status.skipped.insert(i).second) {
+      status.message = "superseded by a later change of " + *path;
+      has_changed = true;
+    }
+  }
+  return has_changed;
+}
+
 const char* step_state(const Status& status, std::size_t step) {
   return status.failed == step                           ? "failed"
          : status.skipped.contains(step)                 ? "skipped"

@@ -2,7 +2,8 @@
 //
 // Invariants  A1 A step is submitted only after all before it have succeeded, paused or been
 // skipped.
-//             A2 No step is submitted after a later apply has defined its objects differently.
+//             A2 No step is submitted after a later apply has defined its objects differently,
+//                or after another request has changed one of them.
 //             A3 Nothing is pruned unless every step has succeeded.
 // Purity      Functions of their arguments.
 #pragma once
@@ -46,7 +47,7 @@ struct Status {
   std::size_t current = 0;  // the step; past the last, it waits for promotions and prunes
   bool is_submitted = false;
   std::set<std::size_t> paused = {};   // passed, with a canary that awaits its promotion
-  std::set<std::size_t> skipped = {};  // a later apply has their objects
+  std::set<std::size_t> skipped = {};  // their objects were changed later
   std::optional<std::size_t> failed = {};
   std::string message = {};
 
@@ -84,6 +85,9 @@ Status decide(const Apply& apply, const View& view);
 // True if `earlier` has changed. `may_change`: the later author, at a path.
 bool supersede(Apply& earlier, const Apply& later,
                const std::function<bool(const std::string&)>& may_change);
+
+// The same for a change by any other request.
+bool supersede(Apply& earlier, Kind kind, const std::set<std::string>& paths);
 
 // "pending", "running", "paused", "succeeded", "failed" or "skipped".
 const char* step_state(const Status& status, std::size_t step);
