@@ -96,6 +96,15 @@ def prune_waits_for_a_promotion_and_a_rollback_does_not(cluster):
     expect(cluster, 'rollback front', 'front: done')
 
 
+def prune_leaves_the_backend_of_a_route(cluster):
+    rest, backend = {'id': 'site/rest', **IDLE}, {'id': 'site/old', **IDLE}
+    expect(cluster, 'apply ' + directory('site', rest, route_to('old')))
+    expect(cluster, 'status', 'does not exist ./site/old')
+    expect(cluster, 'apply ' + directory('site', rest, backend, route_to('old')))
+    expect(cluster, 'apply --prune ' + directory('site', rest, route_to('old')), 'site/old: .* kept: an HTTPRoute')
+    expect(cluster, 'apply --prune ' + directory('site', rest), 'site/old: the app .* was deleted')
+
+
 def a_returning_file_starts_its_app(cluster):
     db = {'id': 'db', **SMALL, 'container': {'type': 'MESOS', 'volumes': [
         {'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 10}}]}}
@@ -221,4 +230,4 @@ if __name__ == '__main__':
         prune_waits_for_a_promotion_and_a_rollback_does_not, a_returning_file_starts_its_app,
         another_repository_at_the_same_path_is_another_set, a_partial_file_is_not_guessed_silently,
         a_paused_job_stays_paused, names_are_not_guessed, a_lost_answer_repeats_nothing,
-        it_outlives_its_command_and_its_leader))
+        prune_leaves_the_backend_of_a_route, it_outlives_its_command_and_its_leader))

@@ -95,6 +95,7 @@ schemas:
   Hosts:
     assigned!: [{host: string, owner: string}]
     routes!: [{host: string, path: string, app: string, state: active|blocked|not_owner, groups: [string]}]
+    missing_apps: [{route: string, app: string}]
   Permission: see|read|change|enter|own
   Grant:
     who!: string A user, `@group`, the path of an app, `known` or `anyone`.

@@ -103,6 +103,15 @@ std::string ingress_notices(Session& session, const Target& target) {
     text += fmt::format(" ingress  a label that it cannot enforce blocks {}: {}\n",
                         first_of(blocked), as_typed("synod explain " + *blocked.begin()));
   }
+  std::set<std::string> missing;
+  for (const json::Value& one :
+       hosts.ok() ? (*hosts)["missing_apps"].items() : json::Value::Array()) {
+    missing.emplace(one["app"].as_string());
+  }
+  if (!missing.empty()) {
+    text += fmt::format(" ingress  an HTTPRoute refers to an app that does not exist ({}): {}\n",
+                        first_of(missing), as_typed("synod ingress routes"));
+  }
   if (!contested.empty()) {
     text += fmt::format(" ingress  several namespaces claim {}: {}\n", first_of(contested),
                         as_typed("synod ingress assign HOST NAMESPACE"));

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "orchestration/controllers/routes/api.h"
+#include "orchestration/controllers/routes/views.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/marathon/answers.h"
@@ -262,6 +263,14 @@ std::vector<std::string> IngressHosts::obstacles(const core::App& app) const {
   return found;
 }
 
+std::set<std::string> IngressHosts::routed_apps() const {
+  std::set<std::string> apps;
+  for (const auto& [name, record] : routes_.all()) {
+    apps.merge(routes::apps_of(record.route));
+  }
+  return apps;
+}
+
 // --- assignments
 
 http::Handler IngressHosts::at_leader(Work work) {
@@ -311,7 +320,10 @@ void IngressHosts::list(const http::Request& request, http::Responder responder)
                                 {"groups", groups}}));
     }
   }
-  responder.respond(answer(200, Json::object({{"assigned", assigned}, {"routes", routes}})));
+  responder.respond(
+      answer(200, Json::object({{"assigned", assigned},
+                                {"routes", routes},
+                                {"missing_apps", routes::missing_apps(routes_, request.pass)}})));
 }
 
 void IngressHosts::assign(const http::Request& request, http::Responder responder) {

@@ -135,6 +135,34 @@ std::vector<std::string> warnings_of(const routing::HttpRoute& route, const Tabl
   return {all.begin(), std::next(all.begin(), std::min<std::ptrdiff_t>(std::ssize(all), 8))};
 }
 
+std::set<std::string> apps_of(const routing::HttpRoute& route) {
+  std::set<std::string> apps;
+  for (const routing::ServiceParent& parent : route.services) {
+    apps.insert(parent.app);
+  }
+  for (const auto& rule : route.rules) {
+    for (const routing::Backend& backend : rule->backends) {
+      if (backend.weight != 0) {
+        apps.insert(backend.app);
+      }
+    }
+  }
+  return apps;
+}
+
+Json missing_apps(const Registry& registry, const access::Pass& pass) {
+  Json all = Json::array();
+  for (const auto& [name, record] : registry.all()) {
+    for (const std::string& app : apps_of(record.route)) {
+      if (registry.table().find(app) == nullptr && pass.may(access::Right::see, "/" + name) &&
+          pass.may(access::Right::see, "/" + app)) {
+        all.push(Json::object({{"route", "/" + name}, {"app", "/" + app}}));
+      }
+    }
+  }
+  return all;
+}
+
 Json summary_of(const Record& record, const Table& table, const access::Pass& pass) {
   const routing::HttpRoute& route = record.route;
   Json parents = Json::array();

@@ -22,4 +22,9 @@ json::Value summary_of(const Record& record, const names::core::Table& table,
 // The rule or label that a request would get. The query has `url`, `method` and any `header`.
 http::Response explain_request(const names::core::Table& table, const http::Request& request);
 
+// Its parents, and those of its backends that get requests.
+std::set<std::string> apps_of(const routing::HttpRoute& route);
+// Those that do not exist: {"route", "app"} each.
+json::Value missing_apps(const Registry& registry, const access::Pass& pass);
+
 }  // namespace synod::routes

@@ -122,7 +122,7 @@ void Pruning::report(const std::string& path, const char* action, const std::str
   reports_.push(is_in_use ? one.set("in_use", true) : one);
 }
 
-core::Deploy Pruning::prune_apps(const core::Core& core) {
+core::Deploy Pruning::prune_apps(const core::Core& core, const std::set<std::string>& routed) {
   std::set<std::string> leaving;
   for (const auto& [name, entry] : core.apps()) {
     if (!core::is_shown(entry) || !selects("/" + name, entry.app.apply_set.name)) {
@@ -132,6 +132,8 @@ core::Deploy Pruning::prune_apps(const core::Core& core) {
       report("/" + name, "keep", "it belongs to a Compose project");
     } else if (entry.app.global && entry.app.keeps == core::Keeps::volumes) {
       report("/" + name, "keep", "it has volumes");
+    } else if (routed.contains(name)) {
+      report("/" + name, "keep", "an HTTPRoute refers to it", true);
     } else {
       leaving.insert(name);
     }

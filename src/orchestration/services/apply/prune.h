@@ -32,8 +32,9 @@ class Pruning {
   void report(const std::string& path, const char* action, const std::string& why = "",
               bool is_in_use = false);
 
-  // Reports on all apps and pods, and returns the change that does it.
-  core::Deploy prune_apps(const core::Core& core);
+  // Reports on all apps and pods, and returns the change that does it. `routed`: the names of
+  // the apps that HTTPRoutes need.
+  core::Deploy prune_apps(const core::Core& core, const std::set<std::string>& routed);
 
   json::Value answer() const { return json::Value::object({{"pruned", reports_}}); }
 
