@@ -211,12 +211,14 @@ class Node : public election::ElectionHandler {
   std::unique_ptr<election::Detector> detector_;
   std::string stored_framework_id_;
   bool knows_quotas_ = false;
-  Preemptor preemptor_{
-      lane_,
-      core_,
-      {std::bind_front(&AgentSnapshots::get, &snapshots_),
-       [this](const core::Event& event) { submit(event); },
-       [this] { return leads_ && !silent_ && link_ != nullptr && link_->subscribed(); }}};
+  Preemptor preemptor_{lane_,
+                       core_,
+                       {std::bind_front(&AgentSnapshots::get, &snapshots_),
+                        [this](const core::Event& event) { submit(event); },
+                        [this] {
+                          return leads_ && knows_quotas_ && !silent_ && link_ != nullptr &&
+                                 link_->subscribed();
+                        }}};
   ImagePuller images_{
       lane_,
       network_,

@@ -90,13 +90,16 @@ std::optional<Quotas::Excess> Quotas::excess(const std::string& place, const Amo
   return excess(concerned);
 }
 
+std::int64_t Quotas::priority_max(const App& app) const {
+  const auto folder = folders_.find(namespace_of(app));
+  return folder != folders_.end() && folder->second.limits.contains("priority")
+             ? folder->second.limits.at("priority") / 1000
+             : placement::default_priority;
+}
+
 std::string Quotas::why_not_priority(const App& app) const {
   const std::string top = namespace_of(app);
-  std::int64_t most = placement::default_priority;
-  if (const auto folder = folders_.find(top);
-      folder != folders_.end() && folder->second.limits.contains("priority")) {
-    most = folder->second.limits.at("priority") / 1000;
-  }
+  const std::int64_t most = priority_max(app);
   if (app.priority <= most) {
     return "";
   }

@@ -63,7 +63,9 @@ class Quotas {
   // Its memory limit, lowered to what its namespace allows. Of a pod: the most for each container.
   std::int64_t memory_limit_of(const App& app) const;
 
-  // "" if its namespace allows the priority: up to its limit "priority", or else the default.
+  // The limit "priority" of its namespace, or else the default.
+  std::int64_t priority_max(const App& app) const;
+  // "" if its namespace allows the priority.
   std::string why_not_priority(const App& app) const;
 
   friend bool operator==(const Quotas&, const Quotas&) = default;

@@ -169,7 +169,8 @@ bool can_preempt_all(const Core& core, const Core::Entry& preemptor, const Nomin
         entry->app.priority >= preemptor.app.priority) {
       return false;
     }
-    if (entry->app.min_available == 0) {
+    if (entry->app.min_available == 0 ||
+        overrides_minimum(core, entry->app, preemptor.app.priority)) {
       return true;
     }
     // The plan has asked too, but a drain may have come between.

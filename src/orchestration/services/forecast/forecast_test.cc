@@ -325,6 +325,18 @@ TEST_F(Forecasts, a_crash_loop_preempts_rarely_but_is_not_locked_out) {
   EXPECT_EQ(preempt_for(100, "batch").victims, 1U);
 }
 
+TEST_F(Forecasts, a_minimum_holds_only_up_to_the_highest_priority_of_its_namespace) {
+  join("a1");
+  App batch = service("greedy/batch", 4, 500);
+  batch.priority = 0;
+  batch.min_available = 99;
+  deploy({batch});
+  deploy({service("shop/web", 1, 500)});
+  EXPECT_EQ(preempt_for(5, batch.name).victims, 0U);
+  step(core::SetQuotas{{}, {{"greedy", {{"priority", 49'000}}}}});
+  EXPECT_EQ(preempt_for(5, batch.name).victims, 1U);
+}
+
 TEST_F(Forecasts, replicas_go_first_then_runs_then_last_instances_and_never_the_minimum) {
   join_three();
   std::vector<App> apps = {service("db", 1, 1000), service("run", 1, 1000),

@@ -337,6 +337,11 @@ std::optional<http::Response> Api::host_conflict(const access::Pass& pass,
 
 std::vector<std::string> Api::warnings_of(const core::App& app) const {
   std::vector<std::string> warnings = unused_secret_warnings(app);
+  if (!app.global && app.instances != 0 && app.min_available >= app.instances &&
+      (app.min_available > app.instances || app.keeps == core::Keeps::volumes)) {
+    warnings.emplace_back(
+        "its minAvailable lets no instance stop, which can block drains and backups");
+  }
   if (exposure_ != nullptr) {
     std::ranges::move(exposure_->warnings(app), std::back_inserter(warnings));
   }

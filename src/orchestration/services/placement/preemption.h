@@ -20,7 +20,7 @@
 namespace synod::services::placement {
 
 // What stopping a task costs its app, beyond a restart.
-enum class Harm : std::uint8_t { none, lost_run, outage };
+enum class Harm : std::uint8_t { none, lost_run, below_minimum, outage };
 
 // A task that may be preempted.
 struct Candidate {

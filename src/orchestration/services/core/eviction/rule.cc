@@ -103,6 +103,10 @@ std::string why_not_evict(const Core& core, const Core::Entry& entry,
   return "";
 }
 
+bool overrides_minimum(const Core& core, const App& victim, std::uint32_t priority) {
+  return priority > core.quotas().priority_max(victim);
+}
+
 Purpose purpose_of(const Core::Entry& entry, const Instance& waiting) {
   const auto own = entry.instances.find(place_of(waiting.index));
   return is_next(waiting.index) && own != entry.instances.end() &&
@@ -165,11 +169,15 @@ std::vector<placement::Candidate> EvictionBudget::rate(std::vector<placement::Ca
       const Availability& app = of(*entry);
       const bool counts = app.counts(candidate.task);
       const std::int64_t left = app.ready() - (counts ? ++taken[entry->app.name] : 0);
-      if (counts ? left < app.minimum(purpose) : !app.allows(*instance, purpose)) {
+      const bool is_needed = counts ? left < app.minimum(purpose) : !app.allows(*instance, purpose);
+      if (is_needed && (purpose != Purpose::required ||
+                        !overrides_minimum(*core_, entry->app, request.priority))) {
         continue;
       }
       const bool is_only_hope = entry->places.size() == 1 && instance->crashes.count == 0;
-      candidate.harm = left == 0 && (counts || is_only_hope) ? Harm::outage : Harm::none;
+      candidate.harm = left == 0 && (counts || is_only_hope) ? Harm::outage
+                       : is_needed                           ? Harm::below_minimum
+                                                             : Harm::none;
     }
     allowed.push_back(std::move(candidate));
   }

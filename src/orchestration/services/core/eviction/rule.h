@@ -53,6 +53,10 @@ class Availability {
 std::string why_not_evict(const Core& core, const Core::Entry& entry,
                           const std::set<std::uint32_t>& places);
 
+// Whether a preemptor may take the app below its minAvailable. That field protects no better than
+// the highest priority of its namespace would, or any team could exempt itself from preemption.
+bool overrides_minimum(const Core& core, const App& victim, std::uint32_t priority);
+
 // Whether it would run beside an instance that serves and may stay where it is.
 Purpose purpose_of(const Core::Entry& entry, const Instance& waiting);
 // From when on the instance may preempt; Instant::max() if not as things are.
