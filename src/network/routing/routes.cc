@@ -7,11 +7,38 @@ namespace synod::routing {
 
 namespace core = names::core;
 
-bool Routes::is_in_group(const Route& route) const {
-  return route.groups.empty() ||
-         std::any_of(groups_.begin(), groups_.end(), [&route](const std::string& group) {
-           return group == "*" || std::count(route.groups.begin(), route.groups.end(), group) != 0;
+namespace {
+
+const Entry* best_in(const std::vector<const RuleList*>& lists, const Request& request,
+                     const std::function<bool(const Entry&)>& counts) {
+  const Entry* best = nullptr;
+  for (const RuleList* list : lists) {
+    const Entry* found = list->find(request, counts);
+    best = best == nullptr || (found != nullptr && precedes(found, best)) ? found : best;
+  }
+  return best;
+}
+
+}  // namespace
+
+bool Routes::is_in_group(const std::vector<std::string>& groups) const {
+  return groups.empty() || std::ranges::any_of(groups_, [&groups](const std::string& own) {
+           return own == "*" || std::ranges::count(groups, own) != 0;
          });
+}
+
+void Routes::add(const std::string& row, const Hosts& hosts, std::vector<Entry> entries) {
+  const auto [list, is_new] = lists_.try_emplace(hosts);
+  if (is_new) {
+    for (const std::string& host : hosts) {
+      by_host_[host].push_back(&list->second);
+    }
+  }
+  std::set<std::string>& paths = paths_of_[row][hosts];
+  for (Entry& entry : entries) {
+    paths.insert(entry.path);
+    list->second.add(std::move(entry));
+  }
 }
 
 void Routes::put(const core::App& app) {
@@ -20,21 +47,26 @@ void Routes::put(const core::App& app) {
     return;
   }
   remove(app.name);
-  std::vector<Entry> entries;
-  if (app.name.starts_with(route_row_prefix)) {
-    for (const HttpRoute& route : routes_in(app)) {
-      entries = gateway_entries_of(route);
+  if (!app.name.starts_with(route_row_prefix)) {
+    for (const Route& route : core::exposure_of(app).routes) {
+      if (is_in_group(route.groups)) {
+        add(app.name, {route.host}, {Entry{route}});
+      }
     }
-  } else {
-    for (Route& route : core::exposure_of(app).routes) {
-      entries.push_back({std::move(route)});
-    }
+    return;
   }
-  for (Entry& entry : entries) {
-    if (is_in_group(entry)) {
-      places_of_[app.name].emplace(entry.host, entry.path);
-      RuleList& there = by_host_[entry.host];
-      there.add(std::move(entry));
+  for (const HttpRoute& route : routes_in(app)) {
+    std::set<Listener> listeners;
+    for (const GatewayParent& gateway : route.gateways) {
+      if (!is_in_group({gateway.group}) || !listeners.insert(gateway.listener).second) {
+        continue;
+      }
+      std::vector<Entry> entries = entries_of(route);
+      for (Entry& entry : entries) {
+        entry.groups = {gateway.group};
+        entry.listener = gateway.listener;
+      }
+      add(app.name, Hosts(route.hosts.begin(), route.hosts.end()), std::move(entries));
     }
   }
 }
@@ -43,22 +75,32 @@ void Routes::remove(const std::string& app) {
   if (app == core::host_owners_row) {
     owners_.clear();
   }
-  const auto places = places_of_.extract(app);
+  const auto places = paths_of_.extract(app);
   if (places.empty()) {
     return;
   }
   const bool of_rules = app.starts_with(route_row_prefix);
-  for (const auto& [host, path] : places.mapped()) {
-    by_host_[host].remove(path, app.substr(of_rules ? route_row_prefix.size() : 0), of_rules);
-    if (by_host_[host].empty()) {
-      by_host_.erase(host);
+  for (const auto& [hosts, paths] : places.mapped()) {
+    RuleList& list = lists_.at(hosts);
+    for (const std::string& path : paths) {
+      list.remove(path, app.substr(of_rules ? route_row_prefix.size() : 0), of_rules);
     }
+    if (!list.empty()) {
+      continue;
+    }
+    for (const std::string& host : hosts) {
+      if (std::erase(by_host_[host], &list); by_host_[host].empty()) {
+        by_host_.erase(host);
+      }
+    }
+    lists_.erase(hosts);
   }
 }
 
 void Routes::clear() {
   by_host_.clear();
-  places_of_.clear();
+  lists_.clear();
+  paths_of_.clear();
   owners_.clear();
 }
 
@@ -66,8 +108,9 @@ const Entry* Routes::find(std::string_view host, const Request& request) const {
   const std::string whole = core::plain_host(host);
   // Most requests end here, without the list of wildcards.
   if (const auto exact = by_host_.find(whole); exact != by_host_.end()) {
-    if (const Entry* found = exact->second.find(
-            request, [&](const Entry& one) { return core::may_serve(owners_, whole, one.app); })) {
+    if (const Entry* found = best_in(exact->second, request, [&](const Entry& one) {
+          return core::may_serve(owners_, whole, one.app);
+        })) {
       return found;
     }
   }
@@ -83,16 +126,18 @@ const Entry* Routes::find(std::string_view host, const Request& request) const {
     const auto may_serve = [&](const std::string& app) {
       return core::may_serve(owners_, whole, app) && core::may_serve(owners_, name, app);
     };
-    if (const Entry* found = there->second.find(request, [&](const Entry& one) {
+    if (const Entry* found = best_in(there->second, request, [&](const Entry& one) {
           return may_serve(one.app) &&
                  (holders.empty() || holders.contains(core::namespace_of(one.app)));
         })) {
       return found;
     }
     if (holders.empty() && name != "*") {
-      for (const auto& [app, count] : there->second.apps()) {
-        if (may_serve(app)) {
-          holders.insert(core::namespace_of(app));
+      for (const RuleList* list : there->second) {
+        for (const auto& [app, count] : list->apps()) {
+          if (may_serve(app)) {
+            holders.insert(core::namespace_of(app));
+          }
         }
       }
     }

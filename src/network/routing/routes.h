@@ -5,6 +5,7 @@
 // that have routes for it: its other paths never go to another namespace's wildcard. An assigned
 // host goes to its owner alone.
 //
+// Cost     A match is stored once, however many hosts its route has.
 // Purity   Same calls, same answers.
 #pragma once
 
@@ -28,6 +29,9 @@ class Routes {
   explicit Routes(std::vector<std::string> groups = {names::core::default_ingress_group})
       : groups_(std::move(groups)) {}
 
+  Routes(const Routes&) = delete;
+  Routes& operator=(const Routes&) = delete;
+
   // Any row of the table.
   void put(const names::core::App& app);
   void remove(const std::string& app);
@@ -36,11 +40,15 @@ class Routes {
   const Entry* find(std::string_view host, const Request& request) const;
 
  private:
-  bool is_in_group(const Route& route) const;
+  using Hosts = std::set<std::string>;
+
+  bool is_in_group(const std::vector<std::string>& groups) const;
+  void add(const std::string& row, const Hosts& hosts, std::vector<Entry> entries);
 
   const std::vector<std::string> groups_;
-  std::map<std::string, RuleList> by_host_;
-  std::map<std::string, std::set<Field>> places_of_;  // hosts and paths, by row
+  std::map<Hosts, RuleList> lists_;
+  std::map<std::string, std::vector<const RuleList*>> by_host_;
+  std::map<std::string, std::map<Hosts, std::set<std::string>>> paths_of_;  // by row
   names::core::HostOwners owners_;
 };
 

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "network/names/core/route_labels.h"
+
 namespace synod::routing {
 namespace {
 
@@ -95,6 +97,33 @@ TEST(Routes, ManyAppsLoadAndGo) {
   routes.remove("7");
   EXPECT_EQ(found(routes, "7.org", "/"), "-");
   EXPECT_EQ(found(routes, "8.org", "/"), "8:0");
+}
+
+names::core::App route_row(int number, const std::string& hosts, const std::string& path) {
+  const std::string name = "r" + std::to_string(number);
+  const auto route = json::parse(
+      R"({"apiVersion": "gateway.networking.k8s.io/v1", "kind": "HTTPRoute", "metadata": {)"
+      R"("namespace": "shop", "name": ")" +
+      name + R"("}, "spec": {"hostnames": )" + hosts +
+      R"(, "parentRefs": [{"name": "external"}], "rules": [{"matches": [{"path": {"value": ")" +
+      path + R"("}}]}]}})");
+  return app(
+      std::string(route_row_prefix) + "shop/" + name,
+      {{names::core::routes_label, "[" + json::to_string(table_item(*route, number)) + "]"}});
+}
+
+TEST(Routes, HostsShareTheEntriesOfARouteAndKeepThePrecedence) {
+  Routes routes;
+  routes.put(route_row(3, R"(["a.test", "b.test"])", "/api/v2"));
+  routes.put(route_row(2, R"(["a.test", "b.test"])", "/api"));
+  routes.put(route_row(1, R"(["b.test", "c.test"])", "/api"));
+  EXPECT_EQ(routes.find("a.test", {"/api/v2"}), routes.find("b.test", {"/api/v2"}));
+  EXPECT_EQ(found(routes, "b.test", "/api/v2"), "shop/r3:0");
+  EXPECT_EQ(found(routes, "b.test", "/api"), "shop/r1:0");
+  EXPECT_EQ(found(routes, "a.test", "/api"), "shop/r2:0");
+  routes.remove("@_route/shop/r1");
+  EXPECT_EQ(found(routes, "b.test", "/api"), "shop/r2:0");
+  EXPECT_EQ(found(routes, "c.test", "/api"), "-");
 }
 
 }  // namespace

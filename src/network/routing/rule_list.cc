@@ -15,7 +15,7 @@ auto rank_of(const Entry& entry) {
                         ? std::tuple(true, true, std::ptrdiff_t{0}, std::ptrdiff_t{0})
                         : std::tuple(!match->is_exact, match->method.empty(),
                                      -std::ssize(match->headers), -std::ssize(match->query)),
-                    entry.route_number, std::string_view(entry.app), entry.rule_index);
+                    entry.route_number, std::string_view(entry.app), entry.rule_index, match);
 }
 
 // The entries of a path are sorted by this first: it is the value of their first header, if any.
@@ -23,11 +23,6 @@ std::string_view key_of(const Entry& entry) {
   return entry.match == nullptr || entry.match->headers.empty()
              ? std::string_view()
              : entry.match->headers.front().second;
-}
-
-// Of two entries of one path.
-bool precedes(const Entry* one, const Entry* other) {
-  return std::pair(rank_of(*one), one) < std::pair(rank_of(*other), other);
 }
 
 // Any one of repeated fields will do, as in Envoy.
@@ -63,11 +58,12 @@ bool is_matched(const Entry& entry, const Request& request, std::string_view pat
           }));
 }
 
-const Entry* best_of(const std::vector<Entry>& entries, const Request& request,
+const Entry* best_of(const RuleList::Entries& entries, const Request& request,
                      std::string_view path, const std::function<bool(const Entry&)>& counts) {
   const Entry* best = nullptr;
   const auto try_key = [&](std::string_view key) {
-    for (const Entry& entry : std::ranges::equal_range(entries, key, {}, key_of)) {
+    for (auto it = entries.lower_bound(key); it != entries.end() && key_of(*it) == key; ++it) {
+      const Entry& entry = *it;
       if (is_matched(entry, request, path) && (!counts || counts(entry))) {
         best = best == nullptr || precedes(&entry, best) ? &entry : best;
         return;
@@ -75,7 +71,7 @@ const Entry* best_of(const std::vector<Entry>& entries, const Request& request,
     }
   };
   try_key({});
-  if (!key_of(entries.back()).empty()) {
+  if (!key_of(*entries.rbegin()).empty()) {
     // Each value once: a client that repeats one must not multiply the work.
     std::vector<std::string_view> values;
     values.reserve(request.headers.size());
@@ -101,31 +97,46 @@ std::vector<Entry> entries_of(const HttpRoute& route) {
   return entries;
 }
 
-std::vector<Entry> gateway_entries_of(const HttpRoute& route) {
-  std::vector<Entry> entries;
-  for (Entry& entry : entries_of(route)) {
-    for (const GatewayParent& gateway : route.gateways) {
-      entry.groups = {gateway.group};
-      entry.listener = gateway.listener;
+std::vector<names::core::Route> gateway_routes_of(const HttpRoute& route) {
+  std::vector<names::core::Route> routes;
+  std::set<std::string> paths;
+  for (const Entry& entry : entries_of(route)) {
+    if (!route.gateways.empty() && paths.insert(entry.path).second) {
       for (const std::string& host : route.hosts) {
-        entries.emplace_back(entry).host = host;
+        routes.push_back({host, entry.path, route.name});
       }
     }
   }
-  return entries;
+  return routes;
+}
+
+bool precedes(const Entry* one, const Entry* other) {
+  return std::pair(other->path.size(), rank_of(*one)) <
+         std::pair(one->path.size(), rank_of(*other));
+}
+
+bool RuleList::Order::operator()(const Entry& one, const Entry& other) const {
+  const auto order = key_of(one) <=> key_of(other);
+  return std::is_eq(order) ? precedes(&one, &other) : std::is_lt(order);
+}
+
+bool RuleList::Order::operator()(const Entry& one, std::string_view value) const {
+  return key_of(one) < value;
+}
+
+bool RuleList::Order::operator()(std::string_view value, const Entry& other) const {
+  return value < key_of(other);
 }
 
 void RuleList::add(Entry entry) {
   ++apps_[entry.app];
   path_size_max_ = std::max(path_size_max_, entry.path.size());
-  std::vector<Entry>& there = by_path_[entry.path];
-  const auto order = [](const Entry& one) { return std::pair(key_of(one), rank_of(one)); };
-  const auto place = std::ranges::upper_bound(there, order(entry), {}, order);
-  there.insert(place, std::move(entry));
+  Entries& there = by_path_[entry.path];
+  there.insert(std::move(entry));
 }
 
 void RuleList::remove(const std::string& path, const std::string& app, bool of_rules) {
-  std::vector<Entry>& there = by_path_[path];
+  Entries& there = by_path_[path];
   apps_[app] -= std::erase_if(
       there, [&](const Entry& one) { return one.app == app && (one.rule != nullptr) == of_rules; });
   if (there.empty()) {
@@ -161,7 +172,7 @@ std::vector<const Entry*> RuleList::in_order() const {
     for (const Entry& entry : (--there)->second) {
       all.push_back(&entry);
     }
-    std::sort(all.end() - std::ssize(there->second), all.end(), precedes);
+    std::stable_sort(all.end() - std::ssize(there->second), all.end(), precedes);
   }
   return all;
 }

@@ -1,4 +1,4 @@
-// The rules of one host, or of one port of an app.
+// The rules of some hosts, or of one port of an app.
 //
 // Precedence  An exact path, the longest prefix, a method, the most headers, the most query
 //             parameters, a label, the oldest route, its first rule.
@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -35,11 +36,22 @@ struct Entry : names::core::Route {
 
 // One for each match; without host and parent.
 std::vector<Entry> entries_of(const HttpRoute& route);
-// One for each gateway, host and match.
-std::vector<Entry> gateway_entries_of(const HttpRoute& route);
+// One for each host and path that it has at a gateway.
+std::vector<names::core::Route> gateway_routes_of(const HttpRoute& route);
+// Of two entries that match the same request.
+bool precedes(const Entry* one, const Entry* other);
 
 class RuleList {
  public:
+  // By the value of the first header, if any, and then by precedence.
+  struct Order {
+    using is_transparent = void;
+    bool operator()(const Entry& one, const Entry& other) const;
+    bool operator()(const Entry& one, std::string_view value) const;
+    bool operator()(std::string_view value, const Entry& other) const;
+  };
+  using Entries = std::multiset<Entry, Order>;
+
   void add(Entry entry);
   // Those at this path of that app's labels, or of that HTTPRoute.
   void remove(const std::string& path, const std::string& app, bool of_rules);
@@ -54,7 +66,7 @@ class RuleList {
   const std::map<std::string, std::size_t>& apps() const { return apps_; }
 
  private:
-  std::map<std::string, std::vector<Entry>, std::less<>> by_path_;
+  std::map<std::string, Entries, std::less<>> by_path_;
   std::map<std::string, std::size_t> apps_;
   std::size_t path_size_max_ = 1;
 };

@@ -131,12 +131,12 @@ std::string IngressHosts::route_conflict(const access::Pass& pass,
                                          const routing::HttpRoute& route) const {
   std::set<std::string> known;
   if (const routes::Record* former = routes_.find(route.name)) {
-    for (const Route& held : routing::gateway_entries_of(former->route)) {
+    for (const Route& held : routing::gateway_routes_of(former->route)) {
       known.insert(held.host + held.path);
     }
   }
   std::vector<Route> wanted;
-  for (const Route& one : routing::gateway_entries_of(route)) {
+  for (const Route& one : routing::gateway_routes_of(route)) {
     if (known.insert(one.host + one.path).second) {
       wanted.push_back(one);
     }
@@ -177,20 +177,30 @@ std::optional<ExposureRules::Conflict> IngressHosts::conflict_of(
     const std::function<bool(const Route&)>& is_leaving) const {
   names::core::HostClaims claims(owners_);
   const RelatedHosts related(wanted);
-  for (const auto& [name, record] : routes_.all()) {
-    if (std::ranges::any_of(record.route.hosts,
-                            std::bind_front(&RelatedHosts::contains, &related))) {
-      for (const Route& route : routing::gateway_entries_of(record.route)) {
-        claims.add(route);
-      }
-    }
+  std::set<std::string_view> namespaces;
+  for (const Route& route : wanted) {
+    namespaces.insert(names::core::namespace_of(route.app));
   }
   for (const auto& [name, entry] : core_.apps()) {
     for (const Route& route : held_routes(entry)) {
-      if (!related.contains(route.host)) {
-        continue;
+      if (related.contains(route.host)) {
+        claims.add(route, is_leaving(route));
+        namespaces.insert(names::core::namespace_of(name));
       }
-      claims.add(route, is_leaving(route));
+    }
+  }
+  std::vector<const routing::HttpRoute*> nearby;
+  for (const auto& [name, record] : routes_.all()) {
+    if (std::ranges::any_of(record.route.hosts,
+                            std::bind_front(&RelatedHosts::contains, &related))) {
+      nearby.push_back(&record.route);
+      namespaces.insert(names::core::namespace_of(name));
+    }
+  }
+  // A namespace cannot conflict with itself, and may have many thousands of paths.
+  for (std::size_t i = 0; i < nearby.size() && namespaces.size() > 1; ++i) {
+    for (const Route& route : routing::gateway_routes_of(*nearby[i])) {
+      claims.add(route);
     }
   }
   const auto may_change = [&pass](const std::string& app) {

@@ -41,7 +41,7 @@ class RouteApi {
 
   void list(const http::Request& request, const Json& /*body*/, http::Responder responder) const {
     if (request.query.contains("url")) {
-      return responder.respond(explain_request(registry_.table(), request));
+      return responder.respond(explain_request(registry_, request));
     }
     Json all = Json::array();
     for (const auto& [name, record] : registry_.all()) {

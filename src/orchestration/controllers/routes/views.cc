@@ -182,7 +182,8 @@ Json summary_of(const Record& record, const Table& table, const access::Pass& pa
        {"warnings", Json::Array(warnings.begin(), warnings.end())}});
 }
 
-http::Response explain_request(const Table& table, const http::Request& request) {
+http::Response explain_request(const Registry& registry, const http::Request& request) {
+  const Table& table = registry.table();
   http::Request head;
   head.target = services::query_of(request, "url");
   head.method =
@@ -211,8 +212,16 @@ http::Response explain_request(const Table& table, const http::Request& request)
     return explain_call(*row, *asked, to_match, request.pass);
   }
   routing::Routes all({"*"});
+  std::vector<std::string> hosts = names::core::wildcards_above(host);
+  hosts.insert(hosts.end(), {host, "*"});
   for (const auto& [name, row] : table.rows()) {
-    all.put(row.app);
+    const Record* record = name.starts_with(routing::route_row_prefix)
+                               ? registry.find(name.substr(routing::route_row_prefix.size()))
+                               : nullptr;
+    if (record == nullptr ||
+        std::ranges::find_first_of(hosts, record->route.hosts) != hosts.end()) {
+      all.put(row.app);
+    }
   }
   return winner(all.find(host, to_match), *asked, request.pass);
 }

@@ -20,7 +20,7 @@ json::Value summary_of(const Record& record, const names::core::Table& table,
                        const access::Pass& pass);
 
 // The rule or label that a request would get. The query has `url`, `method` and any `header`.
-http::Response explain_request(const names::core::Table& table, const http::Request& request);
+http::Response explain_request(const Registry& registry, const http::Request& request);
 
 // Its parents, and those of its backends that get requests.
 std::set<std::string> apps_of(const routing::HttpRoute& route);
