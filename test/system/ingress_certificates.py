@@ -73,6 +73,16 @@ class Certificates(Teams):
         self.warns(self.eve, 'must be PEM', 'ingress', 'certificates')
         demand('shop' not in self.eve.run('ingress', 'certificates', '-o', 'json').stdout, 'eve sees hosts of ann')
 
+    def neither_a_guest_nor_a_weak_key_replaces_a_certificate(self):
+        self.accepted('olga', app('/evil/deep/blog', ingress='shop.test/blog,blog.test'))
+        self.presents('blog.test', self.store(self.eve, '/evil/deep/ingress-tls/blog', 'shop.test', 'blog.test'))
+        demand(presented(self.https, 'shop.test') == self.anns, "the guest's certificate is presented")
+        weak = subprocess.run('openssl req -x509 -newkey rsa:512 -nodes -keyout - -subj /CN=weak '
+                              '-addext subjectAltName=DNS:blog.test'.split(), capture_output=True, text=True)
+        self.eve.run('secret', 'set', '/evil/deep/ingress-tls/blog', typed=weak.stdout)
+        self.warns(self.eve, 'an ingress cannot load it', 'ingress', 'certificates')
+        self.eve.run('delete', 'evil/deep/blog')
+
     def no_person_reads_a_key(self):
         def ask(certificate, role, *more):
             return ''.join(subprocess.run(
@@ -169,6 +179,7 @@ def main():
             contextlib.ExitStack() as stack:
         test = Certificates(cluster, folder, stack)
         for step in (test.a_secret_serves_the_hosts_of_its_team, test.no_person_reads_a_key,
+                     test.neither_a_guest_nor_a_weak_key_replaces_a_certificate,
                      test.a_new_ingress_has_them_and_its_files_win, test.routed_hosts_get_certificates,
                      test.an_order_survives_a_failover, test.another_server_replaces_and_renews_them,
                      test.an_ingress_restarts_without_the_cluster):

@@ -1,15 +1,36 @@
 #include "server/acme/certificate_tools.h"
 
+#include <sys/mman.h>
+#include <unistd.h>
+
 #include "platform/base/saved_text.h"
 #include "platform/base/text/strings.h"
 #include "platform/machine/crypto/acme_account.h"
 #include "platform/machine/crypto/authority.h"
 #include "platform/machine/crypto/certificate_facts.h"
+#include "platform/machine/tls.h"
 #include "server/acme/lego.h"
 #include "server/config/secrets_key.h"
 
 namespace synod::cli {
 namespace {
+
+// Loads it as an ingress does. The key touches no disk.
+Status check_servable(const std::string& pem) {
+  const machine::Descriptor file(::memfd_create("certificate", MFD_CLOEXEC));
+  if (::write(file.get(), pem.data(), pem.size()) != std::ssize(pem)) {
+    return {};  // a lack of descriptors here must not take a certificate from the ingresses
+  }
+  const std::string path = "/proc/self/fd/" + std::to_string(file.get());
+  const auto loaded = machine::make_tls_context({path}, machine::TlsRole::server);
+  if (loaded.ok()) {
+    return {};
+  }
+  const std::string& why = loaded.error().message;
+  return Error{
+      ErrorCode::invalid_argument,
+      "an ingress cannot load it" + (why.starts_with(path) ? why.substr(path.size()) : ": " + why)};
+}
 
 class MachineTools final : public certificates::Tools {
  public:
@@ -101,6 +122,7 @@ Result<certificates::Tools::Parsed> parse_certificate(const Bytes& saved) {
     return Error{ErrorCode::invalid_argument, "its certificate has no subject alternative name"};
   }
   parsed->pem += chain + key;
+  SYNOD_TRY(check_servable(parsed->pem));
   return *std::move(parsed);
 }
 

@@ -1,8 +1,9 @@
 #include "orchestration/controllers/certificates/routed_hosts.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "network/routing/http_route.h"
+#include "network/routing/rule_list.h"
 
 namespace synod::certificates {
 
@@ -28,15 +29,19 @@ void RoutedHosts::on_change(const names::core::Change& change) {
 }
 
 void RoutedHosts::read_row(const std::string& name) {
-  std::set<std::string> hosts;
+  std::map<std::string, bool> hosts;
   const names::core::Row* row = directory_.table().find(name);
   if (row != nullptr && name.starts_with(routing::route_row_prefix)) {
     for (const routing::HttpRoute& route : routing::routes_in(row->app)) {
-      hosts.insert(route.hosts.begin(), route.hosts.end());
+      const bool has_root =
+          std::ranges::count(routing::entries_of(route), "/", &routing::Entry::path) != 0;
+      for (const std::string& host : route.hosts) {
+        hosts[host] |= has_root;
+      }
     }
   } else if (row != nullptr && !names::core::is_other(name)) {
     for (const names::core::Route& route : names::core::exposure_of(row->app).routes) {
-      hosts.insert(route.host);
+      hosts[route.host] |= route.path == "/";
     }
   }
   has_changed_ = has_changed_ || name == names::core::host_owners_row || by_row_[name] != hosts;
@@ -55,12 +60,16 @@ bool RoutedHosts::update(View* view) {
   view->owners =
       owners == nullptr ? names::core::HostOwners() : names::core::owners_of_row(owners->app);
   view->routed.clear();
+  view->roots.clear();
   for (const auto& [row, hosts] : by_row_) {
     const std::string app =
         row.substr(names::core::is_other(row) ? routing::route_row_prefix.size() : 0);
-    for (const std::string& host : hosts) {
+    for (const auto& [host, has_root] : hosts) {
       if (names::core::may_serve(view->owners, host, app)) {
         view->routed[host].insert(app);
+        if (has_root) {
+          view->roots[host].insert(app);
+        }
       }
     }
   }

@@ -19,7 +19,7 @@ class RoutedHosts final : public names::DirectoryListener {
   RoutedHosts(const RoutedHosts&) = delete;
   RoutedHosts& operator=(const RoutedHosts&) = delete;
 
-  // Sets `routed` and `owners`. False: they are as at the last call.
+  // Sets `routed`, `roots` and `owners`. False: they are as at the last call.
   bool update(View* view);
 
  private:
@@ -28,7 +28,7 @@ class RoutedHosts final : public names::DirectoryListener {
   void read_row(const std::string& name);
 
   names::Directory& directory_;
-  std::map<std::string, std::set<std::string>> by_row_;
+  std::map<std::string, std::map<std::string, bool>> by_row_;  // hosts, and whether it has "/"
   bool has_changed_ = true;
 };
 

@@ -70,19 +70,38 @@ class Planner {
     return view_.issuer && secret.starts_with(view_.issuer->folder);
   }
 
-  // Whether an app or HTTPRoute in the scope has the nearest route for the host.
-  bool routes(std::string_view scope, const std::string& host) const {
+  // The host, or else the nearest wildcard above it that is routed; "" if neither is.
+  std::string routed_name_of(const std::string& host) const {
     std::vector<std::string> names = names::core::wildcards_above(host);
     names.insert(names.begin(), host);
-    for (const std::string& name : names) {
-      if (const auto found = view_.routed.find(name); found != view_.routed.end()) {
-        return std::ranges::any_of(found->second, [&](const std::string& app) {
-          return names::core::is_below("/" + app, scope) &&
-                 names::core::may_serve(view_.owners, host, app);
-        });
-      }
+    const auto found = std::ranges::find_if(
+        names, [this](const std::string& name) { return view_.routed.contains(name); });
+    return found == names.end() ? "" : *found;
+  }
+
+  // Whether an app or HTTPRoute in the scope has the nearest route for the host.
+  bool routes(std::string_view scope, const std::string& host) const {
+    const auto found = view_.routed.find(routed_name_of(host));
+    return found != view_.routed.end() &&
+           std::ranges::any_of(found->second, [&](const std::string& app) {
+             return names::core::is_below("/" + app, scope) &&
+                    names::core::may_serve(view_.owners, host, app);
+           });
+  }
+
+  // A host that namespaces share belongs to the one that routes "/".
+  // Precondition: the secret is a candidate for the host.
+  bool is_of_owner(const std::string& secret, const std::string& host) const {
+    const std::string_view scope = scope_of(secret).value_or("");
+    if (scope.empty() || names::core::assignment_of(view_.owners, host) != nullptr) {
+      return true;
     }
-    return false;
+    const std::string name = routed_name_of(host);
+    const auto roots = view_.roots.find(name);
+    return std::ranges::all_of(roots != view_.roots.end() ? roots->second : view_.routed.at(name),
+                               [top = scope.substr(0, scope.find('/', 1))](const std::string& app) {
+                                 return names::core::is_below("/" + app, top);
+                               });
   }
 
   void add_candidate(const std::string& secret, const Certificate& certificate) {
@@ -107,11 +126,11 @@ class Planner {
   }
 
   // Higher is better.
-  auto rank_of(const std::string& secret) {
+  auto rank_of(const std::string& secret, const std::string& host) {
     const Certificate& one = view_.certificates.at(secret);
     const auto scope = scope_of(secret);
-    return std::tuple(is_valid(one), scope ? scope->size() + 1 : 0, is_of_issuer(secret),
-                      one.expires);
+    return std::tuple(is_valid(one), is_of_owner(secret, host), scope ? scope->size() + 1 : 0,
+                      is_of_issuer(secret), one.expires);
   }
 
   HostState state_of(const std::string& host, const std::vector<std::string>& secrets) {
@@ -120,10 +139,11 @@ class Planner {
     bool has_successor = false;
     for (const std::string& secret : secrets) {
       const Certificate& one = view_.certificates.at(secret);
-      const bool is_usable = scope_of(secret) ? is_valid(one) : is_of_issuer(secret);
+      const bool is_usable =
+          scope_of(secret) ? is_valid(one) && is_of_owner(secret, host) : is_of_issuer(secret);
       is_covered = is_covered || (is_usable && !has_passed(renewal_of(one)));
       has_successor = has_successor || (is_usable && !has_passed(warning_of(one)));
-      if (state.secret.empty() || rank_of(secret) > rank_of(state.secret)) {
+      if (state.secret.empty() || rank_of(secret, host) > rank_of(state.secret, host)) {
         state.secret = secret;
       }
     }

@@ -1,6 +1,7 @@
 // Which certificate the ingresses present for each host, and which to order or delete.
 //
-// Invariants  C1 A namespace's certificate is presented only for hosts that it routes.
+// Invariants  C1 A namespace's certificate is presented only for hosts that it routes. On a host
+//                that it shares and does not own, only while the host has no other valid one.
 //             C2 No host is ordered before the time that its last order has set.
 //             C3 Only certificates that were ordered are deleted, and none that is presented.
 // Source      docs/certificates.md.
@@ -49,6 +50,7 @@ struct View {
 
   WallTime now;
   std::map<std::string, std::set<std::string>> routed;  // apps and HTTPRoutes, by host
+  std::map<std::string, std::set<std::string>> roots;   // those of them that route the path "/"
   names::core::HostOwners owners;
   std::map<std::string, Certificate> certificates;  // by secret
   std::optional<Issuer> issuer;

@@ -112,5 +112,21 @@ TEST(CertificatePlan, failing_hosts_stay_within_rate_limits_and_others_never_exp
   }
 }
 
+TEST(CertificatePlan, a_guest_on_a_host_neither_replaces_nor_prevents_its_certificate) {
+  View view = with_issuer();
+  view.routed["shop.test"].insert("blog/web");
+  view.roots["shop.test"] = {"shop/web"};
+  for (const char* secret :
+       {"/blog/ingress-tls/x", "/ingress-acme/new/shop.test", "/shop/ingress-tls/x"}) {
+    view.certificates[secret] = {{"shop.test"}, day(-1), day(90)};
+    const HostState state = plan_of(view).hosts.at("shop.test");
+    EXPECT_EQ(state.secret, secret);
+    EXPECT_EQ(state.is_due, view.certificates.size() == 1);
+  }
+  view.now = day(100);
+  view.certificates["/blog/ingress-tls/x"].expires = day(200);
+  EXPECT_EQ(plan_of(view).hosts.at("shop.test").secret, "/blog/ingress-tls/x");
+}
+
 }  // namespace
 }  // namespace synod::certificates
