@@ -14,11 +14,22 @@ namespace {
 using operations::Action;
 
 constexpr char the_subject[] = "certificates";
+constexpr char charges_record[] = "@charges";  // among the orders; no host has this name
 constexpr Duration news_delay = Duration::seconds(1);
 constexpr std::size_t problem_size_max = 400;
 
 std::string short_digest(const std::string& text) {
   return access::to_hex(access::sha256(text)).substr(0, 12);
+}
+
+operations::Write write_of_charges(const std::vector<Charge>& charges) {
+  json::Value all = json::Value::array();
+  for (const Charge& one : charges) {
+    all.push(json::Value::object(
+        {{"namespace", one.name_space}, {"at_ms", one.at.millis}, {"folder", one.folder}}));
+  }
+  return {std::string("@order.") + charges_record,
+          json::to_string(json::Value::object({{"format", 1}, {"charges", all}}))};
 }
 
 std::function<void(Status)> ending(const Action::Done& done) {
@@ -41,6 +52,14 @@ void Controller::lead(operations::Store& store, const std::map<std::string, Byte
   vault_.emplace(lane_, *tools_, sources_.secrets);
   for (const auto& [host, text] : orders) {
     const json::Value record = json::parse(text).value_or({});
+    if (host == charges_record) {
+      for (const json::Value& one : record["charges"].items()) {
+        view_.charges.push_back({std::string(one["namespace"].as_string()),
+                                 {one["at_ms"].as_int()},
+                                 std::string(one["folder"].as_string())});
+      }
+      continue;
+    }
     view_.orders[host] = {record["attempts"].as_int(),
                           {record["next_at_ms"].as_int()},
                           std::string(record["issuer"].as_string()),
@@ -160,9 +179,14 @@ std::optional<operations::Write> Controller::next_write(const operations::Progre
       return write_of(host);
     }
   }
+  if (std::exchange(has_new_charges_, false)) {
+    return write_of_charges(view_.charges);
+  }
   if (!plan_.to_order.empty() && account() != nullptr && lane_.now() >= orders_from_) {
     const std::string& host = plan_.to_order.front();
     view_.now = lane_.wall();
+    view_.charges = charges_with(view_, host);
+    has_new_charges_ = true;
     view_.orders[host] = next_attempt(view_, host);
     view_.running.insert(host);
     return write_of(host);

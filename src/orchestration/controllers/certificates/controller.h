@@ -71,6 +71,7 @@ class Controller final : public operations::Controller {
   std::uint64_t vault_version_ = 0;
   bool is_known_ = false;
   bool is_stale_ = true;
+  bool has_new_charges_ = false;
   Instant orders_from_;  // ingresses know the account by then
   std::map<std::string, std::unique_ptr<Tools::Running>> running_;
   std::string problem_;

@@ -16,6 +16,9 @@ namespace {
 constexpr std::int64_t first_backoff_ms = 15'000;
 constexpr std::int64_t backoff_ms_max = first_backoff_ms << 8U;
 constexpr std::int64_t warning_ms = 14LL * 86'400'000;
+// Let's Encrypt's limit for an account.
+constexpr std::int64_t account_orders_max = 300;
+constexpr std::int64_t account_window_ms = 3LL * 3'600'000;
 
 WallTime renewal_of(const Certificate& one) {
   return {one.expires.millis - (one.expires.millis - one.begins.millis) / 3};
@@ -30,6 +33,25 @@ bool can_be_ordered(const std::string& host) {
   const std::size_t dot = host.rfind('.');
   return !host.starts_with('*') && dot != std::string::npos && !host.ends_with(".synod") &&
          host.find_first_not_of("0123456789", dot + 1) != std::string::npos;
+}
+
+std::string payer_of(const View& view, const std::string& host) {
+  const auto roots = view.roots.find(host);
+  const auto& apps = roots != view.roots.end() ? roots->second : view.routed.at(host);
+  return std::string(names::core::namespace_of(*apps.begin()));
+}
+
+// A budget must not let a certificate expire, unless its renewal keeps failing.
+bool is_free_renewal(const View& view, const std::string& host) {
+  const auto order = view.orders.find(host);
+  return view.certificates.contains(view.issuer->folder + host) &&
+         (order == view.orders.end() || order->second.problem.empty() ||
+          order->second.attempts < 2);
+}
+
+bool is_current(const View& view, const Charge& charge) {
+  return view.issuer && charge.folder == view.issuer->folder &&
+         std::abs(view.now.millis - charge.at.millis) < account_window_ms;
 }
 
 class Planner {
@@ -203,7 +225,16 @@ class Planner {
   }
 
   void choose_orders() {
-    std::set<std::pair<std::int64_t, std::string>> waiting;  // those that fail come last
+    std::map<std::string, std::int64_t> used;  // by namespace
+    std::int64_t left = account_orders_max;
+    for (const Charge& charge : view_.charges) {
+      if (is_current(view_, charge)) {
+        ++used[charge.name_space];
+        --left;
+      }
+    }
+    // Those that fail come last; then the namespace that has ordered least comes first.
+    std::set<std::tuple<std::int64_t, std::int64_t, std::string>> waiting;
     for (auto& [host, state] : plan_.hosts) {
       const Order* order = order_of(host);
       if (!state.is_due || view_.running.contains(host)) {
@@ -213,10 +244,19 @@ class Planner {
           !view_.certificates.contains(view_.issuer->folder + host)) {
         state.problem = "no certificate is ordered: " + limits::past(limits::folder_secrets);
       } else if (order == nullptr || !is_backing_off(*order)) {
-        waiting.emplace(order == nullptr ? 0 : order->attempts, host);
+        // A namespace takes no more than it leaves, and for retries a third of that.
+        const std::int64_t attempts = order == nullptr ? 0 : order->attempts;
+        const std::int64_t own = used[payer_of(view_, host)];
+        if (own * (attempts == 0 ? 1 : 3) < left || is_free_renewal(view_, host)) {
+          waiting.emplace(attempts, own, host);
+        } else {
+          state.problem += state.problem.empty() ? "the order" : "; the next";
+          state.problem +=
+              " waits, because its namespace has used its share of the CA's rate limit";
+        }
       }
     }
-    for (const auto& [attempts, host] : waiting) {
+    for (const auto& [attempts, own, host] : waiting) {
       // Hosts that have failed leave half of the slots to the others.
       if (view_.running.size() + plan_.to_order.size() <
           orders_at_once_max / (attempts == 0 ? 1 : 2)) {
@@ -261,6 +301,15 @@ Order next_attempt(const View& view, const std::string& host) {
   order.issuer = view.issuer->version;
   ++order.attempts;
   return order;
+}
+
+std::vector<Charge> charges_with(const View& view, const std::string& host) {
+  std::vector<Charge> charges = view.charges;
+  std::erase_if(charges, [&view](const Charge& one) { return !is_current(view, one); });
+  if (!is_free_renewal(view, host)) {
+    charges.push_back({payer_of(view, host), view.now, view.issuer->folder});
+  }
+  return charges;
 }
 
 }  // namespace synod::certificates

@@ -4,6 +4,7 @@
 //                that it shares and does not own, only while the host has no other valid one.
 //             C2 No host is ordered before the time that its last order has set.
 //             C3 Only certificates that were ordered are deleted, and none that is presented.
+//             C4 No namespace uses up the orders that the account may place.
 // Source      docs/certificates.md.
 #pragma once
 
@@ -41,6 +42,13 @@ struct Order {
   std::string problem;  // of the last attempt
 };
 
+// An order that counts against the account's rate limit.
+struct Charge {
+  std::string name_space;
+  WallTime at;
+  std::string folder;  // as View::Issuer::folder
+};
+
 struct View {
   struct Issuer {
     std::string folder;   // of its secrets, with a slash at the end
@@ -55,6 +63,7 @@ struct View {
   std::map<std::string, Certificate> certificates;  // by secret
   std::optional<Issuer> issuer;
   std::map<std::string, Order> orders;  // by host
+  std::vector<Charge> charges;
   std::set<std::string> running;
 };
 
@@ -76,5 +85,7 @@ struct Plan {
 Plan plan_of(const View& view);
 // To be stored before the attempt begins, so that a crash does not repeat it at once.
 Order next_attempt(const View& view, const std::string& host);
+// View::charges with that attempt, which View::orders does not have yet.
+std::vector<Charge> charges_with(const View& view, const std::string& host);
 
 }  // namespace synod::certificates

@@ -128,5 +128,35 @@ TEST(CertificatePlan, a_guest_on_a_host_neither_replaces_nor_prevents_its_certif
   EXPECT_EQ(plan_of(view).hosts.at("shop.test").secret, "/blog/ingress-tls/x");
 }
 
+TEST(CertificatePlan, one_namespace_leaves_orders_for_the_others) {
+  View view = with_issuer();
+  view.routed.clear();
+  for (int i = 0; i < 100; ++i) {
+    view.routed["a" + std::to_string(i) + ".test"] = {"greedy/web"};
+  }
+  int placed = 0;
+  while (view.now.millis < day(0).millis + day_ms / 24) {
+    if (placed == 10) {
+      view.routed["z.test"] = {"shop/web"};
+      EXPECT_EQ(plan_of(view).to_order.at(0), "z.test");
+      view.routed.erase("z.test");
+    }
+    const Plan plan = plan_of(view);
+    if (plan.to_order.empty()) {
+      view.now = plan.until;
+      continue;
+    }
+    const std::string& host = plan.to_order.front();
+    view.charges = charges_with(view, host);
+    view.orders[host] = next_attempt(view, host);
+    ASSERT_LE(++placed, 100);
+  }
+  EXPECT_THAT(plan_of(view).hosts.at("a0.test").problem, HasSubstr("its share"));
+  view.certificates["/ingress-acme/new/a7.test"] = {{"a7.test"}, day(-80), day(10)};
+  EXPECT_THAT(plan_of(view).to_order, ElementsAre("a7.test"));
+  view.now = day(1);
+  EXPECT_EQ(plan_of(view).to_order.size(), 2U);
+}
+
 }  // namespace
 }  // namespace synod::certificates
