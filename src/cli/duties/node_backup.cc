@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <set>
 
 #include "cli/client/waiting.h"
 #include "cli/data/cluster_backup.h"
@@ -24,6 +25,23 @@ namespace {
 constexpr Duration app_wait_max = Duration::seconds(600);
 constexpr Duration command_time_max = Duration::seconds(3600);
 
+std::string number_of(const json::Value& task) {
+  const std::string_view name = task["name"].as_string();
+  return std::string(name.substr(name.rfind('.') + 1));
+}
+
+// The numbers of the instances that run and are healthy.
+std::set<std::string> serving_instances(const json::Value& state, const json::Value& app) {
+  std::set<std::string> numbers;
+  for (const json::Value& task : state["tasks"].items()) {
+    if (task["phase"].as_string() == "running" &&
+        task["healthy"].as_bool(app["healthChecks"].items().empty())) {
+      numbers.insert(number_of(task));
+    }
+  }
+  return numbers;
+}
+
 class BackupRun {
  public:
   BackupRun(Session& session, const Target& target, const NodePaths& paths, Repository& repository)
@@ -32,6 +50,7 @@ class BackupRun {
   // The cluster comes first: what an app keeps in the coordinators, such as its log position, is
   // then never ahead of its volumes.
   Result<json::Value> run(const json::Value& order) {
+    cycle_member_ = fmt::format("cycle-{}", order["cycle"].as_int(session_.lane().wall().millis));
     SYNOD_TRY(prepare(order["create"].as_bool()));
     SYNOD_TRY(save_cluster());
     SYNOD_TRY_ASSIGN(const auto apps, apps_with_volumes(session_, target_));
@@ -50,7 +69,9 @@ class BackupRun {
         {"forget", "--quiet", "--prune", "--host=synod", "--tag=synod", "--group-by=tags",
          "--keep-last=3",
          fmt::format("--keep-within={}h", (order["keep_s"].as_int() + 3599) / 3600)});
-    return json::Value::object({{"apps", problems}, {"retention_problem", problem_line(pruned)}});
+    return json::Value::object({{"apps", problems},
+                                {"resumed", json::Value::Array(resumed_.begin(), resumed_.end())},
+                                {"retention_problem", problem_line(pruned)}});
   }
 
  private:
@@ -70,6 +91,12 @@ class BackupRun {
       snapshots = std::vector<Repository::Snapshot>();
     }
     SYNOD_TRY(snapshots);
+    for (const Repository::Snapshot& one : *snapshots) {
+      if (std::ranges::count(one.members, cycle_member_) != 0) {
+        finished_.emplace(one.app, one.instance);
+        resumed_.insert(one.app);
+      }
+    }
     const std::string staged = repository_.path_of(super_member);
     const auto last = std::ranges::find(*snapshots, "", &Repository::Snapshot::app);
     SYNOD_TRY(last == snapshots->end() ? write_secret(staged, read_secret(paths_.super))
@@ -108,7 +135,7 @@ class BackupRun {
     Status all;
     for (const auto& [number, instance] : volumes.instances) {
       const Status saved = save_copy(name, volumes, app, number, number);
-      // After other failures this instance may be down, and the next must not be stopped too.
+      // Any other failure may repeat itself with the next instance, after that was stopped too.
       SYNOD_TRY(instance.is_lost ? Status() : saved);
       all = all.ok() ? saved : all;
     }
@@ -118,12 +145,10 @@ class BackupRun {
   Result<std::string> choose_replica(const std::string& name, const AppVolumes& volumes,
                                      const json::Value& app) {
     SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
+    const std::set<std::string> serving = serving_instances(state, app);
     for (const json::Value& task : state["tasks"].items()) {
-      const std::string whole(task["name"].as_string());
-      const auto own = volumes.instances.find(whole.substr(whole.rfind('.') + 1));
-      if (own != volumes.instances.end() && own->second.is_in_use &&
-          task["phase"].as_string() == "running" &&
-          task["healthy"].as_bool(app["healthChecks"].items().empty()) &&
+      const auto own = volumes.instances.find(number_of(task));
+      if (own != volumes.instances.end() && own->second.is_in_use && serving.contains(own->first) &&
           (!task["primary"].as_bool() || app["instances"].as_int() == 1)) {
         return own->first;
       }
@@ -134,6 +159,9 @@ class BackupRun {
   // `instance`: empty for all.
   Status save_copy(const std::string& name, const AppVolumes& volumes, const json::Value& app,
                    const std::string& instance, const std::string& tag) {
+    if (finished_.contains({"/" + name, tag})) {
+      return {};
+    }
     const std::string command(app["labels"]["backup.command"].as_string());
     for (const auto& [number, one] : volumes.instances) {
       if (!command.empty() && one.is_in_use && (instance.empty() || instance == number)) {
@@ -143,25 +171,54 @@ class BackupRun {
         SYNOD_TRY(ran.ok() ? ran : with_context("backup.command", ran.error()));
       }
     }
-    SYNOD_TRY(check_space(name, instance));
+    // Read anew: the command may have written a dump, and a node may have been lost.
+    SYNOD_TRY_ASSIGN(auto now, apps_with_volumes(session_, target_));
+    SYNOD_TRY(check_space(now[name], instance));
+    SYNOD_TRY(command.empty() ? check_not_degraded(name, now[name], app, instance) : Status());
+    SYNOD_TRY(write_secret(repository_.path_of(cycle_member_), cycle_member_));
     VolumeOperation operation(session_, target_, app_wait_max);
     const Status copied = back_up_volumes(
         session_, operation, volume_request("backup", name, instance).set("live", !command.empty()),
         repository_.path_of(volumes_member));
     const Status resumed = operation.finish(copied, instance);
     SYNOD_TRY(copied);
-    SYNOD_TRY(repository_.save(fmt::format("app=/{},instance={}", name, tag), {volumes_member}));
+    SYNOD_TRY(repository_.save(fmt::format("app=/{},instance={}", name, tag),
+                               {volumes_member, cycle_member_}));
     SYNOD_TRY(resumed);
     return await_health(name, app["tasksHealthy"].as_int());
   }
 
-  // A coordinator shares this disk. The sizes are read anew: the command may have written a dump.
-  Status check_space(const std::string& name, const std::string& instance) {
-    SYNOD_TRY_ASSIGN(auto apps, apps_with_volumes(session_, target_));
+  // With one replica down, stopping another can cost a database its quorum.
+  Status check_not_degraded(const std::string& name, const AppVolumes& volumes,
+                            const json::Value& app, const std::string& instance) {
+    const std::int64_t desired = app["instances"].as_int();
+    if (desired < 2) {
+      return {};
+    }
+    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
+    std::set<std::string> serving = serving_instances(state, app);
+    bool stops_one = false;
+    for (const auto& [number, one] : volumes.instances) {
+      stops_one |= one.is_in_use && (instance.empty() || instance == number);
+      if (one.is_lost) {
+        serving.erase(number);
+      }
+    }
+    if (!stops_one || std::ssize(serving) >= desired) {
+      return {};
+    }
+    return Error{ErrorCode::busy,
+                 fmt::format("only {} of {} instances are healthy, so none is suspended. With the "
+                             "label backup.command, a backup suspends nothing",
+                             serving.size(), desired)};
+  }
+
+  // A coordinator shares this disk.
+  Status check_space(const AppVolumes& volumes, const std::string& instance) {
     SYNOD_TRY_ASSIGN(const ports::Space space,
                      session_.machine().host().disk_space(repository_.path_of("")));
     std::uint64_t needed = std::min<std::uint64_t>(space.total_bytes / 10, std::uint64_t{4} << 30U);
-    for (const auto& [number, one] : apps[name].instances) {
+    for (const auto& [number, one] : volumes.instances) {
       needed += instance.empty() || instance == number ? one.size_bytes : 0;
     }
     if (needed > space.available_bytes) {
@@ -188,6 +245,11 @@ class BackupRun {
   const Target& target_;
   const NodePaths& paths_;
   Repository& repository_;
+  // A file in each snapshot names its cycle. So the repository says which copies are finished, also
+  // after the loss of the node that made them.
+  std::string cycle_member_;
+  std::set<std::pair<std::string, std::string>> finished_;  // apps and instances
+  std::set<std::string> resumed_;                           // these apps
 };
 
 Result<json::Value> run_ordered_backup(const NodePaths& paths, const json::Value& order) {

@@ -131,6 +131,9 @@ Result<std::vector<Repository::Snapshot>> Repository::snapshots() {
     all.push_back({std::string(one["id"].as_string()),
                    std::string(one["time"].as_string().substr(0, utc_time_size)), tags["app"],
                    tags["instance"]});
+    for (const json::Value& path : one["paths"].items()) {
+      all.back().members.emplace_back(text::split(path.as_string(), '/').back());
+    }
   }
   std::ranges::sort(all, std::greater(), &Snapshot::time);
   return all;

@@ -25,6 +25,7 @@ class Repository {
     std::string time;      // "2026-11-22T21:05:00", in UTC
     std::string app;       // empty: it is of the cluster
     std::string instance;  // a number; "all" of them; or one that stands for "any"
+    Words members = {};
   };
 
   // `access`: repository, password and env. The directory is made in SYNOD_STAGING_DIR, or else in

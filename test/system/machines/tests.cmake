@@ -11,6 +11,7 @@ add_test(NAME machines_test COMMAND ${system} -m machines.judging_test
 synod_tests_of(test/system TESTS machines_test)
 
 synod_machines_test(power_cut 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/power_cut.py")
+synod_machines_test(backup_safety 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/backup_safety.py")
 synod_machines_test(node_faults 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/node_faults.py")
 synod_machines_test(node_names 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/node_names.py")
 synod_machines_test(securing_data 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/securing_data.py")

@@ -30,6 +30,9 @@ BackupOutcome outcome_from(const json::Value& said) {
     outcome.apps[id] = problem.as_string();
   }
   outcome.retention_problem = said["retention_problem"].as_string();
+  for (const json::Value& id : said["resumed"].items()) {
+    outcome.resumed.emplace(id.as_string());
+  }
   return outcome;
 }
 
@@ -156,6 +159,7 @@ json::Value BackupDuty::order_for(const std::string& host) const {
   return json::parse(secret.value_or(""))
       .value_or({})
       .set("run", schedule.runs)
+      .set("cycle", schedule.cycle_at.millis)
       .set("keep_s", record()["keep_s"])
       .set("create", !schedule.has_repository())
       .set("skip", json::Value::Array(skipped.begin(), skipped.end()));

@@ -26,6 +26,9 @@ void end_run(BackupSchedule& schedule, const BackupOutcome& outcome, WallTime no
     for (const auto& [id, problem] : outcome.apps) {
       if (BackupItem& app = schedule.apps[id]; !is_saved(schedule, app)) {
         note(app, problem);
+        if (problem.empty() && outcome.resumed.contains(id)) {
+          app.saved_at = schedule.cycle_at;  // as old as its oldest part
+        }
       }
     }
     schedule.retention_problem = outcome.retention_problem;

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,7 @@ struct BackupOutcome {
   std::string problem;                           // of the cluster's backup; no app was tried then
   std::map<std::string, std::string> apps = {};  // each one's problem
   std::string retention_problem = {};
+  std::set<std::string> resumed = {};  // apps with a copy from an earlier run of the cycle
 };
 
 // A working control plane node that reports.
