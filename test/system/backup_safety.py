@@ -11,6 +11,13 @@ def fails(rig, words, reason):
     demand(reason in printed, printed)
 
 
+def is_rejected(rig, setting, reason):
+    before = rig.ask('backups')
+    fails(rig, f'enable {setting} --every 2h', reason)
+    after = rig.ask('backups')
+    demand(all(before[field] == after[field] for field in ('repository', 'every_s')), after)
+
+
 def a_replica_is_lost(rig):
     spread = {'constraints': [['hostname', 'UNIQUE']]}
     rig.apply({**stateful('db', 4), **spread}, {**stateful('live', 4, command='echo dumped >>data/log'), **spread})
@@ -34,6 +41,8 @@ def test(rig, check):
     server = restic_server.serve(rig)
     rig.laptop.shell('echo right >pw; echo wrong >wrong')
     eventually(lambda: rig.synod(f'backups enable {server.url} --password-file pw', timeout=300))
+    check('a path where nothing is mounted', is_rejected, rig, '/mnt/nas --password-file pw', 'cannot use')
+    check('a wrong password', is_rejected, rig, f'{server.url} --password-file wrong', 'wrong password')
     check('no survivor is stopped, and no copy is repeated', a_replica_is_lost, rig)
 
 

@@ -93,6 +93,9 @@ Status show_schedule(const json::Value& schedule, WallTime now, const std::strin
         fmt::print(" {} {}\n", words, schedule[field].as_string());
       }
     }
+    for (const auto& [host, problem] : schedule["node_problems"].members()) {
+      fmt::print(" warning: the last backup on {} failed: {}\n", host, problem.as_string());
+    }
     fmt::print("{}", table(rows));
   }
   std::fflush(stdout);
@@ -116,7 +119,9 @@ Result<json::Value> await_backup(Session& session, const Target& target, json::V
     }
     schedule = read.ok() ? *read : schedule;
     if (!schedule["enabled"].as_bool()) {
-      return Error{ErrorCode::io, "backups were disabled meanwhile"};
+      const std::string problem(schedule["last_problem"].as_string());
+      return Error{ErrorCode::io, problem.empty() ? "backups were disabled meanwhile"
+                                                  : "backups are not enabled: " + problem};
     }
   }
   return schedule;

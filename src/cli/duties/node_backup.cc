@@ -12,6 +12,7 @@
 #include "cli/duties/repository.h"
 #include "cli/duties/stateful_apps.h"
 #include "server/calls/services_client.h"
+#include "server/config/content.h"
 #include "server/config/flags.h"
 #include "server/config/secret_file.h"
 #include "server/duties/node_backups.h"
@@ -74,6 +75,17 @@ class BackupRun {
                                 {"retention_problem", problem_line(pruned)}});
   }
 
+  // Reading the repository's id takes a lock there, so this node can write too.
+  Result<json::Value> check(const json::Value& order) {
+    SYNOD_TRY_ASSIGN(const auto snapshots, open(order["create"].as_bool()));
+    SYNOD_TRY(snapshots.empty() ? Status() : stage_password(snapshots));
+    SYNOD_TRY(repository_.restic({"unlock"}));
+    SYNOD_TRY(repository_.restic({"cat", "--quiet", "config"}, "config"));
+    SYNOD_TRY_ASSIGN(const std::string text, read_content(repository_.path_of("config")));
+    SYNOD_TRY_ASSIGN(const json::Value config, json::parse(text));
+    return json::Value::object({{"repository_id", config["id"]}});
+  }
+
  private:
   Status run_synod(std::vector<std::string> arguments) {
     ports::ProcessSpec spec;
@@ -83,31 +95,40 @@ class BackupRun {
     return run_quietly(session_, std::move(spec), command_time_max);
   }
 
-  // Stages the super user's password. Only the first node has it, so each snapshot takes it from
-  // the one before. That also tells this cluster's repository from another's.
-  Status prepare(bool may_create) {
+  Result<std::vector<Repository::Snapshot>> open(bool may_create) {
     auto snapshots = repository_.snapshots();
     if (!snapshots.ok() && may_create && repository_.restic({"init"}).ok()) {
       snapshots = std::vector<Repository::Snapshot>();
     }
-    SYNOD_TRY(snapshots);
-    for (const Repository::Snapshot& one : *snapshots) {
+    return snapshots;
+  }
+
+  Status prepare(bool may_create) {
+    SYNOD_TRY_ASSIGN(const auto snapshots, open(may_create));
+    for (const Repository::Snapshot& one : snapshots) {
       if (std::ranges::count(one.members, cycle_member_) != 0) {
         finished_.emplace(one.app, one.instance);
         resumed_.insert(one.app);
       }
     }
+    SYNOD_TRY(stage_password(snapshots));
+    return repository_.restic({"unlock"});  // only stale locks
+  }
+
+  // The super user's password. Only the first node has it, so each snapshot takes it from the one
+  // before. That also tells this cluster's repository from another's.
+  Status stage_password(const std::vector<Repository::Snapshot>& snapshots) {
     const std::string staged = repository_.path_of(super_member);
-    const auto last = std::ranges::find(*snapshots, "", &Repository::Snapshot::app);
-    SYNOD_TRY(last == snapshots->end() ? write_secret(staged, read_secret(paths_.super))
-                                       : repository_.fetch(*last, super_member));
+    const auto last = std::ranges::find(snapshots, "", &Repository::Snapshot::app);
+    SYNOD_TRY(last == snapshots.end() ? write_secret(staged, read_secret(paths_.super))
+                                      : repository_.fetch(*last, super_member));
     if (registry_login(credentials_in(read_secret(staged))) != read_secret(paths_.login)) {
       return Error{ErrorCode::refused,
-                   last == snapshots->end()
+                   last == snapshots.end()
                        ? "the first backup needs this cluster's password in " + paths_.super
                        : "the repository has the backups of another cluster"};
     }
-    return repository_.restic({"unlock"});  // only stale locks
+    return {};
   }
 
   Status save_cluster() {
@@ -258,7 +279,8 @@ Result<json::Value> run_ordered_backup(const NodePaths& paths, const json::Value
   options.master = paths.master_socket;
   SYNOD_TRY_ASSIGN(const Target target, find_target(session, options));
   SYNOD_TRY_ASSIGN(const auto repository, Repository::open(session, order, paths.backups));
-  return BackupRun(session, target, paths, *repository).run(order);
+  BackupRun run(session, target, paths, *repository);
+  return order["check"].as_bool() ? run.check(order) : run.run(order);
 }
 
 }  // namespace

@@ -19,6 +19,7 @@ class NodeBackups final : public NodeDuty {
     return json::Value::object(
         {{"restic", is_installed("restic")},
          {"super", node_.machine.disk().exists(node_.super_file).value_or(false)},
+         {"checks", true},
          {"run", run_},
          {"outcome", outcome_}});
   }

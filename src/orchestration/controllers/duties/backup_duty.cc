@@ -33,6 +33,7 @@ BackupOutcome outcome_from(const json::Value& said) {
   for (const json::Value& id : said["resumed"].items()) {
     outcome.resumed.emplace(id.as_string());
   }
+  outcome.repository_id = said["repository_id"].as_string();
   return outcome;
 }
 
@@ -74,6 +75,10 @@ Status BackupDuty::set_repository(json::Value& stored, const json::Value& body) 
                            &json::Value::Member::second)) {
     return Error{ErrorCode::invalid_argument, "the values of env must be strings"};
   }
+  if (!stored["untried"].as_bool() && !stored["sealed"].is_null()) {
+    stored.set("previous", json::Value(stored));
+  }
+  stored.set("untried", true).set("node_problems", {});
   if (stored["repository"].as_string() != without_login(repository)) {
     stored.set("repository", without_login(repository)).set("cluster", {}).set("apps", {});
   }
@@ -104,6 +109,7 @@ Result<json::Value> BackupDuty::enable(json::Value stored, const json::Value& bo
   BackupSchedule schedule = schedule_from(stored);
   schedule.is_enabled = schedule.is_requested = true;
   schedule.is_running = false;
+  schedule.failures = 0;
   const BackupView view = view_of(round);
   std::string why = view.nodes.empty() ? "no control plane node has reported yet; try again" : "";
   for (const auto& [host, node] : view.nodes) {
@@ -122,14 +128,16 @@ Result<json::Value> BackupDuty::enable(json::Value stored, const json::Value& bo
 }
 
 BackupView BackupDuty::view_of(const nodes::NodeRound& round) const {
+  const BackupSchedule schedule = schedule_from(record());
   BackupView view{lane().wall(), {}};
   for (const auto& [host, node] : round.stored.records.nodes) {
     const json::Value said = report_of(host);
     if (said.is_null() || !nodes::works(round.view, host)) {
       continue;
     }
-    view.nodes[host] = {said["restic"].as_bool(), said["super"].as_bool()};
-    if (host == record()["host"].as_string() && said["run"] == record()["runs"] &&
+    view.nodes[host] = {said["restic"].as_bool(), said["super"].as_bool(),
+                        said["checks"].as_bool()};
+    if (host == schedule.active_host() && said["run"].as_int() == schedule.order_number() &&
         said["outcome"].is_object()) {
       view.outcome = outcome_from(said["outcome"]);
     }
@@ -140,16 +148,26 @@ BackupView BackupDuty::view_of(const nodes::NodeRound& round) const {
 json::Value BackupDuty::advance(const nodes::NodeRound& round) {
   const BackupSchedule schedule = schedule_from(record());
   BackupView view = view_of(round);
-  if (!waits_since_ ||
-      view.nodes.contains(schedule.is_running ? schedule.host : next_host(schedule, view))) {
+  if (!waits_since_ || view.nodes.contains(schedule.is_running ? schedule.active_host()
+                                                               : next_host(schedule, view))) {
     waits_since_ = lane().now();
   }
   view.waited = lane().now() - *waits_since_;
-  return with_schedule(record(), advance_schedule(schedule, view));
+  BackupSchedule next = advance_schedule(schedule, view);
+  std::erase_if(next.node_problems, [&round](const auto& one) {
+    return !round.stored.records.nodes.contains(one.first);
+  });
+  const json::Value& previous = record()["previous"];
+  if (next.is_untried && next.failures > schedule.failures && !previous.is_null()) {
+    return with_schedule(previous, resumed_schedule(schedule_from(previous), next));
+  }
+  return with_schedule(record(), next).set("previous", next.is_untried ? previous : json::Value());
 }
 
 json::Value BackupDuty::order_for(const std::string& host) const {
-  if (!record()["running"].as_bool() || record()["host"].as_string() != host) {
+  const json::Value::Array& to_check = record()["to_check"].items();
+  if (!record()["running"].as_bool() ||
+      (to_check.empty() ? record()["host"] : to_check.front()).as_string() != host) {
     return json::Value::object({{"run", 0}});
   }
   const BackupSchedule schedule = schedule_from(record());
@@ -158,10 +176,11 @@ json::Value BackupDuty::order_for(const std::string& host) const {
       key_, backups_name, access::from_base64url(record()["sealed"].as_string()).value_or(""));
   return json::parse(secret.value_or(""))
       .value_or({})
-      .set("run", schedule.runs)
+      .set("run", schedule.order_number())
+      .set("check", !to_check.empty())
       .set("cycle", schedule.cycle_at.millis)
       .set("keep_s", record()["keep_s"])
-      .set("create", !schedule.has_repository())
+      .set("create", !schedule.has_repository() && host == schedule.host)
       .set("skip", json::Value::Array(skipped.begin(), skipped.end()));
 }
 
@@ -190,8 +209,10 @@ json::Value BackupDuty::document(const nodes::NodeRound& round, const access::Pa
     all.set("repository", record()["repository"])
         .set("cluster", row(schedule.cluster))
         .set("retention_problem", schedule.retention_problem)
+        .set("node_problems", record()["node_problems"])
+        .set("last_problem", schedule.cluster.problem)
         .set("runs", schedule.runs)
-        .set("running_on", schedule.is_running ? name_at(round, schedule.host) : "");
+        .set("running_on", schedule.is_running ? name_at(round, schedule.active_host()) : "");
   }
   return all;
 }
@@ -222,6 +243,11 @@ std::vector<BackupDuty::Warning> BackupDuty::warnings() const {
   }
   if (schedule.is_enabled && !schedule.retention_problem.empty()) {
     texts.push_back("old backups were not removed: " + schedule.retention_problem);
+  }
+  for (const auto& [host, problem] : schedule.node_problems) {
+    if (schedule.is_enabled && problem != schedule.cluster.problem) {
+      texts.push_back(fmt::format("the last backup on {} failed: {}", host, problem));
+    }
   }
   if (texts.empty()) {
     return {};

@@ -29,6 +29,14 @@ BackupSchedule schedule_from(const json::Value& record) {
     schedule.apps[id] = item_from(app);
   }
   schedule.retention_problem = record["retention_problem"].as_string();
+  schedule.is_untried = record["untried"].as_bool();
+  for (const json::Value& host : record["to_check"].items()) {
+    schedule.to_check.emplace_back(host.as_string());
+  }
+  schedule.repository_id = record["repository_id"].as_string();
+  for (const auto& [host, problem] : record["node_problems"].members()) {
+    schedule.node_problems[host] = problem.as_string();
+  }
   return schedule;
 }
 
@@ -37,7 +45,15 @@ json::Value with_schedule(json::Value record, const BackupSchedule& schedule) {
   for (const auto& [id, app] : schedule.apps) {
     apps.append_member(id, item_record(app));
   }
+  json::Value node_problems = json::Value::object();
+  for (const auto& [host, problem] : schedule.node_problems) {
+    node_problems.append_member(host, problem);
+  }
   return record.set("format", 1)
+      .set("untried", schedule.is_untried)
+      .set("to_check", json::Value::Array(schedule.to_check.begin(), schedule.to_check.end()))
+      .set("repository_id", schedule.repository_id)
+      .set("node_problems", std::move(node_problems))
       .set("enabled", schedule.is_enabled)
       .set("requested", schedule.is_requested)
       .set("running", schedule.is_running)

@@ -35,7 +35,53 @@ void end_run(BackupSchedule& schedule, const BackupOutcome& outcome, WallTime no
   }
   schedule.failures = has_failed ? schedule.failures + 1 : 0;
   schedule.is_running = false;
+  schedule.to_check.clear();
   schedule.run_at = now;
+}
+
+void note_node(BackupSchedule& schedule, const std::string& problem) {
+  if (problem.empty()) {
+    schedule.node_problems.erase(schedule.active_host());
+  } else if (!schedule.is_untried) {
+    schedule.node_problems[schedule.active_host()] = problem;
+  }
+}
+
+// All nodes try a new setting, first the one that may create the repository. Otherwise those that
+// have failed are checked once in a cycle, so that their warning ends.
+void begin_checks(BackupSchedule& schedule, const BackupView& view) {
+  schedule.to_check.clear();
+  schedule.repository_id.clear();
+  if (!std::ranges::all_of(view.nodes, [](const auto& one) { return one.second.can_check; })) {
+    schedule.is_untried = false;
+    return;
+  }
+  if (schedule.is_untried) {
+    schedule.to_check.push_back(schedule.host);
+  }
+  for (const auto& [host, node] : view.nodes) {
+    if (host != schedule.host && (schedule.is_untried || (schedule.failures == 0 &&
+                                                          schedule.node_problems.contains(host)))) {
+      schedule.to_check.push_back(host);
+    }
+  }
+}
+
+void end_check(BackupSchedule& schedule, const BackupOutcome& outcome, WallTime now) {
+  std::string problem = outcome.problem;
+  if (schedule.repository_id.empty()) {
+    schedule.repository_id = outcome.repository_id;
+  } else if (problem.empty() && outcome.repository_id != schedule.repository_id) {
+    problem = "it finds another repository there than the other nodes";
+  }
+  note_node(schedule, problem);
+  if (schedule.is_untried && !problem.empty()) {
+    return end_run(
+        schedule, {"the node " + schedule.active_host() + " cannot use the repository: " + problem},
+        now);
+  }
+  schedule.to_check.erase(schedule.to_check.begin());
+  schedule.is_untried = schedule.is_untried && !schedule.to_check.empty();
 }
 
 }  // namespace
@@ -66,11 +112,15 @@ BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view)
     return schedule;
   }
   if (schedule.is_running) {
-    if (view.outcome) {
+    if (view.outcome && !schedule.to_check.empty()) {
+      end_check(schedule, *view.outcome, view.now);
+    } else if (view.outcome) {
+      note_node(schedule, view.outcome->problem);
       end_run(schedule, *view.outcome, view.now);
     } else if (has_waited || view.now.millis - schedule.run_at.millis > run_ms_max) {
       end_run(schedule,
-              {has_waited ? "its node " + schedule.host + " was lost" : "it took more than a day"},
+              {has_waited ? "its node " + schedule.active_host() + " was lost"
+                          : "it took more than a day"},
               view.now);
     }
     return schedule;
@@ -92,6 +142,7 @@ BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view)
   schedule.is_running = true;
   schedule.host = host;
   schedule.run_at = view.now;
+  begin_checks(schedule, view);
   if (host.empty()) {
     end_run(schedule,
             {std::string("no working control plane node has restic") +
@@ -99,6 +150,15 @@ BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view)
             view.now);
   }
   return schedule;
+}
+
+// It counts as a failed run: whoever waits sees the reason, and a retry soon clears it.
+BackupSchedule resumed_schedule(BackupSchedule previous, const BackupSchedule& failed) {
+  previous.runs = failed.runs;
+  previous.failures = 0;
+  end_run(previous, {"the previous setting stays, because " + failed.cluster.problem},
+          failed.run_at);
+  return previous;
 }
 
 std::vector<std::string> skipped_apps(const BackupSchedule& schedule) {

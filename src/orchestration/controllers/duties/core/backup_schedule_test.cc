@@ -73,5 +73,49 @@ TEST_F(Backups, ANewLeaderWaitsForReports) {
   EXPECT_THAT(schedule.cluster.problem, testing::HasSubstr("restic"));
 }
 
+struct CheckedBackups : Backups {
+  CheckedBackups() { view.nodes = {{"a", {true, false, true}}, {"b", {true, true, true}}}; }
+  void finds(const char* host, const char* repository) {
+    EXPECT_EQ(schedule.active_host(), host);
+    EXPECT_LT(schedule.order_number(), 0);
+    pass(1, BackupOutcome{.repository_id = repository});
+  }
+};
+
+TEST_F(CheckedBackups, AllNodesMustFindTheSameRepository) {
+  schedule.is_untried = true;
+  pass(0);
+  finds("b", "on the disk of b");
+  finds("a", "on the disk of a");
+  EXPECT_THAT(schedule.cluster.problem, testing::HasSubstr("another repository"));
+  pass(30);
+  finds("b", "shared");
+  finds("a", "shared");
+  EXPECT_FALSE(schedule.is_untried);
+  EXPECT_EQ(runs_on(), "b");
+}
+
+TEST_F(CheckedBackups, ARejectedSettingSuspendsNoSavedAppAgain) {
+  pass(0);
+  pass(1, {{"", {{"/db", ""}}}});
+  schedule = resumed_schedule(schedule, {.runs = 2, .run_at = view.now});
+  pass(30);
+  EXPECT_EQ(schedule.order_number(), 3);
+  EXPECT_THAT(skipped_apps(schedule), testing::ElementsAre("/db"));
+}
+
+TEST_F(CheckedBackups, ASuccessOnOneNodeDoesNotHideTheFailureOfAnother) {
+  pass(0);
+  pass(1, BackupOutcome());
+  pass(3600);
+  pass(1, BackupOutcome{"no repository"});
+  pass(30);
+  pass(1, BackupOutcome());
+  EXPECT_THAT(schedule.node_problems, testing::ElementsAre(testing::Key("a")));
+  pass(3600);
+  pass(1, BackupOutcome());
+  EXPECT_THAT(schedule.node_problems, testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace synod::duties
