@@ -9,6 +9,8 @@ add_test(NAME documents_test COMMAND /usr/bin/python3 -B
 add_test(NAME tidy_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/tidy_test.py")
 add_test(NAME build_rules_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/build_rules_test.py")
 synod_tests_of(tools TESTS lint_test tidy_test documents_test build_rules_test)
+add_test(NAME checks_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/checks/checks_test.py")
+synod_tests_of(tools/checks TESTS checks_test)
 set_tests_properties(tidy_test PROPERTIES SKIP_RETURN_CODE 77)
 
 # The judge of what clients of real servers were told.
