@@ -22,6 +22,11 @@ add_test(NAME ports_of_tests COMMAND /usr/bin/python3 -B
 add_test(NAME purge_test COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/system/purge_test.py")
 synod_tests_of(test/system TESTS history_test ports_of_tests purge_test)
 
+add_test(NAME docker_differences_test COMMAND /usr/bin/python3 -B -m sequences.differences_test
+  WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/interop/docker")
+set_tests_properties(docker_differences_test PROPERTIES ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/system")
+synod_tests_of(interop/docker/sequences TESTS docker_differences_test)
+
 # What of the page needs no browser.
 find_program(SYNOD_ESBUILD esbuild REQUIRED)
 add_test(NAME ui_test COMMAND sh -c "'${SYNOD_ESBUILD}' '${PROJECT_SOURCE_DIR}/ui/src/all_test.ts' --bundle \

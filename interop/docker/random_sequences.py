@@ -14,6 +14,7 @@ import os
 import pathlib
 import random
 import sys
+from collections import Counter
 from multiprocessing.connection import Connection
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -75,6 +76,7 @@ class Engines:
     def __init__(self, options: argparse.Namespace) -> None:
         self.options = options
         self.pipes: dict[str, Connection] = {}
+        self.excused: Counter[str] = Counter()
 
     def close(self) -> None:
         for pipe in self.pipes.values():
@@ -99,7 +101,8 @@ class Engines:
         return [json.loads(self.record(name, steps).read_text()) for steps in scripts]
 
     def compare(self, scripts: list[list[Step]]) -> list[tuple[int, Difference | None]]:
-        return list(map(first_unlisted, scripts, self.play('docker', scripts), self.play(self.options.on, scripts)))
+        played = zip(scripts, self.play('docker', scripts), self.play(self.options.on, scripts), strict=True)
+        return [first_unlisted(*one, self.excused) for one in played]
 
     def shrink(self, found: Difference, tries: int) -> Difference:
         position = 0
@@ -153,6 +156,8 @@ def main() -> int:
                 if found:
                     failed += 1
                     report(engines.shrink(found, options.shrink))
+    for excuse, count in engines.excused.most_common():
+        print(f'excused {count} times: {excuse}')
     print(f'{len(seeds) - failed} of {len(seeds)} sequences show no unlisted difference; {compared} steps agree')
     if missing := set(INTENDED) - documented():
         print(f'the manual does not list {sorted(missing)}')

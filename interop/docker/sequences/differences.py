@@ -1,11 +1,12 @@
 """Compares two histories. The intended differences are rows of the table in docs/from-compose.md."""
 
 import re
+from collections import Counter
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from sequences.player import Seen
-from sequences.scripts import Step
+from sequences.scripts import NAMES, Step
 
 
 class Difference(NamedTuple):
@@ -19,8 +20,11 @@ class Difference(NamedTuple):
         key = f'{self.subject} {aspect or self.aspect}'
         return self.docker.get(key, 'unseen'), self.synod.get(key, 'unseen')
 
-    def has_had(self, words: str) -> bool:
-        return any(words in f'{step.action} {step.detail}' for step in self.steps)
+    def own_steps(self) -> list[Step]:
+        """Of the container's project, without the commands that name another service."""
+        project, service, _ = self.subject.rsplit('-', 2)
+        return [step for step in self.steps if step.project == project
+                and (step.action != 'compose' or set(step.detail.split()) & set(NAMES) <= {service})]
 
     def definitions(self, container: str) -> list[dict[str, Any]]:
         project, service, _ = container.rsplit('-', 2)
@@ -32,9 +36,42 @@ class Difference(NamedTuple):
 
 
 def is_restart_in_place(d: Difference) -> bool:
-    deploys = {'up', 'run'} & set(str(d.steps[-1].detail).split())
-    has_cause = any(map(d.has_had, ('scale', 'links', 'edit')))
-    return d.aspect in ('shm', 'memory') and d.values()[1] == '' and bool(deploys) and has_cause
+    """Only of a service whose settings have changed, until the first `up` that certainly deploys it."""
+    if d.aspect not in ('shm', 'memory') or d.values()[1] != '':
+        return False
+    project, name, _ = d.subject.rsplit('-', 2)
+    file: dict[str, dict[str, Any]] = {}
+    deployed: set[object] = set()  # the settings that it may be running with
+    content, is_excused = '', False
+    for step in d.steps:
+        is_excused = False
+        if step.project != project:
+            continue
+        file = step.detail if step.action == 'file' else file
+        content = step.detail if step.action == 'edit' else content
+        words = set(step.detail.split()) if step.action == 'compose' else set()
+        if not words & {'up', 'run'} or name not in file:
+            continue
+        service = file[name]
+        aliases = {link for one in file.values() for link in one.get('links', ()) if link.startswith(f'{name}:')}
+        settings = (content if service.keys() & {'configs', 'secrets'} else '',
+                    'scale' in service or f'{name}=2' in words, frozenset(aliases))
+        is_excused = bool(deployed - {settings})
+        is_selected = name in words or not (words & set(NAMES) or ('profiles' in service and '--profile' not in words))
+        if 'up' in words and '--no-recreate' not in words and is_selected:
+            deployed.clear()
+        deployed.add(settings)
+    return is_excused
+
+
+def outlives_removal(d: Difference) -> bool:
+    """Its container was removed since the volume was last visited, and its volumes were not."""
+    if not d.only_synod_keeps('anonymous', 'image'):
+        return False
+    since = d._replace(steps=d.steps[int(d.values()[1]) + 1:]).own_steps()
+    commands = [set(step.detail.split()) for step in since if step.action == 'compose']
+    removals = [words for words in commands if words & {'down', 'rm', '--remove-orphans'}]
+    return bool(removals) and not removals[0] & {'-v', '-fsv'}
 
 
 def is_by_reboot(d: Difference, only_in_docker: bool) -> bool:
@@ -48,14 +85,13 @@ def is_by_reboot(d: Difference, only_in_docker: bool) -> bool:
 
 
 INTENDED: dict[str, Callable[[Difference], bool]] = {
-    'Anonymous volumes after `down`': lambda d: (
-        d.only_synod_keeps('anonymous', 'image') and any(map(d.has_had, ('down', 'rm -f', '--remove-orphans')))
-    ),
+    'Anonymous volumes after `down`': outlives_removal,
     'A replica that is removed and added again': lambda d: (
         d.only_synod_keeps('own', 'anonymous', 'image') and not d.subject.endswith('-1')
     ),
     'An edited config or secret': lambda d: (
-        d.aspect == 'config' and d.has_had('edit') and (d.values('shm')[1] != '' or d.steps[-1].action != 'compose')
+        d.aspect == 'config' and any(step.action == 'edit' for step in d.own_steps())
+        and (d.values('shm')[1] != '' or d.steps[-1].action != 'compose')
     ),
     '`up` with a new config, secret or `links` alias, or between one and several replicas': is_restart_in_place,
     '`start` or `restart` without containers': lambda d: (
@@ -72,7 +108,8 @@ INTENDED: dict[str, Callable[[Difference], bool]] = {
 }
 
 
-def first_unlisted(steps: list[Step], docker: list[Seen], synod: list[Seen]) -> tuple[int, Difference | None]:
+def first_unlisted(steps: list[Step], docker: list[Seen], synod: list[Seen],
+                   excused: Counter[str]) -> tuple[int, Difference | None]:
     """With the number of steps that agree. Nothing can be compared once other containers run."""
     order = {'exit': 0, 'running': 1}
     for number, (theirs, ours) in enumerate(zip(docker, synod, strict=True)):
@@ -80,8 +117,10 @@ def first_unlisted(steps: list[Step], docker: list[Seen], synod: list[Seen]) -> 
             one = Difference(steps[: number + 1], subject, aspect, theirs, ours)
             if aspect == 'errors' or len(set(one.values())) == 1:
                 continue
-            if not any(rule(one) for rule in INTENDED.values()):
+            excuse = next((name for name, rule in INTENDED.items() if rule(one)), None)
+            if excuse is None:
                 return number, one
+            excused[excuse] += 1
             if aspect == 'running' or one.values('exit') == ('1', '0'):
                 return number, None
     return len(steps), None
