@@ -36,18 +36,20 @@ class Client(threading.Thread):
         super().__init__(daemon=True)
         self.request, self.interval, self.done = request, interval, threading.Event()
         self.acknowledged = {}  # value: when
+        self.attempts = []  # when each began and ended, and whether it succeeded
         self.errors, self.failing_since = [], None
         self.start()
 
     def run(self):
         while not self.done.wait(self.interval):
-            value = uuid.uuid4().hex[:12]
+            value, begin = uuid.uuid4().hex[:12], time.monotonic()
             try:
                 self.request(value)
                 self.acknowledged[value], self.failing_since = time.monotonic(), None
             except Failed as error:
                 self.errors.append(str(error))
                 self.failing_since = self.failing_since or time.monotonic()
+            self.attempts.append((begin, time.monotonic(), self.failing_since is None))
 
     def works(self, since):
         demand(not self.failing_since and max(self.acknowledged.copy().values(), default=0) > since,
@@ -69,12 +71,16 @@ class ZooKeeper:
         self.client = KazooClient(','.join(f'{node.address}:2181' for node in rig.nodes), timeout=timeout,
                                   use_ssl=by_tls, ca=own, certfile=own, keyfile=own,
                                   connection_retry={'max_tries': -1, 'delay': 0.5, 'backoff': 1})
+        self.last = None
         self.client.start(60)
         self.client.ensure_path('/writes')
 
     def call(self, name, path):
+        # Each request restarts kazoo's ping timer, so a client that keeps sending never notices a dead server.
+        demand(self.last is None or self.last.wait(5), 'ZooKeeper: an earlier request has no answer yet')
         try:
-            return getattr(self.client, f'{name}_async')(path).get(timeout=5)
+            self.last = answer = getattr(self.client, f'{name}_async')(path)
+            return answer.get(timeout=5)
         except (KazooException, KazooTimeoutError) as error:
             raise Failed(f'ZooKeeper: {error!r}') from None
 

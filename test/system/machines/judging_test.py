@@ -3,7 +3,7 @@ import unittest
 
 from machines import faults, manual
 from machines.checks import Checks
-from machines.days import plan, scripted, verdict
+from machines.days import availability, plan, scripted, verdict
 from machines.days.commands import COMMANDS
 from machines.days.heartbeats import Heartbeats, Process
 from machines.days.register import Register
@@ -46,6 +46,18 @@ class Judging(unittest.TestCase):
         self.assertTrue(overlap(range(20), range(10, 30)))
         self.assertFalse(overlap(range(10), range(10, 30)))
         self.assertFalse(overlap([*range(10), 25], range(10, 30)), 'it was stalled, and stopped at once')
+
+    def test_availability_is_demanded_while_one_node_is_lost(self):
+        def loss(steps):
+            return availability.single_loss(plan.parse(steps)[0])
+        self.assertEqual(loss('0 scale 5; 2 cut h2; 30 drain h2; 45 repair'), ('h2', 32, 45))
+        for steps in '0 cut h1 h2', '0 power-cut h1,h2', '0 cut h1; 1 stall h2', '0 cut h1; 1 drain h2', '30 cut h1':
+            self.assertIsNone(loss(f'{steps}; 45 repair'))
+
+    def test_short_gaps_add_up_and_a_hanging_request_counts_for_many(self):
+        self.assertEqual(availability.failed_share([(t, t, t % 2) for t in range(20)], 1, 0, 20), 0.5)
+        self.assertEqual(availability.failed_share([(0, 0, True), (1, 9, False)], 1, 0, 20), 0.9)
+        self.assertEqual(availability.failed_share([(0, 30, True)], 1, 0, 20), 1)
 
     def test_days_use_all_verbs_and_no_others(self):
         days = [*scripted.DAYS.values(), *(plan.draw(seed, 2) for seed in range(100))]

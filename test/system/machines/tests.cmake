@@ -30,7 +30,7 @@ foreach(page install nodes tls backup disaster-recovery upgrades load-balancers 
   synod_machines_test(page_${page} 1200 ${machines} manual ${page})
 endforeach()
 # Fixed seeds: see README.md.
-foreach(day removed-while-cut-off drained-while-cut-off job-cut-off task-ports-closed drain-during-failover
+foreach(day leader-lost removed-while-cut-off drained-while-cut-off job-cut-off task-ports-closed drain-during-failover
     compose-during-failover 4 12 14)
   synod_machines_test(day_${day} 1200 ${machines} days ${day})
 endforeach()

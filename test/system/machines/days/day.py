@@ -3,13 +3,14 @@ import concurrent.futures
 import functools
 import math
 import re
+import signal
 import time
 
 from cluster import Failed
 from machines import faults
 from machines.checks import demand, eventually
 from machines.clients import Client, ZooKeeper, fetch
-from machines.days import judges, plan, workloads
+from machines.days import availability, judges, plan, workloads
 from machines.days.commands import COMMANDS
 from machines.days.heartbeats import Heartbeats
 from machines.days.register import Register
@@ -17,6 +18,8 @@ from machines.days.register import Register
 PREFIXES = {'web': '/get', 'db': '', 'store': '/cgi-bin/s'}
 COMMAND_SECONDS = 75  # then the operator interrupts it
 CONVERGENCE_SECONDS = 150
+CRASHES = {code for number in (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, signal.SIGILL, signal.SIGFPE)
+           for code in (-number, 128 + number)}
 
 
 class Day:
@@ -78,6 +81,8 @@ class Day:
             self.settings[name].write(value, begin, time.monotonic(), out.returncode == 0)
         said = '\n'.join((out.stdout + out.stderr).splitlines()[-4:])
         self.note(f'{user}$ {command} -> {out.returncode} after {time.monotonic() - begin:.1f} s\n{said}')
+        if out.returncode in CRASHES:
+            self.report('crash', f'{command} -> {out.returncode}')
         return out.returncode == 0
 
     # ---- the day
@@ -114,6 +119,7 @@ class Day:
 
     def take_steps(self, steps):
         roles, begin, futures = eventually(self.roles), time.monotonic(), []
+        taken, web_instances = [], len(self.heartbeats.running('web'))
         with concurrent.futures.ThreadPoolExecutor(1) as hardware, concurrent.futures.ThreadPoolExecutor(16) as people:
             for second, verb, words in steps:
                 time.sleep(max(0, begin + second - time.monotonic()))
@@ -121,10 +127,12 @@ class Day:
                               if node.address == one.address})
                 words = [re.sub(r'@(\w+)', lambda found: roles.get(found[1], found[0]), word) for word in words]
                 self.note(' '.join([verb, *words]))
+                taken.append((time.monotonic(), verb, words))
                 futures.append(people.submit(COMMANDS[verb], self, *words) if verb in COMMANDS else
                                hardware.submit(self.inject, verb, words))
         for future in futures:
             future.result()
+        availability.judge(self, taken, web_instances)
 
     def wait(self, judge, does, within=CONVERGENCE_SECONDS):
         try:

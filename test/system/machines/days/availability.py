@@ -1,0 +1,44 @@
+"""With one node lost or cut off, what is replicated works again before any repair."""
+from machines.faults import FAULTS
+
+RECOVERY_SECONDS = 30  # docs/placement.md, "Node failure"
+JUDGED_SECONDS_MIN = 12
+FAILED_SHARE_MAX = 0.1
+
+
+def single_loss(steps):
+    """The node, and the times between which clients must work; None if the round is not of that kind.
+
+    `steps`: when each was taken, with its verb and words.
+    """
+    faults = [step for step in steps if step[1] in FAULTS]
+    if len(faults) != 2:  # the second is the repair
+        return None
+    (begin, verb, (host, *others)), (end, _, _) = faults
+    is_one_node = verb in ('power-cut', 'cut', 'stall') and host[1:].isdigit() and not others
+    # An operator may take away the remaining redundancy.
+    is_disturbed = any(words == ['1'] if verb == 'scale' else verb in ('drain', 'remove') and words != [host]
+                       for _, verb, words in steps)
+    if not is_one_node or is_disturbed or end - begin < RECOVERY_SECONDS + JUDGED_SECONDS_MIN:
+        return None
+    return host, begin + RECOVERY_SECONDS, end
+
+
+def failed_share(attempts, interval, begin, end):
+    """Of the requests that were due: one that hangs counts for all that it has kept from being sent."""
+    judged = [(ended - began + interval, ok) for began, ended, ok in attempts if begin <= began and ended <= end]
+    return sum(weight for weight, ok in judged if not ok) / sum(weight for weight, _ in judged) if judged else 1
+
+
+def judge(day, steps, web_instances):
+    if not (loss := single_loss(steps)):
+        return
+    host, begin, end = loss
+    for (service, node), client in day.clients.items():
+        is_replicated = service == 'zookeeper' or (service == 'web' and web_instances > 1)
+        if is_replicated and str(node) != host and node not in day.leaving:
+            share = failed_share(client.attempts.copy(), client.interval, begin, end)
+            text = f'without {host}, {share:.0%} of the requests for {service} at {node or "any node"} failed'
+            day.note(text)
+            if share > FAILED_SHARE_MAX:
+                day.report('availability', f'{text}: {client.errors[-1:]}')
