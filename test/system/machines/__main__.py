@@ -53,7 +53,7 @@ def parse():
     pages = of_tests('manual', "run the manual's commands as they are printed")
     pages.add_argument('pages', nargs='*', metavar='PAGE', choices=['all', *manual.PAGES], default='all',
                        help=', '.join(manual.PAGES))
-    pages.add_argument('--old', type=os.path.abspath, metavar='DEB', help='upgrade from this package')
+    pages.add_argument('--old', metavar='DEB', help='upgrade from this package, or from the `last` release')
     days = of_tests('days', 'play random commands and faults, and judge the outcome')
     days.add_argument('days', nargs='*', metavar='DAY', type=days_named,
                       help=f'a seed, FIRST-LAST, "scripted" or one of those: {", ".join(scripted.DAYS)}')

@@ -104,5 +104,5 @@ def main(test, upgrades=False):
     parser = argparse.ArgumentParser(description=sys.modules['__main__'].__doc__)
     Software.add_flags(parser)
     if upgrades:
-        parser.add_argument('--old', type=os.path.abspath, metavar='DEB', help='upgrade from this package')
+        parser.add_argument('--old', metavar='DEB', help='upgrade from this package, or from the `last` release')
     return with_software(parser.parse_args(), lambda software: play(software, test))

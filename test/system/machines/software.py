@@ -8,6 +8,7 @@ import shutil
 import subprocess
 
 from namespaces import Unavailable
+from upgrade import released_commits, released_program
 
 HERE = pathlib.Path(__file__).resolve().parent
 SOURCES = HERE.parents[2]
@@ -61,15 +62,26 @@ def make_root(release, package, folder, also=''):
     return root
 
 
-def make_package(program, folder, kind='deb', version=None):
+def make_package(program, folder, kind='deb', version=None, sources=SOURCES):
     """By package/KIND. Compressing a .deb would take longer than booting the machines."""
     program = os.path.abspath(program)
     if not os.path.exists(os.path.join(os.path.dirname(program), 'libmesos.so')):
         program = shutil.copy(program, f'{folder}/synod')
         pathlib.Path(folder, 'libmesos.so').touch()  # only frameworks in Java need it
     version = version or subprocess.check_output([program, '--version'], text=True).split()[1]
-    return subprocess.check_output([SOURCES / 'package' / kind, program, version, folder], text=True,
+    return subprocess.check_output([sources / 'package' / kind, program, version, folder], text=True,
                                    env={**os.environ, 'DPKG_DEB_COMPRESSOR_TYPE': 'none'}).strip()
+
+
+def old_package(given, scratch):
+    """A package's path; or `last`, for the newest release as its own sources build and package it."""
+    if given != 'last':
+        return given and os.path.abspath(given)
+    commit, folder = released_commits()[0], pathlib.Path(scratch, 'last')
+    folder.mkdir()
+    subprocess.run(['tar', '-x'], input=subprocess.check_output(['git', 'archive', commit], cwd=SOURCES), cwd=folder,
+                   check=True)
+    return make_package(released_program(commit), folder, sources=folder)
 
 
 @dataclasses.dataclass
@@ -94,4 +106,4 @@ class Software:
         recommended = subprocess.check_output(['dpkg-deb', '--field', package, 'Recommends'], text=True).strip()
         subprocess.run(['cc', '-O', '-shared', '-fPIC', '-o', f'{scratch}/clock.so', HERE / 'clock.c'], check=True)
         base = make_root(options.release, package, options.roots, f'{recommended}, {EXTRAS}')
-        return cls(base, package, f'{scratch}/clock.so', getattr(options, 'old', None))
+        return cls(base, package, f'{scratch}/clock.so', old_package(getattr(options, 'old', None), scratch))
