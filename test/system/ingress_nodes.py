@@ -1,4 +1,4 @@
-"""Which machines get the ingress's address."""
+"""Which machines get the ingress's address and its keys."""
 import sys
 
 from ingress_address import ADDRESS, answers, holder, holders
@@ -13,6 +13,20 @@ def refuses_what_is_taken(rig):
         eventually(lambda: demand(
             reason in (printed := rig.synod(f'ingress enable --address {address}', code=1)), printed), 30)
     demand(rig.ask('ingress status')['address'] == ADDRESS, 'a refusal has changed the setting')
+
+
+def keeps_keys_from_workers(rig):
+    def gets(node, status):
+        urls = ' '.join(f'-o /dev/null https://{rig[n].address}:8080/synod/v1/certificate-keys' for n in (1, 2, 3))
+        said = node.shell('curl -sk -d{} -H "X-Synod-Ingress: 1" -H "X-Synod-Console: 1" -w "%{http_code} " '
+                          f'--cert "$(sed -n s/^SYNOD_TLS=//p /etc/synod/joined.conf)" {urls}')
+        demand(set(said.split()) == {'307', status}, f'{node} gets {said}')
+    eventually(lambda: gets(rig[4], '200'))
+    eventually(lambda: rig.synod('ingress enable --keys chosen'))
+    rig.synod('ingress enable --keys some', code=2)
+    eventually(lambda: gets(rig[4], '403'))
+    for number in 1, 2:
+        eventually(lambda: gets(rig[number], '200'))
 
 
 def yields(rig, node):
@@ -30,9 +44,10 @@ def survives(rig, node):
 
 
 def test(rig, check):
-    rig.up(control=3, flat=True)
+    rig.up(control=3, workers=1, flat=True)
     eventually(lambda: rig.synod(f'ingress enable --address {ADDRESS}'), 120)
     check('an address that is in use is refused', refuses_what_is_taken, rig)
+    check('only ingress nodes get keys', keeps_keys_from_workers, rig)
     first = holder(rig)
     check('a holder that is cut off yields', yields, rig, first)
     check('and serves again as the last survivor', survives, rig, first)

@@ -58,6 +58,8 @@ std::optional<int> ingress_setting_main(const std::vector<std::string>& argument
                "enable: an unused IPv4 address that one of the nodes holds at a time, or none");
     flags.text("attribute=NAME:VALUE", &fields["attribute"],
                "enable: use the nodes with this attribute; none: the control plane");
+    flags.text("keys=all|chosen", &fields["keys"],
+               "enable: which nodes may fetch the keys of certificates; at first all");
     add_timeout_flag(flags, &limit);
   }
   if (const auto exit = flags.parse(arguments)) {

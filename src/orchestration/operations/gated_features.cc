@@ -63,6 +63,7 @@ constexpr GatedFeature gated_features[] = {
     {{"an HTTPRoute", "0.7.0"}, "/synod/v1/apply/routes", ""},
     {{"a backup schedule", "0.7.0"}, "/synod/v1/backups", ""},
     {{"a cluster name", "0.7.0"}, "/synod/v1/tls", "add_name"},
+    {{"a limit on the ingress's keys", "0.8.0"}, "/synod/v1/ingress", "keys"},
     {{"the ingress setting", "0.7.0"}, "/synod/v1/ingress", ""},
     {{"a node's promotion or demotion", "0.7.0"}, "/synod/v1/nodes", "preference"},
     {{"a drain's deadline", "0.7.0"}, "/synod/v1/drains", "deadline_ms"},

@@ -157,8 +157,9 @@ certificates::Controller::Sources Node::certificate_sources() {
     election_->client().get_data(
         options_.zk.path + rights::records_path + "/" + node, nullptr,
         [done = std::move(done)](const zkclient::Answer<zkclient::Data>& read) {
-          done(read.ok() ? Result<Bytes>(read->data)
-                         : Error{ErrorCode::unreachable, to_string(read.error())});
+          const bool is_absent = !read.ok() && read.error().code == zkwire::Code::no_node;
+          const ErrorCode code = is_absent ? ErrorCode::not_found : ErrorCode::unreachable;
+          done(read.ok() ? Result<Bytes>(read->data) : Error{code, to_string(read.error())});
         });
   };
   return {
@@ -182,7 +183,8 @@ void Node::add_routes() {
     applies_.on_change(applies::Kind::route, {"/" + name});
   });
   certificates::serve_certificates(
-      router_, [this] { return leader_status(); }, certificates_);
+      router_, [this] { return leader_status(); }, certificates_,
+      certificate_sources().secrets.read);
   hosts_.also_report(std::bind_front(certificates::problems_of_app, std::cref(certificates_)));
   rebalancing_.serve(router_);
   volume_api_.serve(router_);

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "network/routing/issuer.h"
+#include "orchestration/controllers/certificates/key_holders.h"
 
 namespace synod::certificates {
 namespace {
@@ -133,7 +134,7 @@ void retry(Controller& controller, const http::Request& request, http::Responder
 }  // namespace
 
 void serve_certificates(http::Router& router, const operations::FindLeader& leader,
-                        Controller& controller) {
+                        Controller& controller, const rights::Secrets::Read& read) {
   using access::Where;
   using operations::leader_route;
   router.add("GET", "/synod/v1/certificates", {Right::see, Where::behind},
@@ -142,10 +143,11 @@ void serve_certificates(http::Router& router, const operations::FindLeader& lead
                               ? list(controller, request.pass)
                               : http::error_response(503, "the certificates are not loaded yet"));
              }));
+  const auto keys = [&controller](const http::Request& request, http::Responder to) {
+    to.respond(give_keys(controller, request));
+  };
   router.add("POST", "/synod/v1/certificate-keys", {Right::take_part, Where::behind},
-             leader_route(leader, [&controller](const http::Request& request, http::Responder to) {
-               to.respond(give_keys(controller, request));
-             }));
+             leader_route(leader, for_key_holders(read, keys)));
   router.describe("POST", "/synod/v1/certificate-keys", http::read_only);
   // All teams share the CA's rate limits.
   router.add("POST", "/synod/v1/certificates/{host}/retry", {Right::own, Where::root},

@@ -8,7 +8,7 @@ namespace synod::certificates {
 
 // Borrows the controller.
 void serve_certificates(http::Router& router, const operations::FindLeader& leader,
-                        Controller& controller);
+                        Controller& controller, const rights::Secrets::Read& read);
 
 // What is wrong with the certificates of the hosts that the app routes.
 std::vector<std::string> problems_of_app(const Controller& controller, const std::string& app);

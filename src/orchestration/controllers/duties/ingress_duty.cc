@@ -1,5 +1,6 @@
 #include "orchestration/controllers/duties/ingress_duty.h"
 
+#include "orchestration/controllers/nodes/join_token.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::duties {
@@ -21,20 +22,31 @@ Texts texts_in(const json::Value& array) {
 }
 
 IngressSetting setting_from(const json::Value& record) {
-  return {record["enabled"].as_bool(), std::string(record["address"].as_string()),
+  return {record["enabled"].as_bool(),
+          std::string(record["address"].as_string()),
           std::string(record["attribute"].as_string()),
           texts_in<std::set<std::string>>(record["hosts"]),
-          texts_in<std::set<std::string>>(record["peers"])};
+          texts_in<std::set<std::string>>(record["peers"]),
+          record["keys"].as_string() == "chosen"};
 }
 
 json::Value record_of(const IngressSetting& setting) {
-  return json::Value::object(
+  json::Value record = json::Value::object(
       {{"format", 1},
        {"enabled", setting.is_enabled},
        {"address", setting.address},
        {"attribute", setting.attribute},
        {"hosts", json::Value::Array(setting.hosts.begin(), setting.hosts.end())},
        {"peers", json::Value::Array(setting.peers.begin(), setting.peers.end())}});
+  if (setting.is_exclusive) {
+    json::Value names = json::Value::array();
+    for (const std::string& host : setting.hosts) {
+      names.push(nodes::node_certificate_name(true, host));
+      names.push(nodes::node_certificate_name(false, host));
+    }
+    record.set("keys", "chosen").set("key_holders", std::move(names));
+  }
+  return record;
 }
 
 }  // namespace
@@ -42,7 +54,7 @@ json::Value record_of(const IngressSetting& setting) {
 IngressDuty::IngressDuty(const master::ExtensionHost& host, const master::Options& options,
                          const nodes::Controller& nodes)
     : Duty(host, options, nodes, "ingress") {
-  add_route("PUT", json::Value::object({{"address", ""}, {"attribute", ""}}),
+  add_route("PUT", json::Value::object({{"address", ""}, {"attribute", ""}, {"keys", ""}}),
             std::bind_front(&IngressDuty::enable, this));
   add_route("DELETE", {}, [](const json::Value& stored, const auto&, const auto&) {
     return record_of(IngressSetting{.peers = setting_from(stored).peers});
@@ -63,6 +75,9 @@ Result<json::Value> IngressDuty::enable(const json::Value& stored, const json::V
   const IngressSetting setting = choose_hosts(setting_from(merged.set("enabled", true)), nodes);
   if (!setting.address.empty() && !is_ipv4(setting.address)) {
     return Error{ErrorCode::invalid_argument, "the address must be IPv4, such as 10.0.0.200"};
+  }
+  if (!setting.is_exclusive && !body["keys"].is_null() && body["keys"].as_string() != "all") {
+    return Error{ErrorCode::invalid_argument, "keys must be all or chosen"};
   }
   if (const std::string why = why_refused(setting, nodes); !why.empty()) {
     return Error{awaits_reports(setting) ? ErrorCode::busy : ErrorCode::refused,
@@ -184,6 +199,7 @@ json::Value IngressDuty::document(const nodes::NodeRound& round, const access::P
     }
   }
   return all.set("attribute", setting.attribute)
+      .set("keys", setting.is_exclusive ? "chosen" : "all")
       .set("nodes", std::move(listed))
       .set("problem", ingress_problem(setting, nodes));
 }

@@ -21,6 +21,7 @@ struct IngressSetting {
   std::string attribute = {};  // NAME:VALUE of its nodes; empty: the control plane
   std::set<std::string> hosts = {};
   std::set<std::string> peers = {};
+  bool is_exclusive = false;  // no other node gets the keys of certificates
 };
 
 // What a node has found out about an address that is not yet stored.
