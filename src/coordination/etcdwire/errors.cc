@@ -18,6 +18,8 @@ WireError error_of(keyspace::Failure failure) {
     case compacted: return {11, "etcdserver: mvcc: required revision has been compacted"};
     case future_revision: return {11, "etcdserver: mvcc: required revision is a future revision"};
     case no_space: return {8, "etcdserver: mvcc: database space exceeded"};
+    case namespace_full:
+      return {8, "the namespace is at its limit of keys or leases (synod quota)"};
     case lease_not_found: return {5, "etcdserver: requested lease not found"};
     case lease_exists: return {9, "etcdserver: lease already exists"};
     case lease_ttl_too_large: return {11, "etcdserver: too large lease TTL"};

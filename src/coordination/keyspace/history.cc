@@ -15,10 +15,19 @@ std::uint64_t hash_of(const Record& record) {
   return hash;
 }
 
+std::uint64_t stored_bytes_of(const Record& record) {
+  return record.key.size() + record.value.size() + record_cost_bytes;
+}
+
 }  // namespace
 
+ByteView namespace_of_key(ByteView key) {
+  const std::size_t end = key.starts_with('/') ? key.find('/', 1) : ByteView::npos;
+  return key.substr(0, end == ByteView::npos ? 0 : end);
+}
+
 void History::Sum::add(const Record& record) {
-  bytes += record.key.size() + record.value.size() + record_cost_bytes;
+  bytes += stored_bytes_of(record);
   hash += record.hash;
 }
 
@@ -67,6 +76,28 @@ std::uint64_t History::digest(Revision revision) const {
   return added - freed_at_floor_.hash;
 }
 
+Revision History::revision_keeping(std::uint64_t bytes) const {
+  const auto last = std::ranges::partition_point(
+      events_, [&](const Logged& logged) { return freed_.bytes - logged.freed.bytes > bytes; });
+  return last == events_.end() ? revision_ : std::min(revision_, last->event.record->modified);
+}
+
+std::uint64_t History::live_bytes_of(ByteView name) const {
+  const auto found = live_bytes_.find(name);
+  return found == live_bytes_.end() ? 0 : found->second;
+}
+
+void History::count_live(const Event& event) {
+  const ByteView name = namespace_of_key(event.record->key);
+  auto at = live_bytes_.find(name);
+  at = at == live_bytes_.end() ? live_bytes_.emplace(name, 0).first : at;
+  at->second += event.record->is_deletion() ? 0 : stored_bytes_of(*event.record);
+  at->second -= event.previous == nullptr ? 0 : stored_bytes_of(*event.previous);
+  if (at->second == 0) {
+    live_bytes_.erase(at);
+  }
+}
+
 Event History::add(Record record) {
   record.hash = hash_of(record);
   added_.add(record);
@@ -74,6 +105,7 @@ Event History::add(Record record) {
   Event made;
   made.record = std::make_shared<const Record>(std::move(record));
   made.previous = index_.add(made.record);
+  count_live(made);
   if (made.record->modified <= floor()) {
     before_events_.added_hash = added_.hash;
     return made;

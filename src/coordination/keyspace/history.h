@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -19,6 +20,9 @@ namespace synod::keyspace {
 
 // What one version takes in memory besides its key and value, about.
 inline constexpr std::uint64_t record_cost_bytes = 256;
+
+// "/shop" of "/shop/a"; empty if the key does not begin like that.
+ByteView namespace_of_key(ByteView key);
 
 class History {
  public:
@@ -47,6 +51,12 @@ class History {
   // Without what the compacted revision itself replaced or deleted, though watches still get that:
   // a full store takes no put, so its last deletion is the latest revision that can be compacted.
   std::uint64_t size_bytes() const { return added_.bytes - last_through(compacted_).freed.bytes; }
+  // The part of it that a compaction at the newest revision would free.
+  std::uint64_t old_bytes() const { return freed_.bytes - last_through(compacted_).freed.bytes; }
+  // The first revision whose compaction leaves at most so many old_bytes().
+  Revision revision_keeping(std::uint64_t bytes) const;
+  // Of the newest versions of a namespace's keys.
+  std::uint64_t live_bytes_of(ByteView name) const;
   // Of everything from floor() through the revision. Precondition: it is readable.
   std::uint64_t digest(Revision revision) const;
 
@@ -75,6 +85,7 @@ class History {
     Sum freed;  // once the floor has reached this event
   };
 
+  void count_live(const Event& event);
   bool is_last(Revision revision) const { return revision >= std::max(revision_, written_); }
   const Logged& last_through(Revision revision) const;
 
@@ -88,6 +99,7 @@ class History {
   Sum added_;
   Sum freed_;
   Sum freed_at_floor_;
+  std::map<Bytes, std::uint64_t, std::less<>> live_bytes_;  // by namespace
 };
 
 }  // namespace synod::keyspace

@@ -174,6 +174,7 @@ enum class Failure : std::uint8_t {
   permission_not_given,
   // The server.
   too_many_requests,
+  namespace_full,
   no_leader,
   timed_out,
   stopped,

@@ -3,7 +3,7 @@
 // Nodes are many and most are leaves that never had children, so what only others need stands in a
 // block of its own (Below), and names and data of no two nodes cost an allocation each.
 //
-// Purity  Pure. Memory: 72 bytes, name and data; 72 and a list (child_list.h) once it had children
+// Purity  Pure. Memory: 72 bytes, name and data; 80 and a list (child_list.h) once it had children
 //         or its access list was changed.
 #pragma once
 
@@ -48,7 +48,8 @@ struct Below {
   std::int32_t cversion = 0;
   std::int32_t aversion = 0;
   std::uint32_t descendants = 0;
-  std::uint64_t data_bytes = 0;  // of the descendants' data
+  std::uint64_t data_bytes = 0;      // of the descendants' data
+  std::uint64_t overhead_bytes = 0;  // of their paths and ACLs, as if none shared its ACL
   // Of the node above, while there are children; nullptr in the root.
   Below* above = nullptr;
   ChildList children;
@@ -88,6 +89,7 @@ class Node {
   std::uint64_t tree_bytes() const {
     return data().size() + (below_ == nullptr ? 0 : below_->data_bytes);
   }
+  std::uint64_t overhead_bytes() const { return below_ == nullptr ? 0 : below_->overhead_bytes; }
   std::size_t num_children() const { return below_ == nullptr ? 0 : below_->children.size(); }
   // nullptr: it never had any.
   const ChildList* children() const { return below_ == nullptr ? nullptr : &below_->children; }

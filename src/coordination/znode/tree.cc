@@ -159,10 +159,16 @@ Node* Tree::find_mutable(std::string_view path) {
   return node;
 }
 
-void Tree::count(Below& parent, std::int32_t nodes, std::int64_t data_bytes) {
+std::int64_t Tree::overhead_of(std::size_t path_size, const Node& node) const {
+  return static_cast<std::int64_t>(path_size + (node.acl == 0 ? 0 : size_of_acl(*acl_of(node))));
+}
+
+void Tree::count(Below& parent, std::int32_t nodes, std::int64_t data_bytes,
+                 std::int64_t overhead_bytes) {
   for (Below* below = &parent; below != nullptr; below = below->above) {
     below->descendants += static_cast<std::uint32_t>(nodes);
     below->data_bytes += static_cast<std::uint64_t>(data_bytes);
+    below->overhead_bytes += static_cast<std::uint64_t>(overhead_bytes);
   }
 }
 
@@ -171,7 +177,7 @@ Node& Tree::adopt(std::string_view path, Node& parent, NodePtr node) {
   if (below.children.empty() && &parent != root_.get()) {
     below.above = &find_mutable(parent_path(parent_path(path)))->below();
   }
-  count(below, 1, data_size(*node));
+  count(below, 1, data_size(*node), overhead_of(path.size(), *node));
   return below.children.insert(std::move(node));
 }
 
@@ -194,7 +200,7 @@ Tree::Handle Tree::extract(std::string_view path) {
   before(path, node);
   digest_ -= node_digest(path, *node);
   data_bytes_ -= path.size() + node->data().size();
-  count(parent, -1, -data_size(*node));
+  count(parent, -1, -data_size(*node), -overhead_of(path.size(), *node));
   return parent.children.extract(base_name(path));
 }
 
@@ -223,7 +229,7 @@ Node& Tree::replace_data(std::string_view path, Node& node, const zkwire::Buffer
       Below& parent = find_mutable(parent_path(path))->below();
       parent.children.replace(std::move(next));
       if (growth != 0) {
-        count(parent, 0, growth);
+        count(parent, 0, growth, 0);
       }
     }
   }
@@ -232,10 +238,14 @@ Node& Tree::replace_data(std::string_view path, Node& node, const zkwire::Buffer
 }
 
 void Tree::set_acl(std::string_view path, const zkwire::AclList& acl) {
-  edit(path, [this, &acl](Node& node) {
+  edit(path, [this, path, &acl](Node& node) {
+    const std::int64_t former = overhead_of(0, node);
     const std::uint32_t id = acls_.intern(acl);
     acls_.release(node.acl);
     node.acl = id;
+    if (&node != root_.get()) {
+      count(find_mutable(parent_path(path))->below(), 0, 0, overhead_of(0, node) - former);
+    }
   });
 }
 
@@ -247,6 +257,8 @@ MadeNode Tree::make(std::string_view path, const NewNode& values,
   made.node->data_hash = hash_of_data(*made.node);
   made.digest =
       node_digest(hash_of_path(path), *made.node, acl.has_value() ? hash_of_acl(*acl) : open);
+  const bool is_open = !acl.has_value() || *acl == zkwire::open_acl();
+  made.overhead_bytes = static_cast<std::int64_t>(path.size() + (is_open ? 0 : size_of_acl(*acl)));
   made.acl = std::move(acl);
   made.owner = values.owner;
   made.size_bytes = path.size() + made.node->data().size();
@@ -265,6 +277,7 @@ Node& Tree::append(Node& parent, Node* above, MadeNode made) {
   if (below.children.empty()) {
     below.above = above == nullptr ? nullptr : &above->below();
   }
+  count(below, 0, 0, made.overhead_bytes);
   return below.children.append(std::move(made.node));
 }
 
@@ -316,6 +329,7 @@ std::string Tree::check() const {
   std::uint64_t digest = 0;
   std::uint64_t bytes = 0;
   std::uint64_t nodes = 0;
+  std::int64_t overhead = 0;
   TreeWalk walk(*this);
   while (const Node* node = walk.next()) {
     const std::string& path = walk.path();
@@ -327,6 +341,7 @@ std::string Tree::check() const {
     }
     digest += node_digest(path, *node);
     bytes += node->data().size() + (path == "/" ? 0 : path.size());
+    overhead += path == "/" ? 0 : overhead_of(path.size(), *node);
     ++nodes;
     if (!below_agrees(*node)) {
       return path + ": it does not agree with its children";
@@ -335,7 +350,7 @@ std::string Tree::check() const {
   if (digest != digest_) {
     return "the digest is not the sum over the nodes";
   }
-  if (bytes != data_bytes_ || nodes != this->nodes()) {
+  if (bytes != data_bytes_ || nodes != this->nodes() || word(overhead) != root_->overhead_bytes()) {
     return "a count does not agree with the tree";
   }
   return {};

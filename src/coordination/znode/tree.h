@@ -79,6 +79,7 @@ struct MadeNode {
   std::int64_t owner = 0;              // the node's
   std::uint64_t digest = 0;            // what it adds to the tree's
   std::size_t size_bytes = 0;          // of path and data
+  std::int64_t overhead_bytes = 0;     // see Below
 };
 
 class Tree {
@@ -183,7 +184,9 @@ class Tree {
   // The new child `path` of `parent`.
   Node& adopt(std::string_view path, Node& parent, NodePtr node);
   // In the parent of a node that comes, goes or changes its size, and all above it.
-  static void count(Below& parent, std::int32_t nodes, std::int64_t data_bytes);
+  static void count(Below& parent, std::int32_t nodes, std::int64_t data_bytes,
+                    std::int64_t overhead_bytes);
+  std::int64_t overhead_of(std::size_t path_size, const Node& node) const;
   static bool below_agrees(const Node& node);
   void before(std::string_view path, const Node* node) {
     if (observer_ != nullptr) {

@@ -269,6 +269,11 @@ std::vector<Watcher> WatchTable::fire(zkwire::EventType type, const std::string&
 
 // ---- what the four-letter words show
 
+std::size_t WatchTable::count_of(Watcher watcher) const {
+  const HolderIndex* holder = holders_.find(watcher.value());
+  return holder == nullptr ? 0 : held_by_[*holder].live;
+}
+
 std::size_t WatchTable::places_kept(Watcher watcher) const {
   const HolderIndex* holder = holders_.find(watcher.value());
   return holder == nullptr ? 0 : held_by_[*holder].places.size();

@@ -58,6 +58,7 @@ class WatchTable {
 
   // Connection x path pairs over both tables.
   std::size_t count() const { return count_; }
+  std::size_t count_of(Watcher watcher) const;
   // Of the data table, as the four-letter words show it.
   std::size_t paths_watched() const;
   std::size_t data_count() const;
