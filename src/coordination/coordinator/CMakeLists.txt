@@ -2,6 +2,7 @@
 find_package(OpenSSL REQUIRED)
 
 add_subdirectory(messages)
+add_subdirectory(quotas)
 add_subdirectory(peer)
 add_subdirectory(config)
 add_subdirectory(journal)

@@ -12,6 +12,7 @@
 #include "coordination/coordinator/journal/journal.h"
 #include "coordination/coordinator/task_admission.h"
 #include "coordination/coordinator/zookeeper/door.h"
+#include "platform/access/namespace_state.h"
 #include "platform/base/check.h"
 #include "platform/ports/resolve.h"
 #include "platform/ports/scope.h"
@@ -93,6 +94,9 @@ struct Node::Parts {
         zookeeper_doors(lanes.edges.size()),
         admissions(lanes.edges.size()) {
     shared.switches = switches_of(options.config);
+    if (const std::string& rights = options.config.auth.rights; !rights.empty()) {
+      shared.default_quota_path = rights + "/" + access::state_quota_node("znodes", "/");
+    }
     if (!options.config.state_limit_bytes.has_value()) {
       options.config.state_limit_bytes = options.memory_bytes / state_part_of_memory;
     }
@@ -159,7 +163,7 @@ struct Node::Parts {
             etcd::ServicePorts{etcd_lane(i), lanes.packer, lanes.network, shared, to_engine, inbox,
                                lanes.etcd_edges.empty() ? i : inbox, i == 0,
                                options.machine.resident_bytes},
-            options.config.etcd, options.config.audit);
+            options.config.etcd, options.config.auth, options.config.audit);
       });
     }
     lanes.edges[0]->post([this] {
@@ -282,6 +286,12 @@ struct Node::Parts {
   void listen_to_etcd_clients() {
     const std::vector<EtcdListener> all = options.config.etcd.listeners();
     etcd_listeners_pending = all.size();
+    if (!all.empty() && admits_workloads(options.config.auth)) {
+      lanes.edges[0]->log().warning(
+          "etcd",
+          "synod.etcd.port is set: unless etcd's authentication is on, this server denies tasks, "
+          "and the port's clients can read their keys; `synod keys` needs no port");
+    }
     for (const EtcdListener& listener : all) {
       listen_for_etcd(listener, &listener == &all.front());
     }

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "coordination/coordinator/messages/task_peer.h"
 #include "coordination/coordinator/zookeeper/rights.h"
 #include "coordination/znode/acl.h"
 
@@ -14,7 +15,8 @@ namespace {
 constexpr std::string_view task_word = "task";
 constexpr std::size_t task_line_size_max = 4096;
 constexpr std::size_t arrivals_waiting_max = 1024;
-constexpr std::uint32_t anonymous_per_second_max = 20;  // each may write a session to the log
+constexpr std::size_t namespace_etcd_connections_max = 4096;  // a quarter of an edge's
+constexpr std::uint32_t anonymous_per_second_max = 20;        // each may write a session to the log
 constexpr Duration admission_warning_interval = Duration::seconds(60);
 
 }  // namespace
@@ -43,6 +45,7 @@ class TaskAdmission::Arrival final : public ports::Stream, private ports::Stream
   }
   // So that it counts neither as its node in ACLs, nor against the node's limit of connections.
   void name(std::string_view who) { peer_.address.host.insert(0, std::string(who) + "@"); }
+  void keep(Holdings::Hold hold) { hold_ = std::move(hold); }
   void become(const RightsLogin& task) {
     name(std::string_view(task.task_of).substr(1));
     peer_.certificate_subject = task.task_of;
@@ -124,6 +127,7 @@ class TaskAdmission::Arrival final : public ports::Stream, private ports::Stream
   const std::function<void()> ready_;
   ports::StreamHandler* handler_ = nullptr;
   Bytes held_;
+  Holdings::Hold hold_;
   ports::TimerId timer_;
   bool has_begun_ = false;
   bool has_ended_ = false;
@@ -196,6 +200,14 @@ std::optional<TaskAdmission::Protocol> TaskAdmission::identify(std::string_view 
   if (login.task_of.empty()) {
     warn(arrival.peer().address, "its task's identity is not valid");
     return std::nullopt;
+  }
+  if (const std::string_view name = namespace_of(login.task_of); words == "task etcd") {
+    if (etcd_connections_.of(name) >= namespace_etcd_connections_max &&
+        edge_.quotas().key_bytes_max(name, true)) {
+      warn(arrival.peer().address, std::string(name) + " has too many connections to etcd's API");
+      return std::nullopt;
+    }
+    arrival.keep(etcd_connections_.add(name, 1));
   }
   arrival.become(login);
   return words == "task etcd" ? Protocol::etcd : Protocol::zookeeper;

@@ -46,6 +46,7 @@ class TaskAdmission {
   Edge& edge_;
   const Admitted admitted_;
   std::map<std::uint64_t, std::unique_ptr<Arrival>> waiting_;
+  Holdings etcd_connections_;
   std::uint64_t last_number_ = 0;
   Instant second_began_;
   std::uint32_t anonymous_in_second_ = 0;

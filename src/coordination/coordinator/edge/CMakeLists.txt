@@ -1,2 +1,2 @@
 synod_folder(coordinator/edge
-  LINKS synod_coordinator_config synod_coordinator_messages synod_znode synod_zkwire synod_ports synod_base)
+  LINKS synod_coordinator_quotas synod_coordinator_config synod_coordinator_messages synod_znode synod_zkwire synod_ports synod_base)

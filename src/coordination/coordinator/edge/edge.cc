@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordination/coordinator/config/workloads.h"
 #include "coordination/zkwire/frame.h"
 #include "platform/ports/entropy.h"
 #include "platform/ports/period.h"
@@ -40,6 +41,7 @@ Edge::Edge(ports::Lane& lane, Shared& shared, ports::Sender<EdgeMessage> engine,
       shared_(shared),
       engine_(std::move(engine)),
       options_(std::move(options)),
+      quotas_(options_.auth.rights, {options_.state_limit_bytes, options_.etcd_quota_bytes}),
       shares_(options_.shares),
       write_turns_(lane, engine_, options_.index, options_.shares),
       started_(lane.now()),
@@ -80,6 +82,7 @@ void Edge::remove(ConnectionId id) {
     return;
   }
   watches_.drop(id);
+  watches_held_.erase(id);
   unbind(connection->session(), id);
   close_nonce(connection->nonce());
   challenges_.erase(id);
@@ -99,6 +102,15 @@ void Edge::remove(ConnectionId id) {
   if (draining_ && connections_.empty()) {
     end_drain();
   }
+}
+
+std::uint64_t Edge::count_watches(ConnectionId id, std::string_view name) {
+  if (const std::size_t count = watches_.count_of(id); count != 0) {
+    watches_held_[id] = task_watches_.add(name, count);
+  } else {
+    watches_held_.erase(id);
+  }
+  return task_watches_.of(name);
 }
 
 void Edge::drain(std::function<void()> drained) {
@@ -227,7 +239,10 @@ void Edge::pump() {
   }
   pumping_ = true;
   turn_ = lane_.now();
-  with_state([this](const znode::State& state) { state_bytes_ = size_bytes(state.counts()); });
+  with_state([this](const znode::State& state) {
+    state_bytes_ = size_bytes(state.counts());
+    quotas_.refresh(state.tree());
+  });
   do {
     while (!ready_.empty()) {
       std::vector<ConnectionId> ready;
@@ -496,6 +511,10 @@ EdgeFacts Edge::facts(const FactsWanted& wanted) {
     facts.counts = shared_.state.counts();
     facts.zxid = shared_.state.last_zxid();
     facts.digest = shared_.state.digest();
+    facts.enforces_quota = shared_.enforces_quota();
+    if (wanted.namespaces) {
+      facts.namespaces = quotas_.report(shared_.state, admits_workloads(options_.auth));
+    }
     const auto members = shared_.state.settings().find("config");
     facts.members = members == shared_.state.settings().end() ? "" : members->second;
   }

@@ -43,6 +43,8 @@
 #include "coordination/coordinator/messages/latency.h"
 #include "coordination/coordinator/messages/shared.h"
 #include "coordination/coordinator/messages/state_limit.h"
+#include "coordination/coordinator/quotas/holdings.h"
+#include "coordination/coordinator/quotas/namespace_quotas.h"
 #include "coordination/znode/watch_table.h"
 #include "platform/base/fifo.h"
 #include "platform/base/handle_table.h"
@@ -94,6 +96,17 @@ class Edge {
   // dealt with. Connections may change or be closed before f runs: f and its caller look again.
   template <typename F>
   void with_state(F f);
+  // Leaves the inbox alone: for a check while one of its items is dealt with.
+  template <typename F>
+  auto peek_at_state(F f) const {
+    const ports::ReadHold hold(shared_.gate, options_.index);
+    return f(std::as_const(shared_.state));
+  }
+  const NamespaceQuotas& quotas() const { return quotas_; }
+  // Of the writes that are not answered yet.
+  Holdings& growth() { return growth_; }
+  // Counts the connection's watches anew, and returns those of its namespace.
+  std::uint64_t count_watches(ConnectionId id, std::string_view name);
   [[nodiscard]] bool submit(EdgeMessage message) { return engine_.try_send(std::move(message)); }
   SessionId mint_session();
   std::uint32_t minter() const;
@@ -199,6 +212,10 @@ class Edge {
   Shared& shared_;
   ports::Sender<EdgeMessage> engine_;
   const EdgeOptions options_;
+  NamespaceQuotas quotas_;
+  Holdings growth_;
+  Holdings task_watches_;
+  std::map<ConnectionId, Holdings::Hold> watches_held_;
   znode::WatchTable watches_;
   EdgeShares shares_;
   WriteTurns write_turns_;

@@ -24,6 +24,7 @@ struct FactsWanted {
   bool clients = false;
   bool watches = false;
   bool ephemerals = false;  // and the sessions' timeouts
+  bool namespaces = false;
 };
 
 // Since start; latencies in microseconds.
@@ -69,6 +70,8 @@ struct EdgeFacts {
   std::uint64_t digest = 0;
   EdgeStats stats;
   bool reads_only = false;  // without a quorum
+  bool enforces_quota = false;
+  std::string namespaces;  // lines of mntr
   std::size_t connections = 0;
   std::size_t outstanding = 0;
   std::uint64_t held_back = 0;                                 // times that too much was held

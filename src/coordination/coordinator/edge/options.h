@@ -53,6 +53,7 @@ struct EdgeOptions {
   std::size_t output_bytes_max = 256U << 20;
   // Of the replicated state; 0: none. What would make it larger is refused.
   std::uint64_t state_limit_bytes = 0;
+  std::uint64_t etcd_quota_bytes = 0;  // only reported
   // What all hold and have at the engine.
   EdgeShareLimits shares;
   // A connection without a session is closed after this.

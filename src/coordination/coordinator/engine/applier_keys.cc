@@ -85,7 +85,8 @@ void Applier::resume_key_command(std::size_t budget) {
   if (ran.had_space && shared_.state.keys()->no_space()) {
     lane_.log().warning("etcd",
                         "alarm NOSPACE at {} bytes (synod.etcd.quota): puts are rejected; delete "
-                        "keys or compact, then run etcdctl alarm disarm",
+                        "keys or compact, then run etcdctl alarm disarm (on a secure cluster, "
+                        "`synod keys rm` is enough)",
                         shared_.state.keys()->size_bytes());
   }
   const bool has_changed = outcome->result.revision != ran.revision;

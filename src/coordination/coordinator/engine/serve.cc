@@ -165,6 +165,7 @@ znode::BatchHeader Engine::batch_header(RulesVersion rules) const {
   header.time = lane_.wall();
   header.rules = rules;
   header.switches = shared_.switches;
+  header.switches.enforce_quota = shared_.enforces_quota();
   // Before all know it there is no such scheme.
   header.switches.scheme_synod &= rules >= znode::rules_version_of_synod_ids;
   return header;
@@ -177,7 +178,7 @@ RulesVersion Engine::rules_for(const std::vector<Bytes>& commands) const {
   if (shared_.switches.scheme_synod && all_know(znode::rules_version_of_synod_ids)) {
     return znode::rules_version_of_synod_ids;
   }
-  const bool quotas = shared_.switches.enforce_quota ||
+  const bool quotas = shared_.enforces_quota() ||
                       std::any_of(commands.begin(), commands.end(), znode::concerns_quotas);
   const bool large = std::any_of(commands.begin(), commands.end(), is_large);
   // While a server of an older release is among the members its rules are everybody's.

@@ -60,6 +60,11 @@ class Call : public std::enable_shared_from_this<Call> {
   // Called once, however it ends; possibly from within the method that ends it.
   void on_end(std::function<void()> callback);
 
+  // "/shop"; empty: it is no task.
+  std::string_view task_namespace() const {
+    return std::string_view(task_prefix).substr(0, task_prefix.rfind('/'));
+  }
+
   keyspace::Caller caller;
   Bytes task_prefix;             // of the keys that a task is limited to; empty: it is no task
   bool requires_leader = false;  // the client would rather fail than wait for one

@@ -2,11 +2,13 @@
 
 namespace synod::coordinator::etcd {
 
-Context::Context(KeyEdgePorts ports, ports::Lane& slow_lane, EtcdKeys the_options, bool the_audit)
+Context::Context(KeyEdgePorts ports, ports::Lane& slow_lane, EtcdKeys the_options,
+                 const std::string& rights, bool the_audit)
     : options(std::move(the_options)),
       audits(the_audit),
       slow(slow_lane),
       output(std::make_shared<OutputBudget>(ports.lane)),
+      budgets(NamespaceQuotas(rights, {.key_bytes = options.quota_bytes.value_or(0)})),
       edge(std::move(ports)),
       watches(edge, [this] {
         for (const std::uint64_t id : std::exchange(awaiting_watches, {})) {
@@ -43,8 +45,29 @@ WallTime Context::token_expiry() const {
   return WallTime{edge.lane().wall().millis + lifetime.millis()};
 }
 
+void Context::write(const Call& call, const keyspace::Command& command, KeyEdge::Written done) {
+  const std::string_view task = call.task_namespace();
+  if (!budgets.binds(task)) {
+    return edge.write(command, std::move(done), task);
+  }
+  auto holds =
+      edge.read([&](const keyspace::Store& store) { return budgets.admit(task, command, store); });
+  if (!holds.has_value()) {
+    keyspace::Outcome outcome;
+    outcome.failure = keyspace::Failure::namespace_full;
+    return done(outcome);
+  }
+  edge.write(
+      command,
+      [holds = std::move(holds), done = std::move(done)](const keyspace::Outcome& outcome) mutable {
+        holds.reset();
+        done(outcome);
+      },
+      task);
+}
+
 void Context::write_and_answer(const CallPtr& call, const keyspace::Command& command) {
-  edge.write(command, [this, call](const keyspace::Outcome& outcome) {
+  write(*call, command, [this, call](const keyspace::Outcome& outcome) {
     outcome.failure != keyspace::Failure::none
         ? call->fail(outcome.failure)
         : call->answer(etcdwire::respond(edge.header(outcome.result.revision)).take());

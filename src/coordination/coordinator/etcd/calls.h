@@ -10,6 +10,7 @@
 
 #include "coordination/coordinator/config/etcd_keys.h"
 #include "coordination/coordinator/etcd/call.h"
+#include "coordination/coordinator/etcd/key_budgets.h"
 #include "coordination/coordinator/etcd/key_edge.h"
 #include "coordination/coordinator/etcd/watches.h"
 #include "coordination/keyspace/read.h"
@@ -44,7 +45,8 @@ class OpenCall {
 };
 
 struct Context {
-  Context(KeyEdgePorts ports, ports::Lane& slow_lane, EtcdKeys the_options, bool the_audit);
+  Context(KeyEdgePorts ports, ports::Lane& slow_lane, EtcdKeys the_options,
+          const std::string& rights, bool the_audit);
   ~Context() { output->stop(); }
 
   OpenCall& keep(std::unique_ptr<OpenCall> call);
@@ -57,6 +59,8 @@ struct Context {
   }
   // Of a token that is issued or used now.
   WallTime token_expiry() const;
+  // Within the quotas, and in its namespace's turn.
+  void write(const Call& call, const keyspace::Command& command, KeyEdge::Written done);
   // Answers with the header alone.
   void write_and_answer(const CallPtr& call, const keyspace::Command& command);
   // Passes a barrier, then answers what `look` makes inside the gate. A large answer may be made
@@ -80,6 +84,7 @@ struct Context {
   const std::shared_ptr<EtcdCallCounts> counts = std::make_shared<EtcdCallCounts>();
   std::function<std::uint64_t()> resident_bytes;  // may be empty
   const std::shared_ptr<OutputBudget> output;
+  KeyBudgets budgets;
   KeyEdge edge;
   Watches watches;
   std::map<std::uint64_t, std::unique_ptr<OpenCall>> open;

@@ -58,19 +58,19 @@ class Contender final : public OpenCall, Watcher {
   // Whoever gives up leaves the queue. It is ordered behind the put, if that is still under way.
   void ended() override {
     if (!has_won_ && !key_.empty() && !was_there_) {
-      context_.edge.write(context_.command(call(), keyspace::Op{keyspace::Remove{{key_, {}}}}),
-                          [](const keyspace::Outcome&) {});
+      context_.write(call(), context_.command(call(), keyspace::Op{keyspace::Remove{{key_, {}}}}),
+                     [](const keyspace::Outcome&) {});
     }
   }
 
  private:
   template <typename Request, typename Then>
   void write(Request request, Then then) {
-    context_.edge.write(context_.command(call(), std::move(request)),
-                        scope_.wrap([this, then](const keyspace::Outcome& outcome) {
-                          outcome.failure != keyspace::Failure::none ? fail(outcome.failure)
-                                                                     : then(outcome.result);
-                        }));
+    context_.write(call(), context_.command(call(), std::move(request)),
+                   scope_.wrap([this, then](const keyspace::Outcome& outcome) {
+                     outcome.failure != keyspace::Failure::none ? fail(outcome.failure)
+                                                                : then(outcome.result);
+                   }));
   }
 
   // etcd passes on its own errors with the code Unknown.
@@ -246,7 +246,7 @@ void act_as_leader(Context& context, const CallPtr& call, const etcdwire::Messag
   }
   const keyspace::Op op{if_created(key, leader->flag(3) ? leader->number(3) : -1,
                                    {keyspace::Put{key, request.bytes(2), leader->number(4)}})};
-  context.edge.write(context.command(*call, op), [&context, call](const keyspace::Outcome& o) {
+  context.write(*call, context.command(*call, op), [&context, call](const keyspace::Outcome& o) {
     if (o.failure != keyspace::Failure::none || !o.result.succeeded) {
       return call->fail(o.failure != keyspace::Failure::none
                             ? o.failure

@@ -11,8 +11,6 @@ using keyspace::Failure;
 
 constexpr std::size_t window_writes_max = 1024;
 constexpr std::size_t window_bytes_max = 1 << 20;  // one write may pass it
-constexpr std::size_t waiting_writes_max = 65536;
-constexpr std::size_t waiting_bytes_max = 128 << 20;
 constexpr std::size_t barriers_max = 65536;
 constexpr Duration request_timeout = Duration::seconds(7);  // etcd's
 constexpr Duration retry_after = Duration::seconds(1);
@@ -141,13 +139,15 @@ void KeyEdge::tick() {
 
 // --- writes
 
-void KeyEdge::write(const keyspace::Command& command, Written done) {
-  Bytes bytes = keyspace::encode(command);
-  if (waiting_.size() >= waiting_writes_max || waiting_bytes_ + bytes.size() > waiting_bytes_max) {
-    return done(failed(Failure::too_many_requests));
+void KeyEdge::write(const keyspace::Command& command, Written done, std::string_view task) {
+  Write write{keyspace::encode(command), std::move(done), lane().now() + request_timeout};
+  if (waiting_.empty() && has_room()) {
+    enter_window(std::move(write));
+  } else if (waiting_.has_room(task, write.command.size())) {
+    waiting_.push(task, std::move(write));
+  } else {
+    return write.done(failed(Failure::too_many_requests));
   }
-  waiting_bytes_ += bytes.size();
-  waiting_.push_back({std::move(bytes), std::move(done), lane().now() + request_timeout});
   submit();
 }
 
@@ -156,18 +156,22 @@ Bytes KeyEdge::numbered(std::uint64_t sequence, Bytes command) const {
       {writer_, Generation(), Sequence(sequence), {}, znode::KeyCommand{std::move(command)}});
 }
 
+bool KeyEdge::has_room() const {
+  return window_.size() < window_writes_max && window_bytes_ < window_bytes_max;
+}
+
+void KeyEdge::enter_window(Write write) {
+  if (window_.empty()) {
+    resubmit_at_ = lane().now() + retry_after;
+  }
+  write.command = numbered(first_ + window_.size(), std::move(write.command));
+  window_bytes_ += write.command.size();
+  window_.push_back(std::move(write));
+}
+
 void KeyEdge::submit() {
-  while (!waiting_.empty() && window_.size() < window_writes_max &&
-         window_bytes_ < window_bytes_max) {
-    if (window_.empty()) {
-      resubmit_at_ = lane().now() + retry_after;
-    }
-    Write next = std::move(waiting_.front());
-    waiting_.pop_front();
-    waiting_bytes_ -= next.command.size();
-    next.command = numbered(first_ + window_.size(), std::move(next.command));
-    window_bytes_ += next.command.size();
-    window_.push_back(std::move(next));
+  while (!waiting_.empty() && has_room()) {
+    enter_window(waiting_.pop());
   }
   while (submitted_ < window_.size() &&
          ports_.engine.try_send(Submit{.edge = ports_.inbox,
@@ -248,18 +252,20 @@ void KeyEdge::renumber() {
 // its caller has given up.
 void KeyEdge::expire_writes(Instant now) {
   std::vector<Written> late;
-  for (std::size_t i = 0; i < window_.size() && window_[i].deadline <= now; ++i) {
-    if (window_[i].done) {
+  for (std::size_t i = 0; i < window_.size(); ++i) {
+    if (window_[i].done && window_[i].deadline <= now) {
       late.push_back(std::exchange(window_[i].done, {}));
       window_bytes_ -= window_[i].command.size();
       window_[i].command = numbered(first_ + i, keyspace::encode({}));
       window_bytes_ += window_[i].command.size();
     }
   }
-  for (; !waiting_.empty() && waiting_.front().deadline <= now; waiting_.pop_front()) {
-    waiting_bytes_ -= waiting_.front().command.size();
-    late.push_back(std::move(waiting_.front().done));
-  }
+  waiting_.drop_while([&](Write& write) {
+    if (write.deadline <= now) {
+      late.push_back(std::move(write.done));
+    }
+    return write.deadline <= now;
+  });
   writes_failed_ += late.size();
   for (Written& done : late) {
     done(failed(Failure::timed_out));

@@ -13,6 +13,7 @@
 #include <map>
 #include <vector>
 
+#include "coordination/coordinator/etcd/write_queue.h"
 #include "coordination/coordinator/messages/shared.h"
 #include "coordination/etcdwire/messages.h"
 #include "coordination/keyspace/store.h"
@@ -38,7 +39,8 @@ class KeyEdge {
 
   explicit KeyEdge(KeyEdgePorts ports);
 
-  void write(const keyspace::Command& command, Written done);
+  // `task`: the namespace of a caller that is a task.
+  void write(const keyspace::Command& command, Written done, std::string_view task = {});
   // Calls back once this replica has everything that was acknowledged anywhere before the call.
   void barrier(Passed done);
   // Returns look(const keyspace::Store&), called inside the gate.
@@ -104,6 +106,8 @@ class KeyEdge {
   void end_change(SessionId id, std::optional<zkwire::Code> verdict);
   void process(const InboxItem& item);
   void decide(std::uint64_t sequence, const keyspace::Outcome& outcome);
+  bool has_room() const;
+  void enter_window(Write write);
   void submit();
   void resubmit();
   void finish_first(const keyspace::Outcome& outcome);
@@ -120,8 +124,7 @@ class KeyEdge {
   etcdwire::Header header_;
 
   SessionId writer_;
-  std::deque<Write> waiting_;
-  std::size_t waiting_bytes_ = 0;
+  WriteQueue<Write> waiting_;
   std::deque<Write> window_;
   std::size_t window_bytes_ = 0;
   std::uint64_t first_ = 1;    // the number of window_.front()

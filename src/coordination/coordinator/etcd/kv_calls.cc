@@ -160,8 +160,8 @@ void serve_kv(Context& context, const CallPtr& call, const etcdwire::Message& re
   if (!keyspace::writes(*op)) {
     return read_keys(context, call, std::move(op).value());
   }
-  context.edge.write(
-      context.command(*call, std::move(op).value()),
+  context.write(
+      *call, context.command(*call, std::move(op).value()),
       [&context, call](const keyspace::Outcome& outcome) { answer_write(context, call, outcome); });
 }
 

@@ -29,8 +29,8 @@ class KeepAliveStream final : public OpenCall {
         return outcome;
       }));
     }
-    context_.edge.write(
-        context_.command(call(), keyspace::RenewLease{lease}),
+    context_.write(
+        call(), context_.command(call(), keyspace::RenewLease{lease}),
         scope_.wrap([this, lease](const keyspace::Outcome& outcome) { renewed(lease, outcome); }));
   }
 
@@ -64,7 +64,7 @@ class KeepAliveStream final : public OpenCall {
 void grant_lease(Context& context, const CallPtr& call, const etcdwire::Message& request) {
   const keyspace::GrantLease grant{request.flag(2) ? request.number(2) : draw_lease_id(context),
                                    std::max(request.number(1), lease_ttl_seconds_min)};
-  context.edge.write(context.command(*call, grant), [&context, call](const keyspace::Outcome& o) {
+  context.write(*call, context.command(*call, grant), [&context, call](const keyspace::Outcome& o) {
     o.failure != keyspace::Failure::none
         ? call->fail(o.failure)
         : call->answer(

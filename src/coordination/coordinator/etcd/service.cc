@@ -4,6 +4,7 @@
 
 #include <deque>
 
+#include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/etcd/calls.h"
 #include "coordination/coordinator/etcd/credentials.h"
 #include "coordination/coordinator/etcd/pages.h"
@@ -11,6 +12,7 @@
 #include "coordination/coordinator/messages/output_limit.h"
 #include "coordination/coordinator/messages/task_peer.h"
 #include "coordination/etcdwire/gateway.h"
+#include "platform/access/namespace_state.h"
 #include "platform/access/rights.h"
 #include "platform/base/text/strings.h"
 #include "platform/grpc/grpc.h"
@@ -53,10 +55,11 @@ http::ServerOptions server_options_of(const EtcdKeys& keys) {
 
 class Service::Parts {
  public:
-  Parts(const ServicePorts& ports, EtcdKeys options, bool audits)
+  Parts(const ServicePorts& ports, EtcdKeys options, const ClientAuth& auth, bool audits)
       : context_({ports.lane, ports.shared, ports.engine, ports.inbox, ports.place}, ports.slow,
-                 std::move(options), audits),
+                 std::move(options), auth.rights, audits),
         does_chores_(ports.is_first),
+        admits_tasks_(admits_workloads(auth)),
         server_(ports.lane, ports.network, server_options_of(context_.options),
                 [this](http::Request request, http::Responder responder) {
                   route(std::move(request), std::move(responder));
@@ -82,6 +85,7 @@ class Service::Parts {
       std::exchange(on_caught_up_, nullptr)();
     }
     context_.watches.run();
+    relieve_pressure();
   }
 
   void drain(std::function<void()> drained) {
@@ -109,7 +113,9 @@ class Service::Parts {
     const etcdwire::Method* method = is_json ? etcdwire::find_gateway_method(request.path)
                                              : etcdwire::find_grpc_method(request.path);
     const std::string_view task = task_of(request.peer);
-    if (!task.empty() && !task_may_call(method, request.path)) {
+    const bool has_all = namespace_of(task) == access::all_namespaces;
+    const bool compacts = method != nullptr && method->id == etcdwire::MethodId::compact;
+    if (!task.empty() && !task_may_call(method, request.path) && !(has_all && compacts)) {
       return responder.respond(
           error_response(etcdwire::error_of(keyspace::Failure::permission_denied), is_json));
     }
@@ -136,7 +142,7 @@ class Service::Parts {
     const http::RequestBody body = responder.body();
     auto call = std::make_shared<Call>(*method, is_json, std::move(responder), context_.counts,
                                        context_.output);
-    call->task_prefix = task.empty() ? Bytes() : Bytes(namespace_of(task)) + "/";
+    call->task_prefix = task.empty() || has_all ? Bytes() : Bytes(namespace_of(task)) + "/";
     call->requires_leader =
         request.headers.get(is_json ? "grpc-metadata-hasleader" : "hasleader") == "true";
     admit({std::move(call), std::move(request), body, is_json}, false);
@@ -149,9 +155,11 @@ class Service::Parts {
     if (is_draining_ || (call.requires_leader && context_.edge.lost_leader())) {
       return call.fail(is_draining_ ? keyspace::Failure::stopped : keyspace::Failure::no_leader);
     }
-    if (!call.task_prefix.empty() && has_unprotected_keys()) {
+    if (!task_of(arrival.request.peer).empty() && has_unprotected_keys()) {
       return call.fail({7, "tasks need etcd's authentication where synod.etcd.port is set"});
     }
+    context_.edge.read_shared(
+        [this](const Shared& shared) { context_.budgets.refresh(shared.state.tree()); });
     const keyspace::Failure unknown = check_caller(arrival, is_current);
     const bool needs_no_quorum = method == etcdwire::MethodId::status ||
                                  method == etcdwire::MethodId::health ||
@@ -428,6 +436,21 @@ class Service::Parts {
     }
   }
 
+  // Tasks may neither compact nor end the alarm. Elsewhere both are the operator's, as in etcd.
+  void relieve_pressure() {
+    if (!admits_tasks_ || is_relieving_ || !context_.edge.has_caught_up()) {
+      return;
+    }
+    const auto relief = context_.edge.read([this](const keyspace::Store& store) {
+      return relief_for(store, context_.options.quota_bytes.value_or(0));
+    });
+    if (relief.has_value() && (context_.options.history_seconds != 0 ||
+                               !std::holds_alternative<keyspace::Compact>(relief->request))) {
+      is_relieving_ = true;
+      context_.edge.write(*relief, [this](const keyspace::Outcome&) { is_relieving_ = false; });
+    }
+  }
+
   void compact(keyspace::Revision old) {
     if (old > 1 && context_.edge.read([old](const keyspace::Store& store) {
           return old > store.history().compacted();
@@ -448,6 +471,8 @@ class Service::Parts {
 
   Context context_;
   const bool does_chores_;
+  const bool admits_tasks_;
+  bool is_relieving_ = false;
   Instant chores_at_;
   Instant counted_history_at_ = lane().now();
   std::function<void()> on_caught_up_;
@@ -459,8 +484,8 @@ class Service::Parts {
   ports::Scope scope_;
 };
 
-Service::Service(const ServicePorts& ports, EtcdKeys options, bool audits)
-    : parts_(std::make_unique<Parts>(ports, std::move(options), audits)) {}
+Service::Service(const ServicePorts& ports, EtcdKeys options, const ClientAuth& auth, bool audits)
+    : parts_(std::make_unique<Parts>(ports, std::move(options), auth, audits)) {}
 
 Service::~Service() = default;
 

@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 
+#include "coordination/coordinator/config/client_auth.h"
 #include "coordination/coordinator/config/etcd_keys.h"
 #include "coordination/coordinator/messages/shared.h"
 #include "platform/ports/lane.h"
@@ -32,7 +33,7 @@ struct ServicePorts {
 
 class Service {
  public:
-  Service(const ServicePorts& ports, EtcdKeys options, bool audits);
+  Service(const ServicePorts& ports, EtcdKeys options, const ClientAuth& auth, bool audits);
   ~Service();
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;

@@ -104,6 +104,7 @@ class WatchStream final : public OpenCall {
     WatchStream& stream;
     const etcdwire::WatchCreate options;
     Watches::Id registered = 0;
+    Holdings::Hold counted;
     bool was_busy = false;  // since the last periodic notification
   };
 
@@ -130,7 +131,9 @@ class WatchStream final : public OpenCall {
             ? reason_of(keyspace::Failure::permission_denied)
         : options.start < 0 ? std::string(etcdwire::error_of(keyspace::Failure::compacted).text)
         : context_.watches.size() >= watches_max ? "too many watches"
-        : options.keys.is_empty()                ? "mvcc: watcher range is empty"
+        : !context_.budgets.may_watch(call().task_namespace())
+            ? "too many watches in this namespace (synod quota)"
+        : options.keys.is_empty() ? "mvcc: watcher range is empty"
         : options.id != 0 && watches_.contains(options.id)
             ? "mvcc: duplicate watch ID provided on the WatchStream"
             : "";
@@ -153,6 +156,7 @@ class WatchStream final : public OpenCall {
     const keyspace::Revision start =
         (options.start == 0 ? revision + 1 : options.start) - (repeats ? 1 : 0);
     auto watch = std::make_unique<Watch>(*this, std::move(options));
+    watch->counted = context_.budgets.count_watch(call().task_namespace());
     watch->registered = context_.watches.add(*watch, watch->options.keys, start);
     const std::int64_t watch_id = watch->options.id;
     watches_.emplace(watch_id, std::move(watch));

@@ -93,6 +93,13 @@ struct Shared {
   ports::Gate& gate;
   znode::State state;
   znode::Switches switches;  // of this node's configuration; the leader's go into batches
+  // The record of the namespaces' default quota of znodes; empty: there can be none.
+  std::string default_quota_path;
+  // ZooKeeper's hard quotas. Unlike zoo.cfg, the record is the same for every leader.
+  bool enforces_quota() const {
+    return switches.enforce_quota ||
+           (!default_quota_path.empty() && state.tree().find(default_quota_path) != nullptr);
+  }
   ClusterView view;
   std::vector<Inbox> inboxes;  // one for each edge, by EdgeIndex
   LeaseClock lease_clock;

@@ -50,6 +50,7 @@ class Growth {
 
   std::int64_t of(Tier tier) const { return by_tier_[static_cast<std::size_t>(tier)]; }
   std::int64_t total() const { return total_; }
+  const GrowthByTop& by_top() const { return by_top_; }
 
   // What is there already, or missing, fails as ever; unless an earlier write deletes it.
   void add(OpCode /*op*/, const zkwire::CreateRequest& request) {
@@ -122,16 +123,26 @@ class Growth {
   void count(const std::string& path, std::int64_t bytes) {
     by_tier_[static_cast<std::size_t>(tier_of(path))] += bytes;
     total_ += bytes;
+    by_top_[std::string_view(path).substr(0, path.find('/', 1))] +=
+        std::max<std::int64_t>(bytes, 0);
   }
 
   const znode::State& state_;
   const StateLimit& limit_;
   std::map<std::string_view, std::optional<std::int64_t>> sizes_;
   std::array<std::int64_t, 4> by_tier_{};
+  GrowthByTop by_top_;
   std::int64_t total_ = 0;
 };
 
 }  // namespace
+
+GrowthByTop growth_by_top(const StateLimit& limit, const znode::State& state,
+                          const znode::ClientWrite& write) {
+  Growth growth(state, limit);
+  std::visit([&](const auto& request) { growth.add(write.op, request); }, write.request);
+  return growth.by_top();
+}
 
 bool exceeds(const StateLimit& limit, const znode::State& state, const znode::ClientWrite& write,
              std::size_t size_bytes) {

@@ -10,6 +10,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string_view>
 
 #include "coordination/znode/command.h"
 #include "coordination/znode/state.h"
@@ -35,5 +37,11 @@ inline std::uint64_t lowest_state_limit(std::uint64_t limit_bytes) {
 // `size_bytes`: of the request.
 bool exceeds(const StateLimit& limit, const znode::State& state, const znode::ClientWrite& write,
              std::size_t size_bytes);
+
+// The bytes that the write adds to each top-level znode. What it frees does not count: several
+// writes under way may all claim the same. Points into the write.
+using GrowthByTop = std::map<std::string_view, std::int64_t>;
+GrowthByTop growth_by_top(const StateLimit& limit, const znode::State& state,
+                          const znode::ClientWrite& write);
 
 }  // namespace synod::coordinator

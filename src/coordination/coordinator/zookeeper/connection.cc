@@ -476,8 +476,7 @@ void EdgeConnection::changed(const znode::SessionEffect& effect) {
 void EdgeConnection::deliver(const znode::Trigger& trigger, const Bytes& frame) {
   if (phase_ != Phase::open ||
       !znode::permits(*trigger.acl, zkwire::perm::read, identities_, edge().switches()) ||
-      (has_task_limits(identities_, edge().options().auth) &&
-       !task_may_read(trigger.path, edge().options().auth))) {
+      !may_hear_of(trigger)) {
     return;
   }
   if (edge().options().planted == PlantedBug::watch_after_reply) {
@@ -497,6 +496,7 @@ void EdgeConnection::deliver(const znode::Trigger& trigger, const Bytes& frame) 
 void EdgeConnection::sweep(Instant now, bool serving_lost) {
   if (phase_ == Phase::open && door_.rights_logins().contains(id_)) {
     drop_revoked_identities();
+    edge().count_watches(id_, namespace_of_task(identities_));
   }
   // Without an error, so that the session of a task survives the expiry of its token.
   if (admits_workloads(edge().options().auth) && !is_proved(identities_, edge().options().auth) &&

@@ -105,6 +105,11 @@ class EdgeConnection final : public Client {
   void take_request(const zkwire::RequestHeader& header, ByteView body);
   void take_write(const zkwire::RequestHeader& header, ByteView body);
   bool exceeds_task_limits(const zkwire::Request& request);
+  bool may_read(zkwire::OpCode op, ByteView body) const;
+  bool exceeds_watches(zkwire::OpCode op, const zkwire::Request& request);
+  bool may_hear_of(const znode::Trigger& trigger) const;
+  bool fits_quotas(const GrowthByTop& growth, const znode::Tree& tree,
+                   std::vector<Holdings::Hold>* holds) const;
   void take_client_write(const zkwire::RequestHeader& header, znode::ClientWrite write,
                          std::size_t size_bytes);
   void take_auth(const zkwire::RequestHeader& header, ByteView body);
@@ -117,7 +122,7 @@ class EdgeConnection final : public Client {
   void drop_revoked_identities();
   void take_sync(const zkwire::RequestHeader& header, ByteView body);
   void push_write(const zkwire::RequestHeader& header, zkwire::OpCode op,
-                  znode::CommandRequest request);
+                  znode::CommandRequest request, std::vector<Holdings::Hold> growth = {});
   void push_ready(const zkwire::RequestHeader& header, std::int64_t zxid, zkwire::Code code,
                   const zkwire::Reply& reply, bool close_after);
   void advance();

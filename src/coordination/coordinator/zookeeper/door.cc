@@ -50,6 +50,7 @@ std::optional<std::string> ZooKeeperDoor::four_letter_word(std::string_view word
     wanted.clients = word == "stat" || word == "cons";
     wanted.watches = word == "wchc" || word == "wchp";
     wanted.ephemerals = word == "dump";
+    wanted.namespaces = word == "mntr";
     if (word == "srst") {
       edge_.reset_stats();
     } else if (word == "crst") {

@@ -141,7 +141,7 @@ std::string mntr(const EdgeFacts& facts, const EdgeOptions& options) {
   for (const auto& [key, value] : mntr_values(facts, options)) {
     text += key + "\t" + value + "\n";
   }
-  return text;
+  return text + facts.namespaces;
 }
 
 std::string sid(SessionId session) {
@@ -215,6 +215,7 @@ void add_limits(Values& values, const EdgeFacts& facts) {
   add_value(values, "synod_state_bytes", size_bytes(facts.counts));
   add_value(values, "synod_state_limit_bytes", facts.cluster.state_limit_bytes);
   add_value(values, "synod_state_full", facts.cluster.state_full ? 1 : 0);
+  add_value(values, "synod_enforce_quota", facts.enforces_quota ? 1 : 0);
   add_value(values, "synod_writes_refused", facts.stats.writes_refused);
   add_value(values, "synod_held_bytes", facts.held_bytes);
   add_value(values, "synod_held_back", facts.held_back);

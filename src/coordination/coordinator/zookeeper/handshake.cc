@@ -60,7 +60,7 @@ bool EdgeConnection::answer_four_letter_word() {
     return true;
   }
   if (has_task_limits(identities_, edge().options().auth) && is_four_letter_word(word) &&
-      !(is_task(identities_) && task_may_ask(word))) {
+      !(is_task(identities_) && task_may_ask(word, identities_))) {
     out_ = fmt::format("{} is not executed because it requires a client certificate.\n", word);
     close("a four-letter word without a certificate");
     return true;

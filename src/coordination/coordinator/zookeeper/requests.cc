@@ -23,6 +23,8 @@ using znode::WatchTable;
 // A quarter of a millisecond's work: then others have their turn.
 constexpr std::size_t restored_in_a_turn = 256;
 constexpr std::size_t long_multi_parts = 1000;
+constexpr std::uint64_t quota_bytes_per_watch = 256;
+constexpr std::uint64_t namespace_watches_min = 16384;
 
 // What shows the tree, so that its age matters.
 bool reads_tree(OpCode op) {
@@ -71,9 +73,15 @@ struct Restoration {
   WatchTable& watches;
   Edge::ConnectionId connection;
   znode::Reader reader;
-  std::int64_t relative_zxid;  // what the client has seen
-  Bytes events;                // frames of what has happened since: they come before the reply
+  std::int64_t relative_zxid;      // what the client has seen
+  Bytes events;                    // frames of what has happened since: they come before the reply
+  const TaskView* task = nullptr;  // nullptr: it has no such limits
 };
+
+TaskView view_of_task(const Edge& edge, const znode::State& state,
+                      const znode::Identities& identities) {
+  return {state.tree(), {identities, edge.switches()}, edge.options().auth, edge.quotas()};
+}
 
 ReadResult failed(Code code) { return {code, zkwire::EmptyReply{}}; }
 
@@ -93,6 +101,9 @@ ReadResult read_path_watch(ReadContext& context, OpCode op,
 }
 
 void catch_up(Restoration& r, zkwire::EventType type, const std::string& path) {
+  if (r.task != nullptr && !task_may_read(path, *r.task)) {
+    return;
+  }
   constexpr std::int64_t no_zxid = -1;
   r.events += zkwire::frame(
       zkwire::encode_event(no_zxid, {type, zkwire::KeeperState::sync_connected, path}));
@@ -242,8 +253,7 @@ void EdgeConnection::take_request(const zkwire::RequestHeader& header, ByteView 
     take_write(header, body);
   } else if (op == OpCode::sync) {
     take_sync(header, body);
-  } else if (reads_tree(op) && has_task_limits(identities_, edge().options().auth) &&
-             !task_may_read(op, body, edge().options().auth)) {
+  } else if (reads_tree(op) && !may_read(op, body)) {
     push_ready(header, last_zxid_, Code::no_auth, zkwire::EmptyReply{}, false);
   } else if (edge().options().linearizable_reads && reads_tree(op) && !reads_only()) {
     take_barred(header, body);
@@ -341,19 +351,68 @@ bool EdgeConnection::exceeds_task_limits(const zkwire::Request& request) {
   }
   bool may = false;
   edge().with_state([&](const znode::State& state) {
-    may = task_may_write(request, state.tree(), {identities_, edge().switches()}, auth);
+    may = task_may_write(request, view_of_task(edge(), state, identities_));
   });
   return !may || phase_ != Phase::open;
+}
+
+bool EdgeConnection::may_read(OpCode op, ByteView body) const {
+  return !has_task_limits(identities_, edge().options().auth) ||
+         edge().peek_at_state([&](const znode::State& state) {
+           return task_may_read(op, body, view_of_task(edge(), state, identities_));
+         });
+}
+
+bool EdgeConnection::may_hear_of(const znode::Trigger& trigger) const {
+  return !has_task_limits(identities_, edge().options().auth) ||
+         edge().peek_at_state([&](const znode::State& state) {
+           return task_may_read(trigger.path, view_of_task(edge(), state, identities_),
+                                *trigger.acl);
+         });
+}
+
+// Watches that a client restores after a reconnection are counted, but never rejected.
+bool EdgeConnection::exceeds_watches(OpCode op, const zkwire::Request& request) {
+  const auto* one = std::get_if<zkwire::PathWatchRequest>(&request);
+  if ((op != OpCode::add_watch && (one == nullptr || !one->watch)) ||
+      !has_task_limits(identities_, edge().options().auth)) {
+    return false;
+  }
+  const std::string_view name = namespace_of_task(identities_);
+  const auto quota = edge().quotas().znode_bytes_max(name, true);
+  return quota && edge().count_watches(id_, name) >=
+                      std::max(*quota / quota_bytes_per_watch, namespace_watches_min);
+}
+
+bool EdgeConnection::fits_quotas(const GrowthByTop& growth, const znode::Tree& tree,
+                                 std::vector<Holdings::Hold>* holds) const {
+  const bool of_task = has_task_limits(identities_, edge().options().auth);
+  for (const auto& [top, change] : growth) {
+    if (const auto limit = edge().quotas().znode_bytes_max(top, of_task); limit && change > 0) {
+      const auto bytes = static_cast<std::uint64_t>(change);
+      if (znode_bytes_of(tree, top) + edge().growth().of(top) + bytes > *limit) {
+        return false;
+      }
+      holds->push_back(edge().growth().add(top, bytes));
+    }
+  }
+  return true;
 }
 
 void EdgeConnection::take_client_write(const zkwire::RequestHeader& header,
                                        znode::ClientWrite write, std::size_t size_bytes) {
   bool is_refused = false;
-  if (edge().near_state_limit(size_bytes)) {
+  std::vector<Holdings::Hold> growth;
+  const bool is_near_limit = edge().near_state_limit(size_bytes);
+  const bool has_quotas =
+      edge().quotas().binds(has_task_limits(identities_, edge().options().auth));
+  if (is_near_limit || has_quotas) {
     edge().with_state([&](const znode::State& state) {
       const StateLimit limit{edge().options().state_limit_bytes, edge().shares().held_bytes(),
                              edge().options().auth.rights, has_unanswered_writes()};
-      is_refused = exceeds(limit, state, write, size_bytes);
+      is_refused =
+          (is_near_limit && exceeds(limit, state, write, size_bytes)) ||
+          (has_quotas && !fits_quotas(growth_by_top(limit, state, write), state.tree(), &growth));
     });
     if (phase_ != Phase::open) {
       return;
@@ -364,7 +423,7 @@ void EdgeConnection::take_client_write(const zkwire::RequestHeader& header,
     push_write(header, write.op, znode::FailWrite{state_limit_code});
   } else {
     const OpCode op = write.op;
-    push_write(header, op, std::move(write));
+    push_write(header, op, std::move(write), std::move(growth));
   }
 }
 
@@ -444,7 +503,9 @@ void EdgeConnection::run_read(const zkwire::RequestHeader& header, ByteView body
       return;
     }
     zxid = state.last_zxid().value();
-    if (request.ok()) {
+    if (request.ok() && exceeds_watches(op, *request)) {
+      result = failed(state_limit_code);
+    } else if (request.ok()) {
       ReadContext context{
           state, {identities_, edge().switches()}, edge().watches(), id_, session_, identities_};
       result = read(context, op, request.value());
@@ -480,6 +541,8 @@ void EdgeConnection::restore_some() {
     zxid = state.last_zxid().value();
     Restoration restoration{
         state.tree(), edge().watches(), id_, {identities_, edge().switches()}, seen, {}};
+    const TaskView task = view_of_task(edge(), state, identities_);
+    restoration.task = has_task_limits(identities_, task.auth) ? &task : nullptr;
     const std::size_t end = std::min(work_->restore->done + restored_in_a_turn, total);
     for (; work_->restore->done < end; ++work_->restore->done) {
       restore_watch(restoration, request, work_->restore->done);

@@ -1,7 +1,10 @@
 #include "coordination/coordinator/zookeeper/rights.h"
 
+#include "platform/access/digest.h"
 #include "platform/access/identity.h"
+#include "platform/access/namespace_state.h"
 #include "platform/access/records.h"
+#include "platform/access/seal.h"
 #include "platform/access/token.h"
 #include "platform/access/validity.h"
 
@@ -48,13 +51,22 @@ std::vector<zkwire::Id> ids_of_task(std::string place) {
 
 RightsLogin rights_login(const znode::Tree& tree, const std::string& rights, std::string_view token,
                          WallTime now) {
-  if (!access::looks_like_identity(token)) {
+  if (token.find('.') == std::string_view::npos) {
     return {.token_hash = access::hash_of_token(token)};
   }
   access::Book book;
   read_record(tree, rights, "key", &book);
+  if (!access::looks_like_identity(token) && !book.key.empty()) {
+    const auto ticket =
+        access::unsealed(token, now.millis, access::hmac_sha256(book.key, access::ticket_purpose));
+    return ticket ? RightsLogin{"", ticket->task_of, ticket->authentication.until_ms}
+                  : RightsLogin();
+  }
   const auto identity = access::identity_in(token, now.millis, book.key);
-  return identity ? RightsLogin{"", identity->place, identity->until_ms} : RightsLogin();
+  // A framework's role is a place too, and may have any name.
+  return identity && !identity->place.starts_with(access::all_namespaces)
+             ? RightsLogin{"", identity->place, identity->until_ms}
+             : RightsLogin();
 }
 
 std::optional<std::vector<zkwire::Id>> rights_identities(const znode::Tree& tree,

@@ -6,6 +6,8 @@
 #include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/messages/task_peer.h"
 #include "coordination/zkwire/frame.h"
+#include "coordination/znode/quotas.h"
+#include "platform/access/namespace_state.h"
 
 namespace synod::coordinator {
 namespace {
@@ -14,17 +16,35 @@ constexpr std::int32_t sequential_flag = 2;
 
 bool is_id_of_task(const zkwire::Id& id) { return id.scheme == "synod" && id.id.starts_with('/'); }
 
-// A namespace may be named like these, even like one that the cluster has not created yet.
-bool is_reserved_znode(std::string_view top, const ClientAuth& auth) {
-  const std::string_view of_rights = namespace_of(auth.rights);
-  const std::string masters(of_rights.substr(0, of_rights.rfind(".rights")));
-  return top == "/zookeeper" || top == masters || top.starts_with(masters + ".");
+bool has_namespace(const znode::Identities& identities, std::string_view top) {
+  return std::ranges::any_of(identities, [top](const zkwire::Id& id) {
+    return id.scheme == "synod" && (id.id == top || id.id == access::all_namespaces);
+  });
+}
+
+bool names_task(const zkwire::AclList& acl, std::int32_t perms, znode::Reader task) {
+  return std::ranges::any_of(acl, [&](const zkwire::Acl& entry) {
+    return entry.id.scheme != "world" &&
+           znode::permits({entry}, perms, task.identities, task.switches);
+  });
+}
+
+// By the ACL of the znode, or of one above it.
+bool is_shared_with(const TaskView& task, std::string_view path, std::int32_t perms) {
+  for (const znode::Node* node = &task.tree.root(); node != nullptr;) {
+    if (names_task(*task.tree.acl_of(*node), perms, task.reader)) {
+      return true;
+    }
+    const std::string_view step = namespace_of(path);
+    node = step.empty() ? nullptr : znode::Tree::child(*node, step.substr(1));
+    path.remove_prefix(step.size());
+  }
+  return false;
 }
 
 class WriteCheck {
  public:
-  WriteCheck(const znode::Tree& tree, znode::Reader task, const ClientAuth& auth)
-      : tree_(tree), task_(task), auth_(auth) {}
+  explicit WriteCheck(const TaskView& task) : task_(task) {}
 
   bool operator()(const zkwire::CreateRequest& request) const {
     const bool is_sequential = (request.flags & sequential_flag) != 0;
@@ -35,7 +55,10 @@ class WriteCheck {
   bool operator()(const zkwire::SetAclRequest& request) const { return allows(request.path); }
   bool operator()(const zkwire::MultiRequest& request) const {
     return std::ranges::all_of(request.parts, [this](const zkwire::MultiPart& part) {
-      return part.type == zkwire::OpCode::check || std::visit(*this, part.request);
+      const auto* check = std::get_if<zkwire::PathVersionRequest>(&part.request);
+      return part.type == zkwire::OpCode::check && check != nullptr
+                 ? task_may_read(check->path, task_)
+                 : std::visit(*this, part.request);
     });
   }
   template <typename Other>
@@ -48,30 +71,14 @@ class WriteCheck {
     if (!path.starts_with('/')) {
       return false;
     }
-    const zkwire::Id top{"synod", std::string(namespace_of(path))};
-    if (std::ranges::count(task_.identities, top) != 0 && !is_reserved_znode(top.id, auth_)) {
-      return true;
-    }
-    const znode::Node* node = tree_.find("/");
-    while (node != nullptr && !names_task(*node) && !path.empty()) {
-      const std::string_view step = namespace_of(path);
-      node = znode::Tree::child(*node, step.substr(1));
-      path.remove_prefix(step.size());
-    }
-    return node != nullptr && names_task(*node);
+    const std::string_view top = namespace_of(path);
+    const znode::Identities& ids = task_.reader.identities;
+    return (has_namespace(ids, top) && top != "/" && !is_reserved_znode(top, task_.auth.rights)) ||
+           (has_namespace(ids, access::all_namespaces) && path.starts_with(znode::quota_folder)) ||
+           is_shared_with(task_, path, zkwire::perm::all & ~zkwire::perm::read);
   }
 
-  bool names_task(const znode::Node& node) const {
-    return std::ranges::any_of(*tree_.acl_of(node), [this](const zkwire::Acl& entry) {
-      return entry.id.scheme != "world" &&
-             znode::permits({entry}, zkwire::perm::all & ~zkwire::perm::read, task_.identities,
-                            task_.switches);
-    });
-  }
-
-  const znode::Tree& tree_;
-  const znode::Reader task_;
-  const ClientAuth& auth_;
+  const TaskView& task_;
 };
 
 }  // namespace
@@ -80,41 +87,52 @@ bool is_task(const znode::Identities& identities) {
   return std::ranges::any_of(identities, is_id_of_task);
 }
 
+std::string_view namespace_of_task(const znode::Identities& identities) {
+  const auto id = std::ranges::find_if(identities, is_id_of_task);
+  return id == identities.end() ? std::string_view() : namespace_of(id->id);
+}
+
 bool has_task_limits(const znode::Identities& identities, const ClientAuth& auth) {
   return admits_workloads(auth) && std::ranges::none_of(identities, [&auth](const zkwire::Id& id) {
            return auth.required.contains(id.scheme);
          });
 }
 
-bool task_may_write(const zkwire::Request& request, const znode::Tree& tree, znode::Reader task,
-                    const ClientAuth& auth) {
-  return std::visit(WriteCheck(tree, task, auth), request);
+bool task_may_write(const zkwire::Request& request, const TaskView& task) {
+  return std::visit(WriteCheck(task), request);
 }
 
-bool task_may_read(std::string_view path, const ClientAuth& auth) {
-  const std::string_view rights = auth.rights;
-  return !path.starts_with(rights.substr(0, rights.rfind('.') + 1));
+bool task_may_read(std::string_view path, const TaskView& task, const zkwire::AclList& acl) {
+  const std::string_view rights = task.auth.rights;
+  const std::string_view top = namespace_of(path);
+  return !path.starts_with(rights.substr(0, rights.rfind('.') + 1)) &&
+         (has_namespace(task.reader.identities, top) || !task.quotas.is_private(top) ||
+          names_task(acl, zkwire::perm::all, task.reader) ||
+          is_shared_with(task, path, zkwire::perm::all));
 }
 
-bool task_may_read(zkwire::OpCode op, ByteView body, const ClientAuth& auth) {
+bool task_may_read(zkwire::OpCode op, ByteView body, const TaskView& task) {
   const Result<zkwire::Request> request = zkwire::decode_request_body(op, body);
   if (!request.ok()) {
     return false;
   }
   if (const auto* one = std::get_if<zkwire::PathWatchRequest>(&*request)) {
-    return task_may_read(one->path, auth);
+    // Recipes check each parent of a shared znode, and the root lists these names anyway.
+    return (op == zkwire::OpCode::exists && task.quotas.is_private(one->path)) ||
+           task_may_read(one->path, task);
   }
   if (const auto* many = std::get_if<zkwire::MultiReadRequest>(&*request)) {
-    return std::ranges::all_of(many->parts, [&auth](const zkwire::MultiReadPart& part) {
-      return task_may_read(part.request.path, auth);
+    return std::ranges::all_of(many->parts, [&task](const zkwire::MultiReadPart& part) {
+      return task_may_read(part.request.path, task);
     });
   }
   const auto* other = std::get_if<zkwire::PathRequest>(&*request);
-  return other == nullptr || task_may_read(other->path, auth);
+  return other == nullptr || task_may_read(other->path, task);
 }
 
-bool task_may_ask(std::string_view four_letter_word) {
-  return four_letter_word == "ruok" || four_letter_word == "isro" || four_letter_word == "srvr";
+bool task_may_ask(std::string_view four_letter_word, const znode::Identities& identities) {
+  return four_letter_word == "ruok" || four_letter_word == "isro" || four_letter_word == "srvr" ||
+         (four_letter_word == "mntr" && has_namespace(identities, access::all_namespaces));
 }
 
 }  // namespace synod::coordinator

@@ -22,7 +22,24 @@ bool app_may(const std::string& app, const zkwire::Request& request) {
   tree.insert("/open/write", {}, {{zkwire::perm::all, {"synod", "/shop"}}});
   znode::Switches switches;
   switches.scheme_synod = true;
-  return task_may_write(request, tree, {ids_of_task(app), switches}, admitting_tasks());
+  return task_may_write(
+      request, {tree, {ids_of_task(app), switches}, admitting_tasks(), NamespaceQuotas("", {})});
+}
+
+bool app_reads(const std::string& app, const char* path) {
+  znode::Tree tree;
+  for (const std::string node : {"", "/version", "/quotas", "/quotas/private:", "/places",
+                                 "/places/:shop:web", "/places/:mesos"}) {
+    tree.insert("/mesos.rights" + node, {.data = R"({"private":true})", .mzxid = 1},
+                zkwire::open_acl());
+  }
+  tree.insert("/shop", {}, zkwire::open_acl());
+  tree.insert("/shop/shared", {}, {{zkwire::perm::read, {"synod", "/pay"}}});
+  NamespaceQuotas quotas("/mesos.rights", {});
+  quotas.refresh(tree);
+  znode::Switches switches;
+  switches.scheme_synod = true;
+  return task_may_read(path, {tree, {ids_of_task(app), switches}, admitting_tasks(), quotas});
 }
 
 zkwire::CreateRequest creation(const std::string& path, std::int32_t flags = 0) {
@@ -54,10 +71,30 @@ TEST(TaskLimits, a_namespace_cannot_take_the_znodes_of_the_cluster) {
 
 TEST(TaskLimits, the_records_of_the_cluster_cannot_be_read) {
   for (const char* path : {"/", "/mesos", "/mesos/json.info_0", "/motto", "/zookeeper/config"}) {
-    EXPECT_TRUE(task_may_read(path, admitting_tasks())) << path;
+    EXPECT_TRUE(app_reads("/pay/web", path)) << path;
   }
   for (const char* path : {"/mesos.synod", "/mesos.synod/events", "/mesos.rights/key"}) {
-    EXPECT_FALSE(task_may_read(path, admitting_tasks())) << path;
+    EXPECT_FALSE(app_reads("/pay/web", path)) << path;
+  }
+}
+
+TEST(TaskLimits, a_private_tree_is_read_only_where_it_is_shared) {
+  for (const char* path : {"/shop", "/shop/password"}) {
+    EXPECT_TRUE(app_reads("/shop/web", path)) << path;
+    EXPECT_FALSE(app_reads("/pay/web", path)) << path;
+  }
+  EXPECT_TRUE(app_reads("/pay/web", "/shop/shared/a/b"));
+  EXPECT_FALSE(app_reads("/mail/web", "/shop/shared/a/b"));
+}
+
+TEST(TaskLimits, an_administrator_has_all_but_the_records_of_the_cluster) {
+  EXPECT_TRUE(app_reads("/:all/:olga", "/shop/password"));
+  EXPECT_FALSE(app_reads("/:all/:olga", "/mesos.rights/key"));
+  for (const char* path : {"/shop/a", "/new", "/zookeeper/quota/shop"}) {
+    EXPECT_TRUE(app_may("/:all/:olga", creation(path))) << path;
+  }
+  for (const char* path : {"/", "/mesos/a", "/mesos.rights/a", "/zookeeper/config"}) {
+    EXPECT_FALSE(app_may("/:all/:olga", creation(path))) << path;
   }
 }
 

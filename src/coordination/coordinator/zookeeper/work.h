@@ -11,6 +11,7 @@
 #include "coordination/coordinator/edge/session_writes.h"
 #include "coordination/coordinator/edge/shares.h"
 #include "coordination/coordinator/messages/early_reads.h"
+#include "coordination/coordinator/quotas/holdings.h"
 #include "coordination/zkwire/frame.h"
 #include "platform/base/fifo.h"
 #include "platform/base/ids.h"
@@ -29,6 +30,7 @@ struct EdgeWork {
     std::size_t held_bytes = 0;  // of the request
     Instant since;
     bool close_after = false;
+    std::vector<Holdings::Hold> growth;  // write: what it adds to namespaces with a quota
   };
   // A setWatches under way: a part of it in each turn, and nothing behind it meanwhile.
   struct Restore {

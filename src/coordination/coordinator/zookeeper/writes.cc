@@ -10,7 +10,7 @@
 namespace synod::coordinator {
 
 void EdgeConnection::push_write(const zkwire::RequestHeader& header, zkwire::OpCode op,
-                                znode::CommandRequest request) {
+                                znode::CommandRequest request, std::vector<Holdings::Hold> growth) {
   SessionWrites::Write write;
   write.sequence = next_sequence_;
   write.op = op;
@@ -24,6 +24,7 @@ void EdgeConnection::push_write(const zkwire::RequestHeader& header, zkwire::OpC
   pending.header = header;
   pending.number = write.sequence.value();
   pending.since = heard_;
+  pending.growth = std::move(growth);
   push(std::move(pending), size_bytes);
   work_->writes.add(std::move(write), heard_);
   submit_more();
@@ -81,6 +82,7 @@ void EdgeConnection::answer_write(Pending& entry, const znode::Outcome& outcome)
   const SessionWrites::Write& write = work_->writes.first();
   last_zxid_ = outcome.zxid.value();
   entry.kind = Pending::Kind::ready;
+  entry.growth.clear();
   zkwire::append_reply(
       entry.payload,
       {entry.header.xid, outcome.zxid.value(), static_cast<std::int32_t>(outcome.code)},

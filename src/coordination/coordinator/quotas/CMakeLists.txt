@@ -1,0 +1,1 @@
+synod_folder(coordinator/quotas LINKS synod_znode synod_keyspace synod_access synod_json synod_base)
