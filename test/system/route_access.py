@@ -65,6 +65,8 @@ BODIES = {
     'POST /v0/scheduled-jobs': {**JOB, 'id': 'shop.new'}, 'PUT /v0/scheduled-jobs/{job}': JOB,
     'POST /v1/jobs/{job}/schedules': SCHEDULE, 'PUT /v1/jobs/{job}/schedules/{schedule}': SCHEDULE,
     'POST /synod/v1/tokens': {'name': 'olga'}, 'POST /synod/v1/rights/limits': {'place': '/shop', 'root': True},
+    'POST /synod/v1/rights/quotas': {'place': '/shop', 'private': False},
+    'POST /synod/v1/rights/ticket': {'place': '/shop'},
     'PUT /synod/v1/names/{name}/password': {'password': 'correct horse'},
     'PUT /weights': [{'role': 'shop', 'weight': 2}],
     'POST /quota/{rest...}': {

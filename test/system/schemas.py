@@ -196,6 +196,9 @@ def call_master_routes(api):
     api.call('PUT /synod/v1/names/{name}/password', {'password': 'seven-blue-kettles-sing'}, name='ann')
     api.call('POST /synod/v1/rights/grant', {'who': '@shop', 'right': 'change', 'place': '/shop', 'why': 'tour'})
     api.call('POST /synod/v1/rights/limits', {'place': '/shop', 'root': True, 'host_paths': ['/srv:ro']})
+    api.call('POST /synod/v1/rights/quotas', {'place': '/shop', 'znodes': {'percent': 20}, 'private': True})
+    api.call('GET /synod/v1/rights/quotas', query='?fresh=1')
+    api.call('POST /synod/v1/rights/ticket', {'place': '/shop'})
     token = api.call('POST /synod/v1/tokens', {'name': 'ann', 'for_ms': 60000, 'only': {'right': 'see', 'place': '/'}})
     api.call('POST /synod/v1/rights/state', {'state': 'rehearse'})
     for route in 'GET /synod/v1/rights', 'GET /synod/v1/tokens', 'GET /synod/v1/secrets', 'GET /synod/v1/audit':

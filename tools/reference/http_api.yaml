@@ -834,6 +834,7 @@ groups:
       right: see|read|change|enter|own A permission.
       place: string A path, such as `/shop`.
       add: string The lists that keep their entries, separated by commas.
+      fresh: string Ask the coordinators now; else the answer may be two seconds old.
     routes:
       GET /synod/v1/rights:
         {at: {master: see}, does: 'Get the mode, grants, limits and users', gives: {200: AccessControl}}
@@ -859,6 +860,32 @@ groups:
         query: [add]
         body: Limits
         gives: {200: Empty}
+      GET /synod/v1/rights/quotas:
+        at: {master: see}
+        does: List the namespaces' usage and quotas of znodes and keys
+        query: [fresh]
+        gives:
+          200:
+            serving!: integer Coordinators that serve.
+            enforcing!: integer Those of them that report quotas.
+            ticket_servers!: [string A coordinator that accepts tickets.]
+            namespaces!: object By name, with `znodes_bytes`, `znodes_quota`, `keys_bytes`, `keys_quota` and `private`; `/` has the defaults.
+      POST /synod/v1/rights/quotas:
+        at: {master: change}
+        does: Set a namespace's quotas of znodes and keys, or make its znodes private
+        note: Sizes and defaults need `own` on `/`.
+        body:
+          place!: string A namespace, or `/` for the defaults.
+          znodes: object/null With `bytes` or `percent`; null removes it.
+          keys: object/null With `bytes` or `percent`; null removes it.
+          private: boolean/null
+        gives: {200: Empty}
+      POST /synod/v1/rights/ticket:
+        at: {master: change}
+        does: Get five minutes of access to a namespace's znodes and keys
+        note: An owner of `/` gets all namespaces.
+        body: {place!: string}
+        gives: {200: {ticket!: string, until!: integer}}
       GET /synod/v1/rights/who:
         {at: {master: see}, does: List who has a permission, query: [right!, place], gives: {200: {who!: [string]}}}
       GET /synod/v1/rights/may:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orchestration/rights/idempotency.h"
+#include "platform/access/namespace_state.h"
 #include "platform/access/records.h"
 #include "platform/access/token.h"
 #include "platform/access/validity.h"
@@ -113,6 +114,8 @@ void Api::serve(http::Router& router) {
   on("POST", "/synod/v1/rights/grant", {Right::own, Where::behind}, &Api::grant);
   on("POST", "/synod/v1/rights/revoke", {Right::own, Where::behind}, &Api::revoke);
   on("POST", "/synod/v1/rights/limits", {Right::see, Where::behind}, &Api::set_limits);
+  on("POST", access::state_quotas_route, {Right::change, Where::behind}, &Api::set_state_quota);
+  on("POST", access::state_ticket_route, {Right::change, Where::behind}, &Api::issue_ticket);
   on("GET", "/synod/v1/rights/who", {Right::see, Where::behind}, &Api::tell_who_may);
   on("GET", "/synod/v1/rights/may", {Right::see, Where::behind}, &Api::tell_whether);
   serve_rehearsed(router, doors_);

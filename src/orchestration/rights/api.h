@@ -86,6 +86,11 @@ class Api {
   std::shared_ptr<const access::Book> book() const;
   bool owns(const http::Request& request, const std::string& place) const;
   Asker asker_of(const http::Request& request) const;
+  void set_state_quota(const http::Request& request, http::Responder responder);
+  void issue_ticket(const http::Request& request, http::Responder responder);
+  // A namespace's znodes and keys need `change` on it, and those of all need `own` on "/".
+  std::optional<http::Response> refuse_state_access(const http::Request& request,
+                                                    const std::string& place) const;
   std::int64_t now_ms() const { return lane_.wall().millis; }
 
   ports::Lane& lane_;

@@ -1,5 +1,6 @@
 #include "orchestration/rights/audit_subjects.h"
 
+#include "platform/access/namespace_state.h"
 #include "platform/access/token.h"
 #include "platform/json/value.h"
 
@@ -75,6 +76,9 @@ void describe_for_audit(http::Router& router, Doors& doors) {
                   at_its_place(by_members(
                       {"place"}, {"run_as", "root", "privileged", "capabilities", "host_paths",
                                   "ports", "roles", "userns", "secrets_mib"})));
+  router.describe("POST", access::state_quotas_route,
+                  at_its_place(by_members({"place"}, {"znodes", "keys", "private"})));
+  router.describe("POST", access::state_ticket_route, at_its_place(by_members({"place"})));
   router.describe("POST", "/synod/v1/rights/state", by_members({"state"}, {"admin", "local"}));
   router.describe("PUT", "/synod/v1/rights/provider", by_members({"issuer"}));
   router.describe("POST", "/synod/v1/names", by_members({"name"}, {"groups"}));

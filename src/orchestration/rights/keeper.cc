@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "coordination/zkclient/errors.h"
+#include "platform/access/namespace_state.h"
 #include "platform/access/records.h"
 #include "platform/base/text/strings.h"
 #include "platform/json/value.h"
@@ -15,7 +16,8 @@ namespace {
 constexpr char version_node[] = "version";
 constexpr char key_node[] = "key";
 constexpr char first_version[] = R"({"serial":0,"changed":[]})";
-const std::vector<std::string> record_folders{"names", "places", "tokens", "secrets"};
+const std::vector<std::string> record_folders{"names", "places", "tokens", "secrets",
+                                              access::state_quotas_folder};
 constexpr std::size_t changed_max = 100;
 constexpr std::size_t reads_max = 200;
 constexpr Duration pause = Duration::millis(200);

@@ -251,6 +251,18 @@ void ApiServer::pass_to_znodes(const http::Request& request, http::Responder res
   znodes_.handle(request, std::move(responder));
 }
 
+void ApiServer::tell_state_quotas(const http::Request& request, http::Responder responder) {
+  // `status` has just had a look; `quota` wants to see what was set a moment ago.
+  const Duration age = request.query.contains("fresh") ? Duration() : Duration::seconds(2);
+  const auto to = std::make_shared<http::Responder>(std::move(responder));
+  coordinators_.look(age, scope_.wrap([this, to, pass = request.pass] {
+    const auto sees = [&pass](const std::string& name) {
+      return pass.may(access::Right::see, name);
+    };
+    to->respond(http::json_response(200, state_quotas_page(coordinators_.last(), sees)));
+  }));
+}
+
 void ApiServer::pass_to_apps(const http::Request& request, http::Responder responder) {
   if (refuse_foreign_page(request, responder)) {
     return;

@@ -272,6 +272,7 @@ class ApiServer {
 
   // api_notices.cc
   void add_extensions(const rights::Secrets::Read& read, const operations::LeaderSession& session);
+  void tell_state_quotas(const http::Request& request, http::Responder responder);
   void tell_notices(const http::Request& request, http::Responder responder);
 
   // api_pages.cc

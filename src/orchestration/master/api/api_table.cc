@@ -6,6 +6,7 @@
 #include "orchestration/mesos/internal.h"
 #include "orchestration/rights/audit_subjects.h"
 #include "platform/access/cluster_key.h"
+#include "platform/access/namespace_state.h"
 #include "platform/http/members.h"
 #include "platform/http/packed.h"
 
@@ -115,6 +116,8 @@ void ApiServer::add_routes() {
   on("/synod/v1/me", {Right::see, Where::open}, &ApiServer::tell_rights);
   router_.add("GET", "/synod/v1/notices", {Right::see, Where::behind},
               to(&ApiServer::tell_notices));
+  router_.add("GET", access::state_quotas_route, {Right::see, Where::behind},
+              to(&ApiServer::tell_state_quotas));
   router_.add("GET", "/.well-known/jwks.json", {Right::see, Where::open},
               [this](const http::Request&, http::Responder responder) {
                 const Bytes key = doors_.book() == nullptr ? Bytes() : doors_.book()->key;

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "platform/json/value.h"
+
 namespace synod::master {
 
 namespace {
@@ -68,6 +70,15 @@ bool read_mntr(const std::string& answer, CoordinatorView& out) {
   out.ballot = number(lines["zk_ballot"]);
   out.fsync_p99_ms = decimal(lines["zk_p99_fsynctime"]);
   out.is_state_full = lines["zk_synod_state_full"] == "1";
+  // zk_synod_namespace_FIELD{key="/shop"}
+  constexpr std::string_view prefix = "zk_synod_namespace_";
+  for (const auto& [key, value] : lines) {
+    if (key.starts_with(prefix)) {
+      const std::size_t name = key.find('"') + 1;
+      const std::string field = key.substr(prefix.size(), key.find('{') - prefix.size());
+      out.namespaces[key.substr(name, key.rfind('"') - name)][field] = number(value);
+    }
+  }
   if (lines.contains("zk_synod_etcd_keys")) {
     out.etcd = CoordinatorView::Etcd{
         number(lines["zk_synod_etcd_keys"]), number(lines["zk_synod_etcd_bytes"]),
@@ -88,6 +99,44 @@ bool read_srvr(const std::string& answer, CoordinatorView& out) {
   const std::string& zxid = lines["Zxid"];
   out.zxid = number(zxid.size() > 2 ? zxid.substr(2) : zxid, 16);
   return true;
+}
+
+std::string state_quotas_page(const std::vector<CoordinatorView>& servers,
+                              const std::function<bool(const std::string&)>& sees) {
+  const CoordinatorView none;
+  const CoordinatorView* newest = &none;
+  std::int64_t serving = 0;
+  std::int64_t enforcing = 0;
+  json::Value ticket_servers = json::Value::array();
+  for (const CoordinatorView& server : servers) {
+    if (server.state == "unreachable" || server.state == "electing") {
+      continue;
+    }
+    ++serving;
+    if (const auto all = server.namespaces.find("/"); all != server.namespaces.end()) {
+      ++enforcing;
+      newest = server.zxid >= newest->zxid ? &server : newest;
+      if (all->second.contains("admits_tasks") && all->second.at("admits_tasks") != 0) {
+        ticket_servers.push(ports::to_string(server.endpoint));
+      }
+    }
+  }
+  json::Value namespaces = json::Value::object();
+  for (const auto& [name, fields] : newest->namespaces) {
+    json::Value one = json::Value::object();
+    for (const auto& [field, value] : fields) {
+      const bool is_flag = field == "private" || field == "admits_tasks";
+      one.set(field,
+              is_flag ? json::Value(value != 0) : json::Value(static_cast<std::int64_t>(value)));
+    }
+    if (name == "/" || sees(name)) {
+      namespaces.append_member(name, std::move(one));
+    }
+  }
+  return json::to_string(json::Value::object({{"serving", serving},
+                                              {"enforcing", enforcing},
+                                              {"ticket_servers", ticket_servers},
+                                              {"namespaces", namespaces}}));
 }
 
 // One server: mntr, and srvr if that is not allowed; each word needs a connection of its own.

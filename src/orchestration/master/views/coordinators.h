@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -44,11 +45,17 @@ struct CoordinatorView {
   };
   std::optional<Etcd> etcd = {};  // once its keyspace has been written
   bool is_state_full = false;     // at synod.stateLimit
+  // "/shop" -> "keys_bytes" -> 512; "/" has the defaults. Empty: it enforces no such quotas.
+  std::map<std::string, std::map<std::string, std::uint64_t>> namespaces = {};
 };
 
 // Reads an answer to mntr or srvr into the view; false if it is neither.
 bool read_mntr(const std::string& answer, CoordinatorView& out);
 bool read_srvr(const std::string& answer, CoordinatorView& out);
+
+// /synod/v1/rights/quotas, with the namespaces that the caller sees.
+std::string state_quotas_page(const std::vector<CoordinatorView>& servers,
+                              const std::function<bool(const std::string&)>& sees);
 
 class Coordinators {
  public:
