@@ -241,6 +241,7 @@ synod_system_test(system_dataplane_machines 240 TIMED ${system}
 set_tests_properties(system_dataplane_machines PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_etcd_api 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_api.py" --synod $<TARGET_FILE:synod>)
+include(system/budgets.cmake)
 synod_system_test(system_managed_ensembles 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/managed_ensembles.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_managed_ensembles_slow 400 HUNT ${system}

@@ -86,6 +86,7 @@ int version_main(const std::vector<std::string>& arguments);
 int volume_main(const std::vector<std::string>& arguments);
 int wait_main(const std::vector<std::string>& arguments);
 int whoami_main(const std::vector<std::string>& arguments);
+int keys_main(const std::vector<std::string>& arguments);
 int zk_main(const std::vector<std::string>& arguments);
 
 namespace {
@@ -182,6 +183,7 @@ constexpr Command all_commands[] = {
     {"volume", volume_main},
     {"wait", wait_main},
     {"whoami", whoami_main},
+    {"keys", keys_main},
     {"zk", zk_main},
 };
 

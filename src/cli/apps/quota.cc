@@ -7,6 +7,8 @@
 #include <optional>
 
 #include "cli/client/json_summary.h"
+#include "cli/client/state_quotas.h"
+#include "platform/access/namespace_state.h"
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
@@ -57,7 +59,8 @@ Result<Amount> amount_from(const std::string& word) {
     return Error{ErrorCode::invalid_argument,
                  "\"" + word +
                      "\" is not a quota: use cpus=N, mem=SIZE, disk=SIZE, gpus=N, instances=N, "
-                     "apps=N, priority=N, max.mem=SIZE, default.mem=SIZE and limits.mem=SIZE, and "
+                     "apps=N, priority=N, max.mem=SIZE, default.mem=SIZE, limits.mem=SIZE, "
+                     "znodes=SIZE, keys=SIZE, private=yes|no, and "
                      "guaranteed.cpus=N and the like; NAME=none removes one"};
   }
   if (value == "none") {
@@ -76,6 +79,89 @@ Result<Amount> amount_from(const std::string& word) {
   }
   amount.value = number->as_double(0);
   return amount;
+}
+
+// znodes=, keys= and private=, which the coordinators enforce. False: it is another word.
+Result<bool> take_state_setting(const std::string& word, Json* settings) {
+  const std::size_t equals = word.find('=');
+  const std::string name = word.substr(0, equals);
+  if (equals == std::string::npos || (name != "znodes" && name != "keys" && name != "private")) {
+    return false;
+  }
+  const std::string value = word.substr(equals + 1);
+  if (value == "none") {
+    settings->set(name, Json());
+  } else if (name == "private") {
+    if (value != "yes" && value != "no") {
+      return Error{ErrorCode::invalid_argument, "private is yes, no or none"};
+    }
+    settings->set(name, value == "yes");
+  } else if (value.ends_with('%')) {
+    const auto percent = json::parse(value.substr(0, value.size() - 1)).value_or({}).as_int(-1);
+    if (percent < 0 || percent > 100) {
+      return Error{ErrorCode::invalid_argument, "a share is a whole number from 0% to 100%"};
+    }
+    settings->set(name, Json::object({{"percent", percent}}));
+  } else {
+    constexpr double bytes_max = 1e18;
+    SYNOD_TRY_ASSIGN(const double mebibytes, parse_mebibytes(value));
+    const auto bytes = static_cast<std::int64_t>(std::min(mebibytes * (1 << 20), bytes_max));
+    settings->set(name, Json::object({{"bytes", bytes}}));
+  }
+  return true;
+}
+
+// "/" has the defaults. `only`: as for list_quotas().
+Json state_of_namespaces(Session& session, const Target& target, const std::string& only) {
+  const Json known = read_state_quotas(session, target, true);
+  const bool is_listed = known["namespaces"].find(only) != nullptr;
+  Json shown = Json::object();
+  for (const auto& [name, one] : known["namespaces"].members()) {
+    if (only.empty() || name == (is_listed ? only : "/")) {
+      shown.append_member(name, one);
+    }
+  }
+  return shown;
+}
+
+void add_state_rows(const Json& state, std::vector<std::vector<std::string>>* rows) {
+  for (const auto& [name, one] : state.members()) {
+    const std::string whose = name == "/" ? "default" : name;
+    for (const std::string store : {"znodes", "keys"}) {
+      if (const Json* quota = one.find(store + "_quota")) {
+        rows->push_back({whose, store,
+                         name == "/" ? "-" : state_size_in_words(one[store + "_bytes"]),
+                         "of " + state_size_in_words(*quota)});
+      }
+    }
+    if (const Json* is_private = one.find("private")) {
+      rows->push_back({whose, "private", is_private->as_bool() ? "yes" : "no", ""});
+    }
+  }
+}
+
+Status send_state_settings(Session& session, const Target& target, const std::string& place,
+                           Json settings) {
+  const bool sets_any = std::ranges::any_of(settings.members(), [](const auto& member) {
+    const auto& [name, value] = member;
+    return !value.is_null();
+  });
+  SYNOD_TRY(ask_rights(session, target, "POST", access::state_quotas_route,
+                       settings.set("place", place)));
+  std::printf(" %s has its settings for znodes and keys; nothing stored is deleted\n",
+              place == "/" ? "the default" : place.c_str());
+  const auto lacking = [&] {
+    const Json now = read_state_quotas(session, target, true);
+    return now["serving"].as_int() - now["enforcing"].as_int();
+  };
+  // A follower may be a moment behind.
+  if (sets_any && lacking() > 0 && session.wait(Duration::seconds(1)) && lacking() > 0) {
+    std::fputs(
+        " warning: not every coordinator enforces them: that needs Synod 0.8.0 or later, with "
+        "synod.rights in zoo.cfg\n",
+        stderr);
+  }
+  return {};
 }
 
 // A folder at the top, as the role that it is.
@@ -161,8 +247,9 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target,
     }
   }
   const Json guarantees = guarantees_of_folders(session, target, only);
+  const Json state = state_of_namespaces(session, target, only);
   if (flags.target.output == "json") {
-    print_json(Json(*json).set("quotas", quotas).set("guarantees", guarantees));
+    print_json(Json(*json).set("quotas", quotas).set("guarantees", guarantees).set("state", state));
     return exit_success;
   }
   std::vector<std::vector<std::string>> rows;
@@ -182,6 +269,7 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target,
           {folder, "guaranteed." + name, as_amount(name, amount.as_double(0)), "are guaranteed"});
     }
   }
+  add_state_rows(state, &rows);
   if (rows.empty()) {
     const std::string none = only.empty() ? "no namespace has a quota" : only + " has no quota";
     std::printf(" %s that you may see; set one with %s\n", none.c_str(), form);
@@ -281,19 +369,27 @@ int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& t
   if (flags.words.front().find('=') != std::string::npos) {
     return fail("quota", Error{ErrorCode::invalid_argument, "name the namespace first"}, form);
   }
-  const auto role = role_of(flags.words.front());
   std::vector<Amount> amounts;
-  Status right = role.ok() ? Status() : Status(role.error());
-  for (std::size_t i = 1; right.ok() && i < flags.words.size(); ++i) {
-    auto amount = amount_from(flags.words[i]);
-    if (amount.ok()) {
-      amounts.push_back(std::move(*amount));
-    } else {
-      right = amount.error();
+  Json state = Json::object();
+  const auto role = [&]() -> Result<std::string> {
+    for (std::size_t i = 1; i < flags.words.size(); ++i) {
+      SYNOD_TRY_ASSIGN(const bool is_taken, take_state_setting(flags.words[i], &state));
+      if (!is_taken) {
+        SYNOD_TRY_ASSIGN(Amount amount, amount_from(flags.words[i]));
+        amounts.push_back(std::move(amount));
+      }
     }
+    return flags.words.front() == "/" && amounts.empty() ? std::string()
+                                                         : role_of(flags.words.front());
+  }();
+  if (!role.ok()) {
+    return fail("quota", role.error(), form);
   }
-  if (!right.ok()) {
-    return fail("quota", right.error(), form);
+  if (!state.members().empty()) {
+    const Status sent = send_state_settings(session, target, "/" + *role, state);
+    if (!sent.ok() || amounts.empty()) {
+      return sent.ok() ? exit_success : fail("quota", sent.error());
+    }
   }
   if (amounts.empty()) {
     return list_quotas(session, flags, target, "/" + *role);

@@ -8,6 +8,7 @@
 #include "cli/apps/ensembles.h"
 #include "cli/client/notices.h"
 #include "cli/client/protection.h"
+#include "cli/client/state_quotas.h"
 #include "cli/client/without_quorum.h"
 #include "cli/cluster/doctor_checks.h"
 #include "cli/cluster/etcd_status.h"
@@ -104,6 +105,7 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
     return std::move(answer).value_or({});
   };
   facts.rights = ask("/synod/v1/rights");
+  facts.state_quotas = read_state_quotas(session, target, true);
   facts.backup = ask(backup_route);
   facts.nodes = ask_master(session, target, "/synod/v1/nodes").value_or({});
   facts.frameworks = ask("/frameworks");

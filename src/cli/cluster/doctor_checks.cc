@@ -8,6 +8,8 @@
 #include <set>
 
 #include "cli/apps/ensembles.h"
+#include "cli/client/state_quotas.h"
+#include "platform/access/namespace_state.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -47,6 +49,7 @@ class Checklist {
       check_spread();
       check_access();
       check_quotas();
+      check_state_quotas();
       check_backup();
       check_clocks();
       check_root();
@@ -331,17 +334,57 @@ class Checklist {
     pass_unless_found("disk", "no disk is nearly full");
   }
 
+  bool admits_tasks() const { return !facts_.state_quotas["ticket_servers"].items().empty(); }
+
+  void check_state_quotas() {
+    for (const NearQuota& one : near_state_quotas(facts_.state_quotas)) {
+      add("quota", one.text, one.advice);
+    }
+    // No failures: an upgrade must not turn a passing doctor into a failing one.
+    const json::Value& defaults = facts_.state_quotas["namespaces"]["/"];
+    if (admits_tasks() &&
+        (defaults["znodes_quota"].is_null() || defaults["keys_quota"].is_null())) {
+      add("quota", fmt::format("tasks of one namespace can fill the coordinators; to limit them: "
+                               "synod quota / znodes={0}% keys={0}%",
+                               access::default_state_percent));
+    }
+    if (admits_tasks() && defaults["private"].is_null()) {
+      add("quota",
+          "tasks can read the znodes of other namespaces; to end that: synod quota / private=yes");
+    }
+  }
+
+  std::vector<EtcdUsage> etcd_usages() const {
+    std::vector<EtcdUsage> all;
+    for (const ServerFacts& one : facts_.coordinators) {
+      if (one.etcd.has_value()) {
+        all.push_back(*one.etcd);
+      }
+    }
+    // Secure coordinators answer the master, but not a user without a certificate.
+    for (const json::Value& one : facts_.view["coordinators"].items()) {
+      if (const json::Value& etcd = one["etcd"]; facts_.coordinators.empty() && !etcd.is_null()) {
+        all.push_back({etcd["keys"].as_int(), etcd["size_bytes"].as_int(),
+                       etcd["quota_bytes"].as_int(), !etcd["alarms"].items().empty()});
+      }
+    }
+    return all;
+  }
+
   // Quotas may differ between servers: the first that is in trouble is reported.
   void check_etcd() {
     std::string text;
-    for (const ServerFacts& one : facts_.coordinators) {
-      if (one.etcd && (one.etcd->no_space || one.etcd->is_near_quota())) {
-        return add("etcd", one.etcd->text(),
-                   std::string("delete keys and run etcdctl compaction REVISION, or raise "
-                               "synod.etcd.quota") +
-                       (one.etcd->no_space ? "; then etcdctl alarm disarm" : ""));
+    for (const EtcdUsage& one : etcd_usages()) {
+      text = one.text();
+      if (one.no_space || one.is_near_quota()) {
+        return add(
+            "etcd", text,
+            admits_tasks()
+                ? "synod keys rm --prefix PREFIX and synod keys compact, or raise synod.etcd.quota"
+                : std::string("delete keys and run etcdctl compaction REVISION, or raise "
+                              "synod.etcd.quota") +
+                      (one.no_space ? "; then etcdctl alarm disarm" : ""));
       }
-      text = one.etcd ? one.etcd->text() : text;
     }
     if (!text.empty()) {
       add("etcd", text);

@@ -42,6 +42,7 @@ struct DoctorFacts {
   json::Value tls;
   json::Value backup;
   json::Value nodes;  // /synod/v1/nodes
+  json::Value state_quotas;
   json::Value frameworks;
   json::Value ensembles;  // of the app scheduler
   json::Value quotas;     // its /synod/v1/quotas

@@ -8,6 +8,7 @@
 #include "cli/client/key_copy.h"
 #include "cli/client/local_users.h"
 #include "cli/client/notices.h"
+#include "cli/client/state_quotas.h"
 #include "cli/client/without_quorum.h"
 #include "cli/cluster/etcd_status.h"
 #include "cli/cluster/operation_lines.h"
@@ -257,6 +258,9 @@ void print_status(Session& session, const Target& target, const ClusterView& vie
   if (view.subscribed("synod-services")) {
     std::fputs(ingress_notices(session, target).c_str(), stdout);
   }
+  for (const NearQuota& one : near_state_quotas(merged["state_quotas"])) {
+    std::printf(" quota    %s:  %s\n", one.text.c_str(), one.advice.c_str());
+  }
   std::fputs(key_copy_line(session, target).c_str(), stdout);
   std::printf(" health   %s\n", std::string(merged["health"]["text"].as_string()).c_str());
 }
@@ -308,6 +312,9 @@ int status_main(const std::vector<std::string>& arguments) {
   const AppsHealth apps = judges ? apps_health(session, *target, *view) : AppsHealth();
   merged.set("health", cluster_health(*view, apps)).set("ensembles", apps.ensembles);
   merged.set("job_problems", apps.jobs);
+  if ((path.empty() || path.starts_with("state_quotas")) && !view->master_leader().empty()) {
+    merged.set("state_quotas", read_state_quotas(session, *target));
+  }
   if (path.empty() || path.starts_with("operations")) {
     merged.set("operations", running_operations(session, *target, *view));
   }

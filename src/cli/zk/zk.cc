@@ -1,4 +1,4 @@
-// `synod zk ls|get|set|create|rm|stat|watch|quota|config|reconfig|copy`: a small ZooKeeper client.
+// `synod zk ls|get|set|create|rm|stat|watch|quota|share|config|copy|...`: a small ZooKeeper client.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "cli/client/json_summary.h"
+#include "cli/zk/ticket_network.h"
 #include "cli/zk/zk_ask.h"
 #include "cli/zk/zk_copy.h"
 #include "cli/zk/zk_quota.h"
@@ -16,6 +17,7 @@
 #include "cli/zk/zk_words.h"
 #include "coordination/zkclient/client.h"
 #include "coordination/zkclient/connect_string.h"
+#include "coordination/zkclient/four_letter.h"
 #include "platform/base/nearest.h"
 #include "platform/json/value.h"
 #include "server/calls/zk_connection.h"
@@ -55,10 +57,13 @@ struct ZkFlags {
 // One connection, one verb.
 class ZkCommand {
  public:
-  ZkCommand(Session& session, const ZkFlags& flags, const Target& target)
+  ZkCommand(Session& session, const ZkFlags& flags, const Target& target,
+            TicketNetwork* tickets = nullptr)
       : session_(session),
         flags_(flags),
-        connection_(session, target, {flags.timeout, flags.auth, may_keep(flags, target)}) {}
+        tickets_(tickets),
+        connection_(session, target,
+                    {flags.timeout, flags.auth, may_keep(flags, target), false, tickets}) {}
 
   int run(const std::string& verb);
 
@@ -93,10 +98,14 @@ class ZkCommand {
   int remove_all();
   int copy();
   int quota();
+  void warn_unless_enforced();
+  int share();
+  Status renew_ticket() { return tickets_ == nullptr ? Status() : tickets_->renew_if_due(); }
   Result<void> make_parents(const std::string& path);
 
   Session& session_;
   const ZkFlags& flags_;
+  TicketNetwork* const tickets_;  // nullptr: it needs none
   ZkConnection connection_;
 };
 
@@ -259,7 +268,11 @@ int ZkCommand::create() {
   if (flags_.ephemeral) {
     std::fprintf(stderr,
                  "the node exists while this command runs: press Ctrl-C to exit and delete it\n");
-    session_.machine().run();
+    while (session_.wait(Duration::seconds(1))) {
+      if (const Status renewed = renew_ticket(); !renewed.ok()) {
+        return told(renewed.error());
+      }
+    }
   }
   return exit_success;
 }
@@ -316,7 +329,53 @@ int ZkCommand::copy() {
 
 int ZkCommand::quota() {
   const std::string of = flags_.words.size() < 2 ? "" : flags_.words[1];
-  return zk_quota(connection_, of, flags_.quota, flags_.timeout, json());
+  const int code = zk_quota(connection_, of, flags_.quota, flags_.timeout, json());
+  const auto is_set = [](const std::string& limit) { return !limit.empty() && limit != "none"; };
+  if (code == exit_success &&
+      (is_set(flags_.quota.nodes_hard) || is_set(flags_.quota.bytes_hard))) {
+    warn_unless_enforced();
+  }
+  return code;
+}
+
+void ZkCommand::warn_unless_enforced() {
+  const auto server = ports::parse_host_port(client().server(), 0).value_or({});
+  std::optional<std::string> answer;
+  const zkclient::FourLetterWord word(
+      session_.lane(), connection_.network(), server,
+      {flags_.timeout, session_.tls_towards(server)}, "mntr",
+      [&answer](Result<std::string> text) { answer = std::move(text).value_or(""); });
+  connection_.turn_until([&answer] { return answer.has_value(); }, flags_.timeout);
+  const std::string said = zkclient::lines_of_mntr(answer.value_or(""))["zk_synod_enforce_quota"];
+  if (said != "1") {
+    std::fprintf(stderr,
+                 "warning: hard limits %s enforced: they need enforceQuota=true in each zoo.cfg\n",
+                 said.empty() ? "may not be" : "are not");
+  }
+}
+
+// A task may read a private tree below a znode whose ACL names it.
+int ZkCommand::share() {
+  const std::string& verb = flags_.words.front();
+  if (flags_.words.size() != 3 || !flags_.words[2].starts_with('/')) {
+    return fail("zk", Error{ErrorCode::invalid_argument, verb + " needs a path and a namespace"},
+                "synod zk " + verb + " /shop/services /pay");
+  }
+  auto known = await<std::pair<zkwire::AclList, zkwire::Stat>>(
+      [&](auto done) { client().get_acl(path(), std::move(done)); });
+  if (!known.ok()) {
+    return told(known.error());
+  }
+  const zkwire::Id whom{"synod", flags_.words[2]};
+  if (verb == "share") {
+    known->first.push_back({zkwire::perm::read, whom});  // the server drops a duplicate
+  } else {
+    std::erase_if(known->first, [&whom](const zkwire::Acl& entry) { return entry.id == whom; });
+  }
+  const auto changed = await<zkwire::Stat>([&](auto done) {
+    client().set_acl(path(), known->first, known->second.aversion, std::move(done));
+  });
+  return changed.ok() ? exit_success : told(changed.error());
 }
 
 int ZkCommand::stat() {
@@ -400,6 +459,9 @@ int ZkCommand::watch() {
           },
           [](const Answer<zkclient::Children>&) {});
     }
+    if (const Status renewed = renew_ticket(); !renewed.ok()) {
+      return told(renewed.error());
+    }
     if (client().state() == zkclient::State::expired) {
       return told(Error{ErrorCode::unreachable, "the session expired"});
     }
@@ -422,7 +484,8 @@ int ZkCommand::run(const std::string& verb) {
       {"rm", &ZkCommand::remove},         {"stat", &ZkCommand::stat},
       {"watch", &ZkCommand::watch},       {"config", &ZkCommand::config},
       {"reconfig", &ZkCommand::reconfig}, {"copy", &ZkCommand::copy},
-      {"quota", &ZkCommand::quota}};
+      {"quota", &ZkCommand::quota},       {"share", &ZkCommand::share},
+      {"unshare", &ZkCommand::share}};
   int code = exit_usage;
   for (const Verb& candidate : verbs) {
     if (verb == candidate.name) {
@@ -444,6 +507,18 @@ std::optional<int> usage_error(const std::vector<std::string>& words) {
                 "synod zk " + verb + " /path");
   }
   return std::nullopt;
+}
+
+// After `synod login` only the masters are known.
+int run_zk(Session& session, const ZkFlags& flags, const Target& target) {
+  if (!target.coordinators.empty() || !session.tls().enabled()) {
+    return ZkCommand(session, flags, target).run(flags.words.front());
+  }
+  TicketNetwork tickets(session, target, "zookeeper",
+                        flags.words.size() < 2 ? "/" : flags.words[1]);
+  const auto servers = tickets.open();
+  return servers.ok() ? ZkCommand(session, flags, *servers, &tickets).run(flags.words.front())
+                      : fail("zk", servers.error());
 }
 
 }  // namespace
@@ -484,7 +559,8 @@ int zk_main(const std::vector<std::string>& arguments) {
   if (const auto error = usage_error(zk.words)) {
     return *error;
   }
-  if (zk.words.front() == "set" || (zk.words.front() == "rm" && !zk.recursive)) {
+  if (zk.words.front() == "set" || zk.words.front().ends_with("share") ||
+      (zk.words.front() == "rm" && !zk.recursive)) {
     summarize_as(zk.target.output);
   }
   Session session;
@@ -505,7 +581,7 @@ int zk_main(const std::vector<std::string>& arguments) {
                                                     "; start it with `synod up`"});
     }
   }
-  return ZkCommand(session, zk, *target).run(zk.words.front());
+  return run_zk(session, zk, *target);
 }
 
 }  // namespace synod::cli

@@ -42,6 +42,10 @@ Error to_error(const zkclient::Failure& failure, const std::string& path) {
     case zkwire::Code::connection_loss:
     case zkwire::Code::operation_timeout:
       return {ErrorCode::unreachable, zkclient::to_string(failure)};
+    case zkwire::Code::system_error:
+      return {ErrorCode::internal,
+              path + ": " + zkclient::to_string(failure) +
+                  "; its namespace or the coordinators may be full: see synod status"};
     case zkwire::Code::reconfig_disabled:
       return {ErrorCode::internal,
               "reconfiguration is disabled: set reconfigEnabled=true in the servers' zoo.cfg"};

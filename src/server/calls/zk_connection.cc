@@ -77,8 +77,8 @@ std::optional<Error> ZkConnection::open(const std::string& servers,
     return state == zkclient::State::connected || state == zkclient::State::expired;
   };
   const auto begin = [&] {
-    client_ = std::make_unique<zkclient::Client>(session_.lane(), session_.machine().network(),
-                                                 options, [](zkclient::State) {});
+    client_ = std::make_unique<zkclient::Client>(session_.lane(), network(), options,
+                                                 [](zkclient::State) {});
     return turn_until(settled, options_.timeout);
   };
   bool done = begin();

@@ -20,7 +20,8 @@ struct ZkConnectionOptions {
   // The session may serve the next command too: it has no ephemeral nodes, watches or identities
   // that are this command's alone.
   bool keep = false;
-  bool quiet = false;  // says nothing of how long it took to connect
+  bool quiet = false;                 // says nothing of how long it took to connect
+  ports::Network* network = nullptr;  // nullptr: the machine's
 };
 
 class ZkConnection {
@@ -35,6 +36,9 @@ class ZkConnection {
 
   // Precondition: connect() gave no error.
   zkclient::Client& client() { return *client_; }
+  ports::Network& network() {
+    return options_.network != nullptr ? *options_.network : session_.machine().network();
+  }
   // Turns until `done` holds; false after the timeout or Ctrl-C.
   bool turn_until(const std::function<bool()>& done, Duration timeout);
 

@@ -284,7 +284,8 @@ constexpr CommandInfo security_commands[] = {
     {"secret", "", "manage the secrets of apps and jobs", "synod secret set /shop/db-password",
      verbs_of_secret},
     {"quota", "[NAMESPACE [NAME=VALUE...]]", "show or set the resource quota of a namespace",
-     "synod quota\nsynod quota /shop cpus=40 mem=128GB instances=500"},
+     "synod quota\nsynod quota /shop cpus=40 mem=128GB instances=500\n"
+     "synod quota /shop znodes=64MB keys=10% private=no"},
     {"audit", "[PATH]", "show the audit log", "synod audit /shop"},
     {"tls", "", "create, list, renew and revoke certificates", "synod tls init node1.example.com",
      verbs_of_tls},
@@ -305,6 +306,19 @@ constexpr VerbInfo verbs_of_zk[] = {
     {"copy", "PATH", "copy a subtree to another ensemble",
      "synod zk copy /config --to zk://10.0.0.9:2181"},
     {"quota", "[PATH]", "show or set the quota of a subtree", "synod zk quota /queue --nodes 1000"},
+    {"share", "PATH NAMESPACE", "let another namespace's tasks read a subtree",
+     "synod zk share /shop/services /pay"},
+    {"unshare", "PATH NAMESPACE", "remove a namespace from the ACL of a znode",
+     "synod zk unshare /shop/services /pay"},
+};
+
+constexpr VerbInfo verbs_of_keys[] = {
+    {"ls list", "[PREFIX]", "list keys", "synod keys ls /shop/"},
+    {"get", "KEY", "print the value of a key", "synod keys get /shop/limit"},
+    {"set put", "KEY VALUE", "set a key; - reads the value from standard input",
+     "synod keys set /shop/limit 100"},
+    {"rm remove delete", "KEY", "delete keys", "synod keys rm --prefix /shop/queue/"},
+    {"compact", "", "discard the history of all keys", "synod keys compact"},
 };
 
 constexpr VerbInfo verbs_of_data[] = {
@@ -338,6 +352,8 @@ constexpr CommandInfo zookeeper_commands[] = {
     {"ensemble", "", "run ZooKeeper-compatible ensembles on the cluster",
      "synod ensemble create shop/zk", verbs_of_ensemble},
     {"zk", "", "read and write znodes, as a ZooKeeper client", "synod zk ls /", verbs_of_zk},
+    {"keys", "", "read and write etcd's keys on a secure cluster", "synod keys ls /shop/",
+     verbs_of_keys},
     {"data", "", "check or repair a coordinator's data directory",
      "synod data verify --dir /var/lib/synod/coordinator", verbs_of_data},
     {"backup", "", "back up a coordinator, running or not",

@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "orchestration/controllers/nodes/join_token.h"
+#include "platform/access/namespace_state.h"
 #include "server/calls/rights_client.h"
 #include "server/config/expiry.h"
 #include "server/node/ca_record.h"
@@ -49,6 +50,17 @@ Status SecureSetup::install_intermediate() {
 
 bool SecureSetup::has_authority() {
   return session_.machine().disk().exists(authority_.path("authority.key")).value_or(false);
+}
+
+Status SecureSetup::set_default_quotas() {
+  SYNOD_TRY_ASSIGN(const json::Value rights, ask("/synod/v1/rights"));
+  if (rights["state"].as_string() != "on" && rights["names"].items().empty()) {
+    const json::Value share = json::Value::object({{"percent", access::default_state_percent}});
+    SYNOD_TRY(ask(access::state_quotas_route,
+                  json::Value::object(
+                      {{"place", "/"}, {"znodes", share}, {"keys", share}, {"private", true}})));
+  }
+  return {};
 }
 
 Result<std::string> SecureSetup::enable_access_control() {

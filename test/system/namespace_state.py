@@ -1,0 +1,198 @@
+"""/shop reaches each of its limits at the coordinators of a secure cluster, and /pay keeps working.
+
+Clients connect with their users' tickets, which the coordinators treat as the identities of tasks.
+"""
+import base64
+import concurrent.futures
+import http.client
+import json
+import re
+import socket
+import ssl
+import struct
+import sys
+
+from greedy import CREATE, create_body, text
+from machines import sandbox
+from machines.checks import demand, eventually
+
+ADD_WATCH, REFUSED = 106, -1
+COUNT_MAX = 4096
+
+
+def encoded(data):
+    return base64.b64encode(data.encode()).decode()
+
+
+class Team:
+    def __init__(self, rig, user, place):
+        self.host, self.tls = rig[1].address, ssl.create_default_context(cafile=f'{rig.laptop.root}/etc/authority.pem')
+        token = re.search(r'synod_\S+', rig.synod(f'token new {user}'))[0]
+        master = http.client.HTTPSConnection(self.host, 5050, context=self.tls, timeout=60)
+        master.request('POST', '/synod/v1/rights/ticket', json.dumps({'place': place}),
+                       {'Authorization': f'Bearer {token}', 'Content-Type': 'application/json'})
+        self.ticket = json.load(master.getresponse())['ticket']
+
+    def connect(self, protocol):
+        plain = socket.create_connection((self.host, 2181), 60)
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        stream = self.tls.wrap_socket(plain, server_hostname=self.host)
+        stream.sendall(f'task {protocol} {self.ticket}\n'.encode())
+        return stream
+
+    def call(self, method, *requests):
+        server = http.client.HTTPConnection(self.host)
+        server.sock = self.connect('etcd')
+        server.request('POST', f'/v3/{method}', ''.join(map(json.dumps, requests)))
+        return server.getresponse()
+
+    def put(self, key, size):
+        return json.load(self.call('kv/put', {'key': encoded(key), 'value': encoded('x' * size)})).get('message')
+
+    def watch(self, key, count=1):
+        return self.call('watch', *[{'create_request': {'key': encoded(key)}}] * count)
+
+
+class Session:
+    def __init__(self, team):
+        self.stream = team.connect('zookeeper')
+        self.replies = self.stream.makefile('rb')
+        self.send(struct.pack('!iqiqi', 0, 0, 20000, 0, 16) + bytes(16))
+        self.receive()
+
+    def send(self, *frames):
+        self.stream.sendall(b''.join(struct.pack('!i', len(frame)) + frame for frame in frames))
+
+    def receive(self):
+        return self.replies.read(struct.unpack('!i', self.replies.read(4))[0])
+
+    def pipeline(self, op, bodies):
+        """The codes of the replies."""
+        self.send(*[struct.pack('!ii', 1, op) + body for body in bodies])
+        return [struct.unpack_from('!iqi', self.receive())[2] for _ in bodies]
+
+
+def teams(rig):
+    return Team(rig, 'ann', '/shop'), Team(rig, 'pia', '/pay')
+
+
+def says(rig, command, words, user='root'):
+    def look():
+        done = rig.laptop.attempt(f'synod {command}', user)
+        demand(words in done.stdout + done.stderr, f'synod {command}: {done.stdout}{done.stderr}')
+    eventually(look, 30)
+
+
+def history(rig):
+    shop, pay = teams(rig)
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        puts = [pool.submit(team.put, *put) for _ in range(100)
+                for team, *put in [(shop, '/shop/state', 150_000)] * 4 + [(pay, '/pay/leader', 9)]]
+    demand((failures := {put.result() for put in puts}) == {None}, str(failures))
+
+
+def keys(rig):
+    shop, pay = teams(rig)
+    said = [shop.put(f'/shop/queue/{i}', 1_000_000) for i in range(8)]
+    demand(said[:6] == [None] * 6 and 'synod quota' in said[6], str(said))
+    demand(pay.put('/pay/leader', 1_000_000) is None, '/pay cannot write')
+    says(rig, 'status', '/shop uses 5.9 MB of its 6.4 MB for keys')
+    says(rig, 'quota /shop', 'of 6.4 MB', 'ann')
+    demand('/shop' not in rig.synod('quota', user='pia'), "/pay sees /shop's usage")
+    demand('/shop/queue/5' in rig.synod('keys ls /shop', user='ann'), 'the key is not listed')
+    for command in 'quota /shop keys=1GB', 'keys get /pay/leader', 'keys ls', 'keys compact', 'zk ls /pay':
+        rig.synod(command, user='ann', code=1)
+    demand(shop.call('kv/compaction', {'revision': 1}).status == 403 and shop.put('/pay/a', 1), 'a wider ticket')
+    rig.synod('keys rm --prefix /shop/queue/', user='ann')
+    demand(shop.put('/shop/queue/7', 1_000_000) is None, '/shop cannot write again')
+
+
+def alarm(rig):
+    rig.synod('quota /shop keys=1GB')
+    shop, _ = teams(rig)
+    demand(any(shop.put(f'/shop/queue/{i}', 1_000_000) for i in range(40)), 'the store has no limit')
+    says(rig, 'doctor', 'synod keys rm')
+    rig.synod('keys rm --prefix /shop; synod quota /shop keys=none')
+    eventually(lambda: rig.synod('keys set /pay/leader me', user='pia'))
+    rig.synod('keys compact; synod keys compact')
+    demand(rig.synod('keys get /pay/leader') == 'me', 'another value')
+
+
+def watches(rig):
+    shop, pay = teams(rig)
+    with shop.watch('/shop/a', COUNT_MAX + 1) as stream:
+        refused = [i for i in range(COUNT_MAX + 1) if b'canceled' in stream.readline()]
+        demand(refused == [COUNT_MAX], f'rejected: {refused}')
+        demand(b'canceled' not in pay.watch('/pay/a').readline(), '/pay cannot watch')
+    eventually(lambda: demand(b'canceled' not in shop.watch('/shop/a').readline(), 'ended watches still count'))
+
+
+def znodes(rig):
+    shop, _ = teams(rig)
+    rig.synod('zk create -c /shop/queue', user='ann')
+    for name, data in ('', 100_000), ('n' * 100_000, 0):
+        codes = Session(shop).pipeline(CREATE, [create_body(f'/shop/queue/{name}{i}', bytes(data)) for i in range(50)])
+        demand(set(codes) == {0, REFUSED} and codes.count(0) <= 8, str(codes))
+        rig.synod('zk create -c -s /pay/lock-; echo x | synod secret set /pay/password', user='pia')
+        says(rig, 'status', 'of its 0.8 MB for znodes')
+        rig.synod('zk rm -r /shop/queue; synod zk create /shop/queue', user='ann')
+    demand('warning' not in rig.synod('zk quota /shop/queue --hard-nodes 1'), 'a warning')
+    rig.synod('zk create /shop/queue/a', user='ann', code=1)
+    rig.synod('zk get /mesos.rights/key', code=1)
+
+
+def znode_watches(rig):
+    shop, pay = map(Session, teams(rig))
+    codes = []
+    for batch in range(9):
+        codes += shop.pipeline(ADD_WATCH, [text(f'/shop/{batch}-{i}') + bytes(4) for i in range(1000)])
+    # A persistent watch is one of the data and one of the children.
+    demand(2 * codes.count(0) == 16384 and codes[-1] == REFUSED, f'{codes.count(0)} watches')
+    demand(pay.pipeline(ADD_WATCH, [text('/pay') + bytes(4)]) == [0], '/pay cannot watch')
+
+
+def privacy(rig):
+    def read(path, code):
+        rig.synod(f'run --foreground --name pay/reader -- synod zk get {path} --zk zk://local.coordinators.synod',
+                  code=code)
+    rig.synod('zk set -c /shop/password secret; synod zk set -c /shop/public/a 1', user='ann')
+    rig.synod('zk share /shop/public /pay', user='ann')
+    read('/shop/password', 1)
+    read('/shop/public/a', 0)
+    shop, pay = map(Session, teams(rig))
+    pay.pipeline(ADD_WATCH, [text('/') + struct.pack('!i', 1)])
+    shop.pipeline(CREATE, [create_body('/shop/hidden'), create_body('/shop/public/b')])
+    demand((event := pay.receive()).endswith(b'/shop/public/b'), str(event))
+    rig.synod('zk unshare /shop/public /pay', user='ann')
+    read('/shop/public/a', 1)
+    rig.synod('quota /shop private=no', user='pia', code=1)
+    rig.synod('quota /shop private=no', user='ann')
+    read('/shop/password', 0)
+
+
+def without_defaults(rig):
+    demand('synod quota / ' not in rig.laptop.attempt('synod doctor').stdout, 'a new cluster must opt in')
+    rig.synod('quota / znodes=none keys=none private=none')
+    says(rig, 'doctor', 'synod quota / znodes=20% keys=20%')
+    says(rig, 'doctor', 'synod quota / private=yes')
+    says(rig, 'zk quota /shop/queue --hard-nodes 1', 'are not enforced')
+    rig.synod('zk create /shop/queue/a', user='ann')
+
+
+def test(rig, check):
+    rig.up(control=1)
+    rig[1].shell(r'printf "synod.etcd.quota=32M\nsynod.stateLimit=4M\n" >>/etc/synod/joined.cfg; '
+                 'systemctl restart synod-coordinator')
+    rig.wait_until_healthy()
+    check('rewriting one key fails no put', history, rig)
+    check('keys have a default share', keys, rig)
+    check('writes resume once an administrator has deleted keys', alarm, rig)
+    check('watches of keys are limited', watches, rig)
+    check('znodes have a default share, and hard quotas hold', znodes, rig)
+    check('watches of znodes are limited', znode_watches, rig)
+    check('a tree is private until its team opens it', privacy, rig)
+    check('doctor tells an older cluster how to opt in', without_defaults, rig)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
