@@ -188,6 +188,9 @@ void Loader::leave_level() {
   if (level.descendants > 0) {
     level.node->below().descendants = level.descendants;
     level.node->below().data_bytes = level.data_bytes;
+    if (!levels_.empty()) {
+      levels_.back().node->below().overhead_bytes += level.node->overhead_bytes();
+    }
   }
   if (!levels_.empty()) {
     levels_.back().descendants += level.descendants + 1;

@@ -277,7 +277,7 @@ Node& Tree::append(Node& parent, Node* above, MadeNode made) {
   if (below.children.empty()) {
     below.above = above == nullptr ? nullptr : &above->below();
   }
-  count(below, 0, 0, made.overhead_bytes);
+  below.overhead_bytes += word(made.overhead_bytes);  // the caller adds those further down
   return below.children.append(std::move(made.node));
 }
 
