@@ -60,7 +60,7 @@ std::optional<http::Response> Api::refuse_state_access(const http::Request& requ
 
 void Api::set_state_quota(const http::Request& request, http::Responder responder) {
   const json::Value body = json::parse(request.body).value_or({});
-  const Result<Writes> writes = quota_writes(body);
+  Result<Writes> writes = quota_writes(body);
   if (!writes.ok()) {
     return responder.respond(http::error_response(400, writes.error().message));
   }
