@@ -87,7 +87,7 @@ def has_all_orders(client):
 
 def other_teams_cannot_reconfigure(rig):
     script = ('import kazoo.client; zk = kazoo.client.KazooClient("local.coordinators.synod:2181"); zk.start(); '
-              'path = "/shop/patroni/shop/config"; zk.set(path, zk.get(path)[0])')
+              'path = "/shop/patroni/shop/config"; zk.set(path, b"{}")')
     printed = rig.synod(f"run --foreground --name pay/meddler --mem 128 -- /usr/bin/python3 -c '{script}' 2>&1",
                         user='pia', code=1)
     demand('NoAuthError' in printed, printed)

@@ -46,6 +46,8 @@ ensemble create zk --members 1 --cpus 0.01 --mem 64 --disk 64; ensemble list; en
 ensemble restart zk; ? ensemble release zk; ? ensemble adopt zk; ensemble delete --wipe zk
 zk create /a 1; zk set /a 2; zk get /a; zk ls /; zk stat /a; zk quota /a --nodes 5; zk quota /a; zk config
 ? zk reconfig --remove 9; zk create /b 1; ? zk copy /b --to {zk}/a; zk rm /b
+zk share /a /pay; zk unshare /a /pay; quota /shop znodes=1MB; ? keys set /a 1; ? keys ls; ? keys get /a; ? keys rm /a
+? keys compact
 user add ann; user password ann; user list; token new ann > token id; token list; token end {id}; token rekey
 secret set /shop/s; secret set /shop/s; secret back /shop/s; secret list; secret remove /shop/s; ? secret rekey
 rights grant ann change /shop; rights list; rights who change /shop; rights may ann change /shop
