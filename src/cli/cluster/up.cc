@@ -149,6 +149,21 @@ void tell_of_task_ports(const UpOptions& options, const UpPlan& plan) {
   }
 }
 
+// Only `join` gives an agent no name. A new cluster would take over its tasks and volumes.
+Status check_not_a_node(Session& session, const Result<ClusterFile>& earlier,
+                        const std::string& directory) {
+  const ClusterProcess* agent = earlier.ok() ? earlier->find("a1") : nullptr;
+  const auto names_it = [](const std::string& word) { return word.starts_with("--attributes="); };
+  if (agent == nullptr || std::ranges::any_of(agent->command, names_it) ||
+      session.machine().processes().alive(earlier->supervisor)) {
+    return {};
+  }
+  return Error{ErrorCode::already_exists,
+               short_path(directory) +
+                   " holds a node of a joined cluster. To start it, repeat its "
+                   "`synod join` command; for a new cluster, use another --dir"};
+}
+
 // An ensemble keeps its size: another number of voters would be another ensemble on old data.
 Status check_earlier(ports::Disk& disk, const UpPlan& plan) {
   const auto earlier = read_cluster_file(disk, plan.directory);
@@ -573,7 +588,8 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
   const Instant started = session.lane().now();
   ports::Disk& disk = session.machine().disk();
   const auto earlier = read_cluster_file(disk, up.options.directory);
-  if (const Status settled = settle_access(earlier, &up.options); !settled.ok()) {
+  const Status own = check_not_a_node(session, earlier, up.options.directory);
+  if (const Status settled = own.ok() ? settle_access(earlier, &up.options) : own; !settled.ok()) {
     return fail("up", settled.error());
   }
   warn_of_second_cluster(disk, flags, up.options.directory);
