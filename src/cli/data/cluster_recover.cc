@@ -1,7 +1,9 @@
 // `synod cluster recover`: a joined node's coordinator becomes the only voter of a new ensemble.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
+#include <map>
 #include <sstream>
 
 #include "cli/data/cluster_backup.h"
@@ -40,13 +42,61 @@ bool is_serving(Session& session, const ports::HostPort& server) {
   return lines_of_mntr(std::move(said).value_or(""))["zk_synod_serving"] == "1";
 }
 
-Status check_no_quorum(Session& session, const Target& target) {
+// The applied slot counts first: a deposed leader's log may end with entries that nobody accepted.
+struct LogProgress {
+  std::uint64_t applied = 0;
+  std::uint64_t last = 0;
+
+  friend auto operator<=>(const LogProgress&, const LogProgress&) = default;
+};
+using Survivors = std::map<std::string, LogProgress>;  // by host
+
+// Those that answer. An error if one has a quorum.
+Result<Survivors> ask_survivors(Session& session, const Target& target) {
+  Survivors survivors;
   for (const std::string& server : target.coordinators) {
-    if (const auto at = ports::parse_host_port(server, 0); at.ok() && is_serving(session, *at)) {
+    SYNOD_TRY_ASSIGN(const ports::HostPort at, ports::parse_host_port(server, 0));
+    auto values = lines_of_mntr(ask_word(session, at, "mntr", Duration::seconds(2)).value_or(""));
+    if (values["zk_synod_serving"] == "1") {
       return Error{ErrorCode::busy, server +
                                         " has a quorum, so there is nothing to recover. To "
                                         "remove a lost node: synod node remove NAME"};
     }
+    if (values.contains("zk_synod_slot_last")) {
+      survivors[at.host] = {std::strtoull(values["zk_synod_slot_applied"].c_str(), nullptr, 10),
+                            std::strtoull(values["zk_synod_slot_last"].c_str(), nullptr, 10)};
+    }
+  }
+  return survivors;
+}
+
+Status check_is_newest(Session& session, const Target& target, const std::string& own_host,
+                       const coordinator::DataPlace& place) {
+  SYNOD_TRY_ASSIGN(Survivors others, ask_survivors(session, target));
+  const auto running = others.extract(own_host);
+  if (others.empty()) {
+    std::puts("No other coordinator answers.");
+    return {};
+  }
+  LogProgress own = running.empty() ? LogProgress() : running.mapped();
+  if (running.empty()) {
+    const auto replayed = coordinator::replay(session.machine().disk(), place, {});
+    if (!replayed.ok()) {
+      return {};  // the recovery reports that, or resumes an interrupted one
+    }
+    own = {std::max(replayed->chosen, replayed->snapshot).value(), replayed->slot.value()};
+  }
+  const auto newest = std::ranges::max_element(others, {}, &Survivors::value_type::second);
+  if (own < newest->second) {
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("{} has newer data (slot {} applied, {} received) than this node ({}, "
+                             "{}). Nothing was changed; run this command there. To discard that "
+                             "data, stop its coordinator first",
+                             newest->first, newest->second.applied, newest->second.last,
+                             own.applied, own.last)};
+  }
+  for (const auto& [host, progress] : others) {
+    fmt::print("{} answers, and is not ahead of this node (slot {}).\n", host, progress.applied);
   }
   return {};
 }
@@ -117,7 +167,8 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
   }
   SYNOD_TRY_ASSIGN(const Target target, find_target(session, flags.target));
   SYNOD_TRY_ASSIGN(auto lock, lock_node(session, paths));
-  SYNOD_TRY(check_no_quorum(session, target));
+  const coordinator::DataPlace place{config.data_log_dir + "/log", config.data_dir + "/snapshots"};
+  SYNOD_TRY(check_is_newest(session, target, line->peer.host, place));
   SYNOD_TRY(check_address(session, paths, line->peer.host, flags.ip));
   if (paths.has_units()) {
     SYNOD_TRY(run_program(session, {"systemctl", "stop", "synod-coordinator.service"}));
@@ -126,8 +177,7 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
   }
   // A failure before the data is replaced leaves the file as it was, and the ensemble's log
   // decides.
-  auto code = recover_data(session.machine(), config.data_dir,
-                           {config.data_log_dir + "/log", config.data_dir + "/snapshots"},
+  auto code = recover_data(session.machine(), config.data_dir, place,
                            {.yes = flags.yes, .starts_it = true});
   if (paths.has_units()) {
     SYNOD_TRY(run_program(session, {"chown", "-R", paths.user() + ":", config.data_dir}));

@@ -125,6 +125,8 @@ class ClusterRestore {
     std::printf(
         " restored %s\n lacks    the data of volumes; apps that have some wait for: synod volume "
         "restore APP FILE\n"
+        " keep     the state of workers that survived: once they join again, their volumes are "
+        "used\n"
         " lacks    the data of managed ensembles; `synod status` says what to do with each\n"
         " repeat   every revocation of a user, token or certificate since the backup\n",
         contents.c_str());
