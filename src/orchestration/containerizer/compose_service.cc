@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/keep_layer.sh.h"
 #include "orchestration/containerizer/network.h"
 #include "orchestration/containerizer/preparation.h"
@@ -10,6 +11,7 @@
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
 #include "platform/base/checksum.h"
+#include "platform/base/text/data_paths.h"
 #include "platform/json/value.h"
 #include "platform/ports/sockets/link_groups.h"
 
@@ -68,6 +70,27 @@ Status add_service_network(const Options& options, const Request& request, Plan&
   container.joined_network = network.file;
   plan.network = std::move(network);
   return {};
+}
+
+std::string require_host_paths(const Request& request, Container& container) {
+  const auto requires_them = [](const auto& one) {
+    return one.key() == text::existing_paths_label;
+  };
+  if (request.tasks.empty() ||
+      std::ranges::none_of(request.tasks.front().labels().labels(), requires_them)) {
+    return "";
+  }
+  std::string lines;
+  for (Mount& mount : container.mounts) {
+    if (is_of_host(mount) && !mount.file && text::may_hold_data(mount.source)) {
+      mount.may_create = false;
+      const std::string& source = mount.source;
+      const std::string why =
+          "the host path " + source + " does not exist on this node; only a deployment creates it";
+      lines += "[ -e " + quoted(source) + " ] || refuse " + quoted(why) + "\n";
+    }
+  }
+  return lines.empty() ? "" : refuse_script + lines;
 }
 
 std::string shared_name_files(const Plan& plan) {

@@ -253,7 +253,9 @@ Result<Situation> VolumeApi::situation_of(const http::Request& request,
     return Error{ErrorCode::invalid_argument,
                  "name the path that is to own the volume: --for /NAMESPACE"};
   }
-  if (situation.app.volumes.empty() && wanted.kind != Kind::remove && !moves_containers) {
+  const bool moves_home = wanted.kind == Kind::move && situation.app.has_host_data;
+  if (situation.app.volumes.empty() && wanted.kind != Kind::remove && !moves_containers &&
+      !moves_home) {
     return Error{ErrorCode::unsupported,
                  situation.app.is_pod
                      ? "the named volumes of pods cannot be copied"

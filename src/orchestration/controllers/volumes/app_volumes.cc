@@ -6,6 +6,7 @@
 #include "orchestration/containerizer/parameters.h"
 #include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/spec/container.h"
 #include "platform/json/value.h"
 
 namespace synod::services::volume_ops {
@@ -35,6 +36,7 @@ bool has_movable_containers(const core::Core::Entry& entry) {
 StatefulApp stateful_app_of(const core::Core::Entry& entry) {
   StatefulApp app{
       entry.app.name, !entry.app.pod.empty(), entry.app.global, entry.app.instances, {}, {}};
+  app.has_host_data = services::has_data_in_host_paths(entry.app);
   app.is_tied = core::is_bound_to_home(entry.app);
   for (const core::Volume& volume : entry.app.volumes) {
     app.volumes.push_back({false, volume.path, volume.type == core::DiskType::root});

@@ -35,7 +35,8 @@ struct StatefulApp {
   std::uint32_t instances = 0;
   std::vector<AppVolume> volumes;
   std::map<std::uint32_t, Home> homes;  // by the number of the instance
-  bool is_tied = true;  // else its homes are only where its containers have last run
+  bool is_tied = true;         // else its homes are only where its containers have last run
+  bool has_host_data = false;  // which no operation copies or deletes
 
   bool mounts(const std::string& named) const;
   Home home_of(std::uint32_t instance) const;

@@ -92,6 +92,7 @@ class Planner {
       SYNOD_TRY(kind == Kind::move ? add_anonymous_parts(site) : Status());
       add_note(site);
     }
+    SYNOD_TRY(app_.has_host_data ? check_host_paths() : Status());
     if (kind == Kind::remove && !request_.has_consent) {
       return needs_consent("this deletes the data of " + removed_);
     }
@@ -100,6 +101,23 @@ class Planner {
   }
 
  private:
+  Status check_host_paths() {
+    const Kind kind = request_.kind;
+    for (const Site& site : sites_) {
+      const Home own = app_.home_of(site.instance);
+      if (own.agent_id.empty() || (own.agent_id == site.agent_id && kind != Kind::remove)) {
+        continue;
+      }
+      const std::string left = fmt::format("the data in the host paths of {} stays on {}",
+                                           app_.name_of(site.instance), own.agent_name);
+      if (!request_.has_consent && (kind != Kind::remove || app_.volumes.empty())) {
+        return needs_consent(left);
+      }
+      operation_.notes.push_back("warning: " + left);
+    }
+    return {};
+  }
+
   // Anybody can put the name of another team's volume into an app.
   Result<std::optional<StoredVolume>> find(const std::string& agent_id, const std::string& path,
                                            const std::string& reservation) const {

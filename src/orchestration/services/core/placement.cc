@@ -357,7 +357,7 @@ void Core::launch(const Pending& pending, Instant now, Effects& effects) {
       return a.app.name == app.name && a.app.version == app.version;
     });
     if (group == accept.apps.end()) {
-      group = accept.apps.insert(group, AppLaunch{app, {}});
+      group = accept.apps.insert(group, AppLaunch{as_launched(*entry, app), {}});
       group->app.mem_max_milli = quotas_.memory_limit_of(app);
     }
     const auto own = pending.kept.find(task);

@@ -100,5 +100,21 @@ TEST_F(Workloads, a_container_returns_to_its_files_after_a_long_wait_for_a_depen
   EXPECT_EQ(where("web"), first);
 }
 
+TEST_F(Workloads, scaling_ties_and_releases_a_writer_of_host_paths_without_a_restart) {
+  App db = app("db");
+  db.labels["compose.project"] = "shop";
+  for (const std::uint32_t count : {1, 2, 1}) {
+    db.instances = count;
+    db.keeps = count == 1 ? Keeps::volumes : Keeps::folders;
+    deploy({db});
+    pass(10);
+    EXPECT_TRUE(outcome("db").starts_with("succeeded"));
+  }
+  EXPECT_EQ(launches_["db"].size(), 2U);
+  lose(where("db").substr(2));
+  pass(60);
+  EXPECT_EQ(launches_["db"].size(), 2U);
+}
+
 }  // namespace
 }  // namespace synod::services::core

@@ -171,6 +171,9 @@ bool runs_the_same(App a, const App& b) {
   }
   a.applied_fields = b.applied_fields;
   a.canary_override = b.canary_override;
+  if (a.instances != b.instances) {
+    a.keeps = b.keeps;  // only a single instance stays with its host paths
+  }
   a.instances = b.instances;
   a.dependencies = b.dependencies;
   a.conditions = b.conditions;

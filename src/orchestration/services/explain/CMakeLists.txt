@@ -1,3 +1,3 @@
-synod_folder(services/explain LINKS synod_base synod_services_core synod_services_forecast synod_services_placement
+synod_folder(services/explain LINKS synod_base synod_services_core synod_services_spec synod_services_forecast synod_services_placement
   synod_rights synod_access synod_http synod_json synod_ports
   TEST_LINKS synod_services_marathon)

@@ -56,6 +56,7 @@ std::string changed_parts(const core::App& before, const core::App& after) {
   if (parts.empty()) {
     core::App same = after;
     same.instances = before.instances;
+    same.keeps = before.keeps;
     return core::runs_the_same(same, before) ? "" : "its definition";
   }
   std::string said;

@@ -7,6 +7,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/words.h"
+#include "orchestration/services/spec/container.h"
 
 namespace synod::services {
 namespace {
@@ -50,6 +51,10 @@ std::optional<Why> excluded(const Entry& entry, const core::App& app) {
 // What makes the scheduler forget where the volumes are.
 std::string way_to_give_up(const core::App& app, const core::Instance& instance) {
   const std::string name = app.name + "." + std::to_string(core::place_of(instance.index));
+  if (has_data_in_host_paths(app) && kept_by(app.container) != core::Keeps::volumes) {
+    return "start elsewhere, without the data in its host paths: synod volume rm " + name +
+           " --yes";
+  }
   return app.name.starts_with(core::run_prefix)
              ? "discard the data and start elsewhere: delete the job and create it again"
              : "start elsewhere from a backup: synod volume restore " + name +

@@ -386,6 +386,11 @@ class AppReader {
         json_.find("taskKillGracePeriodSeconds") == nullptr) {
       app_.kill_grace = std::max(app_.kill_grace, stateful_kill_grace);
     }
+    // A single writer stays with its host paths, unless a pin or a lease decides where it runs.
+    if (app_.instances <= 1 && !app_.global && !app_.writes_network_volume &&
+        !app_.labels.contains("compose.agent") && has_data_in_host_paths(app_)) {
+      app_.keeps = core::Keeps::volumes;
+    }
   }
 
   // What a user may believe to be in force must not be ignored.

@@ -12,6 +12,7 @@
 #include "orchestration/services/spec/app_secrets.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/translate/file_template.h"
+#include "platform/base/text/data_paths.h"
 
 namespace synod::services {
 namespace {
@@ -309,6 +310,19 @@ core::Keeps kept_by(const std::string& text, bool keeps_anonymous) {
     }
   }
   return keeps;
+}
+
+bool has_data_in_host_paths(const core::App& app) {
+  const auto shared = app.labels.find(text::shared_paths_label);
+  if (!app.labels.contains("compose.project") || app.labels.contains("compose.oneoff") ||
+      (shared != app.labels.end() && shared->second == "true")) {
+    return false;
+  }
+  const Json json = json::parse(app.container).value_or({});
+  return std::ranges::any_of(json["volumes"].items(), [](const Json& volume) {
+    return volume["mode"].as_string() != "RO" &&
+           text::may_hold_data(volume["hostPath"].as_string());
+  });
 }
 
 std::string layer_key_of(const std::string& text) {

@@ -41,6 +41,9 @@ Status check_for_agents(const std::string& text, bool bridged);
 // or is "".
 core::Keeps kept_by(const std::string& text, bool keeps_anonymous = false);
 
+// Whether it is a Compose service that writes to host paths which are each node's own.
+bool has_data_in_host_paths(const core::App& app);
+
 // Precondition: `text` was given by container_from_json.
 // The parameter `hostname` may name {{ instance }} and {{ node.hostname }}.
 void fill_container(const std::string& text, ::mesos::v1::ContainerInfo* target,

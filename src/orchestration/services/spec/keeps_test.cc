@@ -93,5 +93,21 @@ TEST(Keeps, a_record_tells_the_next_leader_where_the_volumes_are) {
   EXPECT_EQ(read->app.keeps, core::Keeps::volumes);
 }
 
+TEST(Keeps, a_single_writer_of_a_stack_stays_with_its_host_path) {
+  const auto of = [](const std::string& path, int instances, const std::string& label = "a") {
+    return read_app(R"(,"instances":)" + std::to_string(instances) +
+                    R"(,"labels":{"compose.project":"p",")" + label +
+                    R"(":"true"},"container":{"docker":{"image":"a"},)"
+                    R"("volumes":[{"containerPath":"/d","hostPath":")" +
+                    path + R"("}]})")
+        .keeps;
+  };
+  EXPECT_EQ(of("/mnt/db", 1), core::Keeps::volumes);
+  EXPECT_EQ(of("/devel", 0), core::Keeps::volumes);
+  EXPECT_EQ(of("/mnt/db", 2), core::Keeps::folders);
+  EXPECT_EQ(of("/mnt/db", 1, "storage.shared"), core::Keeps::folders);
+  EXPECT_EQ(of("/etc/localtime", 1), core::Keeps::folders);
+}
+
 }  // namespace
 }  // namespace synod::services

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "platform/base/text/data_paths.h"
+
 namespace synod::services::core {
 namespace {
 
@@ -26,7 +28,34 @@ bool is_coming_up(const Core::Entry& entry, Instant now) {
   return starts;
 }
 
+// A stack's service is tied to its host paths only while it has one instance.
+void follow_host_paths(const App& before, Core::Entry* entry) {
+  const App& app = entry->app;
+  const bool ties = before.keeps == Keeps::folders && app.keeps == Keeps::volumes;
+  const bool releases = before.keeps == Keeps::volumes && app.keeps == Keeps::folders;
+  if (!app.labels.contains("compose.project") || app.labels.contains("compose.agent") ||
+      !app.layer.empty() || before.writes_network_volume || (!ties && !releases)) {
+    return;
+  }
+  for (auto& [index, instance] : entry->instances) {
+    const bool stays = ties && instance.started_ms != 0;
+    instance.home = stays ? instance.agent_id : "";
+    instance.home_name = stays ? instance.agent_name : "";
+    instance.home_is_new = false;
+  }
+}
+
 }  // namespace
+
+App as_launched(const Core::Entry& entry, App app) {
+  const bool may_have_moved = entry.deployment.empty() && app.keeps != Keeps::volumes &&
+                              !app.global && !app.labels.contains("compose.agent");
+  if (may_have_moved && app.labels.contains("compose.project") &&
+      !app.labels.contains("compose.oneoff")) {
+    app.labels[text::existing_paths_label] = "true";
+  }
+  return app;
+}
 
 bool returns_to_its_files(const App& app, const Instance& instance) {
   return !app.layer.empty() && !instance.agent_id.empty() && !is_next(instance.index) &&
@@ -36,6 +65,9 @@ bool returns_to_its_files(const App& app, const Instance& instance) {
 
 void keep_agents_of_containers(const App* before, Core::Entry* entry) {
   const App& app = entry->app;
+  if (before != nullptr) {
+    follow_host_paths(*before, entry);
+  }
   if (app.keeps != Keeps::volumes || !app.volumes.empty() || before == nullptr) {
     return;
   }

@@ -10,6 +10,9 @@ namespace synod::services::core {
 
 inline constexpr Duration restart_check_interval = Duration::seconds(1);
 
+// What its next tasks run. Only a deployment may create the host paths of a service that can move.
+App as_launched(const Core::Entry& entry, App app);
+
 // Its files are on its last agent, and nothing else ties it to that.
 bool returns_to_its_files(const App& app, const Instance& instance);
 

@@ -1,0 +1,26 @@
+// Which bind mounts of a Compose service count as its data.
+//
+// Source  docs/decisions/3640-a-service-stays-with-its-directories.md.
+#pragma once
+
+#include <algorithm>
+#include <string_view>
+
+namespace synod::text {
+
+// "true" on a service: its host paths are the same on all nodes, or disposable.
+inline constexpr char shared_paths_label[] = "storage.shared";
+// On a task: its agent creates no host path that may hold data.
+inline constexpr char existing_paths_label[] = "compose.existing_paths";
+
+// False for the parts of any machine that Compose files often mount without `:ro`.
+inline bool may_hold_data(std::string_view path) {
+  constexpr std::string_view of_system[] = {"/dev",           "/proc",        "/sys",
+                                            "/run",           "/var/run",     "/lib/modules",
+                                            "/etc/localtime", "/etc/timezone"};
+  return path.starts_with('/') && std::ranges::none_of(of_system, [path](std::string_view top) {
+           return path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/');
+         });
+}
+
+}  // namespace synod::text
