@@ -6,4 +6,4 @@ synod_folder(containerizer LINKS synod_containerizer_images synod_containerizer_
 target_sources(synod_containerizer PRIVATE userns/setup.cc shares/mounting.cc shares/share.cc)
 include("${PROJECT_SOURCE_DIR}/cmake/shell_scripts.cmake")
 synod_shell_scripts(synod_containerizer host_firewall.sh fill_volume.sh mount_share.sh keep_layer.sh lend_tar.sh apparmor.sh outer_network.sh
-  forward_probe.sh share_network.sh unmapped_owners.sh)
+  forward_probe.sh share_network.sh unmapped_owners.sh hand_over.sh)

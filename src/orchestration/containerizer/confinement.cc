@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "platform/access/owned_paths.h"
 #include "platform/access/rights.h"
 
 namespace synod::containerizer {
@@ -21,11 +22,11 @@ std::vector<std::string> path_names(const std::string& path) {
 }
 
 // The widest one: a narrower entry may lie where the tenant writes.
-std::string allowed_directory(const access::Walls& walls, const std::string& path, bool read_only) {
+std::string allowed_directory(const std::vector<std::string>& entries, const std::string& path,
+                              bool read_only) {
   std::string widest = path;
-  for (const std::string& entry : walls.host_paths) {
-    const std::string directory =
-        access::place_of_app(entry.substr(0, entry.size() - (entry.ends_with(":ro") ? 3 : 0)));
+  for (const std::string& entry : entries) {
+    const std::string directory = access::place_of_app(access::path_in(entry));
     if (access::covers({entry}, path, read_only) && directory.size() < widest.size()) {
       widest = directory;
     }
@@ -35,7 +36,8 @@ std::string allowed_directory(const access::Walls& walls, const std::string& pat
 
 void confine_image(const access::Walls& walls, ImageWish* wish) {
   if (!wish->image.file.empty()) {
-    wish->confined_to = allowed_directory(walls, access::place_of_app(wish->image.file), true);
+    wish->confined_to =
+        allowed_directory(walls.host_paths, access::place_of_app(wish->image.file), true);
   }
 }
 
@@ -62,7 +64,8 @@ bool is_of_host(const Mount& mount) {
 void confine_host_paths(const access::Walls& walls, Container* container) {
   confine_image(walls, container);
   for (Share& share : container->shares) {
-    const std::string allowed = allowed_directory(walls, share.host_path(), share.read_only);
+    const std::string allowed =
+        allowed_directory(walls.host_paths, share.host_path(), share.read_only);
     const std::string path = "/" + path_below("/net/" + share.server, allowed).value_or("");
     share.confined_to = path == "/" || path == share.path ? "" : path;
   }
@@ -71,7 +74,11 @@ void confine_host_paths(const access::Walls& walls, Container* container) {
       confine_image(walls, &*mount.image);
     } else if (is_of_host(mount)) {
       mount.source = access::place_of_app(mount.source);  // as the limits have judged it: no ".."
-      mount.confined_to = allowed_directory(walls, mount.source, mount.read_only);
+      const std::vector<std::string> owned = access::owned_paths(walls.host_paths);
+      mount.is_owned = !mount.read_only && access::covers(owned, mount.source, false);
+      // No link may lead from there to files that the namespace may only mount.
+      mount.confined_to = allowed_directory(mount.is_owned ? owned : walls.host_paths, mount.source,
+                                            mount.read_only);
       mount.is_host_path = true;
       // A link may lead anywhere below that directory, so all of it must be writable.
       mount.may_create = access::covers(walls.host_paths, mount.confined_to, false);

@@ -30,5 +30,19 @@ TEST(Confinement, a_host_path_stays_below_the_widest_entry_that_allows_it) {
   EXPECT_EQ(container.mounts[2].confined_to, "");
 }
 
+TEST(Confinement, a_path_that_is_handed_over_stays_below_the_entry_that_says_so) {
+  access::Walls walls;
+  walls.host_paths = {"/srv", "/srv/shop:own"};
+  Container container;
+  container.mounts = {{"/srv/shop/db", "/a", false, false, {}},
+                      {"/srv/shop/db", "/b", true, false, {}},
+                      {"/srv/shop/../pay", "/c", false, false, {}}};
+  confine_host_paths(walls, &container);
+  EXPECT_TRUE(container.mounts[0].is_owned);
+  EXPECT_EQ(container.mounts[0].confined_to, "/srv/shop");
+  EXPECT_FALSE(container.mounts[1].is_owned);
+  EXPECT_FALSE(container.mounts[2].is_owned);
+}
+
 }  // namespace
 }  // namespace synod::containerizer

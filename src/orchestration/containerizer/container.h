@@ -62,6 +62,7 @@ struct Mount {
   std::optional<File> file = std::nullopt;
   bool may_create = true;  // a missing source; not where the limits only allow reading
   std::vector<std::string> lower_sources = {};  // of an image: its layers below `source`
+  bool is_owned = false;  // a host path that is handed over to the users of the container
 
   friend bool operator==(const Mount&, const Mount&) = default;
 };

@@ -5,10 +5,12 @@
 #include "orchestration/containerizer/bundle.h"
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/fill_volume.sh.h"
+#include "orchestration/containerizer/hand_over.sh.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/shares/mounting.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "platform/access/limits.h"
+#include "platform/base/text/data_paths.h"
 
 namespace synod::containerizer {
 
@@ -227,6 +229,23 @@ std::string confined_sources(const Container& container, const PreparationPlace&
   return lines;
 }
 
+std::string written_host_paths(const Container& container, const PreparationPlace& place) {
+  std::string owner = container.volumes_owner;
+  std::ranges::replace(owner, ':', ' ');
+  std::string lines;
+  for (std::size_t i = 0; i < container.mounts.size() && !owner.empty(); ++i) {
+    const Mount& mount = container.mounts[i];
+    const std::string which = pinned_source(".", i) + " " + quoted(mount.source) + " " + owner;
+    if (mount.is_owned) {
+      lines += "hand_over " + which + " " + std::to_string(container.id_map ? IdMap::count : 0) +
+               " " + quoted(place.work_dir) + "\n";
+    } else if (mount.is_host_path && !mount.read_only && text::may_hold_data(mount.source)) {
+      lines += "warn_unless_writable " + which + " " + quoted(container.volumes_namespace) + "\n";
+    }
+  }
+  return lines.empty() ? "" : std::string(id_map_script) + hand_over_sh + lines;
+}
+
 }  // namespace
 
 std::string preparation(const Container& container, const PreparationPlace& place) {
@@ -241,6 +260,7 @@ std::string preparation(const Container& container, const PreparationPlace& plac
   const std::string files = own_files(container);
   const std::string sources = confined_sources(container, place);
   text = (files.empty() && sources.empty() ? "" : must_script) + files + text + sources;
+  text += written_host_paths(container, place);
   text += devices.empty() ? "" : device_script + devices;
   text += container.has_init && !container.id_map ? init_script : "";
   return text.empty() ? "" : refuse_script + text;

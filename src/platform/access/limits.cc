@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "platform/access/owned_paths.h"
 #include "platform/access/rights.h"
 
 namespace synod::access {
@@ -29,8 +30,24 @@ json::Value to_json(const std::vector<std::string>& texts) {
 
 bool is_read_only(std::string_view host_path) { return host_path.ends_with(read_only_mark); }
 
-std::string_view path_in(std::string_view host_path) {
-  return host_path.substr(0, host_path.size() - (is_read_only(host_path) ? 3 : 0));
+bool is_owned(std::string_view host_path) { return host_path.ends_with(owned_mark); }
+
+// As an agent of 0.7.0 understands them.
+std::vector<std::string> without_owned_marks(std::vector<std::string> host_paths) {
+  for (std::string& entry : host_paths) {
+    entry.resize(is_owned(entry) ? path_in(entry).size() : entry.size());
+  }
+  return host_paths;
+}
+
+// A master of 0.7.0 takes the mark for part of a name, which a team may choose.
+std::vector<std::string> host_paths_in(const json::Value& walls) {
+  std::vector<std::string> entries = texts_in(walls["host_paths"]);
+  std::erase_if(entries, is_owned);
+  for (const std::string& path : texts_in(walls["owned_paths"])) {
+    entries.push_back(path + std::string(owned_mark));
+  }
+  return entries;
 }
 
 struct PortSpan {
@@ -72,7 +89,11 @@ void narrow(Walls* walls, const Limits& limits) {
   if (limits.host_paths) {
     std::vector<std::string> left;
     for (const std::string& path : *limits.host_paths) {
-      if (covers(walls->host_paths, path_in(path), is_read_only(path))) {
+      // "/srv/a/..:own:own" would leave its parent once one mark is removed.
+      const bool has_two_marks = is_owned(path) && path_in(path_in(path)) != path_in(path);
+      if (!has_two_marks &&
+          covers(is_owned(path) ? owned_paths(walls->host_paths) : walls->host_paths, path_in(path),
+                 is_read_only(path))) {
         left.push_back(path);
       }
     }
@@ -188,7 +209,8 @@ std::string to_text(const Walls& walls) {
                            {"userns", walls.userns},
                            {"privileged", walls.privileged},
                            {"capabilities", to_json(walls.capabilities)},
-                           {"host_paths", to_json(walls.host_paths)},
+                           {"host_paths", to_json(without_owned_marks(walls.host_paths))},
+                           {"owned_paths", to_json(owned_paths(walls.host_paths))},
                            {"ports", to_json(walls.ports)},
                            {"roles", to_json(walls.roles)},
                            {"framework_names_user", walls.framework_names_user}}));
@@ -206,7 +228,7 @@ Result<Walls> walls_from(std::string_view text) {
   walls.userns = json["userns"].as_bool();
   walls.privileged = json["privileged"].as_bool();
   walls.capabilities = texts_in(json["capabilities"]);
-  walls.host_paths = texts_in(json["host_paths"]);
+  walls.host_paths = host_paths_in(json);
   walls.ports = texts_in(json["ports"]);
   walls.roles = texts_in(json["roles"]);
   walls.framework_names_user = json["framework_names_user"].as_bool();

@@ -127,5 +127,18 @@ TEST(AtTask, ComesBackAndNothingElseCounts) {
   EXPECT_EQ(right_at_task("LAUNCH_CONTAINER", false), Right::own);
 }
 
+TEST(OwnedPaths, only_the_namespace_decides_which_paths_are_handed_over) {
+  LimitsBook book;
+  book.places["/shop"].host_paths = {{"/srv", "/srv/a:own", "/mnt/b:own"}};
+  book.places["/shop/x"].host_paths = {
+      {"/srv:own", "/srv/a/..:own", "/srv/a/..:own:own", "/mnt/b/..:ro:own", "/srv/a/x:own"}};
+  const std::string sent = to_text(*walls_of(book, "/shop/x"));
+  EXPECT_EQ(walls_from(sent)->host_paths, (std::vector<std::string>{"/srv/a/x", "/srv/a/x:own"}));
+  EXPECT_EQ(sent.find(":own"), std::string::npos) << "an agent of 0.7.0 knows no mark";
+  const auto of_former_master =
+      walls_from(R"({"place":"/shop","user":"70000","host_paths":["/etc/x:own"]})");
+  EXPECT_TRUE(of_former_master->host_paths.empty());
+}
+
 }  // namespace
 }  // namespace synod::access

@@ -35,12 +35,13 @@ set_base() { base=$((2147483648 + $1 % 28000 * 65536)); }
 is_mapped() { set_base "$2"; [ "$1" = "$2" ] || [ $(($1 - $1 % 65536)) = $base ]; }
 shift_owners() {
   set_base "$2"
+  if [ -d "$1" ]; then top=$1/; else top=$1; fi
   last=$(stat -L -c %u:%g -- "$1") || return
-  for old in $(find "$1/" -printf '%U:%G\n' | sort -u | grep -vxF "$last") "$last"; do
+  for old in $(find "$top" -printf '%U:%G\n' | sort -u | grep -vxF "$last") "$last"; do
     u=${old%:*} g=${old#*:}
     u=$((u != $2 && u % 65536 && (u < $4 || u >= 2147483648) ? base + u % 65536 : $2))
     g=$((g != $3 && g % 65536 && (g < $4 || g >= 2147483648) ? base + g % 65536 : $3))
-    [ "$old" = "$u:$g" ] || chown -Rh --from="$old" -- "+$u:+$g" "$1/" || return
+    [ "$old" = "$u:$g" ] || chown -Rh --from="$old" -- "+$u:+$g" "$top" || return
   done
 }
 adopt() {
