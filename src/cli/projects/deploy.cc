@@ -120,9 +120,10 @@ class Deployer {
     return {};
   }
 
-  // Changes nothing. Returns the scheduler's plan.
+  // Changes nothing, except for --set-limits. Returns the scheduler's plan.
   Result<Json> check() {
     SYNOD_TRY(locate());
+    SYNOD_TRY(check_data_stays());
     SYNOD_TRY(compare_secrets());
     if (!site_.built_images.empty()) {
       translation_.privileges.host_paths.insert(image_directory(target_, open_) + ":ro");
@@ -131,7 +132,7 @@ class Deployer {
     SYNOD_TRY(check_absent_volumes(survey_, translation_));
     SYNOD_TRY(projects::check_ownership(request(), survey_.apps));
     SYNOD_TRY(check_published_ports(session_, open_, survey_, site_, translation_));
-    auto planned = ask_for_plan(session_, target_, specs_for_plan(), true);
+    auto planned = plan_within_limits();
     if (!planned.ok()) {
       Error error = planned.error();
       // No limit helps against a missing permission.
@@ -139,8 +140,11 @@ class Deployer {
           error.code == ErrorCode::invalid_argument
               ? limits_advice(session_, target_, open_.group, translation_.privileges)
               : "";
+      error.message =
+          compose::without_values(open_.project, std::move(error.message),
+                                  words_of_limits(open_.group, translation_.privileges));
       error.message += advice.empty() ? "" : "\n " + advice;
-      return open_.for_others(std::move(error));
+      return error;
     }
     announce();
     return planned;
@@ -264,6 +268,40 @@ class Deployer {
   const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
  private:
+  Status check_data_stays() const {
+    for (const auto& [service, where] : site_.placement.left_behind) {
+      if (!open_.flags.leaves_data && (is_chosen(service) || !site_.placement.spans)) {
+        const bool is_pinned = site_.placement.pins.contains(service);
+        return Error{ErrorCode::busy,
+                     fmt::format("{}, and would start elsewhere. Nothing was changed; {} pass "
+                                 "--leave-data to start without that data",
+                                 where,
+                                 is_pinned ? "run this command on that node, or"
+                                           : "let it run there, or take the stack down and")};
+      }
+    }
+    return {};
+  }
+
+  Result<Json> plan_within_limits() {
+    std::string added;
+    if (open_.flags.sets_limits) {
+      SYNOD_TRY_ASSIGN(added, add_limits(session_, target_, open_.group, translation_.privileges));
+    }
+    if (!added.empty()) {
+      say(added);
+    }
+    // The scheduler learns of new limits a moment after the master.
+    const Instant end = session_.lane().now() + Duration::seconds(5);
+    for (;;) {
+      auto planned = ask_for_plan(session_, target_, specs_for_plan(), true);
+      if (planned.ok() || added.empty() || session_.lane().now() >= end ||
+          !session_.wait(Duration::millis(100))) {
+        return planned;
+      }
+    }
+  }
+
   void recall_deployed() {
     for (const Json& app : survey_.apps) {
       if (!is_of_project(app, open_)) {
@@ -399,6 +437,10 @@ class Deployer {
       warnings.emplace_back(
           "networks separate the names of services, but not their traffic; --isolate-networks "
           "changes that");
+    }
+    if (std::string owners = owners_advice(session_, target_, open_.group, translation_.privileges);
+        !owners.empty()) {
+      warnings.push_back(std::move(owners));
     }
     const projects::Names kept = open_.flags.removes_orphans ? projects::Names() : orphans();
     for (const Json& app : survey_.apps) {
@@ -546,7 +588,8 @@ int plan_project(Session& session, const Target& target, const OpenProject& open
   std::vector<std::string> words = project_words(open.flags);
   for (const auto& [flag, is_given] :
        {std::pair("--stack", open.flags.is_stack), std::pair("--spread", open.flags.spreads),
-        std::pair("--isolate-networks", open.flags.isolates_networks)}) {
+        std::pair("--isolate-networks", open.flags.isolates_networks),
+        std::pair("--leave-data", open.flags.leaves_data)}) {
     if (is_given) {
       words.emplace_back(flag);
     }

@@ -1,12 +1,16 @@
 #include "cli/projects/limits_advice.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "orchestration/compose/scalars.h"
 #include "orchestration/containerizer/bundle.h"
+#include "orchestration/containerizer/shell_word.h"
 #include "platform/access/limits.h"
+#include "platform/access/owned_paths.h"
 #include "server/calls/rights_client.h"
 #include "server/config/port_ranges.h"
 
@@ -29,20 +33,48 @@ std::optional<access::Walls> namespace_limits(Session& session, const Target& ta
   return access::walls_of(book, access::top_of(group));
 }
 
-std::string command_to_allow(const access::Walls& limits, const std::string& settings,
-                             bool gives_root) {
-  return (gives_root ? ", which makes " + limits.place + " as trusted as root on every agent"
-                     : "") +
-         ": synod acl limit " + limits.place + settings;
+struct MissingLimits {
+  std::vector<std::string> switches = {};  // to be set to yes
+  std::vector<std::pair<std::string, std::vector<std::string>>> lists = {};
+  bool gives_root = false;
+  bool hands_over = false;
+
+  void add(const char* name, std::vector<std::string> values) {
+    if (!values.empty()) {
+      lists.emplace_back(name, std::move(values));
+    }
+  }
+
+  // Each begins with a space.
+  std::string words() const {
+    const auto is_plain = [](unsigned char c) {
+      return std::isalnum(c) != 0 ||
+             std::string_view("/._-:,@+").find(static_cast<char>(c)) != std::string_view::npos;
+    };
+    std::string text;
+    for (const std::string& name : switches) {
+      text += fmt::format(" {}=yes", name);
+    }
+    for (const auto& [name, values] : lists) {
+      const std::string list = fmt::format("{}", fmt::join(values, ","));
+      text += fmt::format(" {}+={}", name,
+                          std::ranges::all_of(list, is_plain) ? list : containerizer::quoted(list));
+    }
+    return text;
+  }
+};
+
+std::string command_to_allow(const access::Walls& limits, const MissingLimits& missing) {
+  return fmt::format(
+      "{}{}: synod acl limit {}{}",
+      missing.gives_root ? ", which makes " + limits.place + " as trusted as root on every agent"
+                         : "",
+      missing.hands_over ? " (:own changes the owners of all files in that directory)" : "",
+      limits.place, missing.words());
 }
 
-template <typename IsAllowed>
-std::string list_addition(const char* name, std::set<std::string> values, IsAllowed is_allowed) {
-  std::erase_if(values, is_allowed);
-  return values.empty() ? "" : fmt::format(" {}+={}", name, fmt::join(values, ","));
-}
-
-std::string ports_addition(const access::Walls& limits, const std::set<std::string>& needed) {
+std::vector<std::string> missing_ports(const access::Walls& limits,
+                                       const std::set<std::string>& needed) {
   std::vector<std::uint32_t> missing;
   for (const std::string& port : needed) {
     const auto number = static_cast<std::uint32_t>(compose::read_integer(port).value_or(0));
@@ -51,11 +83,26 @@ std::string ports_addition(const access::Walls& limits, const std::set<std::stri
     }
   }
   std::ranges::sort(missing);
-  std::string setting;
+  std::vector<std::string> ranges;
   for (const PortRun& run : port_runs(missing, [](auto a, auto b) { return a + 1 == b; })) {
-    setting += (setting.empty() ? " ports+=" : ",") + run.from(missing[run.first]);
+    ranges.push_back(run.from(missing[run.first]));
   }
-  return setting;
+  return ranges;
+}
+
+// Not one that was opened to the namespace by hand, nor a link, whose mode allows everything.
+// A missing one gets the owner of its parent.
+bool needs_new_owners(const access::Walls& limits, const std::string& directory) {
+  if (limits.root || access::covers(access::owned_paths(limits.host_paths), directory, false)) {
+    return false;
+  }
+  struct stat status {};
+  const bool exists = ::lstat(directory.c_str(), &status) == 0;
+  if (!exists && ::stat(compose::directory_of(directory).c_str(), &status) != 0) {
+    return true;
+  }
+  return std::to_string(status.st_uid) != limits.user &&
+         (!exists || (status.st_mode & S_IWOTH) == 0);
 }
 
 bool needs_root(const access::Walls& limits, const compose::Privileges& needed) {
@@ -66,6 +113,42 @@ bool needs_root(const access::Walls& limits, const compose::Privileges& needed) 
          std::ranges::any_of(needed.groups, [](const std::string& group) { return group != "0"; });
 }
 
+MissingLimits missing_limits(const access::Walls& limits, const compose::Privileges& needed) {
+  MissingLimits missing;
+  const bool names_users = !limits.root && needs_root(limits, needed);
+  // Privileged containers have no user namespace.
+  const bool gets_root = names_users && needed.is_privileged;
+  if (gets_root) {
+    missing.switches.emplace_back("root");
+  }
+  if (!limits.privileged && needed.is_privileged) {
+    missing.switches.emplace_back("privileged");
+  }
+  missing.gives_root = !missing.switches.empty();
+  if (names_users && !needed.is_privileged && !limits.userns) {
+    missing.switches.emplace_back("userns");
+  }
+  std::vector<std::string> paths;
+  for (const std::string& path : needed.host_paths) {
+    if (!gets_root && needed.data_directories.contains(path) && needs_new_owners(limits, path)) {
+      paths.push_back(path + std::string(access::owned_mark));
+      missing.hands_over = true;
+    } else if (!access::covers(limits.host_paths, access::path_in(path), path.ends_with(":ro")) &&
+               !path.ends_with(access::owned_mark)) {  // a name must not pass for the mark
+      paths.push_back(path);
+    }
+  }
+  missing.add("host_paths", std::move(paths));
+  missing.add("ports", missing_ports(limits, needed.ports));
+  std::vector<std::string> capabilities(needed.capabilities.begin(), needed.capabilities.end());
+  std::erase_if(capabilities, [&](const std::string& name) {
+    return limits.privileged || needed.is_privileged || containerizer::is_usual_capability(name) ||
+           std::ranges::count(limits.capabilities, name) != 0;
+  });
+  missing.add("capabilities", std::move(capabilities));
+  return missing;
+}
+
 }  // namespace
 
 std::string limits_advice(Session& session, const Target& target, const std::string& group,
@@ -74,25 +157,60 @@ std::string limits_advice(Session& session, const Target& target, const std::str
   if (!limits) {
     return "";
   }
-  const bool names_users = !limits->root && needs_root(*limits, needed);
-  // Privileged containers have no user namespace.
-  std::string settings = names_users && needed.is_privileged ? " root=yes" : "";
-  settings += !limits->privileged && needed.is_privileged ? " privileged=yes" : "";
-  const bool gives_root = !settings.empty();
-  settings += names_users && !needed.is_privileged && !limits->userns ? " userns=yes" : "";
-  settings += list_addition("host_paths", needed.host_paths, [&](std::string_view path) {
-    const bool only_reads = path.ends_with(":ro");
-    path.remove_suffix(only_reads ? 3 : 0);
-    return access::covers(limits->host_paths, path, only_reads);
-  });
-  settings += ports_addition(*limits, needed.ports);
-  settings += list_addition("capabilities", needed.capabilities, [&](const std::string& name) {
-    return limits->privileged || needed.is_privileged || containerizer::is_usual_capability(name) ||
-           std::ranges::count(limits->capabilities, name) != 0;
-  });
-  return settings.empty() ? ""
-                          : "an administrator can allow all that the project asks for" +
-                                command_to_allow(*limits, settings, gives_root);
+  const MissingLimits missing = missing_limits(*limits, needed);
+  return missing.words().empty()
+             ? ""
+             : fmt::format("an administrator can {}allow all that the project asks for{}",
+                           missing.gives_root ? "" : "pass --set-limits, or ",
+                           command_to_allow(*limits, missing));
+}
+
+Result<std::string> add_limits(Session& session, const Target& target, const std::string& group,
+                               const compose::Privileges& needed) {
+  const auto limits = namespace_limits(session, target, group);
+  const MissingLimits missing = limits ? missing_limits(*limits, needed) : MissingLimits();
+  if (!limits || missing.words().empty() || missing.gives_root) {
+    return std::string();
+  }
+  json::Value body = json::Value::object({{"place", limits->place}});
+  std::string route = "/synod/v1/rights/limits?add=";
+  for (const std::string& name : missing.switches) {
+    body.set(name, true);
+  }
+  for (const auto& [name, values] : missing.lists) {
+    body.set(name, json::Value::Array(values.begin(), values.end()));
+    route += name + ",";
+  }
+  SYNOD_TRY(ask_rights(session, target, "POST", route, body));
+  return "changed the limits of " + limits->place + ":" + missing.words();
+}
+
+std::string owners_advice(Session& session, const Target& target, const std::string& group,
+                          const compose::Privileges& needed) {
+  const auto limits =
+      needed.data_directories.empty() ? std::nullopt : namespace_limits(session, target, group);
+  if (!limits) {
+    return "";
+  }
+  compose::Privileges written;
+  written.host_paths = written.data_directories = needed.data_directories;
+  const MissingLimits missing = missing_limits(*limits, written);
+  return missing.hands_over
+             ? "containers cannot write to directories of other users. An administrator can hand "
+               "them over at their next start" +
+                   command_to_allow(*limits, missing)
+             : "";
+}
+
+std::vector<std::string> words_of_limits(const std::string& group,
+                                         const compose::Privileges& needed) {
+  std::vector<std::string> words = {group, access::top_of(group)};
+  for (const auto* some : {&needed.host_paths, &needed.ports, &needed.capabilities}) {
+    for (const std::string& word : *some) {
+      words.emplace_back(access::path_in(word));
+    }
+  }
+  return words;
 }
 
 std::string root_advice(Session& session, const Target& target, const std::string& group) {
@@ -101,7 +219,7 @@ std::string root_advice(Session& session, const Target& target, const std::strin
              ? ""
              : "in this namespace, images do not start as root. If the logs show that one must, "
                "an administrator can allow it" +
-                   command_to_allow(*limits, " userns=yes", false);
+                   command_to_allow(*limits, {.switches = {"userns"}});
 }
 
 }  // namespace synod::cli

@@ -45,6 +45,15 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
   flags.toggle("stack", &project->is_stack, "use the defaults of `docker stack deploy`");
   flags.toggle("isolate-networks", &project->isolates_networks,
                "from now on, let only containers with a common network reach the project's");
+  if (command != "validate") {
+    flags.toggle("leave-data", &project->leaves_data,
+                 "let Compose services start on another node, without the data that they have");
+  }
+  if (command == "apply" || command == "up" || command == "compose") {
+    flags.toggle("set-limits", &project->sets_limits,
+                 "add the limits that the Compose project needs, except root and privileged; this "
+                 "changes the owners of its writable directories");
+  }
   if (command == "apply" || command == "plan" || command == "compose") {
     flags.toggle("spread", &project->spreads,
                  "assume that all agents have a container overlay, without asking them");
@@ -52,8 +61,9 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
 }
 
 Status reject_project_flags(const Flags& flags) {
-  for (const std::string name : {"project-name", "group", "profile", "env-file", "stack", "spread",
-                                 "remove-orphans", "volumes", "isolate-networks"}) {
+  for (const std::string name :
+       {"project-name", "group", "profile", "env-file", "stack", "spread", "remove-orphans",
+        "volumes", "isolate-networks", "leave-data", "set-limits"}) {
     if (flags.given().contains(name)) {
       return Error{ErrorCode::invalid_argument, "--" + name + " needs a Compose file"};
     }

@@ -24,6 +24,8 @@ struct ProjectFlags {
   bool spreads = false;
   bool removes_orphans = false;
   bool isolates_networks = false;
+  bool leaves_data = false;
+  bool sets_limits = false;
 };
 
 // Those that `command` has.
@@ -49,9 +51,10 @@ class DiskFiles final : public compose::Files {
 struct OpenProject {
   ProjectFlags flags;
   compose::Project project;
-  std::string group;        // "/shop"
-  std::string why_a_stack;  // "": it is none
-  bool spans = false;       // as it is deployed
+  std::string group;                               // "/shop"
+  std::string why_a_stack;                         // "": it is none
+  bool spans = false;                              // as it is deployed
+  std::map<std::string, std::string> directories;  // of its record
 
   projects::Key key() const { return {group, project.name}; }
   compose::Site site() const { return {group, !why_a_stack.empty()}; }

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "cli/projects/project_volumes.h"
+#include "orchestration/compose/deployed/directories.h"
 #include "orchestration/compose/deployed/identity.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
@@ -144,8 +145,8 @@ Status find_homes(Session& session, const Target& target, const OpenProject& ope
     if (own == survey->apps.end() || !is_of_project(*own, open)) {
       continue;
     }
-    auto& storage =
-        survey->facts.storage[std::string((*own)["labels"][compose::service_label].as_string())];
+    const std::string service((*own)["labels"][compose::service_label].as_string());
+    auto& storage = survey->facts.storage[service];
     for (const Json& instance : app["tasks"].items()) {
       const std::string_view name = instance["name"].as_string();
       const auto agent = std::ranges::find(agents, instance["agent_id"],
@@ -155,8 +156,26 @@ Status find_homes(Session& session, const Target& target, const OpenProject& ope
             pin_of(*agent);
       }
     }
+    if (!storage.homes.empty() && !survey->facts.deployed[service] &&
+        compose::writes_to_directories(*own)) {
+      survey->facts.directories[service] = storage.homes.begin()->second.value;
+    }
   }
   return {};
+}
+
+// The coordinators are listed also while they are down.
+void mark_managers(Survey* survey) {
+  std::set<std::string> machines;
+  for (const char* role : {"coordinators", "masters"}) {
+    for (const Json& server : survey->view.json[role].items()) {
+      machines.insert(
+          ports::parse_host_port(std::string(server["address"].as_string()), 0).value_or({}).host);
+    }
+  }
+  for (compose::Agent& agent : survey->facts.agents) {
+    agent.is_manager = machines.contains(agent.machine);
+  }
 }
 
 // Compose rejects a missing one, but 0.5.0 has accepted it.
@@ -193,6 +212,7 @@ compose::Pin pin_of(const Json& agent) {
 compose::Agent agent_of(const Json& view, Session& session) {
   compose::Agent agent;
   agent.pin = pin_of(view);
+  agent.hostname = view["hostname"].as_string();
   agent.id_and_name = fmt::format("{} {}", view["id"].as_string(), view["name"].as_string());
   agent.machine =
       ports::parse_host_port(std::string(view["address"].as_string()), 0).value_or({}).host;
@@ -240,6 +260,7 @@ Result<Json::Array> identify_project(Session& session, const Target& target, Ope
   projects::adopt(all, &known);
   open->group = open->flags.group.empty() ? projects::group_for(known, name) : open->group;
   open->spans = known[{open->group, name}].spans;
+  open->directories = known[{open->group, name}].directories;
   Json::Array apps;
   std::ranges::copy_if(all, std::back_inserter(apps),
                        [open](const Json& app) { return is_of_project(app, *open); });
@@ -257,12 +278,18 @@ Result<Survey> survey_cluster(Session& session, const Target& target, OpenProjec
   SYNOD_TRY_ASSIGN(survey.apps, identify_project(session, target, project));
   const OpenProject& open = *project;
   survey.volumes.apps = survey.apps;
+  survey.facts.directories = open.directories;
+  bool has_data = !open.project.model["volumes"].children.empty();
   for (const Json& app : survey.apps) {
     if (!is_of_project(app, open)) {
       continue;
     }
     const std::string service(app["labels"][compose::service_label].as_string());
     survey.facts.storage[service].mounted = compose::volumes_of_app(app);
+    has_data = has_data || compose::writes_to_directories(app);
+    if (const Json& managers = app["labels"][compose::managers_label]; managers.is_string()) {
+      survey.facts.managers[service] = managers.as_string();
+    }
     const std::string pin(app["labels"][compose::pin_label].as_string());
     auto& deployed = survey.facts.deployed[service];
     if (const std::size_t equals = pin.find('='); equals != std::string::npos) {
@@ -273,10 +300,13 @@ Result<Survey> survey_cluster(Session& session, const Target& target, OpenProjec
   for (const Json& agent : survey.view.json["agents"].items()) {
     survey.facts.agents.push_back(agent_of(agent, session));
   }
+  mark_managers(&survey);
   ask_agents(session, target, open, &survey);
-  if (survey.facts.agents.size() > 1 && !survey.facts.deployed.empty() &&
-      !open.project.model["volumes"].children.empty()) {
+  if (survey.facts.agents.size() > 1 && !survey.facts.deployed.empty() && has_data) {
     SYNOD_TRY(find_homes(session, target, open, &survey));
+  }
+  if (open.flags.leaves_data) {
+    survey.facts.directories.clear();
   }
   warn_of_external_volumes(open, &survey);
   return survey;

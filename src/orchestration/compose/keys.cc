@@ -92,8 +92,8 @@ constexpr Key rows[] = {
      "`replicated`, `global`, `replicated-job` or `global-job`."},
     {"services.*.deploy.placement", section},
     {"services.*.deploy.placement.constraints", texts, honored,
-     "`node.hostname`, and `node.labels.*` as attributes of agents. `node.role` and "
-     "`node.platform.*` are ignored."},
+     "`node.hostname`, [`node.role`](#stacks), and `node.labels.*` as attributes of agents. "
+     "`node.platform.*` is ignored."},
     {"services.*.deploy.placement.max_replicas_per_node", integer},
     {"services.*.deploy.placement.preferences", opaque, ignored},
     {"services.*.deploy.replicas", integer},

@@ -430,7 +430,14 @@ bool is_compose_text(const std::string& saved) {
   return ("\n" + content).find("\nservices:") != std::string::npos;
 }
 
-std::string without_values(const Project& project, std::string text) {
+std::string without_values(const Project& project, std::string text,
+                           const std::vector<std::string>& shown) {
+  const auto is_shown = [&](std::size_t begin, std::size_t end) {
+    return std::ranges::any_of(shown, [&](const std::string& one) {
+      const std::size_t at = text.rfind(one, begin);
+      return at != std::string::npos && at + one.size() >= end;
+    });
+  };
   std::vector<std::pair<std::string, std::string>> all(project.inserted.begin(),
                                                        project.inserted.end());
   std::ranges::stable_sort(all, std::greater(), [](const auto& one) { return one.second.size(); });
@@ -443,10 +450,11 @@ std::string without_values(const Project& project, std::string text) {
       const std::size_t end = at + value.size();
       const bool is_word = (at == 0 || !is_word_character(text[at - 1])) &&
                            (end == text.size() || !is_word_character(text[end]));
-      if (is_word) {
+      const bool hides = is_word && !is_shown(at, end);
+      if (hides) {
         text.replace(at, value.size(), reference);
       }
-      at = text.find(value, at + (is_word ? reference.size() : 1));
+      at = text.find(value, at + (hides ? reference.size() : 1));
     }
   }
   return text;

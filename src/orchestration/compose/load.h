@@ -66,7 +66,8 @@ void add_resources_of_disabled(Project* project, const std::string& service);
 bool is_compose_text(const std::string& saved);
 
 // The text with ${NAME} in place of the value of each inserted variable, where that is a word of
-// its own.
-std::string without_values(const Project& project, std::string text);
+// its own, and no part of one of the texts that are `shown`.
+std::string without_values(const Project& project, std::string text,
+                           const std::vector<std::string>& shown = {});
 
 }  // namespace synod::compose

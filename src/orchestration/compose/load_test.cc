@@ -190,6 +190,7 @@ TEST(ComposeLoad, the_environment_wins_over_dot_env_and_included_projects_have_t
   EXPECT_EQ(project->model["services"]["b"]["image"].text, "outertwo words");
   EXPECT_THAT(project->warnings, testing::ElementsAre(HasSubstr("C is not set")));
   EXPECT_EQ(without_values(*project, "a:hunter2@b hunter22"), "a:${C}@b hunter22");
+  EXPECT_EQ(without_values(*project, "/p/hunter2 hunter2", {"/p/hunter2"}), "/p/hunter2 ${C}");
 }
 
 TEST(ComposeLoad, compose_file_lists_the_files_of_a_directory) {

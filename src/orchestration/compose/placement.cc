@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "orchestration/compose/deployed/added_volumes.h"
+#include "orchestration/compose/deployed/directories.h"
+#include "orchestration/compose/deployed/roles.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 
@@ -89,6 +91,13 @@ class Placer {
                    fmt::format("the project needs its volumes on one agent{}, but {} has some; see "
                                "`synod volume ls`",
                                must_be_local ? " of this machine" : "", holding.back()->pin.value)};
+    }
+    for (const Agent& agent : facts_.agents) {
+      const auto is_there = [&](const auto& one) { return one.second == agent.pin.value; };
+      if (holding.empty() && agent.is_active && fits(agent) &&
+          std::ranges::any_of(facts_.directories, is_there)) {
+        return agent.pin;
+      }
     }
     const Agent* chosen = holding.empty() ? nullptr : holding[0];
     for (const Agent& agent : facts_.agents) {
@@ -364,6 +373,8 @@ std::optional<Pin> Placement::agent_of(const std::string& service) const {
 
 Result<Placement> place(const Project& project, bool is_stack, const ClusterFacts& facts) {
   SYNOD_TRY_ASSIGN(Placement placement, Placer(project, is_stack, facts).place());
+  follow_directories(project, is_stack, facts, &placement);
+  resolve_roles(project, facts, &placement);
   if (!is_stack) {
     placement.moves = moves_for(placement, facts);
   }

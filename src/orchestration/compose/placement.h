@@ -32,6 +32,8 @@ struct Agent {
   // The named ones that it holds, with the time of their last change in ms.
   std::map<std::string, std::int64_t> volumes = {};
   std::string id_and_name = {};  // as `first_home_label` takes them
+  std::string hostname = {};
+  bool is_manager = false;  // its machine is in the control plane
 };
 
 // Of a deployed service.
@@ -46,6 +48,9 @@ struct ClusterFacts {
   // The services that have an app already, with the pin of that.
   std::map<std::string, std::optional<Pin>> deployed = {};
   std::map<std::string, Storage> storage = {};  // by service
+  // By service, the `Pin::value` of the agent whose host paths it has written to.
+  std::map<std::string, std::string> directories = {};
+  std::map<std::string, std::string> managers = {};  // as `Placement::managers` was deployed
 };
 
 struct Placement {
@@ -57,6 +62,10 @@ struct Placement {
   // Deployed services whose anonymous volumes must first be moved to that agent.
   std::map<std::string, Agent> moves = {};
   std::string explanation = {};  // follows the project's name
+  // Services that would start without their data, with a sentence that says where it is.
+  std::map<std::string, std::string> left_behind = {};
+  // By service, the host names that `node.role == manager` means: "h1,h2". None: it is ignored.
+  std::map<std::string, std::string> managers = {};
 
   // nullopt: the scheduler decides where the service starts.
   std::optional<Pin> agent_of(const std::string& service) const;

@@ -1,6 +1,7 @@
 // How many containers a service has, how large they are, and where they may run.
 #include <algorithm>
 
+#include "orchestration/compose/deployed/roles.h"
 #include "orchestration/compose/draft.h"
 #include "orchestration/compose/service.h"
 #include "platform/base/text/strings.h"
@@ -61,6 +62,20 @@ std::string as_pattern(std::string_view literal) {
   return pattern;
 }
 
+// False: it is no constraint on `node.role`, or that is ignored.
+bool add_role(const Node& rule, Draft* draft, Json* constraints) {
+  const std::optional<bool> is_manager = wants_manager(rule.text);
+  const auto hosts = draft->site.placement.managers.find(draft->service.key);
+  if (!is_manager || hosts == draft->site.placement.managers.end()) {
+    return false;
+  }
+  std::string pattern = as_pattern(hosts->second);
+  std::ranges::replace(pattern, ',', '|');
+  constraints->push(constraint("hostname", *is_manager ? "LIKE" : "UNLIKE", pattern));
+  draft->labels.set(managers_label, hosts->second);
+  return true;
+}
+
 // "node.labels.disk == ssd"
 void add_constraint(const Node& rule, const Draft& draft, Json* constraints) {
   const std::string_view whole = rule.text;
@@ -100,7 +115,9 @@ void add_scheduling(Draft* draft) {
   const Node& placement = service["deploy"]["placement"];
   Json constraints = Json::array();
   for (const Node& rule : placement["constraints"].children) {
-    add_constraint(rule, *draft, &constraints);
+    if (!add_role(rule, draft, &constraints)) {
+      add_constraint(rule, *draft, &constraints);
+    }
   }
   const Node& most = placement["max_replicas_per_node"];
   if (number_or(most, 0) > 0 && !is_global(service)) {

@@ -33,6 +33,11 @@ void add_bind(const Node& mount, Draft* draft, Json* volumes) {
   // A missing source is not created where only reading is allowed.
   const bool only_reads = is_read_only && (!is_here || draft->files.exists(source));
   draft->translation.privileges.host_paths.insert(source + (only_reads ? ":ro" : ""));
+  const std::string& top = draft->project.directory;
+  if (!is_read_only && top != "/" && source != top && is_within(top, source) &&
+      (draft->files.is_directory(source) || !draft->files.exists(source))) {
+    draft->translation.privileges.data_directories.insert(source);
+  }
   volumes->push(Json::object({{"containerPath", mount["target"].text},
                               {"hostPath", source},
                               {"mode", is_read_only ? "RO" : "RW"}}));

@@ -20,6 +20,7 @@ inline constexpr char service_label[] = "compose.service";
 inline constexpr char pin_label[] = "compose.agent";  // "FIELD=VALUE", if the app is pinned
 // "ID NAME" of the agent that had its volumes when the app was created. The scheduler reads it.
 inline constexpr char first_home_label[] = "compose.volumes_on";
+inline constexpr char managers_label[] = "compose.managers";  // of `Placement::managers`
 // "NAME=REVISION,...", so that a new value of a secret is a new version of the app.
 inline constexpr char secrets_label[] = "compose.secrets";
 // Counts up to make a new version of an app whose service is unchanged, but is to run again.
@@ -69,6 +70,7 @@ struct PublishedPort {
 // What access control must allow, in the words of `synod acl limit`.
 struct Privileges {
   std::set<std::string> host_paths;
+  std::set<std::string> data_directories;  // of those, the writable ones inside the project's
   std::set<std::string> capabilities;
   std::set<std::string> ports;
   std::set<std::string> users;   // that services name

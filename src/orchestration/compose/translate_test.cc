@@ -129,6 +129,10 @@ class ComposePlacement : public testing::Test {
          placement.ok() ? placement->first_homes : std::map<std::string, Agent>()) {
       text += " " + service + " starts on " + agent.pin.value;
     }
+    for (const auto& [service, where] :
+         placement.ok() ? placement->left_behind : std::map<std::string, std::string>()) {
+      text += " but " + where;
+    }
     return text;
   }
 
@@ -259,6 +263,64 @@ TEST_F(ComposePlacement, without_an_overlay_a_project_stays_together) {
             "stays on one machine: to span machines, all agents need --container_overlay");
   facts.agents[2].volumes = {{"p_v", 1}};
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith(" a@h3 b@h3"));
+}
+
+TEST_F(ComposePlacement, another_node_would_leave_written_directories_behind) {
+  const auto left = testing::EndsWith("but a has the data of its bind mounts on h3");
+  for (const char* service : {"a", "its-former-name"}) {
+    facts.directories = {{service, "h3"}};
+    EXPECT_THAT(placed("volumes: ['./d:/d']"), left);
+  }
+  for (const char* harmless : {"volumes: ['./d:/d:ro']", "volumes: ['/etc/localtime:/t']",
+                               "volumes: ['./d:/d'], labels: [storage.shared=true]"}) {
+    EXPECT_THAT(placed(harmless), testing::EndsWith("b@h2"));
+  }
+  facts.agents[2].machine = facts.agents[1].machine;
+  EXPECT_THAT(placed("volumes: ['./d:/d']"), testing::EndsWith("b@h2"));
+  facts.agents.pop_back();
+  EXPECT_THAT(placed("volumes: ['./d:/d']"), left);
+}
+
+TEST_F(ComposePlacement, another_node_would_leave_the_volume_of_an_absent_agent_behind) {
+  facts.deployed["a"] = facts.agents[2].pin;
+  facts.storage["a"].mounted = {"p_v"};
+  facts.agents[2].is_active = false;
+  EXPECT_THAT(placed("volumes: ['v:/v'], build: ."), testing::EndsWith("its volume p_v on h3"));
+}
+
+TEST_F(ComposePlacement, a_single_writer_of_a_stack_returns_to_its_host_path) {
+  const std::string keys = "volumes: ['/mnt/d:/d'], deploy: {endpoint_mode: vip}";
+  facts.directories = {{"a", "h3"}};
+  EXPECT_THAT(placed(keys), testing::EndsWith(" a starts on h3"));
+  EXPECT_EQ(placed(keys + ", scale: 2"), "spans 3 machines");
+  EXPECT_THAT(
+      placed("volumes: ['/mnt/d:/d'], deploy: {placement: {constraints: [node.hostname==h1]}}"),
+      testing::EndsWith("bind mounts on h3"));
+  facts.deployed["a"] = facts.agents[2].pin;  // from when the cluster had one machine
+  EXPECT_THAT(placed(keys), testing::EndsWith(" a@h3"));
+}
+
+TEST_F(ComposePlacement, a_role_holds_unless_it_could_part_a_service_from_its_data) {
+  const auto constraints = [this](const std::string& rule) {
+    const TestProject test(
+        "services: {a: {image: x, volumes: ['/d:/d'], deploy: {placement: {constraints: "
+        "[node.role" +
+        rule + "]}}}}");
+    const auto translation = test.translate({"/p", true, *place(*test.load(), true, facts)});
+    return json::to_string(translation->apps[0].app["constraints"]);
+  };
+  for (Agent& agent : facts.agents) {
+    agent.hostname = agent.pin.value;
+    agent.is_manager = true;
+  }
+  EXPECT_EQ(constraints("==worker"), "[]");
+  facts.agents[2].is_manager = false;
+  EXPECT_EQ(constraints(" == manager"), R"([["hostname","LIKE","h1|h2"]])");
+  EXPECT_EQ(constraints("!=manager"), R"([["hostname","UNLIKE","h1|h2"]])");
+  facts.deployed["a"] = std::nullopt;
+  EXPECT_EQ(constraints("==manager"), "[]");
+  facts.managers["a"] = "h3";
+  EXPECT_EQ(constraints("==manager"), R"([["hostname","LIKE","h3"]])");
 }
 
 }  // namespace

@@ -46,7 +46,7 @@ Json own_definition(const Draft& draft) {
   }
   for (const auto& [name, value] : draft.labels.members()) {
     if (!name.starts_with("discovery.") && name != pin_label && name != first_home_label &&
-        (overlaps || name != secrets_label)) {
+        name != managers_label && (overlaps || name != secrets_label)) {
       parts.push(name).push(value);
     }
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/compose/deployed/directories.h"
 #include "orchestration/compose/translate.h"
 #include "orchestration/controllers/apply/local_call.h"
 #include "orchestration/controllers/projects/core/moves.h"
@@ -59,6 +60,25 @@ bool has_services(const services::core::Core& core, const Key& key) {
     }
   }
   return false;
+}
+
+// Of a service without a pin only the scheduler knows the agent, and forgets it with the app.
+void note_homes(const services::core::Core& core, const Key& key, const Json::Array& apps,
+                Project* project) {
+  for (const Json& app : apps) {
+    if (key_of(app) != key || !app["labels"][compose::pin_label].is_null() ||
+        !compose::writes_to_directories(app)) {
+      continue;
+    }
+    const auto& entry = core.apps().at(std::string(app["id"].as_string().substr(1)));
+    for (const auto& [index, instance] : entry.instances) {
+      if (!instance.home.empty() && (entry.places.empty() || entry.places.contains(index))) {
+        const std::string service(app["labels"][compose::service_label].as_string());
+        project->directories[service] = instance.home_name;
+        break;
+      }
+    }
+  }
 }
 
 // A leader of 0.6.0 ignores the operation, and may have served the project since.
@@ -178,13 +198,17 @@ void ProjectController::save(const Key& key, const Projects& changed) {
     project.volumes.clear();
     project.may_have_volumes = true;
   }
+  if (json::to_string(to_json(key, {.directories = project.directories})).size() >
+      record_size_max) {
+    project.directories.clear();  // its apps still tell
+  }
   const auto runs = [&key](const auto& one) {
     return !one.second.operation.steps.empty() && one.second.operation.request.project == key;
   };
   operations::Write write{"@project:" + access::to_hex(access::sha256(key.group + " " + key.name)),
                           std::nullopt};
   if (project.secrets.empty() && project.volumes.empty() && !project.may_have_volumes &&
-      std::ranges::none_of(operations_, runs)) {
+      project.directories.empty() && std::ranges::none_of(operations_, runs)) {
     if (projects_.erase(key) == 0) {
       return;
     }
@@ -204,6 +228,7 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
     const Json::Array apps = apps_for(request, from.pass);
     Projects changed = in_group(projects_, key.group);
     SYNOD_TRY_ASSIGN(Operation operation, projects::begin(std::move(request), apps, &changed));
+    note_homes(core_, key, apps, &changed[key]);
     if (json::to_string(to_json(operation.request)
                             .set("changes", Json())
                             .set("deploy", list_of(changed[key].secrets)))
