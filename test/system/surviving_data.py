@@ -1,0 +1,58 @@
+#!/usr/bin/python3
+"""`up`, `cluster recover` and `cluster restore` keep the data that surviving nodes have."""
+import sys
+
+from machines import faults, sandbox
+from machines.checks import demand, eventually
+from machines.manual import apps
+
+
+def up_takes_over_no_node(rig):
+    join = f'synod join {rig[1].address} --token {rig.tokens["worker"]} --dir /srv/node'
+    rig[5].shell(f'{join}; synod down --dir /srv/node')
+    said = rig[5].shell('synod up --detach --dir /srv/node', code=1)
+    demand('synod join' in said, said)
+    rig[5].shell(f'{join}; synod down --dir /srv/node')
+
+
+def recovery_names_the_newest_survivor(rig):
+    """With their peer ports closed, two survivors of three have no quorum, like two of five."""
+    def names_h2():
+        said = rig[3].shell('synod cluster recover --yes', code=2)
+        demand(f'{rig[2].address} has newer data' in said, said)
+    rig[3].shell('systemctl stop synod-coordinator')
+    for value in 'first', 'last':
+        eventually(lambda value=value: rig[2].shell(f'synod zk set -c /newest {value}'))
+    faults.power_cut(rig, 'h1')
+    faults.close(rig, 'h2,h3', '2888,3888')
+    eventually(names_h2)
+    rig[3].shell('systemctl start synod-coordinator')
+    eventually(lambda: demand('is not ahead' in rig[2].shell('synod cluster recover', code=2), 'h3 is silent'))
+    names_h2()
+    rig[2].shell('synod cluster recover --yes')
+    eventually(lambda: rig[2].shell('synod zk get /newest | grep last'))
+
+
+def a_worker_keeps_its_volume_through_a_restore(rig):
+    rig.discard(rig[1], rig[2], rig[3])
+    said = rig[5].shell('synod cluster restore saved --auth file:///root/super')
+    demand('workers that survived' in said, said)
+    rig.log_in(through=5)
+    rig.note_tokens(said)
+    rig.join(rig[4], 'worker', through=5)
+    eventually(lambda: rig.synod('exec shop/db -- ls data/orders'), 120)
+
+
+def test(rig, check):
+    rig.up(control=3, workers=1)
+    rig.boot(5)
+    rig.apply({**apps.DATABASE, 'constraints': [['hostname', 'IS', 'h4']]})
+    rig.synod('exec shop/db -- touch data/orders')
+    rig[1].shell('synod cluster backup saved')
+    rig[1].copy('/root/saved', rig[5])
+    rig[1].copy('/etc/synod/joined.super', rig[5], '/root/super')
+    for part in up_takes_over_no_node, recovery_names_the_newest_survivor, a_worker_keeps_its_volume_through_a_restore:
+        check(part.__name__.replace('_', ' '), part, rig)
+
+
+sys.exit(sandbox.main(test))
