@@ -42,8 +42,9 @@ def the_advice_makes_directories_writable(rig):
 def nothing_else_changes_its_owner(rig):
     node = rig[1]
     node.shell('mkdir -p /srv/tool/plain /srv/tool/own/hard /srv/tool/own/device; cd /srv/tool; touch plain/f; '
-               'ln plain/f own/hard; ln -s ../plain own/soft; mknod own/device/null c 1 3; touch own/file')
-    rig.synod('acl limit /tool host_paths=/srv/tool,/srv/tool/own:own')
+               'ln plain/f own/hard; ln -s ../plain own/soft; mknod own/device/null c 1 3; '
+               'install -o 999 /dev/null own/file')
+    rig.synod('acl limit /tool userns=no host_paths=/srv/tool,/srv/tool/own:own')
     describe(node, 'tool', a={**BOX, 'volumes': ['./plain:/plain', './own/file:/file']})
     has(eventually(lambda: compose(node, 'up -d', 'tool')), 'host_paths+=/srv/tool/plain:own')
     has(compose(node, 'logs', 'tool'), 'host_paths+=/srv/tool/plain:own')
