@@ -55,6 +55,18 @@ def nothing_else_changes_its_owner(rig):
     compose(node, 'down', 'tool')
 
 
+def a_project_takes_nothing_from_others(rig):
+    node = rig[1]
+    describe(node, 'cloned', a={**BOX, 'volumes': ['./link/conf:/conf']})
+    node.shell('mkdir -p /srv/outside/conf; ln -s /srv/outside /srv/cloned/link')
+    has(compose(node, 'up -d --set-limits', 'cloned', code=1), 'has a symbolic link')
+    node.shell('[ -z "$(find /srv/outside ! -uid 0)" ]')
+    compose(node, 'down', 'cloned')
+    describe(node, 'cloned', a={**BOX, 'cap_add': ['SYS_ADMIN']})
+    has(compose(node, 'up -d --set-limits', 'cloned', code=1), 'capabilities+=SYS_ADMIN')
+    has(rig.laptop.attempt('synod acl limit /stage host_paths=/srv/site:own').stderr, 'that /site owns')
+
+
 def another_node_needs_consent(rig):
     for words in 'run --rm -T db true', 'up -d':
         has(compose(rig[2], words, code=1), 'on h1')
@@ -118,7 +130,8 @@ def test(rig, check):
         node.write('/etc/authority.pem', rig.laptop.read('/etc/authority.pem'))
         eventually(lambda node=node: node.shell(login))
         describe(node, 'site', db=SITE)
-    for part in (the_advice_makes_directories_writable, nothing_else_changes_its_owner, another_node_needs_consent,
+    for part in (the_advice_makes_directories_writable, nothing_else_changes_its_owner,
+                 a_project_takes_nothing_from_others, another_node_needs_consent,
                  a_stack_finds_its_directory_again, a_failover_creates_no_directory, a_move_needs_consent):
         check(part.__name__.replace('_', ' '), part, rig)
 

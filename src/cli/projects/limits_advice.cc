@@ -38,6 +38,7 @@ struct MissingLimits {
   std::vector<std::pair<std::string, std::vector<std::string>>> lists = {};
   bool gives_root = false;
   bool hands_over = false;
+  bool needs_review = false;  // so --set-limits does not set them
 
   void add(const char* name, std::vector<std::string> values) {
     if (!values.empty()) {
@@ -145,6 +146,7 @@ MissingLimits missing_limits(const access::Walls& limits, const compose::Privile
     return limits.privileged || needed.is_privileged || containerizer::is_usual_capability(name) ||
            std::ranges::count(limits.capabilities, name) != 0;
   });
+  missing.needs_review = missing.gives_root || !capabilities.empty();
   missing.add("capabilities", std::move(capabilities));
   return missing;
 }
@@ -161,7 +163,7 @@ std::string limits_advice(Session& session, const Target& target, const std::str
   return missing.words().empty()
              ? ""
              : fmt::format("an administrator can {}allow all that the project asks for{}",
-                           missing.gives_root ? "" : "pass --set-limits, or ",
+                           missing.needs_review ? "" : "pass --set-limits, or ",
                            command_to_allow(*limits, missing));
 }
 
@@ -169,7 +171,7 @@ Result<std::string> add_limits(Session& session, const Target& target, const std
                                const compose::Privileges& needed) {
   const auto limits = namespace_limits(session, target, group);
   const MissingLimits missing = limits ? missing_limits(*limits, needed) : MissingLimits();
-  if (!limits || missing.words().empty() || missing.gives_root) {
+  if (!limits || missing.words().empty() || missing.needs_review) {
     return std::string();
   }
   json::Value body = json::Value::object({{"place", limits->place}});

@@ -51,7 +51,8 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
   }
   if (command == "apply" || command == "up" || command == "compose") {
     flags.toggle("set-limits", &project->sets_limits,
-                 "add the limits that the Compose project needs, except root and privileged; this "
+                 "add the limits that the Compose project needs, except root, privileged and "
+                 "capabilities; this "
                  "changes the owners of its writable directories");
   }
   if (command == "apply" || command == "plan" || command == "compose") {

@@ -7,6 +7,10 @@ hand_over() {
   owner=$(stat -c %u -- "$1") || refuse "$2 cannot be read"
   ! is_mapped "$owner" "$3" || return 0
   no="$2 cannot be handed over to the namespace"
+  # Whoever can change a project could otherwise point one of its directories at /etc.
+  parent=$(dirname -- "$2")
+  [ "$(cd -P -- "$parent" && [ "$(pwd -P)" = "$parent" ] && stat -c %d:%i -- "./${2##*/}")" = \
+    "$(stat -c %d:%i -- "$1")" ] || refuse "$no: its path has a symbolic link"
   above=$(realpath -- "$6")/
   while [ -n "$above" ]; do
     above=${above%/*}

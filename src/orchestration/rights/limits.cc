@@ -6,6 +6,7 @@
 
 #include "orchestration/rights/api.h"
 #include "orchestration/rights/idempotency.h"
+#include "platform/access/owned_paths.h"
 #include "platform/base/input_limits.h"
 
 namespace synod::rights {
@@ -101,6 +102,28 @@ Status check_within(const LimitsBook& book, const std::string& place, const Limi
              ? Status()
              : impossible("the enclosing namespace does not allow this: " + std::string(more) +
                           " must be set at " + access::top_of(place) + " first");
+}
+
+// Each start would take the files from the other namespace's running containers.
+Status check_sole_owner(const LimitsBook& book, const std::string& place, const Limits& limits) {
+  const auto owned_by = [](const Limits& one) {
+    return access::owned_paths(one.host_paths.value_or(std::vector<std::string>()));
+  };
+  // What lies below a namespace is within its paths.
+  for (const std::string& own :
+       place == access::top_of(place) ? owned_by(limits) : std::vector<std::string>()) {
+    for (const auto& [other, theirs] : book.places) {
+      const auto overlaps = [&own](const std::string& path) {
+        return access::covers({own}, path, false) || access::covers({path}, own, false);
+      };
+      if (other != place && other == access::top_of(other) &&
+          std::ranges::any_of(owned_by(theirs), overlaps)) {
+        return impossible(own + " overlaps a host path that " + other +
+                          " owns; remove that entry first");
+      }
+    }
+  }
+  return {};
 }
 
 // Takes over what the wish names, and nothing else.
@@ -202,6 +225,7 @@ Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker
     Limits& limits = changed.places[place];
     const bool is_new = limits.run_as.empty();
     SYNOD_TRY(change_limits(&limits, wish));
+    SYNOD_TRY(check_sole_owner(changed, place, limits));
     const std::string top = access::top_of(place);
     if (!limits.run_as.empty() && place != top) {
       return impossible("all tasks of " + top + " run as one user: set run_as there");
