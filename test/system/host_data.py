@@ -80,6 +80,7 @@ def another_node_needs_consent(rig):
 def deploy_stack(rig, constraints):
     placed = {'deploy': {'placement': {'constraints': constraints}}}
     describe(rig.laptop, 'stack', db={**BOX, **placed, 'volumes': ['/mnt/db:/data']},
+             cache={**BOX, 'volumes': ['/mnt/cache:/data'], 'labels': ['storage.shared=disposable']},
              web={**BOX, 'volumes': ['/mnt/web:/data'], 'labels': ['storage.shared=true']})
     rig.synod('apply --stack --set-limits /srv/stack')
 
@@ -96,9 +97,9 @@ def a_stack_finds_its_directory_again(rig):
 
 def a_failover_creates_no_directory(rig):
     rig.synod('drain h1 --keep')
-    rig.synod('restart stack/web')
+    rig.synod('restart stack/web; synod restart stack/cache')
     rig.synod('drain h1 --off')
-    rig[1].shell('rm -rf /mnt/web')
+    rig[1].shell('rm -rf /mnt/web /mnt/cache')
     rig[2].shell('sync -f /')
     faults.power_cut(rig, 'h2')
 
@@ -108,6 +109,7 @@ def a_failover_creates_no_directory(rig):
     eventually(lambda: explains('stack/db', 'without the data in its host paths'))
     rig[1].shell('[ ! -e /mnt/db ] && mkdir /mnt/web')
     eventually(lambda: inside(rig, 'stack/web', 'true'), 120)
+    eventually(lambda: inside(rig, 'stack/cache', 'true'))
     faults.repair(rig)
     eventually(lambda: has(inside(rig, 'stack/db', 'cat /data/f'), 'orders'), 120)
 

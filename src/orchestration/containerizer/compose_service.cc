@@ -85,8 +85,9 @@ std::string require_host_paths(const Request& request, Container& container) {
     if (is_of_host(mount) && !mount.file && text::may_hold_data(mount.source)) {
       mount.may_create = false;
       const std::string& source = mount.source;
-      const std::string why =
-          "the host path " + source + " does not exist on this node; only a deployment creates it";
+      const std::string why = "the host path " + source +
+                              " does not exist on this node; only a deployment creates it, unless "
+                              "the service has the label storage.shared=disposable";
       lines += "[ -e " + quoted(source) + " ] || refuse " + quoted(why) + "\n";
     }
   }

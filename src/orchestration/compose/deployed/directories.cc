@@ -100,7 +100,8 @@ void note_absent_volumes(const Project& project, const Node& service, const Clus
 
 std::string written_directory(const Project& project, const Node& service) {
   const char* shared = text::shared_paths_label;
-  if (either(service["deploy"]["labels"][shared], service["labels"][shared]).text == "true") {
+  if (text::may_leave_paths(
+          either(service["deploy"]["labels"][shared], service["labels"][shared]).text)) {
     return "";
   }
   for (const Node& mount : mounts_of(project, service)) {
@@ -118,7 +119,7 @@ bool writes_to_directories(const json::Value& app) {
            text::may_hold_data(volume["hostPath"].as_string());
   };
   return app["labels"][oneoff_label].is_null() &&
-         app["labels"][text::shared_paths_label].as_string() != "true" &&
+         !text::may_leave_paths(app["labels"][text::shared_paths_label].as_string()) &&
          std::ranges::any_of(app["container"]["volumes"].items(), is_written);
 }
 

@@ -315,7 +315,7 @@ core::Keeps kept_by(const std::string& text, bool keeps_anonymous) {
 bool has_data_in_host_paths(const core::App& app) {
   const auto shared = app.labels.find(text::shared_paths_label);
   if (!app.labels.contains("compose.project") || app.labels.contains("compose.oneoff") ||
-      (shared != app.labels.end() && shared->second == "true")) {
+      (shared != app.labels.end() && text::may_leave_paths(shared->second))) {
     return false;
   }
   const Json json = json::parse(app.container).value_or({});

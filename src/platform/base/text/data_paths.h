@@ -8,8 +8,13 @@
 
 namespace synod::text {
 
-// "true" on a service: its host paths are the same on all nodes, or disposable.
+// "true" on a service: its host paths are the same on all nodes. "disposable": any may be empty.
 inline constexpr char shared_paths_label[] = "storage.shared";
+inline constexpr char disposable_paths[] = "disposable";
+inline bool may_leave_paths(std::string_view label) {
+  return label == "true" || label == disposable_paths;
+}
+
 // On a task: its agent creates no host path that may hold data.
 inline constexpr char existing_paths_label[] = "compose.existing_paths";
 

@@ -50,7 +50,9 @@ void follow_host_paths(const App& before, Core::Entry* entry) {
 App as_launched(const Core::Entry& entry, App app) {
   const bool may_have_moved = entry.deployment.empty() && app.keeps != Keeps::volumes &&
                               !app.global && !app.labels.contains("compose.agent");
-  if (may_have_moved && app.labels.contains("compose.project") &&
+  const auto shared = app.labels.find(text::shared_paths_label);
+  const bool is_disposable = shared != app.labels.end() && shared->second == text::disposable_paths;
+  if (may_have_moved && !is_disposable && app.labels.contains("compose.project") &&
       !app.labels.contains("compose.oneoff")) {
     app.labels[text::existing_paths_label] = "true";
   }
