@@ -57,7 +57,8 @@ def route_to(backend):
 def a_later_command_wins(cluster):
     apply(cluster, {'id': 'back', **IDLE, 'mem': 64})
     objects = [{'id': 'back', **IDLE}, {'id': 'gone', **IDLE}, {'id': 'stopped', **SMALL}, {'id': 'task', 'run': SMALL},
-               {'id': 'quorum', 'ensemble': {'members': 1}, 'cpus': 0.01, 'mem': 64, 'disk': 64}, route_to('none')]
+               {'id': 'quorum', 'ensemble': {'members': 1}, 'cpus': 0.01, 'mem': 64, 'disk': 64}, route_to('none'),
+               {'id': 'caller', **IDLE, 'dependencies': ['/back']}]
     expect(cluster, 'apply ' + directory('late', *objects, {'id': 'restarted', **IDLE}))
     first = detach(cluster, directory('late', gated('ahead'), *objects, {'id': 'restarted', **IDLE, 'mem': 48}))
     for command in ('rollback back', 'delete gone', 'stop stopped', 'job rm task', 'ensemble delete --wipe quorum',

@@ -7,6 +7,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/unknown_fields.h"
+#include "orchestration/services/spec/workload.h"
 #include "platform/access/seal.h"
 
 namespace synod::applies {
@@ -53,6 +54,20 @@ Prune prune_from(const Json& json) {
   return prune;
 }
 
+std::vector<std::string> needs_of(const Json& apps) {
+  std::vector<std::string> needs;
+  for (const Json& object : apps.items()) {
+    services::core::App app;
+    app.name = services::core::absolute_name(object["id"].as_string(), "");
+    services::Faults ignored;  // its submission reports them
+    services::read_dependencies(object["dependencies"], "", &app, &ignored);
+    for (const std::string& name : app.dependencies) {
+      needs.push_back("/" + name);
+    }
+  }
+  return needs;
+}
+
 Step step_of_request(const Json& json, const std::string& at, services::Faults* faults) {
   services::reject_unknown_fields(json, at, {"kind", "objects"}, faults);
   const auto kind = named<Kind>(kind_names, json["kind"]);
@@ -70,6 +85,7 @@ Step step_of_request(const Json& json, const std::string& at, services::Faults* 
     step.paths.push_back(kind == Kind::job ? access::place_of_job(name) : "/" + name);
   }
   step.definition = json::to_string(kind == Kind::app ? json["objects"] : objects.front());
+  step.needs = needs_of(kind == Kind::app ? json["objects"] : Json());
   return step;
 }
 
@@ -194,6 +210,8 @@ Result<Record> decode(ByteView text, ByteView steps) {
                            {},
                            std::string(one["set"].as_string()),
                            std::string(one["definition"].as_string())});
+    apply.steps.back().needs =
+        needs_of(json::parse(one["definition"].as_string(), stored_limits).value_or({}));
     for (const Json& path : one["paths"].items()) {
       apply.steps.back().paths.emplace_back(path.as_string());
     }

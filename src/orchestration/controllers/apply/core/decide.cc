@@ -116,13 +116,25 @@ bool supersede(Apply& earlier, Kind kind, const std::set<std::string>& paths) {
   }
   const auto is_changed = [&paths](const std::string& path) { return paths.contains(path); };
   bool has_changed = earlier.prune && std::erase_if(earlier.prune->of(kind), is_changed) != 0;
+  std::set<std::string> left_out;  // each with a slash at its end
+  const auto is_left_out = [&left_out](const std::string& need) {
+    const auto first = left_out.lower_bound(need + "/");
+    return first != left_out.end() && first->starts_with(need + "/");
+  };
   for (std::size_t i = status.current + (status.is_submitted ? 1 : 0); i < earlier.steps.size();
        ++i) {
     const Step& step = earlier.steps[i];
     const auto path = std::ranges::find_if(step.paths, is_changed);
-    if (step.kind == kind && path != step.paths.end() && status.skipped.insert(i).second) {
+    if (step.kind != kind ||
+        (path == step.paths.end() && std::ranges::none_of(step.needs, is_left_out))) {
+      continue;
+    }
+    if (path != step.paths.end()) {
       status.message = "superseded by a later change of " + *path;
-      has_changed = true;
+    }
+    has_changed |= status.skipped.insert(i).second;
+    for (const std::string& own : step.paths) {
+      left_out.insert(own + "/");
     }
   }
   return has_changed;

@@ -24,7 +24,8 @@ struct Step {
   Kind kind = Kind::app;
   std::vector<std::string> paths;  // "/shop/web"; several apps make one deployment
   std::string set = {};
-  std::string definition = {};  // JSON; dropped when the apply ends
+  std::string definition = {};          // JSON; dropped when the apply ends
+  std::vector<std::string> needs = {};  // the paths of its dependencies, which may be groups
 };
 
 struct Prune {
@@ -86,7 +87,8 @@ Status decide(const Apply& apply, const View& view);
 bool supersede(Apply& earlier, const Apply& later,
                const std::function<bool(const std::string&)>& may_change);
 
-// The same for a change by any other request.
+// The same for a change by any other request. The steps that depend on a skipped one are skipped
+// too: they may need its new version.
 bool supersede(Apply& earlier, Kind kind, const std::set<std::string>& paths);
 
 // "pending", "running", "paused", "succeeded", "failed" or "skipped".
