@@ -72,6 +72,11 @@ class Growth {
   }
   void add(OpCode /*op*/, const zkwire::SetAclRequest& request) {
     count(request.path, size_of(request.acl));
+    // A namespace is charged as if no ACL were shared, so it can revoke access when it is full.
+    if (const znode::Node* node = state_.tree().find(request.path)) {
+      by_top_[std::string_view(request.path).substr(0, request.path.find('/', 1))] -=
+          std::min(size_of(request.acl), size_of(*state_.tree().acl_of(*node)));
+    }
   }
   void add(OpCode op, const zkwire::PathVersionRequest& request) {
     if (auto& size = data_size(request.path); op == OpCode::remove && size.has_value()) {
