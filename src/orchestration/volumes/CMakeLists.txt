@@ -1,0 +1,1 @@
+synod_folder(volumes LINKS synod_base)

@@ -1,0 +1,415 @@
+#include "orchestration/volumes/catalog.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace synod::volumes {
+namespace {
+
+constexpr std::size_t users_max = 100;
+constexpr std::size_t recent_max = 4096;
+constexpr std::int64_t kept_ms = std::int64_t{30} * 24 * 3600 * 1000;
+
+bool may_be_same(const Volume& a, const Volume& b) {
+  return a.name_space.empty() || b.name_space.empty() || a.name_space == b.name_space;
+}
+
+void add_writer(const User& user, Volume* volume) {
+  volume->is_written = true;
+  if (volume->users.size() < users_max) {
+    volume->users.insert(user.name);
+  }
+  if (volume->owner.kind == Owner::Kind::nobody) {
+    volume->owner = user.owner;
+  }
+  if (volume->name_space.empty()) {
+    volume->name_space = namespace_of(user.place);
+  }
+}
+
+}  // namespace
+
+void Catalog::load(const Stored& stored, std::string token) {
+  token_ = std::move(token);
+  planted_ = stored.planted;
+  for (Volume volume : stored.volumes) {
+    const State before = volume.state;
+    if (before == State::creating || (stored.is_outdated && before == State::current)) {
+      volume.state = State::unverified;
+    } else if (stored.is_outdated && before == State::deleting) {
+      volume.state = State::set_aside;  // it may have been used again
+    }
+    erase(volume.key());  // a leader may have fallen between two writes
+    put(volume);
+    if (volume.state == before) {
+      changes_.erase(volume.id);
+    }
+  }
+}
+
+void Catalog::apply(const Change& change) {
+  std::visit([this](const auto& one) { on(one); }, change);
+}
+
+void Catalog::use(const User& user, Claims claims, const Node& node, State evidence) {
+  for (const Claim& claim : claims) {
+    const Volume* known = find({node.id, claim.name});
+    // Anybody can name another team's volume. Only a task that has run proves its access.
+    if (evidence == State::creating && known != nullptr &&
+        (!is_visible(*known, user.place) || !known->is_live())) {
+      continue;
+    }
+    Volume volume = known != nullptr ? *known
+                                     : Volume{.kind = claim.kind,
+                                              .name = claim.name,
+                                              .name_space = namespace_of(user.place),
+                                              .node = node,
+                                              .is_written = false};
+    if (!claim.writes && !volume.is_live()) {
+      continue;
+    }
+    volume.state = volume.is_live() ? std::max(volume.state, evidence) : evidence;
+    volume.expires_ms = 0;
+    if (claim.writes) {
+      add_writer(user, &volume);
+    }
+    put(volume);
+    if (claim.writes && user.has_one_node && evidence != State::creating) {
+      leave_other_copies(user.name, volume);
+    }
+  }
+}
+
+void Catalog::leave_other_copies(const std::string& user, const Volume& used) {
+  for (const Volume* other : named(used.name)) {
+    if (other->node.id == used.node.id || !other->users.contains(user)) {
+      continue;
+    }
+    Volume left = *other;
+    left.users.erase(user);
+    if (left.users.empty() && left.is_live()) {
+      left.state = State::set_aside;
+    }
+    left.users.empty() && left.state == State::lost ? erase(left.key()) : put(left);
+  }
+}
+
+void Catalog::withdraw(const User& user, Claims claims, const std::string& node) {
+  for (const Claim& claim : claims) {
+    if (const Volume* known = find({node, claim.name});
+        known != nullptr && known->state == State::creating) {
+      Volume volume = *known;
+      volume.users.erase(user.name);
+      volume.users.empty() ? erase(volume.key()) : put(volume);
+    }
+  }
+}
+
+void Catalog::give_up(const User& user, Claims claims, const std::string& node) {
+  for (const Claim& claim : claims) {
+    const Volume* known = find({node, claim.name});
+    if (known != nullptr && known->is_live() && claim.writes && is_visible(*known, user.place)) {
+      on(Marked{known->key(), State::set_aside});
+    }
+  }
+}
+
+void Catalog::describe(const Node& node) {
+  absent_.erase(node.id);
+  if (std::exchange(described_[node.id], node) == node) {
+    return;
+  }
+  for (const Volume* known : on_node(node.id)) {
+    if (known->node != node) {
+      Volume volume = *known;
+      volume.node = node;
+      put(std::move(volume));
+    }
+  }
+}
+
+void Catalog::on(const NodesSeen& seen) {
+  absent_.clear();
+  std::erase_if(described_, [&](const auto& one) { return !seen.nodes.contains(one.first); });
+  for (auto it = volumes_.begin(); it != volumes_.end();) {
+    const Volume& known = it++->second;
+    const auto node = seen.nodes.find(known.node.id);
+    const bool is_gone = node == seen.nodes.end();
+    if (is_gone || !node->second) {
+      absent_.insert(known.node.id);
+    }
+    if (!is_gone && known.is_live()) {
+      continue;
+    }
+    Volume volume = known;
+    if (volume.is_live() || volume.state == State::lost) {
+      volume.state = is_gone ? State::lost : State::unverified;
+    }
+    const bool expires = is_gone || (volume.kind == Kind::directory && !volume.is_live());
+    volume.expires_ms = !expires                 ? 0
+                        : volume.expires_ms == 0 ? seen.wall_ms + kept_ms
+                                                 : volume.expires_ms;
+    expires&& volume.expires_ms < seen.wall_ms ? erase(volume.key()) : put(volume);
+  }
+}
+
+// An agent that has lost its state registers under a new id, with the same name and files.
+void Catalog::take_over_former_ids(const Listed& listed) {
+  for (const std::string& former : absent_) {
+    const auto first = volumes_.lower_bound({former, ""});
+    if (first == volumes_.end() || first->second.node.name != listed.node.name) {
+      continue;
+    }
+    for (const Volume* known : on_node(former)) {
+      if (find({listed.node.id, known->name}) == nullptr && known->state != State::deleting &&
+          (known->kind == Kind::directory ||
+           std::ranges::count(listed.found, known->name, &Volume::name) != 0)) {
+        Volume volume = *known;
+        erase(volume.key());
+        volume.node = listed.node;
+        volume.state = volume.state == State::lost ? State::unverified : volume.state;
+        volume.expires_ms = 0;
+        put(std::move(volume));
+      }
+    }
+  }
+}
+
+void Catalog::on(const Listed& listed) {
+  absent_.erase(listed.node.id);
+  take_over_former_ids(listed);
+  std::set<std::string> settled;
+  for (auto it = recent_.rbegin(); it != recent_.rend() && it->first > listed.as_of; ++it) {
+    if (it->second.node == listed.node.id) {
+      settled.insert(it->second.name);
+    }
+  }
+  for (const Volume& found : listed.found) {
+    if (settled.insert(found.name).second) {
+      adopt(found, listed.node);
+    }
+  }
+  for (const Volume* known : on_node(listed.node.id)) {
+    const bool is_missed =
+        known->state == State::current && known->kind == Kind::named && !known->users.empty();
+    if (!settled.contains(known->name) && known->kind != Kind::directory &&
+        known->state != State::creating && !is_missed) {
+      erase(known->key());
+    }
+  }
+}
+
+void Catalog::adopt(Volume found, const Node& node) {
+  if (const Volume* known = find({node.id, found.name})) {
+    Volume volume = *known;
+    volume.state = volume.state == State::unverified ? State::current : volume.state;
+    volume.name_space = found.name_space.empty() ? volume.name_space : found.name_space;
+    volume.owner = found.owner.kind == Owner::Kind::nobody ? volume.owner : found.owner;
+    return put(std::move(volume));
+  }
+  const bool is_superseded =
+      found.kind == Kind::named && std::ranges::any_of(named(found.name), [&](const Volume* other) {
+        return other->state == State::current && !other->users.empty() &&
+               may_be_same(*other, found);
+      });
+  found.node = node;
+  found.state = is_superseded ? State::set_aside : found.state;
+  put(std::move(found));
+}
+
+void Catalog::on(const Expected& expected) {
+  Volume volume = expected.volume;
+  const auto is_it = [&volume](const Volume* other) {
+    return other->node.id == volume.node.id || other->owner == volume.owner ||
+           std::ranges::any_of(volume.users,
+                               [other](const auto& user) { return other->users.contains(user); });
+  };
+  if (std::ranges::none_of(named(volume.name), is_it)) {
+    volume.state = State::unverified;
+    put(std::move(volume));
+  }
+}
+
+void Catalog::on(const Placed& placed) {
+  Volume volume = placed.volume;
+  const Volume* there = find(volume.key());
+  const Volume* source = placed.from == volume.node.id ? nullptr : find({placed.from, volume.name});
+  if (source != nullptr && !may_be_same(*source, volume) && source->name_space != "/" &&
+      placed.left_as != State::deleting) {
+    source = nullptr;
+  }
+  for (const Volume* before : {there != nullptr && there->is_live() ? there : nullptr, source}) {
+    if (before != nullptr) {
+      volume.users.insert(before->users.begin(), before->users.end());
+      volume.owner = before->owner.kind == Owner::Kind::nobody ? volume.owner : before->owner;
+      volume.name_space = before->name_space.empty() ? volume.name_space : before->name_space;
+      volume.backed_up_ms = before->backed_up_ms;
+    }
+  }
+  volume.id = there == nullptr ? "" : there->id;
+  volume.state = State::current;
+  note_operation(volume.key());
+  put(volume);
+  if (source != nullptr) {
+    on(Marked{source->key(), placed.left_as});
+  }
+}
+
+void Catalog::on(const Marked& marked) {
+  note_operation(marked.key);
+  const Volume* known = find(marked.key);
+  if (known == nullptr || !marked.state) {
+    return erase(marked.key);
+  }
+  Volume volume = *known;
+  const bool is_kept = volume.kind == Kind::directory && marked.state == State::deleting;
+  volume.state = is_kept ? State::set_aside : *marked.state;
+  put(std::move(volume));
+}
+
+void Catalog::on(const BackedUp& backup) {
+  if (const Volume* known = find(backup.key)) {
+    Volume volume = *known;
+    volume.backed_up_ms = backup.wall_ms;
+    put(std::move(volume));
+  }
+}
+
+void Catalog::on(const Locked& locked) {
+  if (locked.keys.empty()) {
+    locks_.erase(locked.operation);
+  } else {
+    locks_[locked.operation] = locked.keys;
+  }
+}
+
+void Catalog::on(const OwnerDeleted& deleted) {
+  for (const Volume* known : owned_by(deleted.owner)) {
+    Volume volume = *known;
+    volume.owner = {};
+    put(std::move(volume));
+  }
+}
+
+void Catalog::note_operation(const Key& key) {
+  recent_.emplace_back(++revision_, key);
+  if (recent_.size() > recent_max) {
+    recent_.pop_front();
+  }
+}
+
+void Catalog::put(Volume volume) {
+  const Volume* known = find(volume.key());
+  if (known != nullptr ? *known == volume : volume.id.empty() && is_full(volume.name_space)) {
+    return;
+  }
+  if (volume.id.empty()) {
+    volume.id = token_ + "-" + std::to_string(++created_);
+  }
+  if (const auto node = described_.find(volume.node.id); node != described_.end()) {
+    volume.node = node->second;
+  }
+  ++counts_[volume.name_space];
+  if (known != nullptr) {
+    --counts_[known->name_space];
+  }
+  nodes_by_name_[volume.name].insert(volume.node.id);
+  volumes_[volume.key()] = volume;
+  const std::string id = volume.id;
+  changes_[id] = std::move(volume);
+}
+
+void Catalog::erase(const Key& key) {
+  if (const auto gone = volumes_.extract(key)) {
+    const Volume& volume = gone.mapped();
+    changes_[volume.id] = std::nullopt;
+    --counts_[volume.name_space];
+    if (auto& nodes = nodes_by_name_[volume.name]; nodes.erase(volume.node.id), nodes.empty()) {
+      nodes_by_name_.erase(volume.name);
+    }
+  }
+}
+
+const Volume* Catalog::find(const Key& key) const {
+  const auto found = volumes_.find(key);
+  return found == volumes_.end() ? nullptr : &found->second;
+}
+
+Catalog::Found Catalog::named(const std::string& name) const {
+  Found found;
+  if (const auto nodes = nodes_by_name_.find(name); nodes != nodes_by_name_.end()) {
+    for (const std::string& node : nodes->second) {
+      found.push_back(find({node, name}));
+    }
+  }
+  return found;
+}
+
+Catalog::Found Catalog::on_node(const std::string& node) const {
+  Found found;
+  for (auto it = volumes_.lower_bound({node, ""}); it != volumes_.end() && it->first.node == node;
+       ++it) {
+    found.push_back(&it->second);
+  }
+  return found;
+}
+
+Catalog::Found Catalog::owned_by(const Owner& owner) const {
+  Found found;
+  for (const auto& [key, volume] : volumes_) {
+    if (volume.owner == owner) {
+      found.push_back(&volume);
+    }
+  }
+  return found;
+}
+
+bool Catalog::has_node(const std::string& node) const {
+  const auto first = volumes_.lower_bound({node, ""});
+  return first != volumes_.end() && first->first.node == node;
+}
+
+bool Catalog::is_full(const std::string& name_space) const {
+  const auto count = counts_.find(name_space);
+  return count != counts_.end() && count->second >= per_namespace_max;
+}
+
+std::set<std::string> Catalog::locked_nodes(const std::string& name) const {
+  std::set<std::string> nodes;
+  for (const auto& [operation, keys] : locks_) {
+    for (const Key& key : keys) {
+      if (key.name == name) {
+        nodes.insert(key.node);
+      }
+    }
+  }
+  for (const Volume* volume : named(name)) {
+    if (volume->state == State::deleting) {
+      nodes.insert(volume->node.id);
+    }
+  }
+  return nodes;
+}
+
+std::map<std::string, std::optional<Volume>> Catalog::take_changes() {
+  return std::exchange(changes_, {});
+}
+
+std::string Catalog::check() const {
+  std::set<std::string> ids;
+  std::size_t indexed = 0;
+  for (const auto& [name, nodes] : nodes_by_name_) {
+    indexed += nodes.size();
+  }
+  for (const auto& [key, volume] : volumes_) {
+    if (key != volume.key() || volume.id.empty() || !ids.insert(volume.id).second) {
+      return "the volume " + key.name + " has no key and id of its own";
+    }
+    if (volume.kind == Kind::directory && volume.state == State::deleting) {
+      return "the directory " + key.name + " is being deleted";
+    }
+  }
+  return indexed == volumes_.size() ? "" : "index of volumes by name";
+}
+
+}  // namespace synod::volumes

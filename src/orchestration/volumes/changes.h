@@ -1,0 +1,53 @@
+// What the catalog learns from outside the scheduler's core.
+#pragma once
+
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "orchestration/volumes/volume.h"
+
+namespace synod::volumes {
+
+// All nodes that the master knows, each with whether it is reachable.
+struct NodesSeen {
+  std::map<std::string, bool> nodes;
+  std::int64_t wall_ms = 0;
+};
+// The named and anonymous volumes on a node's disk. Unknown ones are adopted.
+struct Listed {
+  Node node;
+  std::uint64_t as_of = 0;  // Catalog::revision() before the node was asked
+  std::vector<Volume> found;
+};
+// By a record of an earlier release. Ignored if the catalog knows the volume on any node.
+struct Expected {
+  Volume volume;
+};
+// An operation has put the volume on its node. It takes over from the one on `from`.
+struct Placed {
+  Volume volume;
+  std::string from = {};
+  State left_as = State::set_aside;
+};
+struct Marked {
+  Key key;
+  std::optional<State> state;  // nullopt: it is gone
+};
+struct BackedUp {
+  Key key;
+  std::int64_t wall_ms = 0;
+};
+// No task starts on these volumes. Not stored: the next leader's operations lock again.
+struct Locked {
+  std::string operation;
+  std::set<Key> keys;  // empty: released
+};
+struct OwnerDeleted {
+  Owner owner;
+};
+
+using Change =
+    std::variant<NodesSeen, Listed, Expected, Placed, Marked, BackedUp, Locked, OwnerDeleted>;
+
+}  // namespace synod::volumes
