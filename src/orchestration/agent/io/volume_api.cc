@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "orchestration/agent/io/commit_volume.sh.h"
+#include "orchestration/agent/io/host_directory.sh.h"
 #include "orchestration/agent/io/list_volumes.sh.h"
 #include "orchestration/agent/io/volume_owners.h"
+#include "orchestration/containerizer/shell_word.h"
 #include "orchestration/containerizer/userns/id_map.h"
 #include "orchestration/containerizer/volume_seeds.h"
 #include "platform/base/text/strings.h"
@@ -75,8 +77,31 @@ rm -rf --one-file-system -- "$1" &&
     "meta/volume_projects/${1#volumes/}"
 )sh";
 
+// Follows a removal. A task may then create the volume again, whatever its scheduler expects.
+constexpr char note_removal_script[] = R"sh(
+[ $? = 0 ] || exit 1
+if [ "${1%/*}" = volumes ] && [ ! -e "$1" ] && mkdir -p meta/volumes_removed; then
+  find meta/volumes_removed -type f -mtime +30 -delete
+  touch -- "meta/volumes_removed/${1#*/}" || true
+fi
+)sh";
+
 std::string upload_path(const std::string& volume, const std::string& id) {
-  return volume.substr(0, volume.rfind('/')) + "/.upload-" + id;
+  return (volume.starts_with('/') ? "volumes" : volume.substr(0, volume.rfind('/'))) + "/.upload-" +
+         id;
+}
+
+bool is_host_directory(const std::string& path, const std::string& within) {
+  return path.size() > 1 && path == access::place_of_app(path) && within.starts_with('/') &&
+         access::is_within(path, within) &&
+         path.find_first_of(std::string("\n\0", 2)) == std::string::npos;
+}
+
+std::string download_from(const std::string& within) {
+  return within.empty()
+             ? download_script
+             : host_directory_sh + ("enter_source \"$1\" " + containerizer::quoted(within)) +
+                   "\nshift\nset -- . \"$@\"\n(" + download_script + ")";
 }
 
 std::string volumes_document(const Bytes& output) {
@@ -206,9 +231,11 @@ void VolumeApi::remove(const http::Request& request, http::Responder responder) 
         http::text_response(409, "a persistent volume is deleted with its reservation"));
   } else if (!refuse_if_mounted(volume, responder)) {
     if (const std::string group = query_value(request, "group"); !group.empty()) {
-      run(remove_owned_script, {volume, group}, std::move(responder), owned_removal_document);
+      run((std::string(remove_owned_script) + note_removal_script).c_str(), {volume, group},
+          std::move(responder), owned_removal_document);
     } else {
-      run(remove_script, {volume}, std::move(responder));
+      run((std::string(remove_script) + note_removal_script).c_str(), {volume},
+          std::move(responder));
     }
   }
 }
@@ -218,7 +245,9 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
   transfer.volume = query_value(request, "volume");
   const std::string mode = query_value(request, "mode");
   transfer.is_upload = mode == "upload";
-  if (!is_volume_path(transfer.volume)) {
+  transfer.within = query_value(request, "within");
+  if (transfer.within.empty() ? !is_volume_path(transfer.volume)
+                              : !is_host_directory(transfer.volume, transfer.within)) {
     responder.respond(not_a_volume());
     return;
   }
@@ -245,7 +274,8 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
                    query_value(request, "keep_other_users") == "true" ? "1" : "",
                    is_untrusted ? "1" : "", query_value(request, "map_users") == "true" ? "1" : ""},
                   PipedProgram::Direction::writes_input)
-          : start(download_script, {transfer.volume, mode == "live" ? "1" : "0"},
+          : start(download_from(transfer.within).c_str(),
+                  {transfer.volume, mode == "live" ? "1" : "0"},
                   PipedProgram::Direction::reads_output);
   if (!program.ok()) {
     responder.respond(http::text_response(500, program.error().message));
@@ -334,6 +364,15 @@ void VolumeApi::commit(const http::Request& request, http::Responder responder) 
       (is_named || containerizer::is_seed(volume)) && query_value(request, "set_aside") == "true";
   commits_[id] = http::text_response(503, "the commit is under way");
   lane_.after(transfer_idle_max, scope_.wrap([this, id] { commits_.erase(id); }));
+  if (!transfer->within.empty()) {
+    const bool replaces = query_value(request, "set_aside") == "true";
+    run((host_directory_sh + std::string("commit_directory \"$@\"")).c_str(),
+        {volume, transfer->within, upload_path(volume, id),
+         replaces ? std::string(containerizer::set_aside_mark) + id.substr(0, 8) : ""},
+        std::move(responder), nullptr, id);
+    transfers_.erase(id);
+    return;
+  }
   run(commit_volume_sh,
       {upload_path(volume, id), volume, is_named ? query_value(request, "namespace") : "",
        sets_aside ? volume + std::string(containerizer::set_aside_mark) + id.substr(0, 8) : "",

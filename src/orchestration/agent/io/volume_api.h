@@ -45,6 +45,7 @@ class VolumeApi {
  private:
   struct Transfer {
     std::string volume;
+    std::string within;  // set for a host directory: the part of its path whose links are trusted
     bool is_upload = false;
     bool is_complete = false;  // of an upload: it can be committed
     std::unique_ptr<PipedProgram> program;

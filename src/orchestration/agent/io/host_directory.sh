@@ -1,0 +1,81 @@
+#!/bin/sh
+# Copies a project's bind mount as root. Its containers may plant links, so every step enters a
+# directory and then checks where it is. A single file travels as .synod-file.
+work=$(pwd -P)
+
+fail() {
+  echo "$1" >&2
+  exit 1
+}
+
+# $1 a name in the current directory.
+enter() {
+  expected=$(pwd -P)
+  if ! cd -P -- "./$1" || [ "$(pwd -P)" != "${expected%/}/$1" ]; then
+    fail "${expected%/}/$1 is no directory, or a symbolic link"
+  fi
+}
+
+# $1 the path, $2 the part of it in which links are trusted, $3 set if missing parents are made.
+# Sets `name` and `path`.
+enter_parent() {
+  path=$(realpath -m -- "$2")
+  path=${path%/}${1#"${2%/}"}
+  case $work/ in "$path"/*) fail "$1 contains the agent's work directory" ;; esac
+  case $path in "$work"/*) fail "$1 lies in the agent's work directory" ;; esac
+  name=${path#/}
+  cd / || exit
+  while [ "${name#*/}" != "$name" ]; do
+    [ -z "$3" ] || [ -e "./${name%%/*}" ] || mkdir -m 755 -- "./${name%%/*}" || exit
+    enter "${name%%/*}"
+    name=${name#*/}
+  done
+}
+
+# The same arguments. Afterwards the current directory is what is to be archived.
+enter_source() {
+  enter_parent "$1" "$2" ''
+  [ -e "./$name" ] || fail "$1 does not exist on this node"
+  if [ -d "./$name" ]; then
+    enter "$name"
+    return
+  fi
+  # The name of an upload, so that it is deleted if this is killed.
+  (umask 066 && mkdir -p -- "$work/volumes") && copy=$(mktemp -d "$work/volumes/.upload-XXXXXXXX") || exit
+  trap 'rm -rf -- "$copy"' EXIT
+  cp -aT -- "./$name" "$copy/.synod-file" && cd "$copy" || exit
+  if [ -L .synod-file ] || [ ! -f .synod-file ]; then fail "$1 is no regular file"; fi
+}
+
+# The same, then $3 the upload, $4 the suffix under which the old one is kept. Without that, an
+# existing one stays in its place. Nothing of the old one is deleted.
+commit_directory() {
+  upload=$work/$3 staged=.synod${3##*/} is_mount=''
+  trap 'rm -rf --one-file-system -- "$upload"' EXIT
+  enter_parent "$1" "$2" 1
+  if [ -z "$4" ] && [ -e "./$name" ]; then return; fi
+  if [ -d "./$name" ] && mountpoint -q -- "./$name"; then
+    is_mount=1 staged=.synod$4
+    enter "$name"
+  fi
+  mkdir -m 700 -- "$staged" || exit
+  enter "$staged"
+  [ "$(stat -c %u:%a . | sed 's/:2700/:700/')" = "$(id -u):700" ] || fail "$staged has been replaced"
+  new=new
+  if ! mv -T -- "$upload" new || ! sync -f .; then
+    rm -rf --one-file-system new && rmdir -- "../$staged"
+    exit 1
+  fi
+  if [ -n "$is_mount" ]; then
+    mkdir old && find .. -mindepth 1 -maxdepth 1 ! -name '.synod@*' -exec mv -t old -- {} + &&
+      find new -mindepth 1 -maxdepth 1 ! -name '.synod@*' -exec mv -t .. -- {} + &&
+      chown --reference=new .. && chmod --reference=new .. && rm -rf --one-file-system new && sync -f .
+    return
+  fi
+  if [ -f new/.synod-file ] && [ ! -L new/.synod-file ] && [ "$(ls -A new)" = .synod-file ]; then
+    new=new/.synod-file
+  fi
+  if [ -e "../$name" ] || [ -L "../$name" ]; then mv -T -- "../$name" "../$name$4" || exit; fi
+  mv -T -- "$new" "../$name" && sync -f . || exit
+  rmdir new "../$staged" 2>/dev/null || true
+}
