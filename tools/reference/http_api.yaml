@@ -300,6 +300,7 @@ groups:
         internal: true
         at: {scheduler: change}
         does: Begin a change of a Compose project
+        query: [directory, leaveData]
         body: {name!: string, group!: string, deploy: [object], spans: boolean, remove: [string], secrets: [string],
                external: [string], prune: boolean, volumes: [string], anonymous_of: [string], only_ended: boolean,
                stop: [string], start: [string], restart: [string], changes: object, grace_seconds: integer,
@@ -522,7 +523,8 @@ groups:
         at: {scheduler: change}
         does: Begin a backup, restore, import, move or removal
         body: {kind!: backup|restore|import|move|remove, app: string, instance: integer, agent_id: string, volume: string,
-               path: string, live: boolean, 'yes': boolean, force: boolean, manifest: object}
+               path: string, live: boolean, 'yes': boolean, force: boolean, manifest: object, only: [string],
+               volume_id: string, host_paths: boolean, restricted: boolean}
       GET /synod/v1/volume-operations/{id}: {at: {scheduler: change}, does: Get an operation}
       POST /synod/v1/volume-operations/{id}:
         {internal: true, at: {scheduler: change}, does: Send or receive a piece of its data, query: [piece], body: bytes, gives: {200: bytes}}

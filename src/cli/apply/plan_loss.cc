@@ -98,6 +98,10 @@ Result<bool> plan_loss(const TargetOptions& options, const std::string& lost) {
       }
     }
   }
+  for (const json::Value& volume : loss["volumes"].items()) {
+    print_loss_line(fmt::format("the volume {} exists only on {}", volume["name"].as_string(),
+                                volume["agent"].as_string()));
+  }
   std::string uncertain;
   for (const json::Value& app : loss["uncertain"].items()) {
     uncertain += fmt::format("{}{}", uncertain.empty() ? "" : ", ", app.as_string());

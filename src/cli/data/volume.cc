@@ -27,8 +27,17 @@ struct VolumeFlags {
   bool live = false;
   bool yes = false;
   bool force = false;
+  bool host_paths = false;
   Duration limit;
 };
+
+json::Value with_directories(const json::Value& listed) {
+  json::Value rows = listed["volumes"];
+  for (const json::Value& directory : listed["directories"].items()) {
+    rows.push(directory);
+  }
+  return rows;
+}
 
 Status list_volumes(Session& session, const Target& target, const VolumeFlags& flags,
                     const std::string& only) {
@@ -39,9 +48,12 @@ Status list_volumes(Session& session, const Target& target, const VolumeFlags& f
                    http::printable(agent["message"].as_string()).c_str());
     }
   }
-  const json::Value& rows = listed["volumes"];
+  const json::Value rows = with_directories(listed);
   if (flags.target.output == "json") {
-    std::printf("%s\n", json::to_pretty_string(json::Value::object({{"volumes", rows}})).c_str());
+    std::printf("%s\n", json::to_pretty_string(
+                            json::Value::object({{"volumes", listed["volumes"]},
+                                                 {"directories", listed["directories"].items()}}))
+                            .c_str());
     return {};
   }
   std::vector<std::vector<std::string>> lines = {
@@ -59,7 +71,9 @@ Status list_volumes(Session& session, const Target& target, const VolumeFlags& f
         std::max<std::int64_t>(session.lane().wall().millis - backup.as_int(), 0);
     lines.push_back({text("name"), text("type"), text("instance"), text("agent"), size,
                      text("state"), text("owner"),
-                     backup.is_null() ? "-" : age_in_words(age) + " ago"});
+                     row["in_backups"] == json::Value(false) ? "excluded"
+                     : backup.is_null()                      ? "-"
+                                                             : age_in_words(age) + " ago"});
   }
   std::fputs(rows.items().empty() ? " there are no volumes\n" : table(lines).c_str(), stdout);
   return {};
@@ -76,7 +90,8 @@ Status remove_by_name(Session& session, const Target& target, const VolumeFlags&
                       const std::string& name) {
   SYNOD_TRY_ASSIGN(const std::string agent_id, agent_id_of(session, target, flags.agent));
   SYNOD_TRY_ASSIGN(const json::Value listed, list_stored_volumes(session, target));
-  for (const json::Value& row : listed["volumes"].items()) {
+  const json::Value rows = with_directories(listed);
+  for (const json::Value& row : rows.items()) {
     if (row["name"].as_string() != name || row["agent_id"].as_string() != agent_id) {
       continue;
     }
@@ -84,6 +99,16 @@ Status remove_by_name(Session& session, const Target& target, const VolumeFlags&
     if (!instance.empty()) {
       return Error{ErrorCode::busy,
                    fmt::format("{0} belongs to {1}: synod volume rm {1}", name, instance)};
+    }
+    const bool is_directory = row["type"].as_string() == "directory";
+    if (is_directory || (flags.yes && row["path"].is_null())) {
+      SYNOD_TRY_ASSIGN(
+          const json::Value marked,
+          remove_stored_volume(session, target, agent_id, is_directory ? name : "volumes/" + name));
+      fmt::print(" {} is given up; {} {}\n", name, flags.agent,
+                 marked["copy"].as_string() == "deleting" ? "deletes it when it is back"
+                                                          : "keeps its files");
+      return {};
     }
     if (!flags.yes) {
       return Error{
@@ -137,6 +162,9 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
   if (flags.force) {  // 0.6.0 rejects the field
     request.set("force", true);
   }
+  if (flags.host_paths) {
+    request.set("host_paths", true);
+  }
   VolumeOperation operation(session, target, flags.limit);
   if (verb == "import") {
     request.set("volume", words[1]).set("path", flags.owner);
@@ -166,6 +194,8 @@ int volume_main(const std::vector<std::string>& arguments) {
   flags.text("agent=AGENT", &given.agent,
              "restore, import, rm: the agent that gets the data, or that has the volume of no app");
   flags.text("for=PATH", &given.owner, "import: the project or namespace that owns the volume");
+  flags.toggle("host-paths", &given.host_paths,
+               "backup, move: also copy bind mounts outside the project's directory");
   flags.toggle("force", &given.force, "stop instances even below the app's minAvailable");
   flags.toggle("yes", &given.yes, "restore, import, move, rm: replace or delete existing data");
   add_timeout_flag(flags, &given.limit);
@@ -176,6 +206,7 @@ int volume_main(const std::vector<std::string>& arguments) {
   for (const auto& [flag, applies] :
        {std::pair{"live", verb == "backup"},
         {"agent", verb == "restore" || verb == "rm" || verb == "import"},
+        {"host-paths", verb == "backup" || verb == "move"},
         {"for", verb == "import"},
         {"force", verb != "ls"},
         {"yes", verb != "ls" && verb != "backup"},

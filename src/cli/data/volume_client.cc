@@ -105,7 +105,7 @@ Status VolumeOperation::refresh() {
 }
 
 Status VolumeOperation::await(const std::string& step) {
-  const std::string app(state_["app"].as_string());
+  const std::string app(state_[state_["target"].is_null() ? "app" : "target"].as_string());
   Waiting waiting(session_, limit_);
   do {
     const std::string_view now = state_["step"].as_string();
@@ -141,9 +141,8 @@ Result<Bytes> VolumeOperation::exchange(Bytes piece) {
 }
 
 // Of an app that was not stopped, only the changed instances are waited for.
-Status VolumeOperation::wait_until_running(const std::string& instance) {
-  const std::string name(state_["app"].as_string());
-  const std::int64_t instances = state_["instances"].as_int();
+Status VolumeOperation::wait_until_running(const std::string& name, std::int64_t instances,
+                                           const std::string& instance) {
   const std::int64_t wanted = instance.empty()                    ? instances
                               : std::stoll(instance) <= instances ? 1
                                                                   : 0;
@@ -153,7 +152,11 @@ Status VolumeOperation::wait_until_running(const std::string& instance) {
     std::int64_t running = 0;
     for (const json::Value& task : app["tasks"].items()) {
       const bool counts = instance.empty() || task["name"].as_string() == name + "." + instance;
-      running += counts && task["phase"].as_string() == "running" ? 1 : 0;
+      const std::string_view phase = task["phase"].as_string();
+      running += counts && (phase == "running" || phase == "finished" ||
+                            (phase == "failed" && state_["kind"].as_string() == "backup"))
+                     ? 1
+                     : 0;
       if (counts && task["phase"].as_string() == "restarting" && task["failures"].as_int() > 1) {
         return Error{ErrorCode::io, fmt::format("{} fails to start: synod explain {}",
                                                 task["name"].as_string(), name)};
@@ -188,7 +191,18 @@ Status VolumeOperation::finish(const Status& outcome, const std::string& instanc
     print_step(std::string(note.as_string()));
   }
   const bool has_changed = state_["stops"].as_bool() || !state_["after"].items().empty();
-  return has_changed && state_["instances"].as_int() != 0 ? wait_until_running(instance) : Status();
+  if (const std::int64_t count = state_["instances"].as_int(); has_changed && count != 0) {
+    SYNOD_TRY(wait_until_running(std::string(state_["app"].as_string()), count, instance));
+  }
+  for (const json::Value& other : state_["others"].items()) {
+    const std::string name(other["app"].as_string());
+    if (const std::int64_t count =
+            find_app(session_, target_, name).value_or({})["instances"].as_int();
+        count != 0) {
+      SYNOD_TRY(wait_until_running(name, count, std::to_string(other["instance"].as_int())));
+    }
+  }
+  return {};
 }
 
 }  // namespace synod::cli

@@ -36,7 +36,8 @@ class VolumeOperation {
 
  private:
   Status refresh();
-  Status wait_until_running(const std::string& instance);
+  Status wait_until_running(const std::string& name, std::int64_t instances,
+                            const std::string& instance);
   std::string route() const;
 
   Session& session_;

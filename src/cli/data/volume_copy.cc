@@ -119,8 +119,9 @@ Status back_up_volumes(Session& session, VolumeOperation& operation, const json:
   SYNOD_TRY(out.append(Bytes(2 * tar_block_size, '\0')));
   SYNOD_TRY(out.commit());
   std::puts(fmt::format(" saved {} volume{} of {} in {}, {:.1f} MiB, not encrypted: {}", count,
-                        count == 1 ? "" : "s", state["app"].as_string(), short_path(file),
-                        static_cast<double>(out.size()) / (1 << 20),
+                        count == 1 ? "" : "s",
+                        state[state["target"].is_null() ? "app" : "target"].as_string(),
+                        short_path(file), static_cast<double>(out.size()) / (1 << 20),
                         is_live ? "not consistent if the app wrote meanwhile"
                                 : "consistent, because the app was stopped")
                 .c_str());

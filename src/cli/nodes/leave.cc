@@ -243,6 +243,12 @@ class Leave {
       apps.push_back("/" + std::string(app.as_string()));
       bound_apps_.emplace(app.as_string());
     }
+    for (const Json& volume : body["volumes"].items()) {
+      if (const std::string path(volume["name"].as_string());
+          path.starts_with('/') && volume["in_use"].as_bool()) {
+        apps.push_back("/" + std::string(volume["owner"].as_string()) + ", in " + path);
+      }
+    }
     return apps;
   }
 

@@ -9,6 +9,7 @@
 #include "cli/nodes/drain.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "orchestration/controllers/nodes/join_token.h"
+#include "platform/http/printable.h"
 #include "server/calls/ensemble.h"
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
@@ -121,6 +122,16 @@ Result<bool> follow_removal(Session& session, const Target& target, const json::
   return false;
 }
 
+json::Value ask_about_data(Session& session, const Target& target, const json::Value& agent_id) {
+  http::Request request;
+  request.method = "POST";
+  request.target = "/synod/v1/leave";
+  request.headers.set("content-type", "application/json");
+  request.body = json::to_string(json::Value::object({{"data_on", agent_id}}));
+  const auto answer = call_services(session, target, std::move(request));
+  return json::parse(answer.ok() ? answer->body : "").value_or({});
+}
+
 }  // namespace
 
 json::Value read_node_controller(Session& session, const Target& target) {
@@ -128,13 +139,7 @@ json::Value read_node_controller(Session& session, const Target& target) {
 }
 
 void print_what_stays(Session& session, const Target& target, const json::Value& agent) {
-  http::Request request;
-  request.method = "POST";
-  request.target = "/synod/v1/leave";
-  request.headers.set("content-type", "application/json");
-  request.body = json::to_string(json::Value::object({{"data_on", agent["id"]}}));
-  const auto answer = call_services(session, target, std::move(request));
-  const json::Value told = json::parse(answer.ok() ? answer->body : "").value_or({});
+  const json::Value told = ask_about_data(session, target, agent["id"]);
   for (const json::Value& one : told["staying"].items()) {
     std::puts(fmt::format(" {} cannot move, because it {}: it is stopped last",
                           one["app"].as_string(), one["why"].as_string())
@@ -158,10 +163,18 @@ int remove_node(Session& session, const Target& target, const RemovalFlags& flag
       !allowed.ok()) {
     return fail("nodes", allowed.error());
   }
+  const json::Value agent = std::as_const(*body)["agent_id"];
+  const json::Value data = agent.as_string().empty() || flags.lose_data
+                               ? json::Value()
+                               : ask_about_data(session, target, agent);
   body->set("remove", true).set("now", flags.now).set("lose_data", flags.lose_data);
   const auto begun = ask_rights(session, target, "POST", nodes::drains_route, *body);
   if (!begun.ok()) {
     return fail("nodes", with_context(which, begun.error()));
+  }
+  for (const json::Value& volume : data["volumes"].items()) {
+    fmt::print(stderr, " warning: the volume {} belongs to no app, and stays on that machine\n",
+               http::printable(volume["name"].as_string()));
   }
   const auto ended = flags.detach ? false : follow_removal(session, target, *begun, which, waiting);
   if (!ended.ok()) {

@@ -187,7 +187,9 @@ class Deployer {
       site_.reruns[service] = site_.reruns[service] % INT32_MAX + 1;
     }
     SYNOD_TRY(translate());
-    const Status begun = operation.run(request());
+    const Status begun =
+        operation.run(request(), {{"directory", open_.project.directory},
+                                  {"leaveData", open_.flags.leaves_data ? "true" : "false"}});
     if (const Json& rejection = operation.view()["rejection"]; !rejection.is_null()) {
       const auto response = http::json_response(static_cast<int>(rejection["status"].as_int()),
                                                 json::to_string(rejection["body"]));

@@ -32,9 +32,10 @@ Status ProjectOperation::take(const Result<http::Response>& response) {
   return {};
 }
 
-Status ProjectOperation::run(const projects::Request& request) {
-  const auto response =
-      call({"POST", "/synod/v1/projects/operations", {}, json::to_string(to_json(request))});
+Status ProjectOperation::run(const projects::Request& request,
+                             decltype(projects::Call::query) query) {
+  const auto response = call({"POST", "/synod/v1/projects/operations", std::move(query),
+                              json::to_string(to_json(request))});
   const bool is_unknown = response.ok() && response->status == 404;
   const bool is_denied = !response.ok() && response.error().code == ErrorCode::permission_denied;
   if (is_unknown && request.grace_seconds >= 0) {

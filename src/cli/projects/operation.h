@@ -15,7 +15,7 @@ class ProjectOperation {
       : session_(session), target_(target), limit_(limit), is_quiet_(is_quiet) {}
 
   // Until it has ended, or its deployment has begun.
-  Status run(const projects::Request& request);
+  Status run(const projects::Request& request, decltype(projects::Call::query) query = {});
   Status follow(bool past_deployment);
   const json::Value& view() const { return view_; }
 

@@ -33,10 +33,18 @@ HeldVolumes list_held_volumes(Session& session, const Target& target, bool measu
                          fmt::format("the volumes on {} are not known: {}",
                                      agent["agent"].as_string(), agent["message"].as_string())};
   }
+  std::set<std::string_view> current;
+  for (const json::Value& row : (*listed)["volumes"].items()) {
+    if (row["copy"].as_string() == "current") {
+      current.insert(row["name"].as_string());
+    }
+  }
   std::set<std::pair<std::string, std::string>> seen;  // a row stands for each instance
   for (const json::Value& row : (*listed)["volumes"].items()) {
     const auto text = [&row](const char* name) { return std::string(row[name].as_string()); };
-    if (text("path").starts_with("volumes/") &&
+    const bool is_superseded = text("copy") == "deleting" ||
+                               (text("copy") == "set_aside" && current.contains(text("name")));
+    if (text("path").starts_with("volumes/") && !is_superseded &&
         seen.emplace(text("agent_id"), text("name")).second) {
       found.held.push_back({text("agent_id"), text("name"), text("project"), text("namespace"),
                             row["changed_at_ms"].as_int(), text("project_name")});

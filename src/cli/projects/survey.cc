@@ -164,6 +164,21 @@ Status find_homes(Session& session, const Target& target, const OpenProject& ope
   return {};
 }
 
+std::map<std::string, std::string> by_service(const compose::Project& project, const Json& by_id) {
+  std::map<std::string, std::string> found;
+  for (const auto& [id, value] : by_id.members()) {
+    std::string name = id;
+    for (const compose::Node& service : project.model["services"].children) {
+      const bool is_one_off = !service["labels"][compose::oneoff_label].is_null();
+      const std::string own =
+          service.key.substr(0, is_one_off ? service.key.rfind("-run-") : std::string::npos);
+      name = compose::id_of(own) == id ? own : name;
+    }
+    found[name] = value.as_string();
+  }
+  return found;
+}
+
 // The coordinators are listed also while they are down.
 void mark_managers(Survey* survey) {
   std::set<std::string> machines;
@@ -260,7 +275,11 @@ Result<Json::Array> identify_project(Session& session, const Target& target, Ope
   projects::adopt(all, &known);
   open->group = open->flags.group.empty() ? projects::group_for(known, name) : open->group;
   open->spans = known[{open->group, name}].spans;
-  open->directories = known[{open->group, name}].directories;
+  for (const Json& row : stored.ok() ? (*stored)["projects"].items() : Json::Array()) {
+    if (projects::project_from(row).first == open->key()) {
+      open->directories = by_service(open->project, row["directories"]);
+    }
+  }
   Json::Array apps;
   std::ranges::copy_if(all, std::back_inserter(apps),
                        [open](const Json& app) { return is_of_project(app, *open); });
@@ -294,6 +313,9 @@ Result<Survey> survey_cluster(Session& session, const Target& target, OpenProjec
     auto& deployed = survey.facts.deployed[service];
     if (const std::size_t equals = pin.find('='); equals != std::string::npos) {
       deployed = compose::Pin{pin.substr(0, equals), pin.substr(equals + 1)};
+      if (compose::writes_to_directories(app)) {
+        survey.facts.directories[service] = deployed->value;
+      }
     }
   }
   SYNOD_TRY_ASSIGN(survey.view, view_after_recovery(session, target));

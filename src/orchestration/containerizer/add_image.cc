@@ -78,9 +78,10 @@ void make_sources(const Container& container, const std::string& bundle, bool ha
       }
     } else if (mount.source.front() != '/') {
       plan.directories.push_back(plan.sandbox + "/" + mount.source);
-    } else if (mount.is_named ? container.volumes_namespace.empty() && !has_owner
-                              : container.is_docker && mount.confined_to.empty() &&
-                                    !mount.is_persistent && mount.may_create) {
+    } else if (mount.is_named
+                   ? container.volumes_namespace.empty() && !has_owner && mount.may_create
+                   : container.is_docker && mount.confined_to.empty() && !mount.is_persistent &&
+                         mount.may_create) {
       plan.wanted_directories.push_back(mount.source);
     }
   }
@@ -416,7 +417,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
       is_command ? request.tasks.front().command() : request.executor.command();
   const mesos::VolumeLabels volumes =
       is_command ? mesos::volume_labels_of(request.tasks.front()) : mesos::VolumeLabels();
-  const std::string required = require_host_paths(request, container);
+  const std::string required = require_data(options, request, container);
   SYNOD_TRY(add_setup(options, request, image, volumes, directory, plan));
   hide_cluster_directory(options.work_dir, &container);
   add_passwd_entry(image, around, plan);

@@ -1,6 +1,10 @@
 #include "orchestration/containerizer/compose_service.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/keep_layer.sh.h"
@@ -10,6 +14,7 @@
 #include "orchestration/containerizer/shell_word.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
+#include "platform/access/rights.h"
 #include "platform/base/checksum.h"
 #include "platform/base/text/data_paths.h"
 #include "platform/json/value.h"
@@ -72,24 +77,41 @@ Status add_service_network(const Options& options, const Request& request, Plan&
   return {};
 }
 
-std::string require_host_paths(const Request& request, Container& container) {
-  const auto requires_them = [](const auto& one) {
-    return one.key() == text::existing_paths_label;
-  };
-  if (request.tasks.empty() ||
-      std::ranges::none_of(request.tasks.front().labels().labels(), requires_them)) {
-    return "";
+std::string require_data(const Options& options, const Request& request, Container& container) {
+  std::set<std::string> existing;
+  for (const auto& label :
+       (request.tasks.empty() ? ::mesos::v1::TaskInfo::default_instance() : request.tasks.front())
+           .labels()
+           .labels()) {
+    if (label.key() == text::existing_data_label) {
+      existing.insert(
+          access::place_of_app(label.value()).substr(label.value().starts_with('/') ? 0 : 1));
+    }
   }
   std::string lines;
   for (Mount& mount : container.mounts) {
-    if (is_of_host(mount) && !mount.file && text::may_hold_data(mount.source)) {
+    const std::string source = quoted(std::as_const(mount.source));
+    const std::string name = mount.source.substr(mount.source.rfind('/') + 1);
+    // The scheduler does not hear of a removal by this agent's own API.
+    const std::string removed = quoted(options.work_dir + "/meta/volumes_removed/" + name);
+    if (mount.is_named && existing.contains(name)) {
       mount.may_create = false;
-      const std::string& source = mount.source;
-      const std::string why = "the host path " + source +
+      const std::string why =
+          "the volume " + name +
+          " is missing on this node. Restore it, or start empty with `synod volume rm`";
+      lines += fmt::format("[ -d {} ] || [ -e {} ] || refuse {}\n", source, removed, quoted(why));
+      lines += container.volumes_namespace.empty()
+                   ? fmt::format("[ -d {0} ] || mkdir -p -m 755 -- {0}\n", source)
+                   : "";
+    } else if (is_of_host(mount) && !mount.file &&
+               existing.contains(access::place_of_app(mount.source))) {
+      mount.may_create = false;
+      const std::string why = "the host path " + mount.source +
                               " does not exist on this node; only a deployment creates it, unless "
                               "the service has the label storage.shared=disposable";
-      lines += "[ -e " + quoted(source) + " ] || refuse " + quoted(why) + "\n";
+      lines += "[ -e " + source + " ] || refuse " + quoted(why) + "\n";
     }
+    lines += mount.is_named ? fmt::format("[ ! -e {0} ] || rm -f -- {0}\n", removed) : "";
   }
   return lines.empty() ? "" : refuse_script + lines;
 }

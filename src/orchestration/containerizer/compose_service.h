@@ -31,7 +31,7 @@ void add_service_name(const Request& request, const mesos::VolumeLabels& labels,
 void add_service_files(const Options& options, const ImageFiles& image, const Bundle& bundle,
                        const mesos::VolumeLabels& labels, const std::string& directory, Plan& plan);
 
-// After a failover no missing host path is created. Returns lines of its preparation.
-std::string require_host_paths(const Request& request, Container& container);
+// Data that the scheduler expects here is not created anew. Returns lines of its preparation.
+std::string require_data(const Options& options, const Request& request, Container& container);
 
 }  // namespace synod::containerizer

@@ -21,19 +21,6 @@ std::vector<std::string> path_names(const std::string& path) {
   return names;
 }
 
-// The widest one: a narrower entry may lie where the tenant writes.
-std::string allowed_directory(const std::vector<std::string>& entries, const std::string& path,
-                              bool read_only) {
-  std::string widest = path;
-  for (const std::string& entry : entries) {
-    const std::string directory = access::place_of_app(access::path_in(entry));
-    if (access::covers({entry}, path, read_only) && directory.size() < widest.size()) {
-      widest = directory;
-    }
-  }
-  return widest;
-}
-
 void confine_image(const access::Walls& walls, ImageWish* wish) {
   if (!wish->image.file.empty()) {
     wish->confined_to =
@@ -55,6 +42,18 @@ std::optional<std::string> path_below(const std::string& directory, const std::s
     rest += (rest.empty() ? "" : "/") + *name;
   }
   return rest;
+}
+
+std::string allowed_directory(const std::vector<std::string>& entries, const std::string& path,
+                              bool read_only) {
+  std::string widest = path;
+  for (const std::string& entry : entries) {
+    const std::string directory = access::place_of_app(access::path_in(entry));
+    if (access::covers({entry}, path, read_only) && directory.size() < widest.size()) {
+      widest = directory;
+    }
+  }
+  return widest;
 }
 
 bool is_of_host(const Mount& mount) {

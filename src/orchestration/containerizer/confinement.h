@@ -43,4 +43,8 @@ struct ConfinedBind {
 std::vector<std::string> bind_arguments(const std::string& program, const ConfinedBind& bind,
                                         const std::vector<std::string>& command = {});
 
+// The widest entry that allows the path: a narrower one may lie where the tenant writes.
+std::string allowed_directory(const std::vector<std::string>& entries, const std::string& path,
+                              bool read_only);
+
 }  // namespace synod::containerizer

@@ -8,7 +8,7 @@
 
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/placement/filters.h"
-#include "orchestration/services/spec/shares/network_volumes.h"
+#include "orchestration/services/spec/storage/claims.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"
 #include "platform/ports/lane.h"
@@ -70,7 +70,7 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
         key_(pull_key(entry)),
         app_(entry.app.name),
         image_(entry.app.image),
-        modules_(network_volumes_of(entry.app.container).modules),
+        modules_(share_modules_of(entry.app)),
         is_awaited_(entry.status.awaits_image),
         needs_all_(core::replaces_in_turn(entry.app)) {
     begin_after(delay);

@@ -136,8 +136,10 @@ void LossApi::tell_loss(const std::string& name, const SeesApp& sees, const Repl
         return true;
       }
       const forecast::Loss& loss = run->losses().front();
-      std::string head = json::to_string(
-          loss_summary(*topology, *domain, loss, sees).set("stateful", stateful_apps(core_, sees)));
+      std::string head =
+          json::to_string(loss_summary(*topology, *domain, loss, sees)
+                              .set("volumes", volumes_at_risk_view(core_, domain->agents, sees))
+                              .set("stateful", stateful_apps(core_, sees)));
       head.back() = ',';
       http::answer_at_length(turns_, http::json_response(200, ""), std::move(*to),
                              [run, sees, before = head + "\"apps\":[", comma = "",

@@ -38,7 +38,8 @@ Bytes candidate_of(const ports::HostPort& advertised) {
   return json::to_string(json::Value::object(
       {{"address", json::Value::object({{"ip", advertised.host},
                                         {"port", static_cast<std::int64_t>(advertised.port)}})},
-       {"features", json::Value::Array{gated_release, volume_ops::suspensions_feature}}}));
+       {"features", json::Value::Array{gated_release, volume_ops::suspensions_feature,
+                                       volume_ops::catalog_feature}}}));
 }
 
 // What the core does in one step of what can wait, in looks at an offer: about two milliseconds.
@@ -474,6 +475,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   link_ = std::make_unique<SchedulerLink>(lane_, network_, std::move(link), std::move(callbacks));
   link_->set_framework_id(content.framework_id);
   const std::set<std::string> unreadable = content.unreadable;
+  const std::uint64_t epoch = unstored_catalog_epoch_ = leadership.epoch.value();
   submit(core::Lead{lane_.now(),
                     token,
                     {},
@@ -483,7 +485,8 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
                     std::move(content.unreadable),
                     std::move(content.intents),
                     lane_.wall().millis,
-                    leadership.epoch.value()});
+                    epoch,
+                    {std::move(content.volumes), content.catalog_epoch + 1 != epoch}});
   quotas_ = std::make_unique<QuotaFeed>(
       lane_, network_, election_->client(),
       QuotaFeedOptions{options_.zk.path + ".synod", options_.tls, doors_.voucher(),
@@ -587,9 +590,15 @@ void Node::submit(const core::Event& event) {
     for (const core::Effect& effect : effects) {
       perform(effect);
     }
+    if (unstored_catalog_epoch_ != 0 && !core_.volumes().all().empty()) {
+      store_->store_catalog_epoch(std::exchange(unstored_catalog_epoch_, 0));
+    }
   });
   jobs_.look();
   preemptor_.hear(event);
+  if (options_.lists_volumes) {
+    inventory_.hear(event);
+  }
   knows_quotas_ = knows_quotas_ || std::holds_alternative<core::SetQuotas>(event);
   const bool is_wish =
       std::holds_alternative<core::Deploy>(event) || std::holds_alternative<core::Lead>(event);
@@ -601,7 +610,7 @@ void Node::submit(const core::Event& event) {
 // Volumes are reserved for a role of our own. Once there was a need for it, it stays: what is
 // reserved would be out of sight otherwise.
 void Node::take_role() {
-  if (core_.needs_role()) {
+  if (core::needs_role(core_)) {
     has_role_ = true;
     lane_.after(Duration(), scope_.wrap([this] { link_->set_role(reserving_role); }));
   }
@@ -613,7 +622,8 @@ void Node::perform(const core::Effect& effect) {
   images_.see(effect);
   if (const auto* store = std::get_if<core::Store>(&effect)) {
     store_->store(*store);
-    volumes_.on_store(store->record.app.name);
+  } else if (const auto* volume = std::get_if<core::StoreVolume>(&effect)) {
+    store_->store(*volume);
   } else if (const auto* erase = std::get_if<core::Erase>(&effect)) {
     store_->erase(*erase);
   } else if (const auto* plan = std::get_if<core::StorePlan>(&effect)) {

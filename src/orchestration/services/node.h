@@ -83,6 +83,7 @@ struct NodeOptions {
   // Where these are tried; none: its own.
   ports::Lane* passwords = nullptr;
   bool new_clusters_rebalance = false;
+  bool lists_volumes = false;  // of the agents, without being asked; simulated ones run no shell
   PlantedTaskBug planted = PlantedTaskBug::none;
   PlantedBug planted_in_operations = PlantedBug::none;
 };
@@ -171,12 +172,18 @@ class Node : public election::ElectionHandler {
                                     [this] { return master_address_; }};
   volume_ops::Controller volumes_{operations_, core_, volume_agents_,
                                   [this](const core::Event& event) { submit(event); }};
-  volume_ops::VolumeApi volume_api_{core_,
-                                    volume_agents_,
-                                    volumes_,
-                                    std::bind_front(&AgentSnapshots::get, &snapshots_),
-                                    [this] { return leader_status(); },
-                                    std::bind_front(&Node::all_know, this)};
+  volume_ops::Inventory inventory_{lane_, core_, volume_agents_,
+                                   [this](const core::Event& event) { submit(event); }};
+  std::uint64_t unstored_catalog_epoch_ = 0;
+  volume_ops::VolumeApi volume_api_{
+      core_,
+      volume_agents_,
+      inventory_,
+      volumes_,
+      std::bind_front(&AgentSnapshots::get, &snapshots_),
+      [this] { return leader_status(); },
+      std::bind_front(&Node::all_know, this),
+      std::bind_front(&projects::ProjectController::has_path, &projects_)};
   JobKeeper jobs_;
   JobApi job_api_;
   EnsembleController ensembles_{operations_, network_, core_, ensemble_callbacks()};
@@ -196,7 +203,8 @@ class Node : public election::ElectionHandler {
   applies::ApplyController applies_{operations_, core_,
                                     std::bind_front(&Node::serve_apply_step, this)};
   projects::ProjectController projects_{operations_, core_,
-                                        std::bind_front(&Node::serve_apply_step, this)};
+                                        std::bind_front(&Node::serve_apply_step, this),
+                                        [this](const core::Event& event) { submit(event); }};
   certificates::Controller certificates_{operations_, options_.certificate_tools,
                                          certificate_sources()};
   std::unique_ptr<http::Server> server_;

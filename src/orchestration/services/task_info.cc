@@ -21,6 +21,7 @@
 #include "orchestration/services/volumes.h"
 #include "orchestration/translate/amounts.h"
 #include "orchestration/translate/output.h"
+#include "platform/base/text/data_paths.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::services {
@@ -278,6 +279,9 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
   }
   if (app.labels.contains("compose.project")) {
     name_its_files(app, launch, task);
+  }
+  for (const std::string& name : launch.existing) {
+    add_labels({{text::existing_data_label, name}}, task->mutable_labels());
   }
   if (!app.keeps_all_output && !app.labels.contains(translate::output_label)) {
     add_labels({{translate::output_label, translate::output_as_usual}}, task->mutable_labels());

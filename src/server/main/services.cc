@@ -127,6 +127,7 @@ int serve(services::NodeOptions options, const SchedulerPaths& paths, std::uint1
   with.watches_steps = true;
   machine::Machine machine(with);
   options.new_clusters_rebalance = true;
+  options.lists_volumes = true;
   options.passwords = &machine.start_lane("passwords");
   options.zk.roster = keep_coordinators(machine.start_lane("files"), work_dir, options.zk);
   options.adaptive_timeout =

@@ -212,6 +212,22 @@ void check_data(const master::ExtensionHost& host, const std::string& agent,
     for (const json::Value& app : told["apps"].items()) {
       apps.push_back(app.as_string());
     }
+    std::vector<std::string> volumes;
+    for (const json::Value& one : told["volumes"].items()) {
+      if (one["in_use"].as_bool()) {
+        volumes.push_back(
+            fmt::format("{} (of {})", one["name"].as_string(), one["owner"].as_string()));
+      }
+    }
+    if (!volumes.empty()) {
+      return done(fmt::format(
+          "{}these volumes exist only there: {}. Move them with `synod volume move OWNER AGENT`, "
+          "or pass --lose-data",
+          apps.empty() ? ""
+                       : fmt::format("these apps have data that exists only there: {}; ",
+                                     fmt::join(apps, ", ")),
+          fmt::join(volumes, ", ")));
+    }
     done(apps.empty() ? Bytes()
                       : fmt::format("these apps have data that exists only there: {}. Move it with "
                                     "`synod volume move APP AGENT`, or pass --lose-data",

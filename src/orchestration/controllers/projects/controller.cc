@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "orchestration/compose/deployed/directories.h"
 #include "orchestration/compose/translate.h"
 #include "orchestration/controllers/apply/local_call.h"
 #include "orchestration/controllers/projects/core/moves.h"
 #include "orchestration/controllers/projects/core/operation_json.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/explain/idempotency.h"
+#include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/author.h"
 #include "orchestration/services/spec/app_json.h"
 #include "platform/access/digest.h"
@@ -62,23 +62,12 @@ bool has_services(const services::core::Core& core, const Key& key) {
   return false;
 }
 
-// Of a service without a pin only the scheduler knows the agent, and forgets it with the app.
-void note_homes(const services::core::Core& core, const Key& key, const Json::Array& apps,
-                Project* project) {
-  for (const Json& app : apps) {
-    if (key_of(app) != key || !app["labels"][compose::pin_label].is_null() ||
-        !compose::writes_to_directories(app)) {
-      continue;
-    }
-    const auto& entry = core.apps().at(std::string(app["id"].as_string().substr(1)));
-    for (const auto& [index, instance] : entry.instances) {
-      if (!instance.home.empty() && (entry.places.empty() || entry.places.contains(index))) {
-        const std::string service(app["labels"][compose::service_label].as_string());
-        project->directories[service] = instance.home_name;
-        break;
-      }
-    }
-  }
+volumes::Catalog::Found recorded_directories(const services::core::Core& core, const Key& key) {
+  auto found = core.volumes().owned_by({volumes::Owner::Kind::project, key.group.substr(1)});
+  std::erase_if(found, [](const volumes::Volume* one) {
+    return one->kind != volumes::Kind::directory || one->state == volumes::State::set_aside;
+  });
+  return found;
 }
 
 // A leader of 0.6.0 ignores the operation, and may have served the project since.
@@ -123,8 +112,13 @@ http::Request http_request_of(Call call) {
 }
 
 ProjectController::ProjectController(const operations::Host& host, const services::core::Core& core,
-                                     http::Handler routes)
-    : lane_(host.lane), core_(core), routes_(std::move(routes)), runner_(host, "projects", *this) {}
+                                     http::Handler routes,
+                                     std::function<void(const services::core::Event&)> submit)
+    : lane_(host.lane),
+      core_(core),
+      routes_(std::move(routes)),
+      submit_(std::move(submit)),
+      runner_(host, "projects", *this) {}
 
 Status ProjectController::load(const std::string& znode, const Bytes& text) {
   SYNOD_TRY_ASSIGN(const Json json, json::parse(text, unlimited));
@@ -190,6 +184,35 @@ Json::Array ProjectController::apps_for(const Request& request, const access::Pa
   return apps;
 }
 
+bool ProjectController::has_path(const std::string& group, const std::string& path) const {
+  return std::ranges::any_of(in_group(projects_, group), [&path](const auto& one) {
+    return !one.second.directory.empty() && path.starts_with(one.second.directory + "/");
+  });
+}
+
+Json ProjectController::directories_of(const Key& key) const {
+  Json agents = Json::object();
+  for (const volumes::Volume* one : recorded_directories(core_, key)) {
+    for (const std::string& user : one->users) {
+      agents.set(services::core::last_of(volumes::app_of(user)), one->node.name);
+    }
+  }
+  return agents;
+}
+
+// Those of services that are not deployed. Their files stay.
+void ProjectController::give_up_directories(const Key& key) {
+  services::core::ChangeVolumes event{lane_.now(), {}};
+  for (const volumes::Volume* one : recorded_directories(core_, key)) {
+    if (std::ranges::none_of(one->users, [this](const std::string& user) {
+          return core_.apps().contains(volumes::app_of(user));
+        })) {
+      event.changes.emplace_back(volumes::Marked{one->key(), volumes::State::set_aside});
+    }
+  }
+  submit_(event);
+}
+
 // A record lasts while it owns something. Writes become durable in order.
 void ProjectController::save(const Key& key, const Projects& changed) {
   Project project = changed.contains(key) ? changed.at(key) : Project();
@@ -198,17 +221,13 @@ void ProjectController::save(const Key& key, const Projects& changed) {
     project.volumes.clear();
     project.may_have_volumes = true;
   }
-  if (json::to_string(to_json(key, {.directories = project.directories})).size() >
-      record_size_max) {
-    project.directories.clear();  // its apps still tell
-  }
   const auto runs = [&key](const auto& one) {
     return !one.second.operation.steps.empty() && one.second.operation.request.project == key;
   };
   operations::Write write{"@project:" + access::to_hex(access::sha256(key.group + " " + key.name)),
                           std::nullopt};
   if (project.secrets.empty() && project.volumes.empty() && !project.may_have_volumes &&
-      project.directories.empty() && std::ranges::none_of(operations_, runs)) {
+      recorded_directories(core_, key).empty() && std::ranges::none_of(operations_, runs)) {
     if (projects_.erase(key) == 0) {
       return;
     }
@@ -228,7 +247,10 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
     const Json::Array apps = apps_for(request, from.pass);
     Projects changed = in_group(projects_, key.group);
     SYNOD_TRY_ASSIGN(Operation operation, projects::begin(std::move(request), apps, &changed));
-    note_homes(core_, key, apps, &changed[key]);
+    // In the query, because 0.7.0 rejects a field that it does not know.
+    if (const std::string directory = services::query_of(from, "directory"); directory.size() > 1) {
+      changed[key].directory = directory;
+    }
     if (json::to_string(to_json(operation.request)
                             .set("changes", Json())
                             .set("deploy", list_of(changed[key].secrets)))
@@ -245,6 +267,9 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
       if (is_superseded(entry.operation, operation.request)) {
         cancel(other, "superseded by a later command of " + services::author_of(from));
       }
+    }
+    if (services::query_of(from, "leaveData") == "true") {
+      give_up_directories(key);
     }
     operations_[id] = {std::move(operation), services::author_of(from), from.pass.who(),
                        lane_.wall().millis};
@@ -310,6 +335,10 @@ operations::Decision ProjectController::decide(const std::string& id,
     return {.again = std::clamp(age / 10, Duration::millis(30), Duration::millis(500))};
   }
   entry.changed_ms = lane_.wall().millis;
+  const Request& asked = operation.request;
+  if (operation.steps.empty() && asked.prunes && !asked.anonymous_of.empty()) {
+    give_up_directories(asked.project);  // `down --volumes`
+  }
   save(operation.request.project, changed);
   return {.store = write_of(id, entry)};
 }

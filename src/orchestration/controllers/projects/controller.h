@@ -31,11 +31,15 @@ class ProjectController final : public operations::Controller {
 
   // `routes`: the scheduler's, which judge the caller that a request's pass names.
   ProjectController(const operations::Host& host, const services::core::Core& core,
-                    http::Handler routes);
+                    http::Handler routes, std::function<void(const services::core::Event&)> submit);
 
   void lead(operations::Store& store, const std::map<std::string, Bytes>& znodes);
 
   const Projects& projects() const { return projects_; }
+  // Whether the path lies inside the directory of a project of that group.
+  bool has_path(const std::string& group, const std::string& path) const;
+  // By the ID of a service, the name of the agent whose host paths it has written to.
+  json::Value directories_of(const Key& key) const;
   const Entry* find(const std::string& id) const;
   // `stored` is called once it is durable. An id that is known starts nothing.
   Status begin(const std::string& id, Request request, const http::Request& from,
@@ -49,11 +53,13 @@ class ProjectController final : public operations::Controller {
   Status load(const std::string& znode, const Bytes& text);
   json::Value::Array apps_for(const Request& request, const access::Pass& pass) const;
   operations::Action next_action(const std::string& id, Entry& entry);
+  void give_up_directories(const Key& key);
   void save(const Key& key, const Projects& changed);
 
   ports::Lane& lane_;
   const services::core::Core& core_;
   const http::Handler routes_;
+  const std::function<void(const services::core::Event&)> submit_;
   operations::Store* store_ = nullptr;
   Projects projects_;
   std::map<std::string, Entry> operations_;

@@ -25,7 +25,8 @@ struct Routes {
     for (const auto& [key, project] : controller.projects()) {
       if ((like.empty() || compose::id_of(like) == compose::id_of(key.name)) &&
           request.pass.may(Right::read, key.group)) {
-        rows.push(to_json(key, project));
+        json::Value row = to_json(key, project);
+        rows.push(like.empty() ? row : row.set("directories", controller.directories_of(key)));
       }
     }
     responder.respond(services::answer(200, json::Value::object({{"projects", rows}})));

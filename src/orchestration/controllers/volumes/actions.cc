@@ -4,7 +4,8 @@
 
 #include <algorithm>
 
-#include "orchestration/services/core/suspensions/suspensions.h"
+#include "orchestration/services/records/volume_json.h"
+#include "platform/access/limits.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services::volume_ops {
@@ -29,54 +30,47 @@ Status check_agent(const Facts& facts, const std::string& id, bool gets_instance
   return {};
 }
 
-}  // namespace
-
-AppView app_view_of(const core::Core& core, const Operation& operation) {
-  AppView view;
-  const auto found = core.apps().find(operation.app);
-  if (found == core.apps().end()) {
-    return view;
+volumes::Volume result_of(const core::Core& core, const Operation& operation, const Part& part) {
+  volumes::Volume volume{
+      .kind = volume_kind_named(part.kind).value_or(volumes::Kind::named),
+      .name = part.name,
+      .name_space = operation.place == "/" ? "" : access::top_of(operation.place),
+      .node = {part.to_agent, ""}};
+  for (const Site& site : operation.after) {
+    volume.node.name = site.agent_id == part.to_agent ? site.agent_name : volume.node.name;
   }
-  const core::Core::Entry& entry = found->second;
-  view.is_stateful =
-      is_stateful(entry) || (operation.kind == Kind::move && has_movable_containers(entry));
-  view.is_changing = core.is_taking();
-  view.instances = entry.removed ? 0 : entry.app.instances;
-  view.changed_ms = entry.app.changed_ms;
-  for (const auto& [instance, home] : stateful_app_of(entry).homes) {
-    view.homes[instance] = home.agent_id;
-    if (home.has_task) {
-      view.with_task.insert(instance);
-    }
+  if (const auto entry = core.apps().find(volumes::app_of(part.mounted_by));
+      entry != core.apps().end()) {
+    const volumes::User user = core::user_of(entry->second.app, 1);
+    volume.name_space = volumes::namespace_of(user.place);
+    volume.owner = user.owner;
+    volume.users = {part.mounted_by};
   }
-  if (const auto own = entry.suspensions.find(operation.id); own != entry.suspensions.end()) {
-    view.suspended = own->second.instances;
-    view.stays_suspended = own->second.is_half_done;
-  }
-  view.has_half_done_work = core::has_half_done_suspension(entry);
-  return view;
+  return volume;
 }
+
+}  // namespace
 
 void Actions::run(const Action& action, const Operation& operation, Transfers& transfers,
                   const Agents::Answered& done) {
   using Do = Action::Kind;
+  const std::string& app = action.app.empty() ? operation.app : action.app;
   switch (action.kind) {
     case Do::check_agents: return check_agents(operation, done);
     case Do::suspend:
-    case Do::keep_suspended: return suspend(operation, done);
-    case Do::resume:
-      return submit_(core::Suspend{lane_.now(), request(done), operation.app, operation.id});
+    case Do::keep_suspended: return suspend(operation, app, done);
+    case Do::resume: return submit_(core::Suspend{lane_.now(), request(done), app, operation.id});
     case Do::scale: return scale(operation, static_cast<std::uint32_t>(action.number), done);
     case Do::copy:
       transfers.abort();  // of the last attempt
       return transfers.copy(operation.parts[action.number], done);
     case Do::commit: return commit(operation, operation.parts[action.number], done);
-    case Do::clean: {
-      const Part& part = operation.parts[action.number];
-      return agents_.ask(part.from_agent, "DELETE",
-                         "?volume=" + http::percent_encode(part.left_path), {}, done);
-    }
-    case Do::place: return place(operation, operation.after[action.number], done);
+    case Do::clean: return clean(operation.parts[action.number], done);
+    case Do::place:
+      return place(operation,
+                   (action.app.empty() ? operation.after : operation.others)[action.number], done);
+    case Do::pin: return pin(operation, done);
+    case Do::record: record(operation); return done(Bytes());
     case Do::discard: discard(operation); return done(Bytes());
   }
 }
@@ -108,11 +102,12 @@ void Actions::end_orphaned_suspensions(const Records& records) {
 }
 
 void Actions::check_agents(const Operation& operation, const Agents::Answered& done) {
-  AppView app = app_view_of(core_, operation);
+  AppView app = app_view_of(core_, operation, operation.app);
   std::map<std::string, bool> gets_instance;  // by agent
   for (const Part& part : operation.parts) {
     gets_instance.try_emplace(part.from_agent, false);
-    gets_instance[part.to_agent] |= part.to_agent != app.homes[part.instance];
+    gets_instance[part.to_agent] |=
+        part.to_agent != app.homes[part.instance] && part.to_agent != part.former_agent;
   }
   gets_instance.erase("");
   agents_.look([gets_instance, done](const Result<Facts>& facts) {
@@ -126,12 +121,14 @@ void Actions::check_agents(const Operation& operation, const Agents::Answered& d
   });
 }
 
-void Actions::suspend(const Operation& operation, const Agents::Answered& done) {
-  const AppView app = app_view_of(core_, operation);
-  core::Suspension suspension{app.suspended.value_or(instances_to_stop(operation, app)),
-                              reason_of(operation), operation.is_half_done};
-  submit_(core::Suspend{lane_.now(), request(done), operation.app, operation.id,
-                        std::move(suspension)});
+void Actions::suspend(const Operation& operation, const std::string& app,
+                      const Agents::Answered& done) {
+  const AppView view = app_view_of(core_, operation, app);
+  const Instances instances =
+      app == operation.app ? instances_to_stop(operation, view) : other_instances(operation, app);
+  core::Suspension suspension{view.suspended.value_or(instances), reason_of(operation),
+                              operation.is_half_done};
+  submit_(core::Suspend{lane_.now(), request(done), app, operation.id, std::move(suspension)});
 }
 
 // Only for an operation that a scheduler of 0.6.0 has begun, or may have to finish.
@@ -150,20 +147,80 @@ void Actions::commit(const Operation& operation, const Part& part, const Agents:
       "/transfers/{}?namespace={}{}{}", part.upload, http::percent_encode(part.name_space),
       part.sets_aside ? "&set_aside=true" : "", operation.is_restricted ? "&only_own=true" : "");
   // A container that never starts there would not record it, and `down -v` would leave it.
-  if (operation.kind == Kind::move && is_anonymous_name(part.name, operation.app, part.instance)) {
-    query += "&owner=" + http::percent_encode(anonymous_owner(operation.app));
+  const volumes::Volume* former = core_.volumes().find({part.former_agent, part.name});
+  if (part.kind == "anonymous" || is_anonymous_name(part.name, operation.app, part.instance)) {
+    const std::string app =
+        part.mounted_by.empty() ? operation.app : volumes::app_of(part.mounted_by);
+    query += "&owner=" + http::percent_encode(anonymous_owner(app));
+  } else if (former != nullptr && former->owner.kind == volumes::Owner::Kind::project &&
+             part.to_agent != part.former_agent) {
+    query += "&owner=" + http::percent_encode("/" + former->owner.name);
   }
   agents_.ask(part.to_agent, "PUT", query, {}, done);
 }
 
 void Actions::place(const Operation& operation, const Site& site, const Agents::Answered& done) {
+  const std::string& app = site.app.empty() ? operation.app : site.app;
+  if (const auto found = core_.apps().find(app); found != core_.apps().end()) {
+    const core::Core::Entry& entry = found->second;
+    const bool has_container = !entry.app.layer.empty() && entry.instances.contains(site.instance);
+    if ((entry.removed && !site.app.empty()) ||
+        (entry.app.keeps != core::Keeps::volumes && !has_container && !site.agent_id.empty())) {
+      return done(Bytes());  // its pin or the catalog places it
+    }
+  }
   submit_(core::Wipe{lane_.now(),
                      request(done),
-                     operation.app,
+                     app,
                      {site.instance},
                      lane_.wall().millis,
                      std::pair(site.agent_id, site.agent_name),
                      operation.kind != Kind::move && !site.agent_id.empty()});
+}
+
+void Actions::pin(const Operation& operation, const Agents::Answered& done) {
+  core::Deploy change{lane_.now(), request(done), to_string(lane_.entropy().uuid()),
+                      std::max(lane_.wall().millis, core_.next_version_ms()), true};
+  for (const auto& [app, pin] : operation.pins) {
+    if (!app_view_of(core_, operation, app).pin.empty()) {
+      change.apps.push_back(core::with_pin(core_.apps().at(app).app, pin));
+    }
+  }
+  change.by = reason_of(operation);
+  submit_(change);
+}
+
+// It is durable before the operation's next step, because writes keep their order.
+void Actions::record(const Operation& operation) {
+  using volumes::State;
+  std::vector<volumes::Change> changes;
+  for (const Part& part : operation.parts) {
+    if (!part.is_in_catalog() || (part.kind == "directory" && part.mounted_by.empty())) {
+      continue;
+    }
+    const volumes::Volume* former = core_.volumes().find({part.former_agent, part.name});
+    if (operation.kind != Kind::remove) {
+      changes.emplace_back(
+          volumes::Placed{result_of(core_, operation, part), part.former_agent,
+                          operation.kind == Kind::move ? State::deleting : State::set_aside});
+    } else if (former != nullptr && volumes::is_visible(*former, operation.place)) {
+      changes.emplace_back(volumes::Marked{former->key(), State::set_aside});
+    }
+  }
+  for (const auto& [agent, path] : operation.left_behind) {
+    changes.emplace_back(volumes::Marked{{agent, path}, State::set_aside});
+  }
+  change_catalog(std::move(changes));
+}
+
+void Actions::clean(const Part& part, const Agents::Answered& done) {
+  agents_.ask(part.from_agent, "DELETE", "?volume=" + http::percent_encode(part.left_path), {},
+              [this, part, done](const Result<Bytes>& removed) {
+                if (removed.ok() && part.is_in_catalog()) {
+                  change_catalog({volumes::Marked{{part.from_agent, part.name}, std::nullopt}});
+                }
+                done(removed);
+              });
 }
 
 // Nobody waits for it: an agent that does not hear this deletes the upload later.

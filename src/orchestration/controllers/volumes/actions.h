@@ -7,12 +7,10 @@
 #include <functional>
 #include <map>
 
-#include "orchestration/controllers/volumes/core/decide.h"
+#include "orchestration/controllers/volumes/observation.h"
 #include "orchestration/controllers/volumes/transfers.h"
 
 namespace synod::services::volume_ops {
-
-AppView app_view_of(const core::Core& core, const Operation& operation);
 
 class Actions {
  public:
@@ -24,16 +22,22 @@ class Actions {
   void run(const Action& action, const Operation& operation, Transfers& transfers,
            const Agents::Answered& done);
   void on_reply(const core::Reply& reply);
+  void change_catalog(std::vector<volumes::Change> changes) {
+    submit_(core::ChangeVolumes{lane_.now(), std::move(changes)});
+  }
   // A leader of 0.6.0 may have ended their operations.
   void end_orphaned_suspensions(const Records& records);
 
  private:
   std::uint64_t request(const Agents::Answered& done);
   void check_agents(const Operation& operation, const Agents::Answered& done);
-  void suspend(const Operation& operation, const Agents::Answered& done);
+  void suspend(const Operation& operation, const std::string& app, const Agents::Answered& done);
   void scale(const Operation& operation, std::uint32_t instances, const Agents::Answered& done);
   void commit(const Operation& operation, const Part& part, const Agents::Answered& done);
   void place(const Operation& operation, const Site& site, const Agents::Answered& done);
+  void pin(const Operation& operation, const Agents::Answered& done);
+  void record(const Operation& operation);
+  void clean(const Part& part, const Agents::Answered& done);
   void discard(const Operation& operation);
 
   ports::Lane& lane_;

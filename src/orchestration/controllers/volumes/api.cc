@@ -5,9 +5,9 @@
 
 #include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/controllers/volumes/listing.h"
+#include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/explain/idempotency.h"
-#include "orchestration/services/forecast/volume_forecast.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/author.h"
 
@@ -44,8 +44,9 @@ bool is_volume_name(const std::string& name) {
 }
 
 Result<Request> request_of(const json::Value& body) {
-  const std::set<std::string> fields = {"kind", "app",  "instance", "agent_id", "volume",
-                                        "path", "live", "yes",      "manifest", "force"};
+  const std::set<std::string> fields = {"kind", "app",       "instance",   "agent_id",  "volume",
+                                        "path", "live",      "yes",        "manifest",  "force",
+                                        "only", "volume_id", "host_paths", "restricted"};
   for (const auto& [name, value] : body.members()) {
     if (!fields.contains(name)) {
       return Error{ErrorCode::invalid_argument, "unknown field \"" + name + "\""};
@@ -54,6 +55,14 @@ Result<Request> request_of(const json::Value& body) {
   Request request;
   const auto kind = kind_named(body["kind"].as_string());
   request.kind = kind.value_or(Kind::backup);
+  request.target = body["app"].as_string();
+  request.volume_id = body["volume_id"].as_string();
+  request.is_restricted = body["restricted"].as_bool();
+  request.path = body["path"].as_string();
+  request.with_host_paths = body["host_paths"].as_bool();
+  for (const json::Value& name : body["only"].items()) {
+    request.only.emplace(name.as_string());
+  }
   request.agent_id = body["agent_id"].as_string();
   request.volume = body["volume"].as_string();
   request.is_live = body["live"].as_bool();
@@ -67,6 +76,8 @@ Result<Request> request_of(const json::Value& body) {
   const char* fault = !kind ? "kind must be backup, restore, import, move or remove"
                       : request.is_live && kind != Kind::backup        ? "only a backup can be live"
                       : kind == Kind::move && request.agent_id.empty() ? "a move needs agent_id"
+                      : !request.only.empty() && kind != Kind::backup && kind != Kind::restore
+                          ? "only applies to a backup or restore"
                       : (kind == Kind::backup || kind == Kind::remove) && !request.agent_id.empty()
                           ? "agent_id does not apply"
                       : kind == Kind::import && !is_volume_name(request.volume)
@@ -74,6 +85,27 @@ Result<Request> request_of(const json::Value& body) {
                           : nullptr;
   return fault == nullptr ? Result<Request>(std::move(request))
                           : Error{ErrorCode::invalid_argument, fault};
+}
+
+std::string origins_of(const Situation& situation, const std::vector<Site>& sites) {
+  std::string text = std::to_string(situation.target.instances);
+  for (const Site& site : sites) {
+    text += " " + situation.set_of(site.instance).agent_id;
+  }
+  return text;
+}
+
+// The row of a listing; null if it has none.
+json::Value row_at(const json::Value& listed, const std::string& agent, const std::string& path) {
+  for (const json::Value& one : listed[path.starts_with('/') ? "directories" : "volumes"].items()) {
+    const std::string its = one["path"].is_null() && one["type"].as_string() == "named"
+                                ? std::string(named_directory).append(one["name"].as_string())
+                                : std::string(one["path"].as_string());
+    if (one["agent_id"].as_string() == agent && its == path) {
+      return one;
+    }
+  }
+  return {};
 }
 
 http::Action operation_action(const http::Request& request) {
@@ -115,13 +147,15 @@ void VolumeApi::serve(http::Router& router) {
 void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
   const std::string only = query_of(request, "app");
   if (const auto entry = core_.apps().find(only);
-      !only.empty() && (entry == core_.apps().end() || !is_stateful(entry->second) ||
-                        !request.pass.may(access::Right::read, "/" + only))) {
+      !only.empty() &&
+      (entry == core_.apps().end() ||
+       (!is_stateful(entry->second) && core::recorded_claims(entry->second.app).empty()) ||
+       !request.pass.may(access::Right::read, "/" + only))) {
     return to->respond(
         failure_response({ErrorCode::not_found, "there is no app \"" + only + "\" with volumes"}));
   }
-  agents_.look([this, to, only, pass = request.pass,
-                sizes = flag(request, "sizes", true)](Result<Facts> facts) {
+  inventory_.look([this, to, only, pass = request.pass,
+                   sizes = flag(request, "sizes", true)](Result<Facts> facts) {
     if (!facts.ok()) {
       return to->respond(refusal(503, facts.error().message));
     }
@@ -130,9 +164,11 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
     for (const AgentFacts& agent : facts->agents) {
       ids.insert(agent.id);
     }
-    agents_.list(*std::move(facts), ids, [=, this](const Facts& listed) {
-      to->respond(answer(
-          200, volumes_document(stateful_apps(core_), listed, controller_.records(), pass, only)));
+    inventory_.list(*std::move(facts), ids, [=, this](const Facts& listed) {
+      Request asked;
+      asked.target = only;
+      to->respond(answer(200, volumes_document({core_, asked, pass, listed, is_in_project_},
+                                               controller_.records())));
     });
   });
 }
@@ -144,60 +180,79 @@ void VolumeApi::remove_volume(const http::Request& request, const Reply& to) {
   const std::string agent = query_of(request, "agent_id");
   const std::string path = query_of(request, "volume");
   const std::string group = query_of(request, "group");
-  const bool is_dry = query_of(request, "dryRun") == "true";
-  const std::string name = path.substr(path.find('/') + 1);
-  if (query_of(request, "forget") == "true" && !is_dry) {
+  if (query_of(request, "forget") == "true" && query_of(request, "dryRun") != "true") {
     if (const auto no =
             request.pass.judge(access::Right::change, group.starts_with('/') ? group : "/")) {
       return to->respond(failure_response({ErrorCode::permission_denied, no->text}));
     }
-    controller_.forget_volume(group, name, agent);
-    return to->respond(answer(200, json::Value::object()));
+    const volumes::Volume* known = core_.volumes().find({agent, path.substr(path.find('/') + 1)});
+    if (known != nullptr && known->is_live() && (group.empty() || place_of(*known) == group)) {
+      inventory_.mark(known->key(), volumes::State::set_aside);
+    }
+    return controller_.when_stored([to] { to->respond(answer(200, json::Value::object())); });
   }
-  const auto remove = [=, this, pass = request.pass](const Facts& facts) {
-    if (const AgentFacts* its = facts.find(agent); its != nullptr && !its->volumes.ok()) {
-      return to->respond(failure_response({ErrorCode::io, its->volumes.error().message}));
-    }
-    const json::Value listed =
-        volumes_document(stateful_apps(core_), facts, {}, access::Pass::to_all(), "");
-    const auto& rows = listed["volumes"].items();
-    const auto row = std::ranges::find_if(rows, [&](const json::Value& one) {
-      return one["agent_id"].as_string() == agent && one["path"].as_string() == path;
-    });
-    const std::string owner(row == rows.end() ? "/" : (*row)["owner"].as_string());
-    if (row == rows.end() || !pass.may(access::Right::read, owner)) {
-      return to->respond(
-          failure_response({ErrorCode::not_found, "that agent lists no volume " + path}));
-    }
-    const std::string instance((*row)["instance"].as_string());
-    // Data without an owner may be anybody's.
-    const bool will_have_none =
-        is_dry && (*row)["project"].as_string().empty() && (*row)["namespace"].as_string().empty();
-    const auto no = owner == "/" || will_have_none ? pass.judge(access::Right::own, "/")
-                                                   : pass.judge(access::Right::change, owner);
-    if (is_dry && !no) {
-      return to->respond(answer(200, json::Value::object()));
-    }
-    if (no || !instance.empty()) {
-      return to->respond(
-          failure_response(no ? Error{ErrorCode::permission_denied, no->text}
-                              : Error{ErrorCode::busy, path + " belongs to " + instance}));
-    }
-    agents_.ask(
-        agent, "DELETE",
-        "?volume=" + http::percent_encode(path) + "&group=" + http::percent_encode(group), {},
-        [=, this](const Result<Bytes>& removed) {
-          if (removed.ok() && json::parse(*removed).value_or({})["kept_for"].as_string().empty()) {
-            controller_.forget_volume("", name, agent);
-          }
-          to->respond(removed.ok() ? http::json_response(200, *removed)
-                                   : failure_response(removed.error()));
-        });
+  const auto remove = [this, request, to](const Facts& facts) {
+    remove_listed(request, facts, to);
   };
-  agents_.look([this, to, agent, remove](Result<Facts> facts) {
-    facts.ok() ? agents_.list({facts->agents, false}, {agent}, remove)
+  inventory_.look([this, to, agent, remove](Result<Facts> facts) {
+    facts.ok() ? inventory_.list({facts->agents, false}, {agent}, remove)
                : to->respond(refusal(503, facts.error().message));
   });
+}
+
+void VolumeApi::remove_listed(const http::Request& request, const Facts& facts, const Reply& to) {
+  const std::string agent = query_of(request, "agent_id");
+  const std::string path = query_of(request, "volume");
+  const std::string group = query_of(request, "group");
+  const bool is_dry = query_of(request, "dryRun") == "true";
+  const bool is_directory = path.starts_with('/');
+  const volumes::Key key{agent, is_directory ? path : path.substr(path.find('/') + 1)};
+  const bool only_marks = core_.volumes().find(key) != nullptr && group.empty() &&
+                          (is_directory || !facts.is_reachable(agent));
+  if (const AgentFacts* its = facts.find(agent);
+      its != nullptr && !its->volumes.ok() && !only_marks) {
+    return to->respond(failure_response({ErrorCode::io, its->volumes.error().message}));
+  }
+  const json::Value row = row_at(
+      volumes_document({core_, Request(), access::Pass::to_all(), facts, is_in_project_}, {}),
+      agent, path);
+  const std::string owner(row["owner"].as_string());
+  if (row.is_null() || !request.pass.may(access::Right::read, owner)) {
+    return to->respond(
+        failure_response({ErrorCode::not_found, "that agent lists no volume " + path}));
+  }
+  const std::string instance(row["instance"].as_string());
+  // Data without an owner may be anybody's.
+  const bool will_have_none = is_dry && row["project"].as_string().empty() &&
+                              row["namespace"].as_string().empty() && !row["size_bytes"].is_null();
+  const auto no = owner == "/" || will_have_none ? request.pass.judge(access::Right::own, "/")
+                                                 : request.pass.judge(access::Right::change, owner);
+  if (is_dry && !no) {
+    return to->respond(answer(200, json::Value::object()));
+  }
+  if (no || !instance.empty()) {
+    return to->respond(
+        failure_response(no ? Error{ErrorCode::permission_denied, no->text}
+                            : Error{ErrorCode::busy, path + " belongs to " + instance}));
+  }
+  if (only_marks) {
+    // Its agent has not confirmed whose it is, so a team only gives it up.
+    const bool deletes = !is_directory && request.pass.may_everywhere(access::Right::own);
+    inventory_.mark(key, deletes ? volumes::State::deleting : volumes::State::set_aside);
+    return controller_.when_stored([to, deletes] {
+      to->respond(answer(200, json::Value::object({{"copy", deletes ? "deleting" : "set_aside"}})));
+    });
+  }
+  agents_.ask(
+      agent, "DELETE",
+      "?volume=" + http::percent_encode(path) + "&group=" + http::percent_encode(group), {},
+      [=, this](const Result<Bytes>& removed) {
+        if (removed.ok() && json::parse(*removed).value_or({})["kept_for"].as_string().empty()) {
+          inventory_.mark(key, std::nullopt);
+        }
+        to->respond(removed.ok() ? http::json_response(200, *removed)
+                                 : failure_response(removed.error()));
+      });
 }
 
 void VolumeApi::list_operations(const http::Request& request, const Reply& to) {
@@ -210,56 +265,13 @@ void VolumeApi::list_operations(const http::Request& request, const Reply& to) {
   to->respond(answer(200, json::Value::object({{"operations", std::move(rows)}})));
 }
 
-Result<Situation> VolumeApi::situation_of(const http::Request& request,
-                                          const json::Value& body) const {
-  Situation situation;
-  SYNOD_TRY_ASSIGN(situation.request, request_of(body));
-  Request& wanted = situation.request;
-  situation.apps = stateful_apps(core_);
-  const std::string name(body["app"].as_string());
-  wanted.place = access::place_of_app(
-      std::string(wanted.kind == Kind::import ? body["path"].as_string() : name));
-  const auto entry = core_.apps().find(name);
-  const bool moves_containers = wanted.kind == Kind::move && entry != core_.apps().end() &&
-                                has_movable_containers(entry->second);
-  if (moves_containers && !is_stateful(entry->second)) {
-    situation.apps.push_back(stateful_app_of(entry->second));
-  }
-  const auto app = std::ranges::find_if(situation.apps, [&](const StatefulApp& one) {
-    const bool is_meant =
-        wanted.kind != Kind::import
-            ? one.name == name
-            : one.mounts(wanted.volume) &&
-                  (wanted.place == "/" || core::is_within(one.name, wanted.place.substr(1)));
-    return is_meant && request.pass.may(access::Right::read, "/" + one.name);
-  });
-  if (app != situation.apps.end()) {
-    situation.app = *app;
-    wanted.place = "/" + app->name;
-  } else if (wanted.kind == Kind::import) {
-    situation.app.volumes = {{true, wanted.volume}};
-  } else {
-    return Error{ErrorCode::not_found, "there is no app \"" + name + "\" with volumes"};
-  }
-  SYNOD_TRY(may_change(request.pass, wanted.place));
-  wanted.is_restricted = !request.pass.may_everywhere(access::Right::own);
-  for (const StatefulApp& one : situation.apps) {
-    if (!request.pass.may(access::Right::see, "/" + one.name)) {
-      wanted.hidden_apps.insert(one.name);
-    }
-  }
-  wanted.limits = request.pass.walls_at(wanted.place);
-  if (wanted.is_restricted && wanted.place == "/") {
+Result<Situation> VolumeApi::situation_of(const Planning& planning) const {
+  Situation situation{core_, planning.request, planning.pass, planning.facts, is_in_project_};
+  SYNOD_TRY_ASSIGN(situation.target, find_target(situation));
+  SYNOD_TRY(may_change(planning.pass, situation.target.place));
+  if (situation.is_restricted() && situation.target.place == "/") {
     return Error{ErrorCode::invalid_argument,
                  "name the path that is to own the volume: --for /NAMESPACE"};
-  }
-  const bool moves_home = wanted.kind == Kind::move && situation.app.has_host_data;
-  if (situation.app.volumes.empty() && wanted.kind != Kind::remove && !moves_containers &&
-      !moves_home) {
-    return Error{ErrorCode::unsupported,
-                 situation.app.is_pod
-                     ? "the named volumes of pods cannot be copied"
-                     : name + " has no named or persistent volume; others cannot be copied"};
   }
   return situation;
 }
@@ -270,33 +282,39 @@ void VolumeApi::begin(const http::Request& request, const Reply& to) {
   if (!body.ok()) {
     return to->respond(std::move(refused));
   }
-  auto situation = situation_of(request, *body);
+  auto asked = request_of(*body);
+  if (!asked.ok()) {
+    return to->respond(failure_response(asked.error()));
+  }
+  const auto planning = std::make_shared<Planning>(
+      Planning{*std::move(asked), author_of(request), to, id_of_request(request), request.pass});
+  const auto situation = situation_of(*planning);
   if (!situation.ok()) {
     return to->respond(failure_response(situation.error()));
   }
-  const auto planning = std::make_shared<Planning>(Planning{
-      *std::move(situation), author_of(request), to, id_of_request(request), request.pass});
-  if (answer_repetition(*planning)) {
+  if (answer_repetition(*planning, situation->target.place)) {
     return;
   }
-  agents_.look([this, planning](Result<Facts> facts) {
+  inventory_.look([this, planning](Result<Facts> facts) {
     if (!facts.ok()) {
       return planning->to->respond(refusal(503, facts.error().message));
     }
-    planning->situation.facts = *std::move(facts);
-    choose_agents(planning);
+    planning->facts = *std::move(facts);
+    snapshots_(forecast::Freshness::current,
+               [this, planning](const forecast::SnapshotPtr& snapshot) {
+                 choose_agents(planning, snapshot.get());
+               });
   });
 }
 
-bool VolumeApi::answer_repetition(const Planning& planning) {
+bool VolumeApi::answer_repetition(const Planning& planning, const std::string& place) {
   const auto& all = controller_.records().operations;
   const auto earlier = all.find(planning.id);
   if (earlier == all.end()) {
     return false;
   }
-  const Request& request = planning.situation.request;
-  if (!may_follow(planning.pass, earlier->second) || earlier->second.kind != request.kind ||
-      earlier->second.place != request.place) {
+  if (!may_follow(planning.pass, earlier->second) ||
+      earlier->second.kind != planning.request.kind || earlier->second.place != place) {
     planning.to->respond(failure_response({ErrorCode::busy, "the idempotency key is in use"}));
     return true;
   }
@@ -306,82 +324,52 @@ bool VolumeApi::answer_repetition(const Planning& planning) {
   return true;
 }
 
-void VolumeApi::choose_agents(const std::shared_ptr<Planning>& planning) {
-  auto sites = choose_sites(planning->situation);
+void VolumeApi::choose_agents(const std::shared_ptr<Planning>& planning,
+                              const forecast::Snapshot* snapshot) {
+  const auto situation = situation_of(*planning);
+  auto sites = situation.ok() ? choose_sites(*situation, snapshot) : situation.error();
   if (!sites.ok()) {
     return planning->to->respond(failure_response(sites.error()));
   }
   planning->sites = *std::move(sites);
-  snapshots_(forecast::Freshness::current, [this, planning](const forecast::SnapshotPtr& snapshot) {
-    if (const Status fits = forecast_sites(snapshot, *planning); !fits.ok()) {
-      return planning->to->respond(failure_response(fits.error()));
-    }
-    std::set<std::string> ids;
-    for (const Site& site : planning->sites) {
-      ids.insert({site.agent_id, planning->situation.app.home_of(site.instance).agent_id});
-    }
-    agents_.list(planning->situation.facts, ids, [this, planning](Facts facts) {
-      planning->situation.facts = std::move(facts);
-      all_know_(suspensions_feature, [this, planning](const Result<bool>& known) {
-        known.ok() ? finish_plan(planning, *known)
-                   : planning->to->respond(refusal(503, known.error().message));
-      });
-    });
+  planning->origins = origins_of(*situation, planning->sites);
+  std::set<std::string> ids;
+  for (const Site& site : planning->sites) {
+    ids.insert({site.agent_id, situation->set_of(site.instance).agent_id});
+  }
+  inventory_.list(planning->facts, ids, [this, planning](Facts facts) {
+    planning->facts = std::move(facts);
+    ask_abilities(planning, Abilities::catalog);
   });
 }
 
-// The scheduler's own placement judges the agents that instances go to, or chooses them.
-Status VolumeApi::forecast_sites(const forecast::SnapshotPtr& snapshot, Planning& planning) const {
-  const Situation& situation = planning.situation;
-  std::vector<forecast::Relocation> relocations;
-  std::vector<Site*> moved;
-  for (Site& site : planning.sites) {
-    if (site.agent_id.empty() || site.agent_id != situation.app.home_of(site.instance).agent_id) {
-      relocations.push_back({site.instance, site.agent_id});
-      moved.push_back(&site);
-    }
-  }
-  if (moved.empty() || situation.app.name.empty() || situation.request.kind == Kind::remove) {
-    return {};
-  }
-  const auto entry = core_.apps().find(situation.app.name);
-  if (snapshot == nullptr || entry == core_.apps().end()) {
-    return Error{ErrorCode::unreachable, "no master has answered, or the app was deleted"};
-  }
-  const auto placed = forecast::forecast_relocations(core_, *snapshot, entry->second, relocations);
-  for (std::size_t i = 0; i < placed.size(); ++i) {
-    if (!situation.facts.is_reachable(placed[i].agent_id)) {
-      const std::string why = placement::describe(placed[i].rejections);
-      const bool is_constraint = std::ranges::any_of(placed[i].rejections, [](const auto& node) {
-        return std::holds_alternative<placement::ConstraintUnmet>(node.rejection);
-      });
-      return Error{is_constraint ? ErrorCode::invalid_argument : ErrorCode::full,
-                   situation.app.name + " could not run there: " +
-                       (why.empty() ? "no such agent is offered to the app scheduler" : why)};
-    }
-    moved[i]->agent_id = placed[i].agent_id;
-    moved[i]->agent_name = placed[i].agent_name;
-  }
-  return {};
+void VolumeApi::ask_abilities(const std::shared_ptr<Planning>& planning, Abilities hoped) {
+  const bool is_newest = hoped == Abilities::catalog;
+  all_know_(is_newest ? catalog_feature : suspensions_feature,
+            [=, this](const Result<bool>& known) {
+              if (!known.ok()) {
+                planning->to->respond(refusal(503, known.error().message));
+              } else if (!*known && is_newest) {
+                ask_abilities(planning, Abilities::suspensions);
+              } else {
+                finish_plan(planning, *known ? hoped : Abilities::scaling);
+              }
+            });
 }
 
-void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, bool suspends) {
-  if (answer_repetition(*planning)) {
+void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, Abilities abilities) {
+  const auto situation = situation_of(*planning);
+  if (!situation.ok()) {
+    return planning->to->respond(failure_response(situation.error()));
+  }
+  if (answer_repetition(*planning, situation->target.place)) {
     return;
   }
-  const StatefulApp& planned = planning->situation.app;
-  auto operation = plan(planning->situation, planning->sites, suspends);
   // Another operation may have ended while the agents were asked.
-  const auto entry = core_.apps().find(planned.name);
-  const StatefulApp now =
-      entry == core_.apps().end() ? StatefulApp() : stateful_app_of(entry->second);
-  if (operation.ok() && (now.instances != planned.instances ||
-                         std::ranges::any_of(planning->sites, [&](const Site& site) {
-                           return now.home_of(site.instance).agent_id !=
-                                  planned.home_of(site.instance).agent_id;
-                         }))) {
-    operation = Error{ErrorCode::busy, planned.name + " has just been changed; repeat the command"};
-  }
+  auto operation = origins_of(*situation, planning->sites) == planning->origins
+                       ? plan(*situation, planning->sites, abilities)
+                       : Error{ErrorCode::busy, situation->target.name +
+                                                    " has just been changed; repeat the command"};
   if (operation.ok()) {
     operation->id = planning->id;
     operation->by = planning->by;

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "orchestration/controllers/volumes/controller.h"
+#include "orchestration/controllers/volumes/inventory.h"
 #include "orchestration/controllers/volumes/plan.h"
 #include "orchestration/operations/features.h"
 #include "orchestration/services/forecast/snapshot.h"
@@ -20,15 +21,17 @@ class VolumeApi {
   // Whether all app schedulers know this feature.
   using AllKnow = std::function<void(const char* feature, const operations::FeatureKnown&)>;
 
-  VolumeApi(const core::Core& core, Agents& agents, Controller& controller,
+  VolumeApi(const core::Core& core, Agents& agents, Inventory& inventory, Controller& controller,
             forecast::SnapshotSource snapshots, std::function<Api::LeaderStatus()> leader_status,
-            AllKnow all_know)
+            AllKnow all_know, IsInProject is_in_project)
       : core_(core),
         agents_(agents),
+        inventory_(inventory),
         controller_(controller),
         snapshots_(std::move(snapshots)),
         leader_status_(std::move(leader_status)),
-        all_know_(std::move(all_know)) {}
+        all_know_(std::move(all_know)),
+        is_in_project_(std::move(is_in_project)) {}
 
   void serve(http::Router& router);
 
@@ -36,37 +39,42 @@ class VolumeApi {
   using Reply = std::shared_ptr<http::Responder>;
   using Work = void (VolumeApi::*)(const http::Request&, const Reply&);
   struct Planning {
-    Situation situation;
+    Request request;
     std::string by;
     Reply to;
     std::string id;  // from the request's idempotency key; may be empty
     access::Pass pass;
+    Facts facts = {};
     std::vector<Site> sites = {};
+    std::string origins = {};  // where the volumes were when the sites were chosen
   };
 
   void list_volumes(const http::Request& request, const Reply& to);
   void remove_volume(const http::Request& request, const Reply& to);
+  void remove_listed(const http::Request& request, const Facts& facts, const Reply& to);
   void list_operations(const http::Request& request, const Reply& to);
   void begin(const http::Request& request, const Reply& to);
   void show(const http::Request& request, const Reply& to);
   void exchange(const http::Request& request, const Reply& to);
   void cancel(const http::Request& request, const Reply& to);
 
-  Result<Situation> situation_of(const http::Request& request, const json::Value& body) const;
+  Result<Situation> situation_of(const Planning& planning) const;
   // Whether an earlier copy of the request has begun an operation, which is then the answer.
-  bool answer_repetition(const Planning& planning);
-  void choose_agents(const std::shared_ptr<Planning>& planning);
-  Status forecast_sites(const forecast::SnapshotPtr& snapshot, Planning& planning) const;
-  void finish_plan(const std::shared_ptr<Planning>& planning, bool suspends);
+  bool answer_repetition(const Planning& planning, const std::string& place);
+  void choose_agents(const std::shared_ptr<Planning>& planning, const forecast::Snapshot* snapshot);
+  void ask_abilities(const std::shared_ptr<Planning>& planning, Abilities hoped);
+  void finish_plan(const std::shared_ptr<Planning>& planning, Abilities abilities);
   // nullptr: the request was answered.
   const Operation* find(const http::Request& request, const Reply& to);
 
   const core::Core& core_;
   Agents& agents_;
+  Inventory& inventory_;
   Controller& controller_;
   const forecast::SnapshotSource snapshots_;
   const std::function<Api::LeaderStatus()> leader_status_;
   const AllKnow all_know_;
+  const IsInProject is_in_project_;
 };
 
 }  // namespace synod::services::volume_ops

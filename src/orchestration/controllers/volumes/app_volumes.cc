@@ -2,23 +2,78 @@
 
 #include <algorithm>
 
-#include "orchestration/containerizer/container.h"
-#include "orchestration/containerizer/parameters.h"
 #include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/services/core/names.h"
-#include "orchestration/services/spec/container.h"
-#include "platform/json/value.h"
+#include "platform/access/limits.h"
 
 namespace synod::services::volume_ops {
+namespace {
 
-bool StatefulApp::mounts(const std::string& named) const {
-  return std::ranges::any_of(
-      volumes, [&named](const AppVolume& one) { return one.is_named && one.name == named; });
+std::string path_on_agent(volumes::Kind kind, const std::string& name) {
+  return kind == volumes::Kind::directory ? name : std::string(named_directory) + name;
 }
 
-Home StatefulApp::home_of(std::uint32_t instance) const {
-  const auto found = homes.find(instance);
-  return found == homes.end() ? Home() : found->second;
+void locate(const core::Core& core, const core::Core::Entry& entry, Mounter* mounter) {
+  for (const std::uint32_t index : {mounter->instance, mounter->instance + core::next_place}) {
+    const auto found = entry.instances.find(index);
+    if (found == entry.instances.end()) {
+      continue;
+    }
+    const core::Instance& one = found->second;
+    const bool is_at_home = mounter->is_tied && (!one.home.empty() || one.task_id.empty() ||
+                                                 entry.app.keeps != core::Keeps::volumes);
+    mounter->has_task |= !one.task_id.empty();
+    mounter->has_run |=
+        one.phase == core::Phase::running || (!one.home.empty() && !one.home_is_new);
+    if (mounter->agent_id.empty()) {
+      mounter->agent_id = is_at_home ? one.home : one.agent_id;
+      mounter->agent_name = is_at_home ? one.home_name : one.agent_name;
+    }
+  }
+  if (mounter->has_task || (mounter->is_tied && !mounter->agent_id.empty())) {
+    return;
+  }
+  if (const volumes::Volume* bound = core::bound_volume(core, entry.app, mounter->instance)) {
+    mounter->agent_id = bound->node.id;
+    mounter->agent_name = bound->node.name;
+  }
+}
+
+// A stopped service with a pin has no record of its agent, and that agent may have been removed.
+void locate_by_pins(const core::Core& core, const std::map<std::string, std::string>& agents,
+                    std::vector<Mounter>* all) {
+  std::map<std::string, std::string> by_pin;
+  const auto value_of = [](const Mounter& one) { return one.pin.substr(one.pin.find('=') + 1); };
+  for (const Mounter& one : *all) {
+    if (!one.pin.empty() && !one.agent_id.empty() && (one.has_task || one.is_tied)) {
+      by_pin.emplace(one.pin, one.agent_id);
+    }
+  }
+  for (const Mounter& one : *all) {
+    for (const AppVolume& volume : one.pin.empty() ? std::vector<AppVolume>() : one.volumes) {
+      for (const volumes::Volume* known : core.volumes().named(volume.name)) {
+        if (known->node.name == value_of(one) && !agents.contains(value_of(one))) {
+          by_pin.emplace(one.pin, known->node.id);
+        }
+      }
+    }
+  }
+  for (Mounter& one : *all) {
+    if (!one.pin.empty() && !one.has_task && (!one.is_tied || one.agent_id.empty())) {
+      one.agent_name = value_of(one);
+      one.agent_id = by_pin.contains(one.pin)          ? by_pin[one.pin]
+                     : agents.contains(one.agent_name) ? agents.at(one.agent_name)
+                                                       : one.agent_name;
+    }
+  }
+}
+
+}  // namespace
+
+bool Mounter::mounts(const std::string& named) const {
+  return std::ranges::any_of(volumes, [&named](const AppVolume& one) {
+    return one.is(volumes::Kind::named) && one.name == named;
+  });
 }
 
 bool is_stateful(const core::Core::Entry& entry) {
@@ -26,54 +81,89 @@ bool is_stateful(const core::Core::Entry& entry) {
          !entry.app.name.starts_with(core::run_prefix);
 }
 
-bool has_movable_containers(const core::Core::Entry& entry) {
+Mounter mounter_of(const core::Core& core, const core::Core::Entry& entry, std::uint32_t instance) {
   const core::App& app = entry.app;
-  return !entry.removed && !app.layer.empty() && !app.global &&
-         (app.keeps == core::Keeps::volumes ||
-          (!core::is_bound_to_home(app) && app.instances == 0));
-}
-
-StatefulApp stateful_app_of(const core::Core::Entry& entry) {
-  StatefulApp app{
-      entry.app.name, !entry.app.pod.empty(), entry.app.global, entry.app.instances, {}, {}};
-  app.has_host_data = services::has_data_in_host_paths(entry.app);
-  app.is_tied = core::is_bound_to_home(entry.app);
-  for (const core::Volume& volume : entry.app.volumes) {
-    app.volumes.push_back({false, volume.path, volume.type == core::DiskType::root});
+  Mounter mounter{app.name, instance, core::user_of(app, instance).place};
+  mounter.is_tied = core::is_bound_to_home(app);
+  mounter.ends_by_itself = entry.removed || app.name.starts_with(core::run_prefix) ||
+                           app.labels.contains(core::one_off_label);
+  mounter.can_stop = app.instances == 0 || (app.pod.empty() && !app.global);
+  if (const auto pin = app.labels.find(core::pin_label); pin != app.labels.end()) {
+    mounter.pin = core::group_of(app.name) + " " + pin->second;
   }
-  const json::Value described = json::parse(entry.app.container).value_or({});
-  containerizer::Container container;
-  for (const json::Value& parameter : described["docker"]["parameters"].items()) {
-    static_cast<void>(containerizer::apply_parameter(std::string(parameter["key"].as_string()),
-                                                     std::string(parameter["value"].as_string()),
-                                                     container));
+  const auto known = entry.instances.find(instance);
+  const std::string reservation =
+      known == entry.instances.end()
+          ? ""
+          : core::reservation_name(mounter.name(), known->second.generation);
+  for (const core::Volume& volume : app.volumes) {
+    mounter.volumes.push_back({volumes::Kind::persistent, volume.path,
+                               containerizer::seed_path(core::as_word(mounter.name()), volume.path),
+                               mounter.name(), true, reservation,
+                               volume.type == core::DiskType::root});
   }
-  for (const containerizer::Mount& mount : container.mounts) {
-    if (app.is_tied && mount.is_named && !mount.source.empty() && !app.mounts(mount.source)) {
-      app.volumes.push_back({true, mount.source});
+  const bool has_own_paths = !mounter.pin.empty() || (mounter.is_tied && !app.global);
+  for (const volumes::Claim& claim : app.claims) {
+    if (claim.kind == volumes::Kind::named ||
+        (claim.kind == volumes::Kind::directory && has_own_paths)) {
+      mounter.volumes.push_back({claim.kind, claim.name, path_on_agent(claim.kind, claim.name),
+                                 mounter.name(), claim.writes});
     }
   }
-  for (const auto& [index, instance] : entry.instances) {
-    const std::uint32_t place = core::place_of(index);
-    Home& home = app.homes[place];
-    home.has_task = home.has_task || !instance.task_id.empty();
-    if (home.agent_id.empty()) {
-      home.agent_id = app.is_tied ? instance.home : instance.agent_id;
-      home.agent_name = app.is_tied ? instance.home_name : instance.agent_name;
-      home.reservation = core::reservation_name(app.name_of(place), instance.generation);
-    }
-  }
-  return app;
+  locate(core, entry, &mounter);
+  return mounter;
 }
 
-std::vector<StatefulApp> stateful_apps(const core::Core& core) {
-  std::vector<StatefulApp> apps;
+std::vector<Mounter> all_mounters(const core::Core& core,
+                                  const std::map<std::string, std::string>& agents) {
+  std::vector<Mounter> all;
   for (const auto& [name, entry] : core.apps()) {
-    if (is_stateful(entry)) {
-      apps.push_back(stateful_app_of(entry));
+    if (!core::is_bound_to_home(entry.app) && entry.app.claims.empty() &&
+        !entry.app.labels.contains(core::project_label)) {
+      continue;
+    }
+    std::set<std::uint32_t> numbers;
+    for (const auto& [index, instance] : entry.instances) {
+      numbers.insert(core::place_of(index));
+    }
+    for (const std::uint32_t number : numbers.empty() ? std::set{1U} : numbers) {
+      all.push_back(mounter_of(core, entry, number));
     }
   }
-  return apps;
+  locate_by_pins(core, agents, &all);
+  std::multimap<volumes::Key, AppVolume> anonymous;  // by node and user
+  for (const auto& [key, volume] : core.volumes().all()) {
+    if (volume.kind == volumes::Kind::anonymous && !volume.users.empty()) {
+      anonymous.emplace(volumes::Key{key.node, *volume.users.begin()}, app_volume_of(volume));
+    }
+  }
+  for (Mounter& one : all) {
+    for (auto [it, end] = anonymous.equal_range({one.agent_id, one.name()}); it != end; ++it) {
+      one.volumes.push_back(it->second);
+    }
+  }
+  return all;
+}
+
+AppVolume app_volume_of(const volumes::Volume& volume) {
+  return {volume.kind, volume.name, path_on_agent(volume.kind, volume.name),
+          volume.users.empty() ? "" : *volume.users.begin()};
+}
+
+bool uses(const Mounter& mounter, const AppVolume& volume, const std::string& place) {
+  // Anybody can put the name of another team's volume into an app.
+  if (!mounter.has_run && access::top_of(mounter.place) != access::top_of(place) &&
+      (volumes::namespace_of(mounter.place) != "/" || volumes::namespace_of(place) != "/")) {
+    return false;
+  }
+  return std::ranges::any_of(mounter.volumes, [&](const AppVolume& own) {
+    if (!own.is(volumes::Kind::directory) || !volume.is(volumes::Kind::directory)) {
+      return own.path == volume.path;
+    }
+    return core::is_within(own.path, volume.path) ||
+           (core::is_within(volume.path, own.path) &&
+            core::group_of(mounter.app) == core::group_of(volume.mounted_by));
+  });
 }
 
 std::string anonymous_owner(const std::string& app) {
@@ -88,27 +178,10 @@ bool is_anonymous_name(const std::string& name, const std::string& app, std::uin
          name.find(containerizer::set_aside_mark) == std::string::npos;
 }
 
-std::string volume_path(const StatefulApp& app, std::uint32_t instance, const AppVolume& volume) {
-  return volume.is_named
-             ? "volumes/" + volume.name
-             : containerizer::seed_path(core::as_word(app.name) + "." + std::to_string(instance),
-                                        volume.name);
-}
-
 bool is_volume_at(const StoredVolume& stored, const std::string& path,
                   const std::string& reservation) {
   return (stored.path == path || containerizer::matches_seed(stored.path, path)) &&
          (stored.reservation.empty() || reservation.empty() || stored.reservation == reservation);
-}
-
-bool was_volume_of(const StoredVolume& stored, const StatefulApp& app) {
-  const std::string path = stored.path.substr(0, stored.path.rfind(containerizer::set_aside_mark));
-  return std::ranges::any_of(app.homes, [&](const auto& home) {
-    return std::ranges::any_of(app.volumes, [&](const AppVolume& volume) {
-      const std::string own = volume_path(app, home.first, volume);
-      return path == own || containerizer::matches_seed(path, own);
-    });
-  });
 }
 
 }  // namespace synod::services::volume_ops

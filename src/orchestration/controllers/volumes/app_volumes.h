@@ -1,4 +1,4 @@
-// The volumes of an app, and where they lie on an agent.
+// The instances that mount volumes, and where these lie on an agent.
 //
 // Purity  Functions of their arguments.
 #pragma once
@@ -8,41 +8,39 @@
 #include <string>
 #include <vector>
 
-#include "orchestration/services/core/core.h"
+#include "orchestration/services/core/storage/bindings.h"
 
 namespace synod::services::volume_ops {
 
 struct AppVolume {
-  bool is_named = false;
-  std::string name;  // of a persistent volume: its containerPath
+  volumes::Kind kind = volumes::Kind::named;
+  std::string name;             // of a persistent volume: its containerPath
+  std::string path;             // on its agent; of a persistent volume: where its seed would lie
+  std::string mounted_by = {};  // "shop/db.1"; that app may have been deleted
+  bool writes = true;
+  std::string reservation = {};  // of a persistent volume
   bool is_on_main_disk = true;
-  bool is_anonymous = false;  // of one Compose container; its agent keeps it like a named one
 
-  const char* kind() const { return is_named ? "named" : "persistent"; }
+  bool is(volumes::Kind other) const { return kind == other; }
 };
 
-struct Home {
-  std::string agent_id = {};  // empty: the instance has no volumes yet
+// An instance, with the agent that has its volumes.
+struct Mounter {
+  std::string app;
+  std::uint32_t instance = 0;
+  std::string place = {};
+  std::string agent_id = {};  // empty: it has none yet
   std::string agent_name = {};
   bool has_task = false;
-  std::string reservation = {};  // of its persistent volumes
-};
+  bool has_run = false;         // there, so it may use what it names
+  bool is_tied = false;         // by its home; else that agent is only where it runs or has run
+  bool ends_by_itself = false;  // a run of a job, or a one-off container
+  bool can_stop = true;         // it is no pod, and not global
+  std::string pin = {};         // equal for the services of a project that are pinned together
+  std::vector<AppVolume> volumes = {};
 
-struct StatefulApp {
-  std::string name;
-  bool is_pod = false;
-  bool is_global = false;
-  std::uint32_t instances = 0;
-  std::vector<AppVolume> volumes;
-  std::map<std::uint32_t, Home> homes;  // by the number of the instance
-  bool is_tied = true;         // else its homes are only where its containers have last run
-  bool has_host_data = false;  // which no operation copies or deletes
-
+  std::string name() const { return app + "." + std::to_string(instance); }
   bool mounts(const std::string& named) const;
-  Home home_of(std::uint32_t instance) const;
-  std::string name_of(std::uint32_t instance) const {
-    return name + "." + std::to_string(instance);
-  }
 };
 
 // As its agent lists it.
@@ -57,25 +55,26 @@ struct StoredVolume {
   std::string project_name = {};   // of an anonymous volume, since 0.7.0
 };
 
+inline constexpr std::string_view named_directory = "volumes/";
+
 bool is_stateful(const core::Core::Entry& entry);
-// A Compose service whose anonymous volumes can be moved. If only its image declares them, nothing
-// keeps it on their agent, so it must be stopped.
-bool has_movable_containers(const core::Core::Entry& entry);
-StatefulApp stateful_app_of(const core::Core::Entry& entry);
-std::vector<StatefulApp> stateful_apps(const core::Core& core);
+// Without its anonymous volumes. The instance need not exist.
+Mounter mounter_of(const core::Core& core, const core::Core::Entry& entry, std::uint32_t instance);
+// All that have volumes or a pin. `agents`: ids, by the values that a pin may have.
+std::vector<Mounter> all_mounters(const core::Core& core,
+                                  const std::map<std::string, std::string>& agents);
+AppVolume app_volume_of(const volumes::Volume& volume);
+// Whether the instance would see a change to that volume of its agent. `place`: of its owner.
+bool uses(const Mounter& mounter, const AppVolume& volume, const std::string& place);
 
 // The `owner` of the app's anonymous volumes: "/shop:db".
 std::string anonymous_owner(const std::string& app);
 // Whether the volume of that name is an anonymous one of the instance.
 bool is_anonymous_name(const std::string& name, const std::string& app, std::uint32_t instance);
 
-// Of a persistent volume: where its seed would lie.
-std::string volume_path(const StatefulApp& app, std::uint32_t instance, const AppVolume& volume);
 // Whether `stored` is the volume at that path, or has grown from that seed. A persistent one must
 // also have that reservation, if one is given.
 bool is_volume_at(const StoredVolume& stored, const std::string& path,
                   const std::string& reservation);
-// Whether it was once a volume of the app, judged by its name.
-bool was_volume_of(const StoredVolume& stored, const StatefulApp& app);
 
 }  // namespace synod::services::volume_ops

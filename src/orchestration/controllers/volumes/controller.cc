@@ -1,37 +1,34 @@
 #include "orchestration/controllers/volumes/controller.h"
 
-#include "orchestration/controllers/volumes/project_volumes.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/records/record_nodes.h"
+#include "platform/access/limits.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services::volume_ops {
 namespace {
 
-constexpr char project_volumes_subject[] = "project-volumes";
+constexpr char catalog_subject[] = "catalog";
 constexpr Duration round_interval = Duration::millis(100);
 constexpr std::size_t running_operations_max = 100;
 constexpr std::size_t ended_operations_max = 50;
 
-std::string target_of(const Operation& operation) {
-  return operation.app.empty() && !operation.parts.empty() ? operation.parts.front().name
-                                                           : operation.app;
-}
-
 operations::Claim claim_of(const Operation& operation) {
   return {operation.id,
-          fmt::format("the volume {} of {}", name_of(operation.kind), target_of(operation)),
+          fmt::format("the volume {} of {}", name_of(operation.kind), operation.target),
           locks_of(operation)};
 }
 
 bool shares_data(const Operation& a, const Operation& b) {
-  return (!a.app.empty() && a.app == b.app) || std::ranges::any_of(a.parts, [&b](const Part& one) {
-           return one.kind == "named" && std::ranges::any_of(b.parts, [&one](const Part& other) {
+  const auto affects_b = [&b](const std::string& app) {
+    return !app.empty() && (app == b.app || std::ranges::count(b.others, app, &Site::app) != 0);
+  };
+  return affects_b(a.app) || std::ranges::any_of(a.others, affects_b, &Site::app) ||
+         std::ranges::any_of(a.parts, [&b](const Part& one) {
+           return one.is_in_catalog() && std::ranges::any_of(b.parts, [&one](const Part& other) {
                     return other.kind == one.kind && other.name == one.name;
                   });
          });
@@ -51,17 +48,11 @@ void Controller::lead(operations::Store& store, const Bytes& stored) {
     if (operation.step != Step::done) {
       running.push_back(id);
       runs_[id] = std::make_unique<Run>(agents_, operation, lane_.now());
+      lock_volumes(operation, view_of(core_, operation));
     }
   }
   runner_.lead(store, running);
-  has_records_ = true;
-  bool has_adopted = false;  // projects of earlier releases
-  for (const auto& [name, entry] : core_.apps()) {
-    has_adopted |= record_project_volumes(entry, lane_.wall().millis, &records_);
-  }
-  if (has_adopted) {
-    store_project_volumes();
-  }
+  adopt_project_volumes();
   actions_.end_orphaned_suspensions(records_);
   for (const auto& [id, operation] : records_.operations) {
     if (needs_client(operation) && operation.step != Step::stopping) {
@@ -73,27 +64,26 @@ void Controller::lead(operations::Store& store, const Bytes& stored) {
   }
 }
 
-void Controller::on_store(const std::string& app) {
-  const auto entry = core_.apps().find(app);
-  if (has_records_ && entry != core_.apps().end() &&
-      record_project_volumes(entry->second, lane_.wall().millis, &records_)) {
-    store_project_volumes();
+void Controller::adopt_project_volumes() {
+  std::vector<volumes::Change> changes;
+  for (const auto& [key, volume] : std::exchange(records_.project_volumes, {})) {
+    changes.emplace_back(volumes::Expected{
+        {.name = key.second,
+         .name_space = access::top_of(key.first),
+         .owner = {volumes::Owner::Kind::project, access::place_of_app(key.first).substr(1)},
+         .node = {volume.agent_id, volume.agent_id}}});
+  }
+  if (!changes.empty()) {
+    actions_.change_catalog(std::move(changes));
+    when_stored([] {});
   }
 }
 
-void Controller::forget_volume(const std::string& group, const std::string& name,
-                               const std::string& agent) {
-  const auto is_it = [&](const auto& one) {
-    return (group.empty() || one.first.first == group) && one.first.second == name &&
-           one.second.agent_id == agent;
-  };
-  if (std::erase_if(records_.project_volumes, is_it) != 0) {
-    store_project_volumes();
+void Controller::when_stored(std::function<void()> stored) {
+  if (unreadable_) {
+    return stored();
   }
-}
-
-void Controller::store_project_volumes() {
-  runner_.store(project_volumes_subject, {std::string(volumes_node), encode(records_)});
+  runner_.store(catalog_subject, {std::string(volumes_node), encode(records_)}, std::move(stored));
 }
 
 Status Controller::begin(Operation operation, const std::function<void(const Operation&)>& stored) {
@@ -169,7 +159,7 @@ void Controller::exchange(const std::string& id, std::uint64_t number, Bytes pie
     }
     if (ends_part && ++run.next == operation.parts.size()) {
       const Status whole =
-          is_upload ? Status() : check_stayed_stopped(operation, app_view_of(core_, operation));
+          is_upload ? Status() : check_stayed_stopped(operation, view_of(core_, operation));
       if (whole.ok()) {
         runner_.store(operation.id, change(advanced(operation)));
       } else {
@@ -204,11 +194,13 @@ operations::Decision Controller::decide(const std::string& id,
   const Operation& operation = records_.operations.at(id);
   Run& run = *runs_.at(id);
   const operations::Claim claim = claim_of(operation);
-  const AppView app = app_view_of(core_, operation);
-  const Decision next =
-      volume_ops::decide(operation, {app, progress.holds(claim), eviction_wait(operation, app),
-                                     run.is_exchanging ? Duration() : lane_.now() - run.client_at,
-                                     lane_.wall().millis, progress.outcomes});
+  View view = view_of(core_, operation);
+  view.holds_locks = progress.holds(claim);
+  view.client_silent = run.is_exchanging ? Duration() : lane_.now() - run.client_at;
+  view.wall_ms = lane_.wall().millis;
+  view.outcomes = progress.outcomes;
+  lock_volumes(operation, view);
+  const Decision next = volume_ops::decide(operation, view);
   run.waits_for = next.waits_for;
   operations::Decision decision{.again = round_interval};
   for (const Action& action : next.actions) {
@@ -226,13 +218,13 @@ operations::Decision Controller::decide(const std::string& id,
   return decision;
 }
 
-std::string Controller::eviction_wait(const Operation& operation, const AppView& app) const {
-  if (operation.step != Step::stopping || !app.is_stateful || app.instances == 0) {
-    return "";
+void Controller::lock_volumes(const Operation& operation, const View& view) {
+  const bool holds = holds_volumes(operation, view);
+  if (std::exchange(runs_.at(operation.id)->holds_volumes, holds) != holds &&
+      !keys_of(operation).empty()) {
+    actions_.change_catalog(
+        {volumes::Locked{operation.id, holds ? keys_of(operation) : std::set<volumes::Key>()}});
   }
-  const core::Core::Entry& entry = core_.apps().at(operation.app);
-  const Instances instances = instances_to_stop(operation, app);
-  return core::why_not_evict(core_, entry, instances.empty() ? entry.places : instances);
 }
 
 operations::Write Controller::change(const Operation& next) {
@@ -244,11 +236,15 @@ operations::Write Controller::change(const Operation& next) {
   }
   operation = next;
   if (next.step == Step::done) {
+    lock_volumes(next, {});
     runs_.erase(next.id);
   }
   if (next.step == Step::done && next.kind == Kind::backup && !next.failure) {
     for (const Part& part : next.parts) {
       records_.backups[fmt::format("{}.{}", next.app, part.instance)] = next.ended_ms;
+      if (part.is_in_catalog()) {
+        actions_.change_catalog({volumes::BackedUp{{part.from_agent, part.name}, next.ended_ms}});
+      }
     }
   }
   return {std::string(volumes_node), encode(records_)};
@@ -270,8 +266,8 @@ std::vector<operations::Summary> Controller::summaries() const {
   all.reserve(records_.operations.size());
   for (const auto& [id, one] : records_.operations) {
     const State ended = one.failure ? State::failed : State::succeeded;
-    all.push_back({id, std::string("volume ") + name_of(one.kind), target_of(one), one.place,
-                   one.by, name_of(one.step), waits_for(id),
+    all.push_back({id, std::string("volume ") + name_of(one.kind), one.target, one.place, one.by,
+                   name_of(one.step), waits_for(id),
                    one.step == Step::done ? ended : State::running,
                    one.failure ? one.failure->message : ""});
   }

@@ -16,6 +16,8 @@ namespace synod::services::volume_ops {
 
 // In the candidate znode of each app scheduler that keeps suspended instances stopped.
 inline constexpr char suspensions_feature[] = "suspensions";
+// And of each that can finish an operation on several apps.
+inline constexpr char catalog_feature[] = "volume_catalog";
 
 class Controller final : public operations::Controller {
  public:
@@ -30,10 +32,6 @@ class Controller final : public operations::Controller {
   // `stored`: empty if there is no record.
   void lead(operations::Store& store, const Bytes& stored);
   void on_reply(const core::Reply& reply) { actions_.on_reply(reply); }
-  // The app's record has changed.
-  void on_store(const std::string& app);
-  // The volume was removed, or its project gives it up. `group` "": of any project.
-  void forget_volume(const std::string& group, const std::string& name, const std::string& agent);
 
   const Records& records() const { return records_; }
   // Empty if nothing holds it up.
@@ -44,6 +42,8 @@ class Controller final : public operations::Controller {
   Status begin(Operation operation, const std::function<void(const Operation&)>& stored);
   // The same callback for one that exists.
   void confirm(const std::string& id, const std::function<void(const Operation&)>& stored);
+  // Calls back once all earlier changes of the catalog are durable.
+  void when_stored(std::function<void()> stored);
   // Its client is still there.
   void touch(const std::string& id);
   // Piece number `number` of a backup or an upload. Parts follow each other, and an empty piece
@@ -65,21 +65,21 @@ class Controller final : public operations::Controller {
     std::uint64_t pieces = 0;
     std::size_t next = 0;  // the part that its client exchanges
     std::string waits_for;
+    bool holds_volumes = false;
   };
 
   operations::Decision decide(const std::string& id, const operations::Progress& progress) override;
-  std::string eviction_wait(const Operation& operation, const AppView& app) const;
+  void lock_volumes(const Operation& operation, const View& view);
   operations::Write change(const Operation& next);
   void fail(const Operation& operation, const Error& error);
   void forget_old();
-  void store_project_volumes();
+  void adopt_project_volumes();
 
   ports::Lane& lane_;
   const core::Core& core_;
   Agents& agents_;
   Actions actions_;
   std::optional<Error> unreadable_;
-  bool has_records_ = false;
   Records records_;
   std::map<std::string, std::unique_ptr<Run>> runs_;
   operations::Runner runner_;

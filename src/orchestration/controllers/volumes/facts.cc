@@ -59,6 +59,15 @@ std::vector<StoredVolume> volumes_in(const json::Value& listed,
 
 }  // namespace
 
+std::map<std::string, std::string> Facts::ids_by_name() const {
+  std::map<std::string, std::string> ids;
+  for (const AgentFacts& agent : agents) {
+    std::string& id = ids[agent.pin.substr(agent.pin.find('=') + 1)];
+    id = id.empty() || agent.is_reachable() ? agent.id : id;
+  }
+  return ids;
+}
+
 const AgentFacts* Facts::find(const std::string& id) const {
   const auto found = std::ranges::find(agents, id, &AgentFacts::id);
   return found == agents.end() ? nullptr : &*found;
@@ -160,6 +169,11 @@ void Agents::look(const std::function<void(Result<Facts>)>& done) {
       facts.agents.push_back({std::string(one["id"].as_string()),
                               std::string(one["name"].as_string()),
                               std::string(one["state"].as_string())});
+      const std::string name(one["attributes"]["name"].as_string());
+      const std::string_view address = one["address"].as_string();
+      facts.agents.back().machine = address.substr(0, address.rfind(':'));
+      facts.agents.back().pin =
+          name.empty() ? "hostname=" + std::string(one["hostname"].as_string()) : "name=" + name;
       if (const std::int64_t at_ms = one["registered_at_ms"].as_int(); at_ms != 0) {
         facts.agents.back().registered_for = Duration::millis(page["now_at_ms"].as_int() - at_ms);
       }

@@ -27,6 +27,8 @@ struct AgentFacts {
   Result<std::vector<StoredVolume>> volumes = Error{ErrorCode::unreachable, "it cannot be reached"};
   std::optional<Duration> registered_for = {};  // unknown to a master of 0.6.0
   std::optional<bool> has_overlay = {};         // if it was probed, and has answered
+  std::string machine = {};                     // its address
+  std::string pin = {};                         // as a Compose service names it: "name=a1"
 
   bool is_reachable() const {
     return state == "active" || state == "draining" || state == "deactivated";
@@ -38,6 +40,7 @@ struct Facts {
 
   bool has_sizes = true;  // false: a listing is quick, and passes over agents that are silent
 
+  std::map<std::string, std::string> ids_by_name() const;
   const AgentFacts* find(const std::string& id) const;
   bool is_reachable(const std::string& id) const;
 };

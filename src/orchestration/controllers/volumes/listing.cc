@@ -5,51 +5,87 @@
 #include <utility>
 
 #include "orchestration/containerizer/volume_seeds.h"
+#include "orchestration/controllers/volumes/backup_targets.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/records/volume_json.h"
+#include "platform/access/limits.h"
 
 namespace synod::services::volume_ops {
 namespace {
 
+// Of a volume that no instance has: its project, else its namespace, else "/".
+std::string owner_of(const StoredVolume& volume) {
+  return !volume.owner.empty()        ? volume.owner.substr(0, volume.owner.find(':'))
+         : !volume.name_space.empty() ? volume.name_space
+                                      : "/";
+}
+
 class Listing {
  public:
-  Listing(const std::vector<StatefulApp>& apps, const Facts& facts, const Records& records,
-          const access::Pass& pass, const std::string& only)
-      : apps_(apps), facts_(facts), records_(records), pass_(pass), only_(only) {}
-
-  json::Value rows() {
-    for (const StatefulApp& app : apps_) {
-      for (const auto& [instance, home] : app.homes) {
-        for (const AppVolume& volume :
-             home.agent_id.empty() ? std::vector<AppVolume>() : app.volumes) {
-          add_of_instance(app, instance, home, volume);
-        }
+  Listing(const Situation& situation, const Records& records)
+      : situation_(situation),
+        catalog_(situation.core.volumes()),
+        records_(records),
+        only_(situation.request.target) {
+    for (const AgentFacts& agent : situation.facts.agents) {
+      agents_[agent.id] = &agent;
+      for (std::size_t i = 0; agent.volumes.ok() && i < agent.volumes->size(); ++i) {
+        stored_[{agent.id, (*agent.volumes)[i].path}] = &(*agent.volumes)[i];
       }
     }
-    for (const AgentFacts& agent : facts_.agents) {
-      for (const StoredVolume& stored : volumes_on(agent.id)) {
-        if (!listed_.contains(&stored)) {
-          add_of_no_instance(agent, stored);
-        }
+    for (const Mounter& one : situation.mounters) {
+      for (const AppVolume& volume : one.volumes) {
+        add_of_instance(one, volume);
       }
     }
-    return std::move(rows_);
+    for (const auto& [key, stored] : stored_) {
+      if (!listed_.contains(key)) {
+        add_of_no_instance(*agents_.at(key.node), *stored);
+      }
+    }
+    for (const auto& [key, volume] : catalog_.all()) {
+      add_recorded(volume);
+    }
   }
+
+  json::Value rows = json::Value::array();
+  json::Value directories = json::Value::array();
 
  private:
-  const std::vector<StoredVolume>& volumes_on(const std::string& id) const {
-    const AgentFacts* agent = facts_.find(id);
-    return agent != nullptr && agent->volumes.ok() ? *agent->volumes : none_;
+  bool may_read(const std::string& place) const {
+    return situation_.pass.may(access::Right::read, place);
+  }
+  bool is_reachable(const std::string& agent) const {
+    return agents_.contains(agent) && agents_.at(agent)->is_reachable();
+  }
+  bool is_missing(const volumes::Key& key) const {
+    return volumes::must_exist(catalog_, key) && is_reachable(key.node) &&
+           agents_.at(key.node)->volumes.ok() &&
+           !stored_.contains({key.node, std::string(named_directory) + key.name});
   }
 
-  bool may_read(const std::string& place) const { return pass_.may(access::Right::read, place); }
+  const StoredVolume* find(const std::string& agent, const AppVolume& volume) const {
+    const std::size_t seed = volume.path.find(containerizer::seed_mark);
+    const std::string prefix =
+        seed == std::string::npos ? volume.path : volume.path.substr(0, seed + 1);
+    for (auto it = stored_.lower_bound({agent, prefix});
+         it != stored_.end() && it->first.node == agent && it->first.name.starts_with(prefix);
+         ++it) {
+      if (is_volume_at(*it->second, volume.path, volume.reservation)) {
+        return it->second;
+      }
+    }
+    return nullptr;
+  }
 
-  static json::Value row(const std::string& name, bool is_named, const Home& home,
-                         const char* state, const StoredVolume* stored) {
-    return json::Value::object(
+  json::Value row(const std::string& name, const std::string& type, const volumes::Node& node,
+                  const char* state, const StoredVolume* stored) const {
+    json::Value one = json::Value::object(
         {{"name", name},
-         {"type", is_named ? "named" : "persistent"},
+         {"type", type},
          {"instance", ""},
-         {"agent", home.agent_name},
-         {"agent_id", home.agent_id},
+         {"agent", node.name},
+         {"agent_id", node.id},
          {"state", state},
          {"path", stored == nullptr ? json::Value() : json::Value(stored->path)},
          {"size_bytes", stored == nullptr ? json::Value() : json::Value(stored->size_bytes)},
@@ -60,18 +96,36 @@ class Listing {
          {"project", stored == nullptr ? "" : stored->owner},
          {"project_name", stored == nullptr ? "" : stored->project_name},
          {"last_backup_at_ms", json::Value()}});
+    const volumes::Volume* known = type == "persistent" ? nullptr : catalog_.find({node.id, name});
+    if (known != nullptr && may_read(place_of(*known))) {
+      one.set("id", known->id).set("copy", volume_state_name(known->state));
+      one.set("users", json::Value::Array(known->users.begin(), known->users.end()));
+      if (known->backed_up_ms != 0) {
+        one.set("last_backup_at_ms", known->backed_up_ms);
+      }
+    }
+    return one;
   }
 
-  void add_of_instance(const StatefulApp& app, std::uint32_t instance, const Home& home,
-                       const AppVolume& volume) {
-    const auto& all = volumes_on(home.agent_id);
-    const auto found = std::ranges::find_if(all, [&](const StoredVolume& one) {
-      return is_volume_at(one, volume_path(app, instance, volume), home.reservation);
-    });
-    const StoredVolume* stored = found == all.end() ? nullptr : &*found;
-    listed_.insert(stored);
-    const std::string place = "/" + app.name;
-    if ((!only_.empty() && only_ != app.name) || !may_read(place)) {
+  void add_of_instance(const Mounter& mounter, const AppVolume& volume) {
+    const std::string& agent = mounter.agent_id;
+    if (volume.is(volumes::Kind::directory) && volume.writes) {
+      writers_.emplace(volumes::Key{agent, volume.name}, &mounter);
+    }
+    const bool is_named = volume.is(volumes::Kind::named);
+    if (agent.empty() || !is_stateful(situation_.core.apps().at(mounter.app)) ||
+        (!is_named && !volume.is(volumes::Kind::persistent))) {
+      return;
+    }
+    const StoredVolume* stored = find(agent, volume);
+    if (!mounter.has_task && !mounter.has_run && is_named &&
+        (catalog_.find({agent, volume.name}) == nullptr ||
+         !volumes::is_visible(*catalog_.find({agent, volume.name}), mounter.place))) {
+      return;  // only its pin or its other volumes say that it will have one there
+    }
+    listed_.insert({agent, stored == nullptr ? volume.path : stored->path});
+    const std::string& place = mounter.place;
+    if ((!only_.empty() && only_ != mounter.app) || !may_read(place)) {
       return;
     }
     const bool has_owner = stored != nullptr && owner_of(*stored) != "/";
@@ -79,82 +133,139 @@ class Listing {
     if (has_owner && !may_read(owner_of(*stored)) && stored->name_space != access::top_of(place)) {
       stored = nullptr;
     }
-    const char* state = !facts_.is_reachable(home.agent_id) ? "unavailable"
-                        : home.has_task                     ? "in use"
-                                                            : "idle";
-    json::Value one = row(volume.name, volume.is_named, home, state, stored);
-    one.set("instance", app.name_of(instance));
+    const char* state = !is_reachable(agent)                           ? "unavailable"
+                        : is_named && is_missing({agent, volume.name}) ? "missing"
+                        : mounter.has_task                             ? "in use"
+                                                                       : "idle";
+    json::Value one =
+        row(volume.name, volume_kind_name(volume.kind), {agent, mounter.agent_name}, state, stored);
+    one.set("instance", mounter.name());
     one.set("owner", has_owner && stored != nullptr ? owner_of(*stored) : place);
-    if (const auto backup = records_.backups.find(app.name_of(instance));
-        backup != records_.backups.end()) {
+    if (const auto backup = records_.backups.find(mounter.name());
+        backup != records_.backups.end() && std::as_const(one)["last_backup_at_ms"].is_null()) {
       one.set("last_backup_at_ms", backup->second);
     }
-    rows_.push(std::move(one));
+    rows.push(std::move(one));
+  }
+
+  // The app that had this persistent volume: "shop_db.1.5f3a-7.data"; empty if it is deleted.
+  std::string app_of_reserved(const std::string& name) const {
+    for (std::size_t dot = name.find('.'); dot != std::string::npos;
+         dot = name.find('.', dot + 1)) {
+      const auto entry = situation_.core.apps().find(core::from_word(name.substr(0, dot)));
+      const std::string instance = name.substr(0, name.find('.', dot + 1));
+      if (entry != situation_.core.apps().end() && is_stateful(entry->second) &&
+          instance.find_first_not_of("0123456789", dot + 1) == std::string::npos &&
+          std::ranges::any_of(entry->second.app.volumes, [&](const core::Volume& one) {
+            return containerizer::matches_seed(
+                name, instance + std::string(containerizer::seed_mark) + one.path);
+          })) {
+        return entry->first;
+      }
+    }
+    return "";
+  }
+
+  bool is_asked_for(const std::string& name) const {
+    const auto entry = situation_.core.apps().find(only_);
+    return only_.empty() ||
+           (entry != situation_.core.apps().end() &&
+            std::ranges::count(entry->second.app.claims, name, &volumes::Claim::name) != 0);
   }
 
   void add_of_no_instance(const AgentFacts& agent, const StoredVolume& stored) {
-    const auto former = std::ranges::find_if(apps_, [&](const StatefulApp& app) {
-      return (only_.empty() || only_ == app.name) && was_volume_of(stored, app);
-    });
-    // A named volume may as well be that of a deleted app, so its name proves nothing.
-    const bool is_named = stored.path.starts_with("volumes/");
-    const bool is_of_app = former != apps_.end() && !is_named;
-    const std::string owner = is_of_app ? "/" + former->name : owner_of(stored);
-    if ((!only_.empty() && former == apps_.end()) || !may_read(owner)) {
-      return;
+    const bool is_named = stored.path.starts_with(named_directory);
+    const std::string name = stored.path.substr(stored.path.rfind('/') + 1);
+    const std::string plain = name.substr(0, name.rfind(containerizer::set_aside_mark));
+    const std::string app =
+        stored.path.starts_with(containerizer::app_volumes_directory) ? app_of_reserved(plain) : "";
+    const std::string owner = app.empty() ? owner_of(stored) : "/" + app;
+    if ((is_named ? is_asked_for(plain) : only_.empty() || only_ == app) && may_read(owner)) {
+      rows.push(row(name, is_named ? "named" : "persistent", {agent.id, agent.name},
+                    !app.empty() || plain != name ? "set aside" : "no app", &stored)
+                    .set("owner", owner));
     }
-    const bool is_set_aside =
-        is_of_app || stored.path.find(containerizer::set_aside_mark) != std::string::npos;
-    rows_.push(row(stored.path.substr(stored.path.rfind('/') + 1), is_named, {agent.id, agent.name},
-                   is_set_aside ? "set aside" : "no app", &stored)
-                   .set("owner", owner));
   }
 
-  const std::vector<StatefulApp>& apps_;
-  const Facts& facts_;
+  // What no agent has listed.
+  void add_recorded(const volumes::Volume& volume) {
+    const AppVolume own = app_volume_of(volume);
+    const volumes::Key on_disk{volume.node.id, own.path};
+    const bool is_deleting = volume.state == volumes::State::deleting;
+    if (stored_.contains(on_disk) || listed_.contains(on_disk) || !is_asked_for(volume.name) ||
+        !may_read(place_of(volume)) || (!volume.is_live() && !is_deleting) ||
+        !agents_.contains(volume.node.id)) {
+      return;
+    }
+    const bool is_directory = own.is(volumes::Kind::directory);
+    const auto writer = writers_.find(volume.key());
+    const char* state = is_deleting                     ? "deleting"
+                        : !is_reachable(volume.node.id) ? "unavailable"
+                        : !is_directory                 ? "missing"
+                        : writer == writers_.end()      ? "no app"
+                        : writer->second->has_task      ? "in use"
+                                                        : "idle";
+    json::Value one =
+        row(volume.name, is_directory ? "directory" : "named", volume.node, state, {});
+    one.set("owner", place_of(volume));
+    if (is_directory) {
+      const DirectoryRule rule = situation_.rule_of(own);
+      one.set("path", own.path).set("project", place_of(volume)).set("in_backups", rule.is_default);
+      directories.push(one.set("instance", writer == writers_.end() ? "" : writer->second->name()));
+    } else if (is_missing(volume.key())) {
+      rows.push(one.set("path", own.path));  // so that `down --volumes` removes the record
+    } else if (!is_reachable(volume.node.id)) {
+      rows.push(std::move(one));
+    }
+  }
+
+  const Situation& situation_;
+  const volumes::Catalog& catalog_;
   const Records& records_;
-  const access::Pass& pass_;
   const std::string& only_;
-  const std::vector<StoredVolume> none_;
-  std::set<const StoredVolume*> listed_;
-  json::Value rows_ = json::Value::array();
+  std::map<std::string, const AgentFacts*> agents_;
+  std::map<volumes::Key, const StoredVolume*> stored_;  // by agent and path
+  std::set<volumes::Key> listed_;                       // likewise
+  std::map<volumes::Key, const Mounter*> writers_;      // of directories
 };
+
+json::Value unlisted_row(const Situation& situation, const AgentFacts& agent) {
+  json::Value recorded = json::Value::array();
+  const volumes::Catalog& catalog = situation.core.volumes();
+  for (const volumes::Volume* volume : catalog.on_node(agent.id)) {
+    if (volume->kind == volumes::Kind::named && volume->is_live() &&
+        volume->owner.kind == volumes::Owner::Kind::project &&
+        situation.pass.may(access::Right::read, place_of(*volume))) {
+      recorded.push(json::Value::object({{"project", place_of(*volume)}, {"name", volume->name}}));
+    }
+  }
+  return json::Value::object({{"agent", agent.name},
+                              {"agent_id", agent.id},
+                              {"volumes", std::move(recorded)},
+                              {"reachable", agent.is_reachable()},
+                              {"message", agent.volumes.error().message}});
+}
 
 }  // namespace
 
-std::string owner_of(const StoredVolume& volume) {
-  return !volume.owner.empty()        ? volume.owner.substr(0, volume.owner.find(':'))
-         : !volume.name_space.empty() ? volume.name_space
-                                      : "/";
-}
-
-json::Value volumes_document(const std::vector<StatefulApp>& apps, const Facts& facts,
-                             const Records& records, const access::Pass& pass,
-                             const std::string& only) {
+json::Value volumes_document(const Situation& situation, const Records& records) {
   json::Value unlisted = json::Value::array();
   json::Value overlays = json::Value::object();
-  for (const AgentFacts& agent : facts.agents) {
+  for (const AgentFacts& agent : situation.facts.agents) {
     if (agent.has_overlay) {
       overlays.append_member(agent.id, *agent.has_overlay);
     }
     if (!agent.volumes.ok()) {
-      json::Value recorded = json::Value::array();
-      for (const auto& [key, volume] : records.project_volumes) {
-        if (volume.agent_id == agent.id && pass.may(access::Right::read, key.first)) {
-          recorded.push(json::Value::object({{"project", key.first}, {"name", key.second}}));
-        }
-      }
-      unlisted.push(json::Value::object({{"agent", agent.name},
-                                         {"agent_id", agent.id},
-                                         {"volumes", std::move(recorded)},
-                                         {"reachable", agent.is_reachable()},
-                                         {"message", agent.volumes.error().message}}));
+      unlisted.push(unlisted_row(situation, agent));
     }
   }
-  return json::Value::object({{"volumes", Listing(apps, facts, records, pass, only).rows()},
+  Listing listing(situation, records);
+  return json::Value::object({{"volumes", std::move(listing.rows)},
+                              {"directories", std::move(listing.directories)},
+                              {"targets", backup_targets(situation)},
                               {"unlisted", std::move(unlisted)},
                               {"overlays", std::move(overlays)},
-                              {"sees_all", pass.may_everywhere(access::Right::read)}});
+                              {"sees_all", situation.pass.may_everywhere(access::Right::read)}});
 }
 
 }  // namespace synod::services::volume_ops

@@ -11,7 +11,7 @@ constexpr std::array<const char*, 5> kind_names = {"backup", "restore", "import"
 constexpr std::array<const char*, 7> step_names = {"uploading", "stopping", "copying", "committing",
                                                    "cleaning",  "resuming", "done"};
 
-constexpr std::array<std::pair<const char*, std::string Part::*>, 11> part_texts = {
+constexpr std::array<std::pair<const char*, std::string Part::*>, 14> part_texts = {
     {{"kind", &Part::kind},
      {"name", &Part::name},
      {"file", &Part::file},
@@ -22,6 +22,9 @@ constexpr std::array<std::pair<const char*, std::string Part::*>, 11> part_texts
      {"to_path", &Part::to_path},
      {"namespace", &Part::name_space},
      {"user", &Part::user},
+     {"mounted_by", &Part::mounted_by},
+     {"former_agent", &Part::former_agent},
+     {"within", &Part::within},
      {"upload", &Part::upload}}};
 constexpr std::array<std::pair<const char*, bool Part::*>, 5> part_flags = {
     {{"keeps_other_users", &Part::keeps_other_users},
@@ -55,8 +58,10 @@ Part decode_part(const json::Value& json) {
 json::Value encode_sites(const std::vector<Site>& sites) {
   json::Value rows = json::Value::array();
   for (const Site& site : sites) {
-    rows.push(json::Value::object(
-        {{"instance", site.instance}, {"agent_id", site.agent_id}, {"agent", site.agent_name}}));
+    rows.push(json::Value::object({{"instance", site.instance},
+                                   {"agent_id", site.agent_id},
+                                   {"agent", site.agent_name},
+                                   {"app", site.app}}));
   }
   return rows;
 }
@@ -66,9 +71,28 @@ std::vector<Site> decode_sites(const json::Value& rows) {
   for (const json::Value& row : rows.items()) {
     sites.push_back({static_cast<std::uint32_t>(row["instance"].as_int()),
                      std::string(row["agent_id"].as_string()),
-                     std::string(row["agent"].as_string())});
+                     std::string(row["agent"].as_string()), std::string(row["app"].as_string())});
   }
   return sites;
+}
+
+template <typename Pairs>
+json::Value encode_pairs(const Pairs& pairs) {
+  json::Value rows = json::Value::array();
+  for (const auto& [first, second] : pairs) {
+    rows.push(json::Value::array().push(first).push(second));
+  }
+  return rows;
+}
+
+template <typename Pairs>
+void decode_pairs(const json::Value& rows, Pairs* pairs) {
+  for (const json::Value& row : rows.items()) {
+    if (const auto& both = row.items(); both.size() == 2) {
+      pairs->insert(pairs->end(),
+                    std::pair(std::string(both[0].as_string()), std::string(both[1].as_string())));
+    }
+  }
 }
 
 json::Value encode_operation(const Operation& operation) {
@@ -78,6 +102,8 @@ json::Value encode_operation(const Operation& operation) {
   }
   json::Value json = operation_document(operation);
   json.set("parts", std::move(parts));
+  json.set("pins", encode_pairs(operation.pins))
+      .set("left_behind", encode_pairs(operation.left_behind));
   json.set("restricted", operation.is_restricted).set("stopped_ms", operation.stopped_ms);
   return json;
 }
@@ -107,6 +133,13 @@ Result<Operation> decode_operation(const json::Value& json) {
     operation.parts.push_back(decode_part(part));
   }
   operation.after = decode_sites(json["after"]);
+  operation.others = decode_sites(json["others"]);
+  decode_pairs(json["pins"], &operation.pins);
+  decode_pairs(json["left_behind"], &operation.left_behind);
+  operation.target = !text("target").empty() ? text("target")
+                     : operation.app.empty() && !operation.parts.empty()
+                         ? operation.parts.front().name
+                         : operation.app;
   for (const json::Value& note : json["notes"].items()) {
     operation.notes.emplace_back(note.as_string());
   }
@@ -142,17 +175,8 @@ Bytes encode(const Records& records) {
   for (const auto& [instance, at_ms] : records.backups) {
     backups.append_member(instance, at_ms);
   }
-  json::Value volumes = json::Value::array();
-  for (const auto& [key, volume] : records.project_volumes) {
-    volumes.push(json::Value::object({{"group", key.first},
-                                      {"name", key.second},
-                                      {"agent_id", volume.agent_id},
-                                      {"since_ms", volume.since_ms}}));
-  }
-  return json::to_string(json::Value::object({{"format", 1},
-                                              {"operations", std::move(operations)},
-                                              {"backups", std::move(backups)},
-                                              {"project_volumes", std::move(volumes)}}));
+  return json::to_string(json::Value::object(
+      {{"format", 1}, {"operations", std::move(operations)}, {"backups", std::move(backups)}}));
 }
 
 Result<Records> decode_records(const Bytes& text) {
@@ -170,8 +194,7 @@ Result<Records> decode_records(const Bytes& text) {
   }
   for (const json::Value& one : json["project_volumes"].items()) {
     const auto field = [&one](const char* name) { return std::string(one[name].as_string()); };
-    records.project_volumes[{field("group"), field("name")}] = {field("agent_id"),
-                                                                one["since_ms"].as_int()};
+    records.project_volumes[{field("group"), field("name")}] = {field("agent_id")};
   }
   return records;
 }
@@ -197,6 +220,7 @@ json::Value operation_document(const Operation& operation) {
        {"kind", name_of(operation.kind)},
        {"step", name_of(operation.step)},
        {"app", operation.app},
+       {"target", operation.target},
        {"path", operation.place},
        {"by", operation.by},
        {"live", operation.is_live},
@@ -206,6 +230,7 @@ json::Value operation_document(const Operation& operation) {
        {"instances", operation.instances},
        {"parts", std::move(parts)},
        {"after", encode_sites(operation.after)},
+       {"others", encode_sites(operation.others)},
        {"notes", json::Value::Array(operation.notes.begin(), operation.notes.end())},
        {"failure", operation.failure ? failure_document(*operation.failure) : json::Value()},
        {"half_done", operation.is_half_done},

@@ -20,6 +20,7 @@ void Transfers::open(const Part& part, bool is_upload, const Piece& failed,
   query += is_upload && part.keeps_other_users ? "&keep_other_users=true" : "";
   query += is_upload && part.maps_users ? "&map_users=true" : "";
   query += is_untrusted ? "&untrusted=true" : "";
+  query += part.within.empty() ? "" : "&within=" + http::percent_encode(part.within);
   transfer.agent = is_upload ? part.to_agent : part.from_agent;
   agents_.ask(
       transfer.agent, "POST", query, {}, scope_.wrap([=, &transfer](const Result<Bytes>& answer) {

@@ -11,6 +11,7 @@
 #include "platform/base/checksum.h"
 
 #include "orchestration/services/core/containers/restarts.h"
+#include "orchestration/services/core/storage/bindings.h"
 
 namespace synod::services::core {
 namespace {
@@ -207,6 +208,7 @@ void Core::step(const Event& event, Effects& effects) {
   work_left_ = work_max_;
   settle(time_of(event), effects);
   work_left_ = continues_ ? 0 : work_max_;
+  store_volumes(volumes_, effects);
   write_records(effects);
   want_offers(effects);
   set_timer(effects);
@@ -241,6 +243,7 @@ void Core::on(const Lead& event, Effects& effects) {
   token_ = event.token;
   fencing_token_ = event.epoch << 32;
   wall_ahead_ms_ = event.at_ms - event.now.millis();
+  load_volumes(event, apps_, volumes_);
   take_up(event, effects);
   for (const Place& nominee : nominees_) {
     mark_victims(nominee);
@@ -590,7 +593,7 @@ std::uint64_t Core::digest() const {
 }
 
 std::string Core::check() const {
-  if (const std::string wrong = check_catalog(); !wrong.empty()) {
+  if (const std::string wrong = check_catalog() + volumes_.check(); !wrong.empty()) {
     return wrong;
   }
   std::size_t tasks = 0;

@@ -128,14 +128,16 @@ class Core {
     Instant rolled_out_at;          // when that was last looked at
     std::uint32_t canary_step = 0;  // as in its record
     bool canary_passed = false;
-    std::optional<Instant> canary_since;       // since then it serves well
-    CanaryAnswers trial;                       // with this share, since this process leads
-    bool canary_is_overdue = false;            // its time is over, and it waits for requests
-    bool goes_back = false;                    // the new version has failed with its share
-    bool in_blocks = false;                    // the last record was written so
-    std::pair<std::string, std::string> home;  // of the volumes of new instances: id, name
-    std::string failed_dependency;             // why one that it waits for will not get there
-    Overrides overrides;                       // of its last change
+    std::optional<Instant> canary_since;      // since then it serves well
+    CanaryAnswers trial;                      // with this share, since this process leads
+    bool canary_is_overdue = false;           // its time is over, and it waits for requests
+    bool goes_back = false;                   // the new version has failed with its share
+    bool in_blocks = false;                   // the last record was written so
+    std::set<std::uint32_t> without_volumes;  // places that have given theirs up
+    std::string reads_volume_on;              // the agent that a volume of others ties it to
+    std::uint64_t untraced_version = 0;       // that wrote to host paths on an unknown agent
+    std::string failed_dependency;            // why one that it waits for will not get there
+    Overrides overrides;                      // of its last change
     // Of a global app.
     std::map<std::uint32_t, Node> nodes;              // by place
     std::map<std::string, std::uint32_t> place_on;    // the reverse, by the agent's id
@@ -155,10 +157,9 @@ class Core {
   const Past& past() const { return *past_; }
   // Those that are more than the apps in them.
   const Groups& groups() const { return groups_; }
-  // Whether some app has volumes: they are reserved for a role of its framework's own.
-  bool needs_role() const;
   const std::map<std::string, GroupVersions>& past_groups() const { return past_groups_; }
   const Catalog& catalog() const { return catalog_; }
+  const volumes::Catalog& volumes() const { return volumes_; }
   const Machines& machines() const { return machines_; }
   const placement::Occupancy& occupancy() const { return occupancy_; }
   const placement::PendingQueue& queue() const { return queue_; }
@@ -450,7 +451,7 @@ class Core {
   void drop_nomination(Entry& entry, Instance& instance);
 
   // volumes.cc: what is reserved for instances
-  static bool has_volumes(const Entry& entry, const Instance& instance);
+  void on(const ChangeVolumes& event, Effects& effects);
   void rest(Entry& entry, Instance& instance, Instant now);
   bool release(const Offer& offer, Effects& effects);
   void on(const Wipe& event, Effects& effects);
@@ -496,6 +497,7 @@ class Core {
   std::map<std::string, Place> tasks_;     // by task id
   placement::Occupancy occupancy_;
   Machines machines_;
+  volumes::Catalog volumes_;
   std::map<std::string, Place> lost_;  // tasks given up whose instance has no other one yet
   placement::PendingQueue queue_;
   std::set<Place> nominees_;
@@ -549,6 +551,9 @@ std::uint64_t version_number_of(const Core::Entry& entry, const Instance& instan
 
 // Which places are wanted. `chosen`: tasks that go first where there are to be fewer.
 void choose_places(Core::Entry& entry, const std::set<std::string>& chosen);
+// Whether some app has persistent volumes: they are reserved for a role of the framework's own.
+bool needs_role(const Core& core);
+bool has_volumes(const Core::Entry& entry, const Instance& instance);
 // Why the app cannot have the volumes that it names; "": it can.
 std::string why_not_these_volumes(const Core& core, const App& app);
 // Whether its deployment has nothing left to do.

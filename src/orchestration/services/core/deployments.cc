@@ -8,6 +8,7 @@
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 
@@ -230,9 +231,8 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   }
   entry.removed = false;
   await_image(is_new ? nullptr : &before, &entry);
-  entry.home = event.home;
-  give_first_home(is_new, &entry);
-  keep_agents_of_containers(is_new ? nullptr : &before, &entry);
+  give_first_home(is_new && !has_own_volume(*this, app), &entry);
+  keep_agents_of_containers(*this, is_new ? nullptr : &before, &entry);
   waive_conditions(event, &entry);
   review_suspensions(is_new ? nullptr : &before, entry);
   entry.failed_dependency.clear();

@@ -105,6 +105,9 @@ struct Print {
     }
   }
   void operator()(const EraseIntent& e) const { out << "erase intent " << e.id; }
+  void operator()(const StoreVolume& e) const {
+    out << (e.volume ? "store volume " : "erase volume ") << e.id;
+  }
   void operator()(const Progress& e) const {
     constexpr const char* kinds[] = {"begun", "step done", "done", "given up"};
     out << "plan " << e.plan.id << " " << kinds[static_cast<int>(e.kind)];

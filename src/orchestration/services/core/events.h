@@ -14,6 +14,7 @@
 #include "orchestration/services/core/deployment.h"
 #include "orchestration/services/core/quotas.h"
 #include "orchestration/services/core/types.h"
+#include "orchestration/volumes/catalog.h"
 #include "platform/base/one_of.h"
 
 namespace synod::services::core {
@@ -40,6 +41,7 @@ struct Lead {
   std::vector<Intent> intents = {};
   std::int64_t at_ms = 0;   // WallTime
   std::uint64_t epoch = 0;  // higher than that of every leader before
+  volumes::Stored volumes = {};
 };
 struct Subscribed {
   Instant now;
@@ -102,9 +104,7 @@ struct Deploy {
   std::set<std::string> chosen = {};  // tasks that end first where there are to be fewer
   // Nobody follows it or asks later what the apps were: those that carry runs of jobs.
   bool passing = false;
-  std::string by = {};  // who wants it
-  // The agent that has the volumes of the new apps already: id and name.
-  std::pair<std::string, std::string> home = {};
+  std::string by = {};       // who wants it
   std::string undoes = {};   // the deployment that it takes back
   bool reverts = false;      // the core's own answer to a failed deployment
   bool is_rollback = false;  // a user's return to an earlier version
@@ -147,6 +147,10 @@ struct Wipe {
   std::optional<std::pair<std::string, std::string>> home = {};  // id and name; empty: any
   // With `home`: its persistent volumes on another agent stay there, and are not destroyed.
   bool sets_aside = false;
+};
+struct ChangeVolumes {
+  Instant now;
+  std::vector<volumes::Change> changes;
 };
 // Sets or ends the suspension of an operation. Without an operation, the half-done ones end.
 struct Suspend {
@@ -234,7 +238,7 @@ struct GoOn {
 
 SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
              Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
-             GoOn, MoveInstance, Preempt, SetEnsembles, Suspend, ImageReport);
+             GoOn, MoveInstance, Preempt, SetEnsembles, Suspend, ImageReport, ChangeVolumes);
 
 // --- effects
 
@@ -247,8 +251,9 @@ struct TaskLaunch {
   std::int64_t generation = 0;  // of these
   std::set<std::uint32_t> unoffered = {};  // of `ports`: published, and no resources of the offer
   ReservedShare reserved = {};
-  std::vector<Disk> disks = {};     // for each of the volumes that are to be made
-  std::uint64_t fencing_token = 0;  // higher than that of every launch before
+  std::vector<Disk> disks = {};            // for each of the volumes that are to be made
+  std::uint64_t fencing_token = 0;         // higher than that of every launch before
+  std::vector<std::string> existing = {};  // named volumes and host paths that it must not create
 };
 struct AppLaunch {
   App app;  // what all of `tasks` run
@@ -325,6 +330,11 @@ struct EraseIntent {
   std::uint64_t serial = 0;
   std::string id;  // of the change
 };
+// It precedes the records that depend on it, so nothing waits for it.
+struct StoreVolume {
+  std::string id;
+  std::optional<volumes::Volume> volume;  // nullopt: erased
+};
 // Send Tick at or after `at`; replaces the timer set before.
 struct SetTimer {
   Instant at;
@@ -357,7 +367,7 @@ struct Note {
 
 SYNOD_ONE_OF(Effect, Accept, Decline, Suppress, Revive, Kill, Acknowledge, Reconcile, Store, Erase,
              StorePlan, ErasePlan, StorePast, StoreGroup, StoreIntent, EraseIntent, SetTimer,
-             Continue, Reply, Progress, Note);
+             Continue, Reply, Progress, Note, StoreVolume);
 using Effects = std::vector<Effect>;
 
 std::ostream& operator<<(std::ostream& out, const Effect& effect);

@@ -9,6 +9,7 @@
 #include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 #include "platform/base/check.h"
@@ -89,6 +90,12 @@ bool has_outdated_result(const Core::Entry& entry, const Instance& instance) {
   return is_over(instance.phase) && instance.version != entry.app.version && !entry.waits() &&
          entry.app.keeps_result && !is_next(instance.index) &&
          !entry.instances.contains(instance.index + next_place) && !Core::canary_share(entry);
+}
+
+// A suspension does not run again what has a result.
+bool must_rest(const Core::Entry& entry, const Instance& instance) {
+  return instance.task_id.empty() && instance.phase != Phase::resting &&
+         !(is_over(instance.phase) && entry.app.keeps_result);
 }
 
 // Whether anybody who asks for the app goes on to be served without it.
@@ -346,10 +353,7 @@ void Core::look_at_next(Entry& entry, Instant now, Effects& effects) {
   entry.looked_at = index;
   if (is_place) {
     const auto [it, added] = entry.instances.try_emplace(index);
-    if (added) {
-      it->second.index = index;
-      std::tie(it->second.home, it->second.home_name) = entry.home;
-    }
+    it->second.index = index;
     if (added || it->second.phase == Phase::resting) {
       releasing_.erase({entry.app.name, index});
       set_phase(entry, it->second, Phase::waiting, now);
@@ -375,7 +379,7 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
   if (alive && entry.removed && planted_ == PlantedTaskBug::removed_app_runs_on) {
     drop_task(entry, instance);
     erase(entry, instance.index);
-  } else if (alive && instance.next_generation != 0) {
+  } else if (alive && (instance.next_generation != 0 || has_left_directories(entry, instance))) {
     end(entry, instance, now, effects);
   } else if (alive && is_evicted(instance) && instance.eviction != Eviction::storing &&
              !untold_.contains(instance.task_id)) {
@@ -391,8 +395,7 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
     } else if (!holds_place(entry, instance)) {
       erase(entry, instance.index);
     }
-  } else if (has_outdated_result(entry, instance) ||
-             (suspended && instance.task_id.empty() && instance.phase != Phase::resting)) {
+  } else if (has_outdated_result(entry, instance) || (suspended && must_rest(entry, instance))) {
     instance.failures = instance.losses = 0;
     set_phase(entry, instance, Phase::waiting, now);
   } else if (is_next(instance.index) && outdated && instance.task_id.empty()) {
@@ -500,6 +503,7 @@ void Core::on(const Update& event, Effects& effects) {
   }
   if (instance != nullptr && event.state == TaskState::running) {
     instance->may_have_volumes = event.may_have_volumes;
+    confirm_volumes(*this, *entry, *instance, volumes_);
     if (std::exchange(instance->home_is_new, false)) {  // also if it is to end: it may have written
       mark(*entry, instance->index);
       entry->tracking.is_dirty |= !entry->app.volumes.empty();
@@ -635,6 +639,7 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   drop_task(entry, instance);
   instance.is_late = false;
   review_home(entry.app, event, token_, &instance);
+  withdraw_volumes(entry, instance, volumes_);
   if (instance.next_generation != 0) {
     abandon_volumes(entry, instance);
   }

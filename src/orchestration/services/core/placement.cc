@@ -10,6 +10,7 @@
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/storage/bindings.h"
 
 namespace synod::services::core {
 
@@ -42,7 +43,7 @@ void prepare_turn(const Core& core, const Core::Entry& entry, InLine* in_line) {
     in_line->version = app.version;
     in_line->peers = peers_of(entry, app, core.machines());
   }
-  in_line->required = required_agent(core.apps(), entry, entry.instances.at(in_line->looked_at));
+  in_line->required = required_agent(core, entry, entry.instances.at(in_line->looked_at));
 }
 
 // An agent that was given up offers room again, and may still run what writes to the volumes there:
@@ -62,27 +63,28 @@ void ask_at_home(const Core::Entry& entry, const Strays& strays, const Round& ro
   }
 }
 
-placement::Request request_in(const InLine& in_line, const Core::Entry& entry,
+placement::Request request_in(const Core& core, const InLine& in_line, const Core::Entry& entry,
                               const Strays& strays) {
   placement::Request request =
       request_for(entry, entry.instances.at(in_line.looked_at), in_line.required.agent_id);
   for (const auto& [task, agent] : strays.of(in_line.app)) {
     request.shares_volumes_on.insert(agent);
   }
+  request.shares_volumes_on.merge(locked_nodes(core, Core::definition(entry, in_line.looked_at)));
   return request;
 }
 
 // What others' offers can show does not hold for an instance with capacity of its own.
 std::optional<Need> plain_need(const App& app, const Instance& instance) {
-  return instance.nomination ? std::nullopt : Need::of(app);
+  return instance.nomination || !app.claims.empty() ? std::nullopt : Need::of(app);
 }
 
 }  // namespace
 
-void Core::on(const Offers& event, Effects& effects) {
-  (void)effects;
+void Core::on(const Offers& event, Effects& /*effects*/) {
   for (const Offer& offer : event.offers) {
     machines_.offered(offer);
+    describe_node(offer, volumes_);
     follow_nodes(offer, event.now);
   }
   offers_.add(event, queue_.last_number());
@@ -216,7 +218,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     const App& app = definition(entry, in_line.looked_at);
     prepare_turn(*this, entry, &in_line);
     Instance& instance = entry.instances.at(in_line.looked_at);
-    const placement::Request request = request_in(in_line, entry, strays_);
+    const placement::Request request = request_in(*this, in_line, entry, strays_);
     const placement::Query query{request, in_line.peers, occupancy_, matches_};
     const bool returns =
         returns_to_its_files(app, instance) && now < instance.until && !instance.nomination;
@@ -261,7 +263,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     prepare_turn(*this, entry, &in_line);
     const Instance& next = entry.instances.at(in_line.looked_at);
     work_left_ -= round->note_misfits(
-        {request_in(in_line, entry, strays_), in_line.peers, occupancy_, matches_},
+        {request_in(*this, in_line, entry, strays_), in_line.peers, occupancy_, matches_},
         plain_need(definition(entry, next.index), next), &entry.tried);
     entry.tried.required_agent = in_line.required.name;
   }
@@ -310,6 +312,7 @@ void Core::assign(Entry& entry, Instance& instance, Room& room,
   if (!own.resources.empty()) {
     room.kept[instance.task_id] = own;
   }
+  claim_volumes(app, *room.offer, instance, volumes_);
   instance.version = app.version;
   instance.staged_ms = at_ms;
   instance.started_ms = 0;
@@ -357,15 +360,15 @@ void Core::launch(const Pending& pending, Instant now, Effects& effects) {
       return a.app.name == app.name && a.app.version == app.version;
     });
     if (group == accept.apps.end()) {
-      group = accept.apps.insert(group, AppLaunch{as_launched(*entry, app), {}});
+      group = accept.apps.insert(group, AppLaunch{app, {}});
       group->app.mem_max_milli = quotas_.memory_limit_of(app);
     }
     const auto own = pending.kept.find(task);
-    group->tasks.push_back(
-        TaskLaunch{task, app.name + "." + std::to_string(place), place, instance->ports,
-                   own == pending.kept.end() ? Kept() : own->second, instance->generation,
-                   instance->allotment.unoffered, instance->allotment.reserved,
-                   instance->allotment.disks, ++fencing_token_});
+    group->tasks.push_back(TaskLaunch{
+        task, app.name + "." + std::to_string(place), place, instance->ports,
+        own == pending.kept.end() ? Kept() : own->second, instance->generation,
+        instance->allotment.unoffered, instance->allotment.reserved, instance->allotment.disks,
+        ++fencing_token_, existing_data(*this, *entry, *instance)});
     instance->allotment = {};
   }
   if (accept.apps.empty()) {
@@ -402,6 +405,7 @@ void Core::withdraw(const std::vector<std::string>& tasks, Instant now) {
 // It never was launched.
 void Core::withdraw(Entry& entry, Instance& instance, Instant now) {
   drop_task(entry, instance);
+  withdraw_volumes(entry, instance, volumes_);
   instance.agent_id.clear();
   instance.agent_name.clear();
   instance.ports.clear();

@@ -4,6 +4,7 @@
 
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/bindings.h"
 
 namespace synod::services::core {
 
@@ -65,7 +66,7 @@ placement::Request request_for(const Core::Entry& entry, const Instance& instanc
   return request;
 }
 
-Node required_agent(const Apps& apps, const Core::Entry& entry, const Instance& instance) {
+Node required_agent(const Core& core, const Core::Entry& entry, const Instance& instance) {
   if (entry.app.global) {
     const auto node = entry.nodes.find(instance.index);
     return node == entry.nodes.end() ? Node{"-", "-"} : node->second;  // it is about to be erased
@@ -74,8 +75,11 @@ Node required_agent(const Apps& apps, const Core::Entry& entry, const Instance& 
       instance.index == entry.move->place + next_place) {
     return {entry.move->agent_id, entry.move->agent_name};
   }
+  if (const volumes::Volume* volume = bound_volume(core, entry, instance)) {
+    return {volume->node.id, volume->node.name};
+  }
   return Core::definition(entry, instance.index).colocated && instance.home.empty()
-             ? agent_of_group(apps, group_of(entry.app.name))
+             ? agent_of_group(core.apps(), group_of(entry.app.name))
              : Node();
 }
 

@@ -30,7 +30,7 @@ placement::Request request_for(const Core::Entry& entry, const Instance& instanc
                                const std::string& required);
 
 // The only agent on which the instance may run; without an ID: any.
-Node required_agent(const Apps& apps, const Core::Entry& entry, const Instance& instance);
+Node required_agent(const Core& core, const Core::Entry& entry, const Instance& instance);
 // Of the colocated apps of a group: the agent that has volumes of theirs; else one on which they
 // run and may stay.
 Node agent_of_group(const Apps& apps, const std::string& group);

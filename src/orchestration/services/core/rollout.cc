@@ -333,6 +333,7 @@ bool is_movable(const App& app) {
                                part_of(app.instances, app.serving_min_milli, true) == app.instances;
   return app.instances > 1 && app.rebalances && allows_one_more && is_service(app) &&
          !replaces_in_turn(app) && app.layer.empty() && !app.colocated &&
+         std::ranges::count(app.claims, volumes::Kind::named, &volumes::Claim::kind) == 0 &&
          !app.name.starts_with(run_prefix) && ensemble_of(app).empty();
 }
 

@@ -14,6 +14,7 @@
 #include "orchestration/resources/task_state.h"
 #include "orchestration/services/core/status.h"
 #include "orchestration/services/placement/node.h"
+#include "orchestration/volumes/volume.h"
 #include "platform/base/instant.h"
 
 namespace synod::services::core {
@@ -118,9 +119,10 @@ struct App {
   std::int64_t mem_max_milli = 0;
   std::vector<Port> ports;
   bool ports_required = false;
-  bool bridged = false;          // its containers have a network behind the machine's
-  std::string named_network;     // as text, if that network was asked for by a name
-  Keeps keeps = Keeps::nothing;  // as its container says
+  bool bridged = false;                // its containers have a network behind the machine's
+  std::string named_network;           // as text, if that network was asked for by a name
+  Keeps keeps = Keeps::nothing;        // as its container says
+  std::vector<volumes::Claim> claims;  // its mounts, but for persistent volumes
   std::string layer;  // the key under which a Compose service's own files outlive a restart
   std::vector<Volume> volumes;  // of each instance
   std::vector<Constraint> constraints;
@@ -428,6 +430,7 @@ struct Instance {
   Duration stop_time;  // self_stop_time() of its latest task, which the app may no longer have
   HomeWatch home_watch;
   std::optional<PrimaryClaim> primary;
+  std::uint64_t lost_version = 0;  // of its last task that was lost with its agent
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };

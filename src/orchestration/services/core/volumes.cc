@@ -5,6 +5,7 @@
 
 #include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/core/storage/bindings.h"
 
 namespace synod::services::core {
 
@@ -63,18 +64,25 @@ std::string reservation_name(const std::string& instance, std::int64_t generatio
   return generation == 0 ? instance : instance + "#" + std::to_string(generation);
 }
 
-bool Core::needs_role() const {
-  return std::any_of(apps_.begin(), apps_.end(), [](const auto& one) {
+bool needs_role(const Core& core) {
+  return std::ranges::any_of(core.apps(), [](const auto& one) {
     return !one.second.app.volumes.empty() ||
            (one.second.former && !one.second.former->volumes.empty());
   });
 }
 
-bool Core::has_volumes(const Entry& entry, const Instance& instance) {
+bool has_volumes(const Core::Entry& entry, const Instance& instance) {
   // One that was wiped is remembered, or its successor would take what is left of its old volumes.
   const bool was_wiped = entry.removed ? instance.has_wiped_volumes : instance.generation != 0;
   return !entry.app.volumes.empty() && (!instance.home.empty() || was_wiped) &&
          !is_next(instance.index);
+}
+
+void Core::on(const ChangeVolumes& event, Effects& /*effects*/) {
+  for (const volumes::Change& change : event.changes) {
+    volumes_.apply(change);
+  }
+  offers_.want_again(!queue_.empty());
 }
 
 void Core::on(const Wipe& event, Effects& effects) {
@@ -136,6 +144,7 @@ void Core::relocate(Entry& entry, const Wipe& event, Effects& effects) {
   instance.index = index;
   const auto& [agent, name] = *event.home;
   if (instance.home != agent) {
+    give_up_volumes(entry, instance, volumes_);
     if (!entry.app.volumes.empty()) {
       instance.next_generation = std::max(event.at_ms, instance.generation + 1);
       if (instance.home.empty()) {
@@ -164,6 +173,7 @@ void Core::abandon_volumes(Entry& entry, Instance& instance, bool sets_aside) {
     }
     instance.wiped.push_back({instance.home, instance.generation});
   }
+  give_up_volumes(entry, instance, volumes_);
   instance.generation = std::exchange(instance.next_generation, 0);
   instance.has_wiped_volumes = true;
   instance.home.clear();
@@ -259,6 +269,9 @@ std::string why_not_these_volumes(const Core& core, const App& app) {
   const bool has_others = known != core.apps().end() && known->second.app.version != 0 &&
                           !(known->second.app.volumes == app.volumes) &&
                           (!known->second.removed || !known->second.instances.empty());
+  if (known == core.apps().end() && is_pinned_during_move(core, app)) {
+    return "the volumes of " + app.name + " are being moved; try again afterwards";
+  }
   return has_others
              ? "the persistent volumes of " + app.name +
                    " cannot be changed: delete the app first, or give the new one another name"

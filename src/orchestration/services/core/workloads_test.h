@@ -130,6 +130,10 @@ class Workloads : public testing::Test {
     for (const auto& [id, plan] : plans_) {
       lead.plans.push_back(plan);
     }
+    lead.volumes = std::exchange(next_catalog_, {{}, false, next_catalog_.planted});
+    for (const auto& [id, volume] : volumes_) {
+      lead.volumes.volumes.push_back(volume);
+    }
     lead.at_ms = wall();
     suppressed_ = false;
     roles_.clear();
@@ -200,6 +204,9 @@ class Workloads : public testing::Test {
   std::map<std::string, std::size_t> most_;                  // tasks of each app at once
   std::size_t fewest_ = SIZE_MAX;                            // tasks of all apps at once
   std::string refusal_;
+  std::map<std::string, volumes::Volume> volumes_;  // as stored
+  volumes::Stored next_catalog_;
+  std::function<void(const App&, const TaskLaunch&, const std::string& agent)> on_launch_;
   bool tells_lease_ages_ = false;  // which a master of 0.6.0 does not
 
  private:
@@ -254,6 +261,9 @@ class Workloads : public testing::Test {
       for (const TaskLaunch& task : launch.tasks) {
         tasks_[task.task_id] = {name, launch.app.command, accept.agent_id, task, now_};
         launches_[name].push_back(task);
+        if (on_launch_) {
+          on_launch_(launch.app, task, accept.agent_id);
+        }
         const auto count =
             std::ranges::count_if(tasks_, [&](const auto& one) { return one.second.app == name; });
         most_[name] = std::max(most_[name], static_cast<std::size_t>(count));
@@ -280,6 +290,13 @@ class Workloads : public testing::Test {
   void perform(const Store& store) {
     records_[store.record.app.name] = store.record;
     step(Stored{now_, store.serial});
+  }
+  void perform(const Erase& erase) { records_.erase(erase.name); }
+  void perform(const StoreVolume& store) {
+    volumes_.erase(store.id);
+    if (store.volume) {
+      volumes_[store.id] = *store.volume;
+    }
   }
   void perform(const StorePlan& store) { plans_[store.plan.id] = store.plan; }
   void perform(const ErasePlan& erase) { plans_.erase(erase.id); }

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/forecast/rebalance_plan.h"
 
 namespace synod::services {
@@ -161,6 +162,22 @@ json::Value survey_view(const Survey& survey, const SeesApp& sees) {
                                    {"apps", name_list(apps)}}));
   }
   return json::Value::object({{"survives", risks.empty()}, {"risks", std::move(rows)}});
+}
+
+json::Value volumes_at_risk_view(const core::Core& core, const std::set<std::string>& agents,
+                                 const SeesApp& sees) {
+  json::Value rows = json::Value::array();
+  for (const std::string& agent : agents) {
+    for (const auto& [volume, has_owner] : core::volumes_at_risk(core, agent)) {
+      if (sees(volume->name_space.substr(volume->name_space.empty() ? 0 : 1))) {
+        rows.push(json::Value::object({{"name", volume->name},
+                                       {"agent", volume->node.name},
+                                       {"owner", has_owner ? volume->owner.name : ""},
+                                       {"in_use", has_owner}}));
+      }
+    }
+  }
+  return rows;
 }
 
 json::Value apps_on_one_node(const core::Core& core, const SeesApp& sees) {

@@ -37,4 +37,8 @@ json::Value survey_view(const Survey& survey, const SeesApp& sees);
 // [{"app": "web", "agent": "a1"}]
 json::Value apps_on_one_node(const core::Core& core, const SeesApp& sees);
 
+// The recorded volumes that exist only on these agents.
+json::Value volumes_at_risk_view(const core::Core& core, const std::set<std::string>& agents,
+                                 const SeesApp& sees);
+
 }  // namespace synod::services

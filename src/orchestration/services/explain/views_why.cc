@@ -6,6 +6,7 @@
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/words.h"
 #include "orchestration/services/spec/container.h"
 
@@ -51,12 +52,18 @@ std::optional<Why> excluded(const Entry& entry, const core::App& app) {
 // What makes the scheduler forget where the volumes are.
 std::string way_to_give_up(const core::App& app, const core::Instance& instance) {
   const std::string name = app.name + "." + std::to_string(core::place_of(instance.index));
-  if (has_data_in_host_paths(app) && kept_by(app.container) != core::Keeps::volumes) {
+  if (app.labels.contains(core::pin_label)) {
+    return "start the project elsewhere from a backup: synod volume restore " +
+           core::group_of(app.name) + " FILE --yes";
+  }
+  if (core::writes_to(app, volumes::Kind::directory) &&
+      !core::writes_to(app, volumes::Kind::named)) {
     return "start elsewhere, without the data in its host paths: synod volume rm " + name +
            " --yes";
   }
-  return app.name.starts_with(core::run_prefix)
-             ? "discard the data and start elsewhere: delete the job and create it again"
+  return app.name.starts_with(core::run_prefix) || app.keeps != core::Keeps::volumes
+             ? "discard the data and start elsewhere: synod volume rm VOLUME --agent " +
+                   instance.home_name + " --yes"
              : "start elsewhere from a backup: synod volume restore " + name +
                    " FILE, or discard the data: synod volume rm " + name + " --yes";
 }
@@ -179,6 +186,34 @@ std::optional<Why> why_by_dry_run(const Entry& entry, const core::Instance& inst
   return why;
 }
 
+// It has no home, but its data is on some node, or an operation has that data.
+std::optional<Why> why_by_catalog(const Entry& entry, core::Instance instance,
+                                  const Surroundings& around) {
+  if (around.scheduler == nullptr || entry.app.claims.empty()) {
+    return std::nullopt;
+  }
+  const core::Core& scheduler = *around.scheduler;
+  const volumes::Volume* volume = core::bound_volume(scheduler, entry, instance);
+  if (core::locked_nodes(scheduler, entry.app)
+          .contains(volume == nullptr ? instance.home : volume->node.id)) {
+    return Why{"no_offer", false, "a volume operation has its volumes", "starts after that"};
+  }
+  if (instance.home.empty() && entry.app.labels.contains(core::pin_label)) {
+    volume = core::directory_of(scheduler, entry.app);
+    volume =
+        volume == nullptr || scheduler.volumes().is_reachable(volume->node.id) ? nullptr : volume;
+  }
+  if (volume == nullptr) {
+    return std::nullopt;
+  }
+  instance.home = volume->node.id;
+  instance.home_name = volume->node.name;
+  const auto* nodes = around.diagnoses == nullptr ? nullptr : around.diagnoses->of(entry, instance);
+  const auto rejected =
+      nodes == nullptr ? std::nullopt : why_home_rejected(entry, instance, *nodes);
+  return rejected.value_or(why_waiting_at_home(entry, entry.app, instance, around.now));
+}
+
 Why why_waiting(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
   if (!around.subscribed) {
     return {"no_scheduler", true, "the app scheduler is not connected to a master",
@@ -187,6 +222,9 @@ Why why_waiting(const Entry& entry, const core::Instance& instance, const Surrou
   if (const std::string why = around.waits_for_quota ? around.waits_for_quota(entry) : "";
       !why.empty()) {
     return {"quota", true, why, "starts once usage drops or the quota is raised"};
+  }
+  if (std::optional<Why> why = why_by_catalog(entry, instance, around)) {
+    return *why;
   }
   if (std::optional<Why> why = why_by_dry_run(entry, instance, around)) {
     why->is_from_dry_run = true;

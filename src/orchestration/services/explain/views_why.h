@@ -70,6 +70,7 @@ struct Surroundings {
   Diagnoses* diagnoses = nullptr;
   Instant now = {};
   const core::Machines* machines = nullptr;  // on which starts have failed of late
+  const core::Core* scheduler = nullptr;     // for its volume catalog
   // Why a run waits for its folder's quota; "": it does not.
   std::function<std::string(const core::Core::Entry&)> waits_for_quota = {};
   std::function<bool(const core::Core::Entry&)> is_room_kept_from = {};

@@ -6,6 +6,7 @@
 #include "orchestration/services/core/eviction/drain.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/storage/bindings.h"
 
 namespace synod::services::forecast {
 namespace {
@@ -145,7 +146,14 @@ placement::Request ChangeForecast::request_of(const Changed& changed,
   const core::App& app = changed.app;
   placement::Request request = core::request_for(app, instance);
   request.required_agent = start.agent_id;
-  if (app.colocated && instance.home.empty()) {
+  const volumes::Volume* bound = instance.home.empty()
+                                     ? core::bound_volume(core_, app, std::max(instance.index, 1U))
+                                     : nullptr;
+  // The catalog does not hear of this dry run, so it would offer a free volume to every replica.
+  if (bound != nullptr &&
+      (app.keeps != core::Keeps::volumes || !changed.peers.by_agent.contains(bound->node.id))) {
+    request.required_agent = bound->node.id;
+  } else if (app.colocated && instance.home.empty()) {
     const std::string group = core::group_of(app.name);
     const auto chosen = group_agents_.find(group);
     request.required_agent = chosen != group_agents_.end()

@@ -5,6 +5,7 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/storage/bindings.h"
 
 namespace synod::services::forecast {
 namespace {
@@ -282,7 +283,8 @@ std::optional<LossForecast::Verdict> LossForecast::without_placement(
     return Verdict{Fate::bound, "its unreachableStrategy is disabled"};
   }
   if (lost().contains(required)) {
-    return Verdict{Fate::bound, "the volumes of its group are on a lost agent"};
+    return Verdict{Fate::bound, app.colocated ? "the volumes of its group are on a lost agent"
+                                              : "a volume that it reads is on a lost agent"};
   }
   return std::nullopt;
 }
@@ -290,8 +292,9 @@ std::optional<LossForecast::Verdict> LossForecast::without_placement(
 // Colocated apps leave an agent together once all of them are lost or preempted, unless one of
 // them has volumes there.
 std::string LossForecast::required_agent(const Entry& entry, const core::Instance& instance) const {
-  std::string agent = core::required_agent(core_.apps(), entry, instance).agent_id;
-  if (agent.empty() || (!lost().contains(agent) && !entry.app.colocated)) {
+  std::string agent = core::required_agent(core_, entry, instance).agent_id;
+  if (agent.empty() || core::bound_volume(core_, entry, instance) != nullptr ||
+      (!lost().contains(agent) && !entry.app.colocated)) {
     return agent;
   }
   const std::string group = core::group_of(entry.app.name);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,12 @@ struct Relocation {
   std::string agent_id;  // "": the best one
 };
 
+// Instances that need one agent. Their Compose pins would follow them.
+struct GroupRelocation {
+  std::set<core::Core::Place> instances;
+  std::string agent_id;  // "": the best one
+};
+
 struct RelocationForecast {
   std::string agent_id;  // "": it does not fit
   std::string agent_name;
@@ -23,6 +30,9 @@ struct RelocationForecast {
 };
 
 // One answer for each, as if those before it had been done.
+std::vector<RelocationForecast> forecast_group_relocations(
+    const core::Core& core, const Snapshot& snapshot, const std::vector<GroupRelocation>& groups);
+// The same for single instances of one app.
 std::vector<RelocationForecast> forecast_relocations(const core::Core& core,
                                                      const Snapshot& snapshot,
                                                      const core::Core::Entry& entry,

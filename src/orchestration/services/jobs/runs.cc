@@ -91,7 +91,7 @@ void Core::see_run(Record& record, std::size_t index, const Seen& event, Effects
     return;
   }
   see_task(record, run, event);
-  if (record.home.empty() && !event.home.empty()) {
+  if (record.home != event.home && !event.home.empty()) {
     record.home = event.home;
     record.home_name = event.home_name;
     plan(record).changed = true;

@@ -4,6 +4,7 @@
 
 #include "orchestration/services/apply/yaml_form.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/explain/change_words.h"
 #include "orchestration/services/explain/idempotency.h"
 #include "orchestration/services/marathon/answers.h"
@@ -337,6 +338,7 @@ std::optional<http::Response> Api::host_conflict(const access::Pass& pass,
 
 std::vector<std::string> Api::warnings_of(const core::App& app) const {
   std::vector<std::string> warnings = unused_secret_warnings(app);
+  std::ranges::move(core::volume_warnings(core_, app), std::back_inserter(warnings));
   if (!app.global && app.instances != 0 && app.min_available >= app.instances &&
       (app.min_available > app.instances || app.keeps == core::Keeps::volumes)) {
     warnings.emplace_back(

@@ -41,6 +41,7 @@ void Api::look_around(std::function<void()> then, bool needs_snapshot) {
   around_.waits_for_quota = [this](const Entry& entry) { return core_.waits_for_quota(entry); };
   around_.is_room_kept_from = [this](const Entry& entry) { return core_.is_room_kept_from(entry); };
   around_.now = lane_.now();
+  around_.scheduler = &core_;
   around_.machines = &core_.machines();
   const std::int64_t ahead = lane_.wall().millis - lane_.now().millis();
   if (std::abs(ahead - around_.wall_ahead_ms) > clock_set_min_ms) {

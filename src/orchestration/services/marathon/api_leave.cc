@@ -5,22 +5,21 @@
 #include "orchestration/services/core/eviction/drain.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/explain/forecast_view.h"
+#include "orchestration/services/explain/loss_view.h"
 #include "orchestration/services/forecast/volume_forecast.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/reach.h"
-#include "orchestration/services/spec/container.h"
 
 namespace synod::services {
 namespace {
 
-// Volumes stay with an instance, running or not. Directories of the host are known only by a task.
-bool has_data_on(const core::Core::Entry& entry, const std::string& agent) {
-  const bool may_be_remote =
-      entry.app.writes_network_volume && entry.app.keeps == core::Keeps::folders;
-  const core::Keeps local = may_be_remote ? kept_by(entry.app.container) : entry.app.keeps;
-  return entry.home.first == agent ||
-         (local != core::Keeps::nothing && entry.tasks_on.contains(agent)) ||
+// Volumes stay with an instance, running or not. Host paths are known only by a task.
+bool keeps_state_on(const core::Core::Entry& entry, const std::string& agent) {
+  const bool writes_locally = entry.app.keeps == core::Keeps::volumes ||
+                              core::writes_to(entry.app, volumes::Kind::directory) ||
+                              core::writes_to(entry.app, volumes::Kind::host_path);
+  return (writes_locally && entry.tasks_on.contains(agent)) ||
          std::any_of(entry.instances.begin(), entry.instances.end(),
                      [&](const auto& one) { return one.second.home == agent; });
 }
@@ -28,9 +27,10 @@ bool has_data_on(const core::Core::Entry& entry, const std::string& agent) {
 // Why a drain does not move the app's tasks; empty if it does.
 const char* why_it_stays(const core::Core::Entry& entry, const std::string& agent) {
   return entry.removed || !core::ensemble_of(entry.app).empty() || core::leaves(entry, agent) ? ""
-         : entry.app.global                        ? "is global"
-         : entry.app.keeps == core::Keeps::volumes ? "has its volumes there"
-                                                   : "runs to completion";
+         : entry.app.global ? "is global"
+         : entry.app.keeps == core::Keeps::volumes || entry.reads_volume_on == agent
+             ? "has its volumes there"
+             : "runs to completion";
 }
 
 json::Value staying_rows(const core::Core& core, const std::string& agent) {
@@ -94,7 +94,7 @@ json::Value leaving_apps(const core::Core& core, const std::string& agent, bool 
   for (const auto& [name, entry] : core.apps()) {
     // The app of an ensemble's member is deleted once another member votes in its place.
     const bool is_member = !core::ensemble_of(entry.app).empty() && entry.tasks_on.contains(agent);
-    if (with_data ? has_data_on(entry, agent) : is_member || core::leaves(entry, agent)) {
+    if (with_data ? keeps_state_on(entry, agent) : is_member || core::leaves(entry, agent)) {
       apps.push(name);
     }
   }
@@ -114,6 +114,7 @@ json::Value drain_view(const core::Core& core, const std::string& agent, const j
   const json::Value waiting = asked["evict"].as_bool() ? guarded : json::Value::array();
   return json::Value::object(
       {{"apps", leaving_apps(core, agent, true)},
+       {"volumes", volumes_at_risk_view(core, {agent}, [](const std::string&) { return true; })},
        {"staying", staying_rows(core, agent)},
        {"guarded", guarded},
        {"waiting",

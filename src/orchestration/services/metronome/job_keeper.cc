@@ -1,6 +1,7 @@
 #include "orchestration/services/metronome/job_keeper.h"
 
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/metronome/job_json.h"
 #include "orchestration/services/metronome/run_app.h"
 #include "orchestration/services/metronome/run_overrides.h"
@@ -54,6 +55,14 @@ void JobKeeper::learn(const std::string& id, const Bytes& record) {
 void JobKeeper::lead(RecordStore& store, const std::string& token) {
   store_ = &store;
   unknown_.clear();
+  for (const auto& [id, record] : core_.jobs()) {
+    if (!record.home.empty()) {
+      core::App run = app_of_run(record.job, "job");
+      run.name = carrier_of(id);
+      callbacks_.submit(core::ChangeVolumes{
+          lane_.now(), core::expected_volumes(run, {record.home, record.home_name})});
+    }
+  }
   submit(jobs::Lead{lane_.wall(), token, {}});
   sweep();
 }
@@ -85,6 +94,8 @@ void JobKeeper::perform(const jobs::Effect& effect) {
         store->serial | of_jobs);
   } else if (const auto* erase = std::get_if<jobs::Erase>(&effect)) {
     store_->erase_job(erase->job, erase->serial | of_jobs);
+    callbacks_.submit(core::ChangeVolumes{
+        lane_.now(), {volumes::OwnerDeleted{{volumes::Owner::Kind::job, erase->job}}}});
   } else if (const auto* create_app = std::get_if<jobs::CreateApp>(&effect)) {
     create(*create_app);
   } else if (const auto* drop = std::get_if<jobs::DropApp>(&effect)) {
@@ -121,7 +132,6 @@ void JobKeeper::create(const jobs::CreateApp& effect) {
   changed_.insert(effect.app);
   const jobs::Record& record = core_.jobs().at(effect.job);
   core::Deploy change;
-  change.home = {record.home, record.home_name};
   const auto run = std::ranges::find(record.runs, effect.run, &jobs::Run::id);
   const std::string overrides = run == record.runs.end() ? "" : run->overrides;
   change.apps = {app_of_run(with_overrides(record.job, overrides), effect.app)};

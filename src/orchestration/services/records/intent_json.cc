@@ -72,19 +72,18 @@ std::string intent_to_json(const core::Intent& intent) {
   }
   core::Plan plan;
   plan.steps = intent.steps;
-  return json::to_string(Json::object(
-      {{"format", 1},
-       {"id", change.id},
-       {"at", change.at_ms},
-       {"by", change.by},
-       {"passing", change.passing},
-       {"home", names_to_json(std::vector<std::string>{change.home.first, change.home.second})},
-       {"removed", names_to_json(change.removed)},
-       {"restarted", names_to_json(change.restarted)},
-       {"chosen", names_to_json(change.chosen)},
-       {"groups", groups},
-       {"steps", steps_to_json(plan)},
-       {"parts", static_cast<std::uint64_t>(intent_parts(change))}}));
+  return json::to_string(
+      Json::object({{"format", 1},
+                    {"id", change.id},
+                    {"at", change.at_ms},
+                    {"by", change.by},
+                    {"passing", change.passing},
+                    {"removed", names_to_json(change.removed)},
+                    {"restarted", names_to_json(change.restarted)},
+                    {"chosen", names_to_json(change.chosen)},
+                    {"groups", groups},
+                    {"steps", steps_to_json(plan)},
+                    {"parts", static_cast<std::uint64_t>(intent_parts(change))}}));
 }
 
 Result<StoredIntent> intent_from_json(const std::string& text) {
@@ -99,10 +98,6 @@ Result<StoredIntent> intent_from_json(const std::string& text) {
   change.at_ms = json["at"].as_int();
   change.by = std::string(json["by"].as_string());
   change.passing = json["passing"].as_bool();
-  const auto home = names_in<Names>(json["home"]);
-  if (home.size() == 2) {
-    change.home = {home[0], home[1]};
-  }
   change.force = true;
   change.removed = names_in<Names>(json["removed"]);
   change.restarted = names_in<Names>(json["restarted"]);

@@ -22,6 +22,8 @@ inline constexpr std::string_view project_prefix = "@project:";
 inline constexpr std::string_view hosts_node = "@hosts";
 inline constexpr std::string_view rebalancing_node = "@rebalancing";
 inline constexpr std::string_view volumes_node = "@volumes";
+inline constexpr std::string_view volume_prefix = "@volume:";
+inline constexpr std::string_view catalog_node = "@catalog";
 // A record that lies in parts. Its format is above all that have been: releases that do not know of
 // parts leave it alone.
 inline constexpr std::string_view in_parts = R"({"format":1000,"parts":[)";

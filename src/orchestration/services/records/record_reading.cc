@@ -9,6 +9,7 @@
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_nodes.h"
 #include "orchestration/services/records/record_store.h"
+#include "orchestration/services/records/volume_json.h"
 #include "platform/json/value.h"
 
 namespace synod::services {
@@ -329,6 +330,11 @@ Status RecordStore::take_other(const std::string& node, const Bytes& data) {
   } else if (node == rebalancing_node) {
     SYNOD_TRY_ASSIGN(const json::Value json, json::parse(data));
     content_.rebalances = json["automatic"].as_bool();
+  } else if (node.starts_with(volume_prefix)) {
+    SYNOD_TRY_ASSIGN(volumes::Volume volume, volume_from_json(data));
+    content_.volumes.push_back(std::move(volume));
+  } else if (node == catalog_node) {
+    content_.catalog_epoch = json::parse(data).value_or({})["epoch"].as_unsigned();
   } else if (node == volumes_node) {
     content_.volume_operations = data;
   } else if (node == old_groups_node) {

@@ -8,6 +8,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_nodes.h"
+#include "orchestration/services/records/volume_json.h"
 #include "platform/json/value.h"
 #include "platform/ports/entropy.h"
 
@@ -121,6 +122,21 @@ void RecordStore::store(const core::StoreGroup& store) {
     write(
         node, [versions = store.versions] { return group_to_json(versions); }, store.serial);
   }
+}
+
+void RecordStore::store(const core::StoreVolume& store) {
+  const std::string node = std::string(volume_prefix) + store.id;
+  if (store.volume) {
+    write(
+        node, [volume = *store.volume] { return volume_to_json(volume); }, 0);
+  } else {
+    remove(node, 0);
+  }
+}
+
+void RecordStore::store_catalog_epoch(std::uint64_t epoch) {
+  const auto text = json::Value::object({{"format", 1}, {"epoch", epoch}});
+  put({std::string(catalog_node), json::to_string(text)}, [](const Status&) {});
 }
 
 // All of its apps, then what says that they are there.

@@ -54,11 +54,13 @@ struct StoreContent {
   std::vector<Bytes> ensembles;                    // their records: text to this folder
   std::map<std::string, std::string> host_owners;  // by host: a folder or an app
   std::optional<bool> rebalances;                  // by itself
-  Bytes volume_operations;                         // text to this folder
-  std::map<std::string, Bytes> projects;           // by znode: text to this folder
-  std::map<std::string, Bytes> applies;            // by znode: text to this folder
-  std::map<std::string, Bytes> routes;             // by znode: text to this folder
-  std::map<std::string, Bytes> orders;             // of certificates, by host: likewise
+  std::vector<volumes::Volume> volumes;
+  std::uint64_t catalog_epoch = 0;        // of the last leader that kept these up to date
+  Bytes volume_operations;                // text to this folder
+  std::map<std::string, Bytes> projects;  // by znode: text to this folder
+  std::map<std::string, Bytes> applies;   // by znode: text to this folder
+  std::map<std::string, Bytes> routes;    // by znode: text to this folder
+  std::map<std::string, Bytes> orders;    // of certificates, by host: likewise
 };
 
 struct RecordStoreOptions {
@@ -100,6 +102,8 @@ class RecordStore final : public operations::Store {
   void store(const core::StoreGroup& store);
   void store(const core::StoreIntent& store);
   void erase(const core::EraseIntent& erase);
+  void store(const core::StoreVolume& store);
+  void store_catalog_epoch(std::uint64_t epoch);
   void set_framework_id(const std::string& id, std::function<void()> done);
   void store_host_owners(const std::map<std::string, std::string>& owners,
                          std::function<void()> done);

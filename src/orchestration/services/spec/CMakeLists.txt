@@ -2,4 +2,4 @@ synod_folder(services/spec LINKS synod_containerizer_images synod_base synod_ser
   TEST_LINKS synod_services)
 synod_link_re2(synod_services_spec)
 target_sources(synod_services_spec PRIVATE failover/fields.cc)
-target_sources(synod_services_spec PRIVATE shares/network_volumes.cc)
+target_sources(synod_services_spec PRIVATE storage/claims.cc)

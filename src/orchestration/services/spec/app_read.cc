@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/app_limits.h"
 #include "orchestration/services/spec/app_parts.h"
@@ -17,7 +18,7 @@
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/readiness.h"
 #include "orchestration/services/spec/roles.h"
-#include "orchestration/services/spec/shares/network_volumes.h"
+#include "orchestration/services/spec/storage/claims.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/services/spec/upgrade_policy.h"
 #include "orchestration/services/spec/volumes.h"
@@ -373,22 +374,23 @@ class AppReader {
   // A database needs longer than the usual grace period to shut down cleanly.
   void read_kept_data() {
     const bool had_volumes = app_.keeps == core::Keeps::volumes;
-    const bool keeps_anonymous = app_.labels.contains("compose.project");
-    app_.layer = keeps_anonymous ? layer_key_of(app_.container) : "";
-    app_.keeps = app_.volumes.empty() ? std::max(kept_by(app_.container, keeps_anonymous),
-                                                 kept_by(app_.plain_container))
-                                      : core::Keeps::volumes;
-    app_.writes_network_volume = network_volumes_of(app_.container).is_written;
-    if (app_.writes_network_volume) {  // an old instance stops before its replacement starts
-      app_.keeps = std::max(app_.keeps, core::Keeps::folders);
-    }
+    using volumes::Kind;
+    app_.layer = app_.labels.contains(core::project_label) ? layer_key_of(app_.container) : "";
+    app_.claims = claims_of(app_);
+    const bool is_tied = !app_.volumes.empty() || core::writes_to(app_, Kind::named) ||
+                         core::writes_to(app_, Kind::anonymous);
+    const bool writes = std::ranges::any_of(app_.claims, &volumes::Claim::writes);
+    app_.keeps = is_tied  ? core::Keeps::volumes
+                 : writes ? core::Keeps::folders
+                          : core::Keeps::nothing;
+    app_.writes_network_volume = core::writes_to(app_, Kind::share);
     if (app_.keeps == core::Keeps::volumes && !had_volumes &&
         json_.find("taskKillGracePeriodSeconds") == nullptr) {
       app_.kill_grace = std::max(app_.kill_grace, stateful_kill_grace);
     }
     // A single writer stays with its host paths, unless a pin or a lease decides where it runs.
     if (app_.instances <= 1 && !app_.global && !app_.writes_network_volume &&
-        !app_.labels.contains("compose.agent") && has_data_in_host_paths(app_)) {
+        !app_.labels.contains(core::pin_label) && core::writes_to(app_, Kind::directory)) {
       app_.keeps = core::Keeps::volumes;
     }
   }

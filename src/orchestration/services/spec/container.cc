@@ -12,7 +12,6 @@
 #include "orchestration/services/spec/app_secrets.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/translate/file_template.h"
-#include "platform/base/text/data_paths.h"
 
 namespace synod::services {
 namespace {
@@ -281,48 +280,10 @@ core::Image image_of(const core::App& app) {
                                                                     : core::Image{name, is_pinned};
 }
 
-core::Keeps kept_by(const std::string& text, bool keeps_anonymous) {
-  const auto read = json::parse(text);
-  const Json json = read.ok() ? *read : Json();
-  core::Keeps keeps = core::Keeps::nothing;
-  const auto writes_to = [&keeps](core::Keeps what) { keeps = std::max(keeps, what); };
-  for (const Json& volume : json["volumes"].items()) {
-    // A relative path lies in the sandbox, which ends with its task.
-    if (volume["mode"].as_string() != "RO" && volume["hostPath"].as_string().starts_with('/')) {
-      writes_to(core::Keeps::folders);
-    }
-  }
-  containerizer::Container container;
-  for (const Json& parameter : json["docker"]["parameters"].items()) {
-    // As agents read them; one that they refuse keeps nothing.
-    static_cast<void>(containerizer::apply_parameter(std::string(parameter["key"].as_string()),
-                                                     std::string(parameter["value"].as_string()),
-                                                     container));
-  }
-  for (const containerizer::Mount& mount : container.mounts) {
-    if (!mount.read_only) {
-      writes_to(mount.is_named ? core::Keeps::volumes : core::Keeps::folders);
-    }
-  }
-  for (const containerizer::Mount& mount : container.anonymous_volumes) {
-    if (keeps_anonymous && !mount.read_only) {
-      writes_to(core::Keeps::volumes);
-    }
-  }
-  return keeps;
-}
-
-bool has_data_in_host_paths(const core::App& app) {
-  const auto shared = app.labels.find(text::shared_paths_label);
-  if (!app.labels.contains("compose.project") || app.labels.contains("compose.oneoff") ||
-      (shared != app.labels.end() && text::may_leave_paths(shared->second))) {
-    return false;
-  }
-  const Json json = json::parse(app.container).value_or({});
-  return std::ranges::any_of(json["volumes"].items(), [](const Json& volume) {
-    return volume["mode"].as_string() != "RO" &&
-           text::may_hold_data(volume["hostPath"].as_string());
-  });
+bool has_image_file(const core::App& app) {
+  const auto reference = containerizer::parse_reference(
+      std::string(json::parse(app.container).value_or({})["docker"]["image"].as_string()));
+  return reference.ok() && !reference->file.empty();
 }
 
 std::string layer_key_of(const std::string& text) {

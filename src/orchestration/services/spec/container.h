@@ -37,12 +37,8 @@ void fill_plain_container(const std::string& text, ::mesos::v1::ContainerInfo* t
 // of its tasks. Precondition: `text` was given by container_from_json.
 Status check_for_agents(const std::string& text, bool bridged);
 
-// What the container writes to on its agent. Precondition: `text` was given by container_from_json,
-// or is "".
-core::Keeps kept_by(const std::string& text, bool keeps_anonymous = false);
-
-// Whether it is a Compose service that writes to host paths which are each node's own.
-bool has_data_in_host_paths(const core::App& app);
+// Whether its image is a file of one machine.
+bool has_image_file(const core::App& app);
 
 // Precondition: `text` was given by container_from_json.
 // The parameter `hostname` may name {{ instance }} and {{ node.hostname }}.

@@ -1,4 +1,4 @@
-#include "orchestration/services/spec/shares/network_volumes.h"
+#include "orchestration/services/spec/storage/claims.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -29,7 +29,7 @@ TEST(NetworkVolumes, a_single_writer_gets_a_lease_and_no_home) {
   EXPECT_EQ(writer.stops_after, Duration::seconds(30));
   EXPECT_TRUE(core::replaces_in_turn(writer));
   EXPECT_FALSE(core::is_bound_to_home(writer));
-  EXPECT_EQ(network_volumes_of(writer.container).modules, "nfs");
+  EXPECT_EQ(share_modules_of(writer), "nfs");
   EXPECT_EQ(app_with_share(":/x", "addr=nas,ro").stops_after, Duration());
 }
 

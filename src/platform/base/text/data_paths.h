@@ -15,8 +15,8 @@ inline bool may_leave_paths(std::string_view label) {
   return label == "true" || label == disposable_paths;
 }
 
-// On a task: its agent creates no host path that may hold data.
-inline constexpr char existing_paths_label[] = "compose.existing_paths";
+// On a task: once for each named volume or host path that its agent must not create.
+inline constexpr char existing_data_label[] = "synod.volumes.existing";
 
 // False for the parts of any machine that Compose files often mount without `:ro`.
 inline bool may_hold_data(std::string_view path) {

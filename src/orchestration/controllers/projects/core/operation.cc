@@ -88,9 +88,6 @@ void take_listing(const Json& listing, Operation* operation, Project* project) {
       project->volumes.insert(text_of(row, "name"));
     }
   }
-  if (request.prunes && removes_volumes(request)) {  // `down --volumes` gives up all data
-    project->directories.clear();
-  }
   add_volume_steps(Kind::remove_volume, listing, operation);
   for (const Json& agent : listing["unlisted"].items()) {
     for (const Json& volume : agent["volumes"].items()) {
@@ -133,9 +130,6 @@ void take_success(const Step& step, const Json& body, Operation* operation, Proj
       operation->deployment = body["deploymentId"].as_string();
       project.spans = request.spans;
       project.may_have_volumes = true;
-      for (const Json& app : request.deploy) {
-        note_directories(app, &project);
-      }
       return request.deploy.clear();
     case Kind::await_deployment:
       if (body["state"].as_string() != "succeeded") {  // a rollback needs the secrets

@@ -142,16 +142,5 @@ TEST(ProjectNetworks, a_project_keeps_the_scope_in_which_it_found_a_network) {
   EXPECT_EQ(scopes(app("/test/t/t-run-1", guest), {prod, scoped}), "s_n=test/");
 }
 
-TEST_F(ProjectOperations, the_node_of_its_directories_is_kept_until_its_volumes_are_removed) {
-  play({.project = key_, .deploy = {parsed(R"({"id": "/a-b/files",
-    "labels": {"compose.project": "a_b", "compose.service": "files", "compose.agent": "name=h2"},
-    "container": {"volumes": [{"hostPath": "/srv/files", "mode": "RW"}]}})")}});
-  play({.project = key_, .remove = {"/a-b/files"}, .prunes = true});
-  EXPECT_THAT(project_from(to_json(key_, projects_[key_])).second.directories,
-              ElementsAre(testing::Pair("files", "h2")));
-  play(down_);
-  EXPECT_TRUE(projects_[key_].directories.empty());
-}
-
 }  // namespace
 }  // namespace synod::projects

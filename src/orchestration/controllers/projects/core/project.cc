@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "orchestration/compose/deployed/directories.h"
 #include "orchestration/compose/deployed/identity.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
@@ -16,16 +15,6 @@ Key key_of(const json::Value& app) {
           std::string(app["labels"][compose::project_label].as_string())};
 }
 
-void note_directories(const json::Value& app, Project* project) {
-  const std::string service(app["labels"][compose::service_label].as_string());
-  const std::string_view pin = app["labels"][compose::pin_label].as_string();
-  if (!compose::writes_to_directories(app)) {
-    project->directories.erase(service);
-  } else if (!pin.empty()) {
-    project->directories[service] = pin.substr(pin.find('=') + 1);
-  }
-}
-
 void adopt(const json::Value::Array& apps, Projects* projects) {
   for (const json::Value& app : apps) {
     const Key key = key_of(app);
@@ -34,7 +23,6 @@ void adopt(const json::Value::Array& apps, Projects* projects) {
     }
     Project& project = (*projects)[key];
     project.may_have_volumes = true;
-    note_directories(app, &project);
     // External secrets have no revision.
     for (const auto entry : text::fields(app["labels"][compose::secrets_label].as_string(), ",")) {
       project.secrets.insert(key.group + "/" +
@@ -69,27 +57,19 @@ Names names_in(const json::Value& list) {
 }
 
 json::Value to_json(const Key& key, const Project& project) {
-  json::Value directories = json::Value::object();
-  for (const auto& [service, agent] : project.directories) {
-    directories.set(service, agent);
-  }
   return json::Value::object({{"name", key.name},
                               {"group", key.group},
                               {"secrets", list_of(project.secrets)},
                               {"volumes", list_of(project.volumes)},
                               {"may_have_volumes", project.may_have_volumes},
                               {"spans", project.spans},
-                              {"directories", directories}});
+                              {"directory", project.directory}});
 }
 
 std::pair<Key, Project> project_from(const json::Value& json) {
-  std::map<std::string, std::string> directories;
-  for (const auto& [service, agent] : json["directories"].members()) {
-    directories[service] = agent.as_string();
-  }
   return {{std::string(json["group"].as_string()), std::string(json["name"].as_string())},
           {names_in(json["secrets"]), names_in(json["volumes"]), json["may_have_volumes"].as_bool(),
-           json["spans"].as_bool(), std::move(directories)}};
+           json["spans"].as_bool(), std::string(json["directory"].as_string())}};
 }
 
 }  // namespace synod::projects

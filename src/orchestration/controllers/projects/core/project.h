@@ -27,8 +27,7 @@ struct Project {
   Names volumes = {};             // anonymous ones too, once `down` has listed them
   bool may_have_volumes = false;  // beyond those
   bool spans = false;             // machines
-  // By service, the name of the agent whose host paths it has written to.
-  std::map<std::string, std::string> directories = {};
+  std::string directory = {};     // of its file, where `up` last ran
 
   friend bool operator==(const Project&, const Project&) = default;
 };
@@ -36,9 +35,6 @@ using Projects = std::map<Key, Project>;
 
 // Of an app of /v2/apps. Its name is empty if it is no service.
 Key key_of(const json::Value& app);
-
-// Notes where the service writes to host paths, if it is pinned.
-void note_directories(const json::Value& app, Project* project);
 
 // Gives their projects what these apps have. Earlier releases, and their clients, write no record.
 void adopt(const json::Value::Array& apps, Projects* projects);

@@ -31,6 +31,19 @@ bool has_task(const AppView& app, const Instances& instances) {
   });
 }
 
+bool has_suspended(const View& view) {
+  return view.app.suspended || std::ranges::any_of(view.others, [](const auto& other) {
+           return other.second.suspended.has_value();
+         });
+}
+
+std::string reason_to_wait(const Operation& operation, const View& view) {
+  const bool evicts = (operation.stops || !operation.others.empty()) && !operation.force;
+  return !view.running_job.empty() ? view.running_job + " still uses the volumes"
+         : evicts                  ? view.eviction_wait
+                                   : "";
+}
+
 class Decider {
  public:
   Decider(const Operation& stored, const View& view)
@@ -101,12 +114,12 @@ class Decider {
 
   // The plan is older than the locks.
   bool may_begin() {
-    if (operation_.stops && !operation_.force && !view_.eviction_wait.empty()) {
-      return wait_for(view_.eviction_wait);
+    if (const std::string why = reason_to_wait(operation_, view_); !why.empty()) {
+      return wait_for(why);
     }
     for (const Part& part : operation_.parts) {
       const auto home = app_.homes.find(part.instance);
-      if (!part.from_agent.empty() &&
+      if (!part.from_agent.empty() && !operation_.app.empty() && app_.pin.empty() &&
           (home == app_.homes.end() || home->second != part.from_agent)) {
         return fail(
             {ErrorCode::busy, operation_.app + " has just been changed; repeat the command"});
@@ -116,13 +129,35 @@ class Decider {
   }
 
   bool stop() {
+    if (!view_.new_user.empty()) {
+      return fail(
+          {ErrorCode::busy,
+           view_.new_user +
+               " has just begun to use the volumes, and no data was changed. Repeat the command"});
+    }
+    if (!suspend_own()) {
+      return false;
+    }
+    bool have_stopped =
+        view_.running_job.empty() &&
+        (!operation_.stops || !has_task(app_, app_.suspended.value_or(Instances())));
+    for (const auto& [name, other] : view_.others) {
+      const Instances instances = other_instances(operation_, name);
+      have_stopped &=
+          instances.empty() || (ensure(other.suspended.has_value(), {Do::suspend, 0, name}) &&
+                                !has_task(other, instances));
+    }
+    return have_stopped;
+  }
+
+  bool suspend_own() {
     if (!operation_.stops) {
       const auto runs = [this](const Site& one) { return app_.with_task.contains(one.instance); };
       return std::ranges::any_of(operation_.after, runs)
                  ? fail({ErrorCode::busy, operation_.app +
                                               " has started again on its old node, and "
                                               "no data was changed. Repeat the command"})
-                 : may_begin();
+                 : has_suspended(view_) || may_begin();
     }
     if (!app_.is_stateful) {
       return fail(
@@ -131,11 +166,7 @@ class Decider {
     if (!app_.suspended && !may_begin()) {
       return false;
     }
-    if (!(operation_.suspends ? ensure(app_.suspended.has_value(), {Do::suspend}) : scale_down())) {
-      return false;
-    }
-    return !has_task(app_,
-                     operation_.suspends ? app_.suspended.value_or(Instances()) : Instances());
+    return operation_.suspends ? ensure(app_.suspended.has_value(), {Do::suspend}) : scale_down();
   }
 
   // The count to return to is stored before the app loses it. It may have changed during an upload.
@@ -160,7 +191,7 @@ class Decider {
       }
       return false;
     }
-    const Status whole = check_stayed_stopped(operation_, app_);
+    const Status whole = check_stayed_stopped(operation_, view_);
     return whole.ok() || fail(whole.error());
   }
 
@@ -185,7 +216,27 @@ class Decider {
         return false;
       }
     }
-    return true;
+    const bool changes_catalog = !operation_.left_behind.empty() ||
+                                 std::ranges::any_of(operation_.parts, &Part::is_in_catalog);
+    return place_others() && (!changes_catalog || run({Do::record}));
+  }
+
+  bool place_others() {
+    for (std::size_t i = 0; i < operation_.others.size(); ++i) {
+      const Site& site = operation_.others[i];
+      if (!site.agent_id.empty() && view_.others.contains(site.app) &&
+          !run({Do::place, i, site.app})) {
+        return false;
+      }
+    }
+    const auto is_pinned = [this](const auto& wanted) {
+      const auto other = view_.others.find(wanted.first);
+      const std::string pin = other != view_.others.end()      ? other->second.pin
+                              : wanted.first == operation_.app ? app_.pin
+                                                               : "";
+      return pin.empty() || pin == wanted.second;
+    };
+    return ensure(std::ranges::all_of(operation_.pins, is_pinned), {Do::pin});
   }
 
   bool clean() {
@@ -202,6 +253,13 @@ class Decider {
       return false;
     }
     operation_.ended_ms = view_.wall_ms;
+    for (const auto& [name, other] : view_.others) {
+      if (operation_.is_half_done
+              ? !ensure(!other.suspended || other.stays_suspended, {Do::keep_suspended, 0, name})
+              : !ensure(!other.suspended, {Do::resume, 0, name})) {
+        return false;
+      }
+    }
     if (operation_.is_half_done) {
       return ensure(!app_.suspended || app_.stays_suspended, {Do::keep_suspended});
     }
@@ -230,7 +288,7 @@ class Decider {
 }  // namespace
 
 std::string Action::name() const {
-  return std::to_string(static_cast<int>(kind)) + " " + std::to_string(number);
+  return std::to_string(static_cast<int>(kind)) + " " + std::to_string(number) + " " + app;
 }
 
 Decision decide(const Operation& stored, const View& view) {
@@ -241,6 +299,9 @@ std::set<operations::Lock> locks_of(const Operation& operation) {
   std::set<operations::Lock> locks;
   if (!operation.app.empty()) {
     locks.insert(operations::app_lock(operation.app));
+  }
+  for (const Site& other : operation.others) {
+    locks.insert(operations::app_lock(other.app));
   }
   for (const Part& part : operation.parts) {
     if (part.kind == "named") {
@@ -263,13 +324,32 @@ Instances instances_to_stop(const Operation& operation, const AppView& app) {
   for (const Part& part : operation.parts) {
     instances.insert(part.instance);
     for (const auto& [other, home] : app.homes) {
-      if (part.kind == "named" &&
+      if (part.can_be_shared() &&
           (home.empty() || home == part.from_agent || home == part.to_agent)) {
         instances.insert(other);
       }
     }
   }
   return operation.suspends ? instances : Instances();
+}
+
+Instances other_instances(const Operation& operation, const std::string& app) {
+  Instances instances;
+  for (const Site& site : operation.others) {
+    if (site.app == app) {
+      instances.insert(site.instance);
+    }
+  }
+  return instances;
+}
+
+// While it only waits, the users of its volumes must be able to restart.
+bool holds_volumes(const Operation& operation, const View& view) {
+  if (operation.is_live || operation.step < Step::stopping || operation.step >= Step::resuming) {
+    return false;
+  }
+  return operation.step != Step::stopping || has_suspended(view) ||
+         (view.holds_locks && reason_to_wait(operation, view).empty());
 }
 
 bool needs_client(const Operation& operation) {
@@ -283,7 +363,7 @@ Operation advanced(Operation operation) {
 }
 
 Operation failed(Operation operation, const Error& error, std::int64_t wall_ms) {
-  const std::string start = "`synod start " + operation.app + "`";
+  const std::string start = "`synod start " + (operation.app.empty() ? "APP" : operation.app) + "`";
   // A move leaves its source in use until all parts are committed, and an old copy that was not
   // deleted afterwards harms nobody.
   const bool is_intact =
@@ -292,12 +372,13 @@ Operation failed(Operation operation, const Error& error, std::int64_t wall_ms) 
                            (operation.step == Step::cleaning && operation.kind == Kind::remove);
   operation.failure =
       operation.step == Step::resuming ? with_context("the app stays stopped until " + start, error)
-      : operation.is_half_done
-          ? with_context("only part of the work was done" +
-                             (operation.stops ? ", so the app stays stopped until " + start : "") +
-                             ". Repeat the command",
-                         error)
-          : error;
+      : operation.is_half_done         ? with_context("only part of the work was done" +
+                                                          (operation.stops || !operation.others.empty()
+                                                               ? ", so the app stays stopped until " + start
+                                                               : "") +
+                                                          ". Repeat the command",
+                                                      error)
+                                       : error;
   // Who has stopped the app during an upload wants it stopped.
   operation.stops = operation.stops && operation.step != Step::uploading;
   operation.step = operation.step == Step::resuming ? Step::done : Step::resuming;
@@ -305,15 +386,22 @@ Operation failed(Operation operation, const Error& error, std::int64_t wall_ms) 
   return operation;
 }
 
-Status check_stayed_stopped(const Operation& operation, const AppView& app) {
+Status check_stayed_stopped(const Operation& operation, const View& view) {
+  const AppView& app = view.app;
+  const bool others_are_stopped =
+      view.running_job.empty() && view.new_user.empty() &&
+      std::ranges::all_of(view.others, [&operation](const auto& other) {
+        const Instances instances = other_instances(operation, other.first);
+        return instances.empty() || (other.second.suspended && !has_task(other.second, instances));
+      });
   const bool is_stopped =
       operation.suspends
           ? app.suspended && !has_task(app, *app.suspended)
           : app.instances == 0 && app.changed_ms == operation.stopped_ms && app.with_task.empty();
-  if (!operation.stops || (app.is_stateful && is_stopped)) {
+  if (others_are_stopped && (!operation.stops || (app.is_stateful && is_stopped))) {
     return {};
   }
-  return Error{ErrorCode::busy, operation.app +
+  return Error{ErrorCode::busy, operation.target +
                                     " was started or changed during the copy, so the "
                                     "copy was discarded. Repeat the command"};
 }

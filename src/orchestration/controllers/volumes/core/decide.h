@@ -23,6 +23,7 @@ struct AppView {
   std::optional<Instances> suspended;  // by this operation
   bool stays_suspended = false;        // after its end
   bool has_half_done_work = false;     // of any operation
+  std::string pin;                     // of a Compose service, which then needs no home
 };
 
 struct View {
@@ -32,6 +33,9 @@ struct View {
   Duration client_silent;
   std::int64_t wall_ms = 0;
   operations::Outcomes outcomes;
+  std::map<std::string, AppView> others = {};  // that it suspends or pins, unless they are deleted
+  std::string running_job = {};                // that uses its volumes
+  std::string new_user = {};                   // of them, which the plan does not have
 };
 
 struct Action {
@@ -46,9 +50,12 @@ struct Action {
     clean,    // the part
     place,    // the site
     discard,  // what was uploaded and not committed
+    pin,      // all its Compose services
+    record,   // the result, in the catalog
   };
   Kind kind = Kind::check_agents;
   std::size_t number = 0;
+  std::string app = {};  // one of the others
 
   std::string name() const;
 };
@@ -64,11 +71,15 @@ std::set<operations::Lock> locks_of(const Operation& operation);
 // Also the instances that share a named volume with those that it is about, or could come to.
 Instances instances_to_stop(const Operation& operation, const AppView& app);
 
+Instances other_instances(const Operation& operation, const std::string& app);
+// Whether no task may start on its volumes now.
+bool holds_volumes(const Operation& operation, const View& view);
+
 // For the steps that its client drives.
 bool needs_client(const Operation& operation);
 Operation advanced(Operation operation);
 Operation failed(Operation operation, const Error& error, std::int64_t wall_ms);
 // A copy lacks what the app has written since it began.
-Status check_stayed_stopped(const Operation& operation, const AppView& app);
+Status check_stayed_stopped(const Operation& operation, const View& view);
 
 }  // namespace synod::services::volume_ops

@@ -41,10 +41,12 @@ class VolumeSteps : public testing::Test {
   }
 
   void apply(const Action& action) {
+    AppView& app = action.app.empty() ? app_ : view_.others.at(action.app);
     switch (action.kind) {
-      case Do::suspend: app_.suspended = instances_to_stop(operation_, app_); break;
-      case Do::keep_suspended: app_.stays_suspended = true; break;
-      case Do::resume: app_.suspended.reset(); break;
+      case Do::suspend: app.suspended = instances_to_stop(operation_, app); break;
+      case Do::keep_suspended: app.stays_suspended = true; break;
+      case Do::resume: app.suspended.reset(); break;
+      case Do::pin: app.pin = operation_.pins.at("db"); break;
       case Do::scale: app_.instances = static_cast<std::uint32_t>(action.number); break;
       default: break;
     }
@@ -107,6 +109,30 @@ TEST_F(VolumeSteps, a_restore_that_cannot_commit_stays_suspended) {
   operation_.parts.front().upload = "id";
   EXPECT_EQ(run(Do::commit).back(), Do::keep_suspended);
   EXPECT_TRUE(operation_.is_half_done && operation_.step == Step::done);
+}
+
+TEST_F(VolumeSteps, all_users_stop_after_a_running_job_and_move_together) {
+  operation_.parts.front().kind = "named";
+  operation_.others = {{1, "a3", "a3", "web"}};
+  operation_.pins = {{"db", "name=a3"}};
+  app_.pin = "name=a2";
+  view_.others["web"].with_task = {1};
+  view_.running_job = "report";
+  EXPECT_TRUE(run().empty());
+  EXPECT_FALSE(holds_volumes(operation_, view_));
+  view_.running_job.clear();
+  EXPECT_EQ(run(), (std::vector{Do::check_agents, Do::suspend, Do::suspend}));
+  EXPECT_TRUE(holds_volumes(operation_, view_));
+  view_.others["web"].with_task.clear();
+  EXPECT_EQ(run(), (std::vector{Do::copy, Do::commit, Do::place, Do::place, Do::pin, Do::record,
+                                Do::clean, Do::resume, Do::resume}));
+  EXPECT_FALSE(holds_volumes(operation_, view_));
+}
+
+TEST_F(VolumeSteps, a_user_that_the_plan_lacks_ends_it_before_anything_stops) {
+  view_.new_user = "web";
+  EXPECT_EQ(run(), std::vector{Do::discard});
+  EXPECT_TRUE(operation_.failure);
 }
 
 }  // namespace

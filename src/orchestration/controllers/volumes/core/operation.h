@@ -35,7 +35,7 @@ enum class Step : std::uint8_t {
 // One volume of one instance.
 struct Part {
   std::uint32_t instance = 0;
-  std::string kind = {};  // named or persistent
+  std::string kind = {};  // named, anonymous, directory or persistent
   std::string name = {};
   std::string file = {};  // of a restore: the member of the backup
   std::string from_agent = {};
@@ -50,7 +50,13 @@ struct Part {
   bool sets_aside = false;         // the volume that it replaces
   std::string upload = {};         // the agent's id of it, once it is complete
   bool is_committed = false;
-  bool maps_users = false;  // the archive's users become those of the user namespace
+  bool maps_users = false;        // the archive's users become those of the user namespace
+  std::string mounted_by = {};    // an instance that writes to it
+  std::string former_agent = {};  // that had it before, even if that cannot be reached
+  std::string within = {};        // of a directory: no link is followed below this
+
+  bool can_be_shared() const { return kind == "named" || kind == "directory"; }
+  bool is_in_catalog() const { return can_be_shared() || kind == "anonymous"; }
 };
 
 // The agent that has an instance's volumes; none if they are given up.
@@ -58,13 +64,15 @@ struct Site {
   std::uint32_t instance = 0;
   std::string agent_id;
   std::string agent_name;
+  std::string app = {};  // unless it is that of the operation
 };
 
 struct Operation {
   std::string id;
   Kind kind = Kind::backup;
   Step step = Step::stopping;
-  std::string app;    // empty: an import for no app
+  std::string app;  // empty: its target is no app
+  std::string target;
   std::string place;  // where its caller needs the permission
   std::string by;
   bool is_live = false;
@@ -76,19 +84,21 @@ struct Operation {
   std::int64_t stopped_ms = 0;  // names the version that was scaled to 0
   std::vector<Part> parts;
   std::vector<Site> after;
+  std::vector<Site> others;  // that it suspends too; without an agent they stay where they are
+  std::map<std::string, std::string> pins;                       // afterwards, by Compose service
+  std::vector<std::pair<std::string, std::string>> left_behind;  // directories: agent, path
   std::vector<std::string> notes;  // for its caller, once it has succeeded
   std::optional<Error> failure;
   bool is_half_done = false;
   std::int64_t ended_ms = 0;
 };
 
-// The znode @volumes.
-// Where a named volume of a Compose project was last used. It outlives the project's apps.
+// Where a named volume of a Compose project was last used, as 0.7.0 has recorded it.
 struct ProjectVolume {
   std::string agent_id;
-  std::int64_t since_ms = 0;
 };
 
+// The znode @volumes.
 struct Records {
   std::map<std::string, Operation> operations;  // by id
   std::map<std::string, std::int64_t> backups;  // by instance, "shop/db.1": when the last was made

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "platform/base/text/data_paths.h"
+#include "orchestration/services/core/storage/bindings.h"
 
 namespace synod::services::core {
 namespace {
@@ -29,7 +29,7 @@ bool is_coming_up(const Core::Entry& entry, Instant now) {
 }
 
 // A stack's service is tied to its host paths only while it has one instance.
-void follow_host_paths(const App& before, Core::Entry* entry) {
+void follow_host_paths(const Core& core, const App& before, Core::Entry* entry) {
   const App& app = entry->app;
   const bool ties = before.keeps == Keeps::folders && app.keeps == Keeps::volumes;
   const bool releases = before.keeps == Keeps::volumes && app.keeps == Keeps::folders;
@@ -37,27 +37,16 @@ void follow_host_paths(const App& before, Core::Entry* entry) {
       !app.layer.empty() || before.writes_network_volume || (!ties && !releases)) {
     return;
   }
+  const volumes::Volume* data = ties ? directory_of(core, app) : nullptr;
   for (auto& [index, instance] : entry->instances) {
     const bool stays = ties && instance.started_ms != 0;
-    instance.home = stays ? instance.agent_id : "";
-    instance.home_name = stays ? instance.agent_name : "";
+    instance.home = data != nullptr ? data->node.id : stays ? instance.agent_id : "";
+    instance.home_name = data != nullptr ? data->node.name : stays ? instance.agent_name : "";
     instance.home_is_new = false;
   }
 }
 
 }  // namespace
-
-App as_launched(const Core::Entry& entry, App app) {
-  const bool may_have_moved = entry.deployment.empty() && app.keeps != Keeps::volumes &&
-                              !app.global && !app.labels.contains("compose.agent");
-  const auto shared = app.labels.find(text::shared_paths_label);
-  const bool is_disposable = shared != app.labels.end() && shared->second == text::disposable_paths;
-  if (may_have_moved && !is_disposable && app.labels.contains("compose.project") &&
-      !app.labels.contains("compose.oneoff")) {
-    app.labels[text::existing_paths_label] = "true";
-  }
-  return app;
-}
 
 bool returns_to_its_files(const App& app, const Instance& instance) {
   return !app.layer.empty() && !instance.agent_id.empty() && !is_next(instance.index) &&
@@ -65,10 +54,10 @@ bool returns_to_its_files(const App& app, const Instance& instance) {
          !app.labels.contains("compose.oneoff");
 }
 
-void keep_agents_of_containers(const App* before, Core::Entry* entry) {
+void keep_agents_of_containers(const Core& core, const App* before, Core::Entry* entry) {
   const App& app = entry->app;
   if (before != nullptr) {
-    follow_host_paths(*before, entry);
+    follow_host_paths(core, *before, entry);
   }
   if (app.keeps != Keeps::volumes || !app.volumes.empty() || before == nullptr) {
     return;

@@ -10,15 +10,12 @@ namespace synod::services::core {
 
 inline constexpr Duration restart_check_interval = Duration::seconds(1);
 
-// What its next tasks run. Only a deployment may create the host paths of a service that can move.
-App as_launched(const Core::Entry& entry, App app);
-
 // Its files are on its last agent, and nothing else ties it to that.
 bool returns_to_its_files(const App& app, const Instance& instance);
 
 // A service that gets its first volume stays with the data of its image's VOLUME, unless the new
 // version says where it runs. `before`: null if the app is new.
-void keep_agents_of_containers(const App* before, Core::Entry* entry);
+void keep_agents_of_containers(const Core& core, const App* before, Core::Entry* entry);
 
 // Whether the event has moved a stopped container, which only prefers the agent of its files.
 bool relocate_container(const Wipe& event, Core::Entry* entry);

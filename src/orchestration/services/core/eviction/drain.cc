@@ -22,7 +22,8 @@ bool is_guarded_on(const Core::Entry& entry, const std::string& agent_id) {
 // What has its volumes there ends with the drain, and waits. A global app serves until then.
 bool leaves(const Core::Entry& entry, const std::string& agent_id) {
   return !entry.removed && is_service(entry.app) && !entry.app.global &&
-         entry.app.keeps != Keeps::volumes && entry.tasks_on.contains(agent_id);
+         entry.app.keeps != Keeps::volumes && entry.reads_volume_on != agent_id &&
+         entry.tasks_on.contains(agent_id);
 }
 
 bool has_unmoved(const Core::Entry& entry, const std::string& agent_id) {

@@ -1,0 +1,105 @@
+#include "orchestration/controllers/volumes/backup_targets.h"
+
+#include "orchestration/services/core/names.h"
+
+namespace synod::services::volume_ops {
+namespace {
+
+class BackupTargets {
+ public:
+  explicit BackupTargets(const Situation& situation) : situation_(situation) {}
+
+  json::Value rows() {
+    for (const bool writes : {true, false}) {
+      for (const Mounter& one : situation_.mounters) {
+        if (!one.ends_by_itself && !one.agent_id.empty()) {
+          add_of_app(one, writes);
+        }
+      }
+    }
+    for (const auto& [key, volume] : situation_.core.volumes().all()) {
+      if (volume.is_live() && volume.is_written && volume.kind != volumes::Kind::anonymous) {
+        add_idle(volume);
+      }
+    }
+    json::Value rows = json::Value::array();
+    for (const auto& [key, row] : rows_) {
+      if (situation_.pass.may(access::Right::read, row.place)) {
+        rows.push(json::Value::object(
+            {{"target", std::get<0>(key)},
+             {"kind", std::get<1>(key)},
+             {"volume_id", std::get<2>(key)},
+             {"project", row.project},
+             {"volumes", json::Value::Array(row.names.begin(), row.names.end())}}));
+      }
+    }
+    return rows;
+  }
+
+ private:
+  struct Row {
+    std::string place;
+    std::string project;
+    std::set<std::string> names = {};
+  };
+
+  bool is_new(const std::string& agent, const AppVolume& volume) {
+    if (volume.is(volumes::Kind::directory)) {
+      const DirectoryRule rule = situation_.rule_of(volume);
+      if (!rule.is_default || !rule.is_allowed) {
+        return false;
+      }
+    }
+    return covered_.insert({agent, volume.path}).second;
+  }
+
+  // A project with data also needs its read-only files on another node.
+  void add_of_app(const Mounter& one, bool writes) {
+    const bool is_service =
+        situation_.core.apps().at(one.app).app.labels.contains(core::project_label);
+    const std::string project = is_service ? core::group_of(one.app) : "";
+    for (const AppVolume& volume : one.volumes) {
+      const volumes::Volume* known = situation_.core.volumes().find({one.agent_id, volume.name});
+      const bool exists = volume.is(volumes::Kind::persistent) || one.has_run ||
+                          (known != nullptr && known->users.contains(one.name()));
+      const bool is_due = writes ? volume.writes && exists
+                                 : !volume.writes && volume.is(volumes::Kind::directory) &&
+                                       with_data_.contains(project);
+      if (is_due && is_new(one.agent_id, volume)) {
+        rows_.try_emplace({one.app, "app", ""}, Row{one.place, project})
+            .first->second.names.insert(volume.name);
+        with_data_.insert(project);
+      }
+    }
+  }
+
+  void add_idle(const volumes::Volume& volume) {
+    using Owner = volumes::Owner::Kind;
+    if (volume.state == volumes::State::creating ||
+        !is_new(volume.node.id, app_volume_of(volume))) {
+      return;
+    }
+    const std::string& owner = volume.owner.name;
+    const bool is_of_project = volume.owner.kind == Owner::project;
+    const bool is_of_job =
+        volume.owner.kind == Owner::job && !situation_.core.apps().contains(owner);
+    rows_
+        .try_emplace(is_of_project ? Key(owner, "project", "")
+                     : is_of_job   ? Key(owner, "job", "")
+                                   : Key(volume.name, "volume", volume.id),
+                     Row{place_of(volume), is_of_project ? owner : ""})
+        .first->second.names.insert(volume.name);
+  }
+
+  using Key = std::tuple<std::string, std::string, std::string>;  // target, kind, volume's id
+  const Situation& situation_;
+  std::map<Key, Row> rows_;
+  std::set<volumes::Key> covered_;
+  std::set<std::string> with_data_;  // projects
+};
+
+}  // namespace
+
+json::Value backup_targets(const Situation& situation) { return BackupTargets(situation).rows(); }
+
+}  // namespace synod::services::volume_ops

@@ -1,0 +1,196 @@
+#include "orchestration/controllers/volumes/inventory.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "orchestration/containerizer/volume_seeds.h"
+#include "orchestration/services/core/names.h"
+
+namespace synod::services::volume_ops {
+namespace {
+
+constexpr Duration inventory_delay = Duration::millis(500);
+constexpr Duration inventory_retry = Duration::seconds(5);
+constexpr Duration pause_per_agent = Duration::millis(30);
+
+// The only place that reads an owner from the agent's records, and an instance from a name.
+volumes::Volume adopted(const StoredVolume& stored) {
+  volumes::Volume volume{.name = stored.path.substr(named_directory.size()),
+                         .name_space = stored.name_space,
+                         .state = volumes::State::current};
+  if (volume.name.find(containerizer::set_aside_mark) != std::string::npos) {
+    volume.state = volumes::State::set_aside;
+  }
+  if (!stored.owner.starts_with('/')) {
+    return volume;
+  }
+  const std::size_t colon = stored.owner.find(':');
+  const std::string group = stored.owner.substr(0, colon).substr(1);
+  volume.owner = {volumes::Owner::Kind::project, group};
+  if (volume.name_space.empty()) {
+    volume.name_space = volumes::namespace_of("/" + group + "/");
+  }
+  const std::string app = group + "/" + stored.owner.substr(colon + 1);
+  if (colon != std::string::npos && volume.name.size() > app.size()) {
+    const auto instance =
+        static_cast<std::uint32_t>(std::strtoul(&volume.name[app.size() + 1], nullptr, 10));
+    if (is_anonymous_name(volume.name, app, instance)) {
+      volume.kind = volumes::Kind::anonymous;
+      volume.users = {app + "." + std::to_string(instance)};
+    }
+  }
+  return volume;
+}
+
+}  // namespace
+
+void Inventory::hear(const core::Event& event) {
+  bool is_due = std::holds_alternative<core::Subscribed>(event);
+  if (const auto* lost = std::get_if<core::AgentLost>(&event)) {
+    is_due = core_.volumes().has_node(lost->agent_id);
+  } else if (const auto* offers = std::get_if<core::Offers>(&event)) {
+    is_due = std::ranges::any_of(
+        offers->offers, [this](const core::Offer& one) { return !listed_.contains(one.agent_id); });
+  } else if (const auto* update = std::get_if<core::Update>(&event)) {
+    // An image's VOLUME is known only to the agent.
+    const auto [entry, instance] = core_.look_up(update->task_id);
+    is_due = update->may_have_volumes && entry != nullptr && !entry->app.layer.empty() &&
+             instance->phase == core::Phase::running && instance->since == update->now;
+    if (is_due) {
+      listed_.erase(update->agent_id);
+    }
+  }
+  if (is_due) {
+    schedule(inventory_delay);
+  }
+}
+
+void Inventory::look(const std::function<void(Result<Facts>)>& done) {
+  agents_.look([this, done](Result<Facts> facts) {
+    if (facts.ok() && !facts->agents.empty() && !core_.volumes().all().empty()) {
+      volumes::NodesSeen seen{{}, lane_.wall().millis};
+      for (const AgentFacts& agent : facts->agents) {
+        if (agent.state != "gone") {
+          seen.nodes[agent.id] = agent.is_reachable();
+        }
+      }
+      submit_(core::ChangeVolumes{lane_.now(), {std::move(seen)}});
+    }
+    done(std::move(facts));
+  });
+}
+
+void Inventory::list(Facts facts, const std::set<std::string>& ids,
+                     const std::function<void(Facts)>& done) {
+  agents_.list(std::move(facts), ids, [this, done, as_of = core_.volumes().revision()](Facts all) {
+    core::ChangeVolumes event{lane_.now(), {}};
+    for (const AgentFacts& agent : all.agents) {
+      if (!agent.volumes.ok()) {
+        continue;
+      }
+      volumes::Listed listed{{agent.id, agent.name}, as_of, {}};
+      for (const StoredVolume& stored : *agent.volumes) {
+        if (stored.path.starts_with(named_directory)) {
+          listed.found.push_back(adopted(stored));
+        }
+      }
+      if (!listed.found.empty() || !core_.volumes().all().empty()) {
+        event.changes.emplace_back(std::move(listed));
+      }
+    }
+    if (!event.changes.empty()) {
+      submit_(event);
+    }
+    done(std::move(all));
+  });
+}
+
+void Inventory::mark(const volumes::Key& key, std::optional<volumes::State> state) {
+  submit_(core::ChangeVolumes{lane_.now(), {volumes::Marked{key, state}}});
+  if (state == volumes::State::deleting) {
+    schedule(inventory_retry);
+  }
+}
+
+void Inventory::schedule(Duration delay) {
+  if (!std::exchange(is_scheduled_, true)) {
+    lane_.after(std::max(delay, next_round_at_ - lane_.now()), scope_.wrap([this] { round(); }));
+  }
+}
+
+// An unreachable one may be removed, which no event tells.
+std::set<std::string> Inventory::agents_in_doubt(const Facts& facts) const {
+  std::set<std::string> ids;
+  for (const AgentFacts& agent : facts.agents) {
+    const auto needs_answer = [&agent](const volumes::Volume* one) {
+      return !agent.is_reachable() || one->state == volumes::State::deleting ||
+             (one->state == volumes::State::unverified && one->kind != volumes::Kind::directory);
+    };
+    const bool is_new =
+        !listed_.contains(agent.id) && (agent.is_reachable() || agent.state == "recovering");
+    if (agent.state != "gone" &&
+        (is_new || std::ranges::any_of(core_.volumes().on_node(agent.id), needs_answer))) {
+      ids.insert(agent.id);
+    }
+  }
+  return ids;
+}
+
+void Inventory::round() {
+  look([this](Result<Facts> facts) {
+    is_scheduled_ = false;
+    if (!facts.ok()) {
+      return schedule(inventory_retry);
+    }
+    next_round_at_ =
+        lane_.now() + pause_per_agent * static_cast<std::int64_t>(facts->agents.size());
+    adopt_pinned_directories(*facts);
+    const std::set<std::string> ids = agents_in_doubt(*facts);
+    for (const AgentFacts& agent : facts->agents) {
+      if (agent.is_reachable()) {
+        listed_.insert(agent.id);
+      }
+    }
+    facts->has_sizes = false;
+    list(*std::move(facts), ids, [this](const Facts& all) {
+      repeat_deletions(all);
+      if (!agents_in_doubt(all).empty()) {
+        schedule(inventory_retry);
+      }
+    });
+  });
+}
+
+// Of services that were stopped before there was a catalog, only the pin tells the agent.
+void Inventory::adopt_pinned_directories(const Facts& facts) {
+  if (std::ranges::count(facts.agents, "recovering", &AgentFacts::state) != 0 ||
+      std::exchange(has_adopted_, true)) {
+    return;
+  }
+  for (const Mounter& one : all_mounters(core_, facts.ids_by_name())) {
+    const auto entry = core_.apps().find(one.app);
+    if (!one.pin.empty() && !one.has_task && entry != core_.apps().end()) {
+      submit_(core::ChangeVolumes{
+          lane_.now(), core::expected_volumes(entry->second.app, {one.agent_id, one.agent_name})});
+    }
+  }
+}
+
+void Inventory::repeat_deletions(const Facts& facts) {
+  for (const auto& [key, volume] : core_.volumes().all()) {
+    if (volume.state != volumes::State::deleting || !facts.is_reachable(key.node) ||
+        !deleting_.insert(key).second) {
+      continue;
+    }
+    agents_.ask(key.node, "DELETE", "?volume=" + http::percent_encode(app_volume_of(volume).path),
+                {}, [this, which = key](const Result<Bytes>& removed) {
+                  deleting_.erase(which);
+                  const volumes::Volume* now = core_.volumes().find(which);
+                  if (removed.ok() && now != nullptr && now->state == volumes::State::deleting) {
+                    mark(which, std::nullopt);
+                  }
+                });
+  }
+}
+
+}  // namespace synod::services::volume_ops

@@ -1,0 +1,63 @@
+#include "orchestration/controllers/volumes/manifest.h"
+
+#include <algorithm>
+
+#include "orchestration/controllers/volumes/sites.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/records/volume_json.h"
+
+namespace synod::services::volume_ops {
+
+const json::Value* saved_volume(const Situation& situation, std::uint32_t number,
+                                const VolumeSet& set, const AppVolume& volume) {
+  std::vector<const json::Value*> of_name;
+  std::vector<const json::Value*> of_kind;
+  for (const json::Value& saved : situation.request.manifest["instances"].items()) {
+    const bool is_own = restored_as(situation.request, saved) == number;
+    for (const json::Value& one : saved["volumes"].items()) {
+      if (one["kind"].as_string() != volume_kind_name(volume.kind) ||
+          (!is_own && !situation.target.app.empty())) {
+        continue;
+      }
+      of_kind.push_back(&one);
+      if (one["name"].as_string() == volume.name && is_own) {
+        return &one;
+      }
+      if (one["name"].as_string() == volume.name) {
+        of_name.push_back(&one);
+      }
+    }
+  }
+  if (of_name.size() == 1) {
+    return of_name.front();
+  }
+  // The only one of its kind may have had another name, unless the backup is of a part of a
+  // project.
+  const bool is_only = std::ranges::count(set.volumes, volume.kind, &AppVolume::kind) == 1 &&
+                       (!situation.target.app.empty() || situation.target.sets.size() == 1);
+  return is_only && of_kind.size() == 1 && !volume.is(volumes::Kind::directory) ? of_kind.front()
+                                                                                : nullptr;
+}
+
+void add_saved_anonymous(const Situation& situation, std::uint32_t number, VolumeSet* set) {
+  const Target& target = situation.target;
+  for (const Mounter& mounter : situation.mounters) {
+    const bool is_member = target.app.empty() ? mounter.agent_id == set->agent_id &&
+                                                    core::group_of(mounter.app) == target.name
+                                              : mounter.name() == target.name_of(number);
+    for (const json::Value& saved :
+         is_member ? situation.request.manifest["instances"].items() : json::Value::Array()) {
+      for (const json::Value& one : saved["volumes"].items()) {
+        const std::string name(one["name"].as_string());
+        if (is_anonymous_name(name, mounter.app, mounter.instance) &&
+            name.find('/') == std::string::npos &&
+            std::ranges::count(set->volumes, name, &AppVolume::name) == 0) {
+          set->volumes.push_back(app_volume_of(
+              {.kind = volumes::Kind::anonymous, .name = name, .users = {mounter.name()}}));
+        }
+      }
+    }
+  }
+}
+
+}  // namespace synod::services::volume_ops

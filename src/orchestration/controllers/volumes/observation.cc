@@ -1,0 +1,143 @@
+#include "orchestration/controllers/volumes/observation.h"
+
+#include <algorithm>
+
+#include "orchestration/services/core/eviction/rule.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/suspensions/suspensions.h"
+#include "platform/access/limits.h"
+
+namespace synod::services::volume_ops {
+namespace {
+
+std::string eviction_wait(const core::Core& core, const Operation& operation, const View& view) {
+  std::map<std::string, Instances> stopped;
+  if (operation.stops && view.app.is_stateful && view.app.instances != 0) {
+    stopped[operation.app] = instances_to_stop(operation, view.app);
+  }
+  for (const Site& other : operation.others) {
+    if (view.others.contains(other.app) && view.others.at(other.app).instances != 0) {
+      stopped[other.app].insert(other.instance);
+    }
+  }
+  for (const auto& [app, instances] : stopped) {
+    const core::Core::Entry& entry = core.apps().at(app);
+    if (std::string why =
+            core::why_not_evict(core, entry, instances.empty() ? entry.places : instances);
+        !why.empty()) {
+      return why;
+    }
+  }
+  return "";
+}
+
+// Whether the instance has one of the operation's volumes, and is not suspended for it.
+bool is_unplanned_user(const Operation& operation, const Mounter& one) {
+  const bool would_stay = operation.kind == Kind::move && one.is_tied && one.has_run;
+  return !other_instances(operation, one.app).contains(one.instance) &&
+         std::ranges::any_of(operation.parts, [&](const Part& part) {
+           const AppVolume volume = app_volume_of(
+               {.kind = part.kind == "named" ? volumes::Kind::named : volumes::Kind::directory,
+                .name = part.name});
+           const bool is_at_source = !one.agent_id.empty() && one.agent_id == part.from_agent;
+           return part.can_be_shared() && uses(one, volume, operation.place) &&
+                  (one.has_task ? is_at_source || one.agent_id == part.to_agent
+                                : is_at_source && would_stay);
+         });
+}
+
+void find_unplanned_users(const core::Core& core, const Operation& operation, View* view) {
+  const auto is_affected = [&operation](const volumes::Claim& claim) {
+    return (claim.writes || claim.kind == volumes::Kind::named) &&
+           std::ranges::count(operation.parts, claim.name, &Part::name) != 0;
+  };
+  for (const auto& [name, entry] : core.apps()) {
+    if (name == operation.app || std::ranges::none_of(entry.app.claims, is_affected)) {
+      continue;
+    }
+    for (const auto& [index, instance] : entry.instances) {
+      const Mounter one = mounter_of(core, entry, core::place_of(index));
+      if (is_unplanned_user(operation, one)) {
+        const bool is_shown = !operation.is_restricted ||
+                              access::top_of(one.place) == access::top_of(operation.place);
+        (one.ends_by_itself ? view->running_job : view->new_user) =
+            is_shown ? core::shown_name(entry.app) : "an app of another namespace";
+      }
+    }
+  }
+}
+
+}  // namespace
+
+AppView app_view_of(const core::Core& core, const Operation& operation, const std::string& app) {
+  AppView view;
+  view.is_changing = core.is_taking();
+  const auto found = core.apps().find(app);
+  if (found == core.apps().end()) {
+    return view;
+  }
+  const core::Core::Entry& entry = found->second;
+  view.is_stateful =
+      is_stateful(entry) || (!entry.removed && (!entry.app.claims.empty() ||
+                                                entry.app.labels.contains(core::project_label)));
+  view.instances = entry.removed ? 0 : entry.app.instances;
+  view.changed_ms = entry.app.changed_ms;
+  if (const auto pin = entry.app.labels.find(core::pin_label);
+      pin != entry.app.labels.end() && !entry.removed) {
+    view.pin = pin->second;
+  }
+  if (entry.instances.empty()) {
+    view.homes[1] = mounter_of(core, entry, 1).agent_id;
+  }
+  for (const auto& [index, instance] : entry.instances) {
+    const Mounter one = mounter_of(core, entry, core::place_of(index));
+    view.homes[one.instance] = one.agent_id;
+    if (one.has_task) {
+      view.with_task.insert(one.instance);
+    }
+  }
+  if (const auto own = entry.suspensions.find(operation.id); own != entry.suspensions.end()) {
+    view.suspended = own->second.instances;
+    view.stays_suspended = own->second.is_half_done;
+  }
+  view.has_half_done_work = core::has_half_done_suspension(entry);
+  return view;
+}
+
+View view_of(const core::Core& core, const Operation& operation) {
+  View view;
+  view.app = app_view_of(core, operation, operation.app);
+  const auto add = [&](const std::string& app) {
+    if (app != operation.app && core.apps().contains(app) && !view.others.contains(app)) {
+      view.others[app] = app_view_of(core, operation, app);
+    }
+  };
+  for (const Site& other : operation.others) {
+    add(other.app);
+  }
+  for (const auto& [app, pin] : operation.pins) {
+    add(app);
+  }
+  if (operation.step == Step::stopping) {
+    view.eviction_wait = eviction_wait(core, operation, view);
+  }
+  if (!operation.is_live && (operation.step == Step::stopping || operation.step == Step::copying)) {
+    find_unplanned_users(core, operation, &view);
+  }
+  return view;
+}
+
+std::set<volumes::Key> keys_of(const Operation& operation) {
+  std::set<volumes::Key> keys;
+  for (const Part& part : operation.parts) {
+    for (const std::string& agent : {part.from_agent, part.to_agent}) {
+      if (part.can_be_shared() && !agent.empty()) {
+        keys.insert({agent, part.name});
+      }
+    }
+  }
+  return keys;
+}
+
+}  // namespace synod::services::volume_ops

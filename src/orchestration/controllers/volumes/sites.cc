@@ -1,0 +1,194 @@
+#include "orchestration/controllers/volumes/sites.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/services/forecast/volume_forecast.h"
+
+namespace synod::services::volume_ops {
+namespace {
+
+// A project's other agents are left alone.
+bool is_asked_for(const Request& request, const VolumeSet& set) {
+  const auto is_saved = [&request](const AppVolume& volume) {
+    return std::ranges::any_of(request.manifest["instances"].items(), [&](const json::Value& one) {
+      return std::ranges::any_of(one["volumes"].items(), [&](const json::Value& saved) {
+        return saved["name"].as_string() == volume.name;
+      });
+    });
+  };
+  return request.kind == Kind::move || std::ranges::any_of(set.volumes, [&](const AppVolume& one) {
+           return (request.only.empty() || request.only.contains(one.name)) &&
+                  (request.kind != Kind::restore || is_saved(one));
+         });
+}
+
+Result<std::set<std::uint32_t>> chosen_sets(const Request& request, const Target& target) {
+  std::set<std::uint32_t> all;
+  if (request.kind == Kind::import) {
+    all.insert(request.instance.value_or(1));
+  } else if (request.kind == Kind::restore && !target.app.empty()) {
+    for (const json::Value& saved : request.manifest["instances"].items()) {
+      all.insert(restored_as(request, saved));
+    }
+  } else {
+    for (const auto& [number, set] : target.sets) {
+      const bool is_chosen =
+          !target.app.empty() || target.sets.size() == 1 || is_asked_for(request, set);
+      all.insert(set.agent_id.empty() || !is_chosen ? 0 : number);
+    }
+  }
+  std::erase_if(all, [&](std::uint32_t one) {
+    return one == 0 || one >= core::next_place || request.instance.value_or(one) != one;
+  });
+  if (all.empty()) {
+    return Error{ErrorCode::not_found,
+                 request.kind == Kind::restore
+                     ? "the backup does not contain that instance"
+                     : (request.instance ? target.name_of(*request.instance) : target.name) +
+                           " has no volumes yet"};
+  }
+  return all;
+}
+
+// The data on an agent that is only cut off is newer than any backup.
+Status check_consent_to_leave(const Situation& situation, const VolumeSet& own,
+                              std::uint32_t number) {
+  const AgentFacts* agent = situation.facts.find(own.agent_id);
+  if (situation.request.has_consent || agent == nullptr || agent->is_reachable()) {
+    return {};
+  }
+  return needs_consent(fmt::format(
+      "{0} is unreachable, so {1} may still be running there and accepting writes. This starts a "
+      "second {1} from the backup. If {0} returns, the old one is stopped and its data is set "
+      "aside",
+      own.agent_name, situation.target.name_of(number)));
+}
+
+// nullptr: the request leaves that open.
+Result<const AgentFacts*> requested_agent(const Situation& situation) {
+  const Request& request = situation.request;
+  const std::vector<AgentFacts>& agents = situation.facts.agents;
+  const AgentFacts* named = situation.facts.find(request.agent_id);
+  if (!request.agent_id.empty() && (named == nullptr || !named->is_reachable())) {
+    return named == nullptr
+               ? Error{ErrorCode::not_found, "there is no agent " + request.agent_id}
+               : Error{ErrorCode::unreachable, "the agent " + named->name + " is " + named->state};
+  }
+  if (named != nullptr || request.kind != Kind::import || !situation.target.app.empty()) {
+    return named;
+  }
+  if (std::ranges::count(agents, "active", &AgentFacts::state) != 1) {
+    return Error{ErrorCode::invalid_argument,
+                 "no app has this volume yet, so choose its agent: --agent AGENT"};
+  }
+  return &*std::ranges::find(agents, "active", &AgentFacts::state);
+}
+
+Error does_not_fit(const std::string& name, const forecast::RelocationForecast& placed) {
+  const std::string why = placement::describe(placed.rejections);
+  const bool is_constraint = std::ranges::any_of(placed.rejections, [](const auto& node) {
+    return std::holds_alternative<placement::ConstraintUnmet>(node.rejection);
+  });
+  return {is_constraint ? ErrorCode::invalid_argument : ErrorCode::full,
+          name + " could not run there: " +
+              (why.empty() ? "no such agent is offered to the app scheduler" : why)};
+}
+
+// Instances that share a volume or a pin need one agent.
+Status place_sites(const Situation& situation, const forecast::Snapshot* snapshot,
+                   std::vector<Site>* sites) {
+  const Target& target = situation.target;
+  std::vector<forecast::GroupRelocation> groups;
+  std::map<std::string, std::size_t> by_origin;
+  std::vector<std::pair<Site*, std::size_t>> moved;
+  for (Site& site : *sites) {
+    const VolumeSet set = situation.moving_with(site.instance);
+    if (!site.agent_id.empty() && site.agent_id == set.agent_id) {
+      continue;
+    }
+    const bool is_joint =
+        !set.agent_id.empty() &&
+        (!set.pins.empty() ||
+         std::ranges::count(set.volumes, volumes::Kind::named, &AppVolume::kind) != 0);
+    const auto [at, is_new] = by_origin.try_emplace(
+        is_joint ? set.agent_id : target.name_of(site.instance) + set.agent_id, groups.size());
+    if (is_new) {
+      groups.push_back({{}, site.agent_id});
+    }
+    if (!target.app.empty()) {
+      groups[at->second].instances.emplace(target.app, site.instance);
+    }
+    for (const Mounter& other : set.others) {
+      groups[at->second].instances.emplace(other.app, other.instance);
+    }
+    moved.emplace_back(&site, at->second);
+  }
+  if (moved.empty()) {
+    return {};
+  }
+  if (snapshot == nullptr) {
+    return Error{ErrorCode::unreachable, "no master has answered"};
+  }
+  const auto placed = forecast::forecast_group_relocations(situation.core, *snapshot, groups);
+  for (const auto& [site, group] : moved) {
+    if (!situation.facts.is_reachable(placed[group].agent_id)) {
+      return does_not_fit(target.name, placed[group]);
+    }
+    site->agent_id = placed[group].agent_id;
+    site->agent_name = placed[group].agent_name;
+  }
+  return {};
+}
+
+}  // namespace
+
+Error needs_consent(const std::string& what) {
+  return {ErrorCode::invalid_argument, what + ". Nothing was changed; pass --yes to proceed"};
+}
+
+std::uint32_t restored_as(const Request& request, const json::Value& saved) {
+  return request.instance && request.manifest["instances"].items().size() == 1
+             ? *request.instance
+             : static_cast<std::uint32_t>(saved["instance"].as_int());
+}
+
+Result<std::vector<Site>> choose_sites(const Situation& situation,
+                                       const forecast::Snapshot* snapshot) {
+  const Request& request = situation.request;
+  const Target& target = situation.target;
+  SYNOD_TRY_ASSIGN(const AgentFacts* named, requested_agent(situation));
+  SYNOD_TRY_ASSIGN(const std::set<std::uint32_t> numbers, chosen_sets(request, target));
+  const bool writes = request.kind == Kind::restore || request.kind == Kind::import;
+  std::vector<Site> sites;
+  for (const std::uint32_t number : numbers) {
+    const VolumeSet own = situation.set_of(number);
+    const bool is_reachable = situation.facts.is_reachable(own.agent_id);
+    if (!target.is_tied && !is_reachable && request.kind == Kind::move) {
+      continue;  // it would not wait for that agent either
+    }
+    SYNOD_TRY(writes ? check_consent_to_leave(situation, own, number) : Status());
+    if (named != nullptr && named->id != own.agent_id) {
+      if (named->state != "active") {
+        return Error{ErrorCode::busy,
+                     named->name + " accepts no tasks: synod drain --off " + named->name};
+      }
+      if (request.kind == Kind::import && !own.agent_id.empty() &&
+          situation.moving_with(number).volumes.size() > 1) {
+        return Error{ErrorCode::busy, target.name + " has its other volumes on " + own.agent_name};
+      }
+      sites.push_back({number, named->id, named->name});
+    } else if (request.kind == Kind::remove || (writes && !is_reachable)) {
+      sites.push_back({number, "", ""});
+    } else if (request.kind != Kind::move) {
+      sites.push_back({number, own.agent_id, own.agent_name});
+    }
+  }
+  const bool places =
+      request.kind != Kind::remove && (request.kind != Kind::import || !target.app.empty());
+  SYNOD_TRY(places ? place_sites(situation, snapshot, &sites) : Status());
+  return sites;
+}
+
+}  // namespace synod::services::volume_ops

@@ -1,0 +1,230 @@
+#include "orchestration/controllers/volumes/target.h"
+
+#include <algorithm>
+
+#include "orchestration/services/core/names.h"
+#include "platform/access/limits.h"
+
+namespace synod::services::volume_ops {
+namespace {
+
+void add_volume(const AppVolume& volume, VolumeSet* set) {
+  const auto known = std::ranges::find(set->volumes, volume.path, &AppVolume::path);
+  if (known == set->volumes.end()) {
+    set->volumes.push_back(volume);
+  } else if (volume.writes && !known->writes) {
+    *known = volume;
+  }
+}
+
+void add_volumes_of(const Mounter& mounter, VolumeSet* set) {
+  set->agent_id = mounter.agent_id;
+  set->agent_name = mounter.agent_name;
+  set->has_task |= mounter.has_task;
+  if (!mounter.pin.empty()) {
+    set->pins.insert(mounter.pin);
+  }
+  for (const AppVolume& volume : mounter.volumes) {
+    add_volume(volume, set);
+  }
+}
+
+Target app_target(const Situation& situation, const core::App& app) {
+  Target target;
+  target.name = target.app = app.name;
+  target.place = "/" + app.name;
+  target.is_pod = !app.pod.empty();
+  target.can_stop = !target.is_pod && !app.global;
+  target.is_tied = core::is_bound_to_home(app) || app.labels.contains(core::pin_label);
+  target.instances = app.instances;
+  for (const Mounter& one : situation.mounters) {
+    if (one.app == app.name) {
+      add_volumes_of(one, &target.sets[one.instance]);
+    }
+  }
+  return target;
+}
+
+// One set for each agent. Replicas' copies are numbered in the order of their instances.
+Target target_of(std::string name, std::string place, const volumes::Catalog::Found& recorded,
+                 const std::vector<const Mounter*>& members) {
+  std::map<std::string, VolumeSet> by_agent;
+  std::set<std::string> apps;
+  for (const Mounter* one : members) {
+    apps.insert(one->app);
+    if (!one->agent_id.empty() && (!one->volumes.empty() || !one->pin.empty())) {
+      add_volumes_of(*one, &by_agent[one->agent_id]);
+    }
+  }
+  for (const volumes::Volume* volume : recorded) {
+    const AppVolume one = app_volume_of(*volume);
+    const bool is_left_behind =
+        one.is(volumes::Kind::anonymous) && apps.contains(volumes::app_of(one.mounted_by));
+    if ((volume->is_live() || volume->state == volumes::State::lost) && !is_left_behind) {
+      VolumeSet& set = by_agent[volume->node.id];
+      set.agent_id = volume->node.id;
+      set.agent_name = volume->node.name;
+      add_volume(one, &set);
+    }
+  }
+  std::multimap<std::string, VolumeSet> ordered;
+  for (const auto& [agent, set] : by_agent) {
+    ordered.emplace(set.volumes.empty() ? "~" : set.volumes.front().mounted_by, set);
+  }
+  Target target;
+  target.name = std::move(name);
+  target.place = std::move(place);
+  for (const auto& [user, set] : ordered) {
+    target.sets.emplace(target.sets.size() + 1, set);
+  }
+  return target;
+}
+
+Target project_target(const Situation& situation, const std::string& group) {
+  std::vector<const Mounter*> members;
+  for (const Mounter& one : situation.mounters) {
+    if (core::group_of(one.app) == group && !one.ends_by_itself &&
+        situation.core.apps().at(one.app).app.labels.contains(core::project_label)) {
+      members.push_back(&one);
+    }
+  }
+  return target_of(group, "/" + group,
+                   situation.core.volumes().owned_by({volumes::Owner::Kind::project, group}),
+                   members);
+}
+
+Target job_target(const Situation& situation, const std::string& id) {
+  volumes::Catalog::Found written;
+  for (const auto& [key, volume] : situation.core.volumes().all()) {
+    if (volume.users.contains("job:" + id + ".1")) {
+      written.push_back(&volume);
+    }
+  }
+  return target_of(id, access::place_of_job(id), written, {});
+}
+
+Result<Target> volume_target(const Situation& situation) {
+  const Request& request = situation.request;
+  volumes::Catalog::Found found;
+  for (const auto& [key, volume] : situation.core.volumes().all()) {
+    const bool is_meant = request.volume_id.empty()
+                              ? volume.name == request.target || volume.id == request.target
+                              : volume.id == request.volume_id;
+    if (is_meant && (volume.is_live() || volume.state == volumes::State::lost) &&
+        situation.pass.may(access::Right::read, place_of(volume))) {
+      found.push_back(&volume);
+    }
+  }
+  if (found.size() > 1) {
+    return Error{ErrorCode::invalid_argument,
+                 "several agents have a volume named " + request.target +
+                     "; name its app, or its id from `synod volume ls -o json`"};
+  }
+  if (found.empty()) {
+    return Error{ErrorCode::not_found, "there is no app \"" + request.target + "\" with volumes"};
+  }
+  return target_of(found.front()->name, place_of(*found.front()), found, {});
+}
+
+Target import_target(const Situation& situation) {
+  const Request& request = situation.request;
+  const std::string place = access::place_of_app(request.path);
+  for (const Mounter& one : situation.mounters) {
+    if (one.is_tied && !one.ends_by_itself && one.mounts(request.volume) &&
+        core::is_within(one.app, place.substr(1)) &&
+        situation.pass.may(access::Right::read, one.place)) {
+      return app_target(situation, situation.core.apps().at(one.app).app);
+    }
+  }
+  Target target;
+  target.name = request.volume;
+  target.place = place;
+  target.sets[request.instance.value_or(1)].volumes = {app_volume_of({.name = request.volume})};
+  return target;
+}
+
+}  // namespace
+
+std::string place_of(const volumes::Volume& volume) {
+  return volume.owner.kind == volumes::Owner::Kind::project ? "/" + volume.owner.name
+         : volume.name_space.empty()                        ? "/"
+                                                            : volume.name_space;
+}
+
+bool Situation::may(access::Right right, const std::string& place) const {
+  return pass.may(right, place) &&
+         (!request.is_restricted || access::top_of(place) == access::top_of(target.place));
+}
+
+VolumeSet Situation::set_of(std::uint32_t number) const {
+  VolumeSet set;
+  if (const auto found = target.sets.find(number); found != target.sets.end()) {
+    set = found->second;
+  } else if (!target.app.empty()) {
+    add_volumes_of(mounter_of(core, core.apps().at(target.app), number), &set);
+  }
+  return set;
+}
+
+VolumeSet Situation::moving_with(std::uint32_t number) const {
+  VolumeSet set = set_of(number);
+  // The backup of one app has no data for the other volumes of its neighbours.
+  const bool takes_all = request.kind == Kind::move || target.app.empty() || !set.pins.empty();
+  const auto is_covered = [&set](const AppVolume& one) {
+    return std::ranges::count(set.volumes, one.path, &AppVolume::path) != 0;
+  };
+  std::set<const Mounter*> taken;
+  for (bool has_grown = !set.agent_id.empty(); std::exchange(has_grown, false);) {
+    for (const Mounter& one : mounters) {
+      if (one.agent_id != set.agent_id || one.app == target.app || one.ends_by_itself ||
+          taken.contains(&one)) {
+        continue;
+      }
+      const bool shares = std::ranges::any_of(set.volumes, [&](const AppVolume& volume) {
+        return uses(one, volume, target.place) &&
+               (!volume.is(volumes::Kind::directory) ||
+                (volume.writes && core::group_of(one.app) == core::group_of(volume.mounted_by)));
+      });
+      if (set.pins.contains(one.pin) ||
+          (shares &&
+           (takes_all || (one.pin.empty() && std::ranges::all_of(one.volumes, is_covered))))) {
+        taken.insert(&one);
+        set.others.push_back(one);
+        add_volumes_of(one, &set);
+        has_grown = true;
+      }
+    }
+  }
+  return set;
+}
+
+Result<Target> find_target(const Situation& situation) {
+  const Request& request = situation.request;
+  const std::string& name = request.target;
+  if (request.kind == Kind::import) {
+    return import_target(situation);
+  }
+  const bool removes = request.kind == Kind::remove;
+  if (const auto entry = situation.core.apps().find(name);
+      entry != situation.core.apps().end() && !entry->second.removed &&
+      !name.starts_with(core::run_prefix) && situation.pass.may(access::Right::read, "/" + name)) {
+    const core::App& app = entry->second.app;
+    const bool may_have_some =
+        app.labels.contains(core::project_label) || !core::recorded_claims(app).empty();
+    if (is_stateful(entry->second) || (may_have_some && !removes)) {
+      return app_target(situation, app);
+    }
+  }
+  if (removes) {
+    return Error{ErrorCode::not_found, "there is no app \"" + name + "\" with volumes"};
+  }
+  for (const auto find : {project_target, job_target}) {
+    if (Target target = name.empty() ? Target() : find(situation, name);
+        !target.sets.empty() && situation.pass.may(access::Right::read, target.place)) {
+      return target;
+    }
+  }
+  return volume_target(situation);
+}
+
+}  // namespace synod::services::volume_ops
