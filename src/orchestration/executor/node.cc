@@ -364,12 +364,37 @@ void Node::kill(Duration grace) {
     if (wants_killing_) {
       send(v1::TASK_KILLING, "");
     }
-    if (const Status sent = signal(ports::signal_terminate); !sent.ok()) {
-      lane_.log().info("executor", "SIGTERM: {}", to_string(sent.error()));
-    }
+    hand_over_and_stop(grace);
   }
   lane_.cancel(kill_timer_);
   kill_timer_ = lane_.after(grace, scope_.wrap([this] { kill_now(); }));
+}
+
+// Before a planned stop, a primary may use half of its grace period to hand over.
+void Node::hand_over_and_stop(Duration grace) {
+  const auto stop = [this] {
+    if (const Status sent = signal(ports::signal_terminate); !sent.ok()) {
+      lane_.log().info("executor", "SIGTERM: {}", to_string(sent.error()));
+    }
+  };
+  const auto& labels = task_->labels().labels();
+  const auto label = std::ranges::find(labels, "primary.handover-command", &v1::Label::key);
+  if (label == labels.end() || primary_since_ms_ == 0 || !unhealthy_.empty() ||
+      !lease_expired_.empty()) {
+    return stop();
+  }
+  const auto end = [this, stop] {
+    if (std::exchange(handover_, nullptr) != nullptr && phase_ == Phase::running) {
+      stop();
+    }
+  };
+  v1::CommandInfo command;
+  command.set_value(label->value());
+  handover_ = ask_by(command, "handover")([this, end](const Answer& answer) {
+    lane_.log().info("executor", "the handover command has ended: {}", answer.words);
+    lane_.post(scope_.wrap(end));
+  });
+  lane_.after(grace / 2, scope_.wrap(end));
 }
 
 void Node::kill_now() {

@@ -109,6 +109,7 @@ class Node {
   void on_check(const ::mesos::v1::CheckStatusInfo& result);
   Status signal(int number);
   void kill(Duration grace);
+  void hand_over_and_stop(Duration grace);
   void kill_now();
   void on_exit(const ports::ExitStatus& status);
   void ended(const ports::ExitStatus& status);
@@ -143,6 +144,7 @@ class Node {
   std::unique_ptr<::mesos::v1::CheckStatusInfo> check_status_;
   std::optional<bool> healthy_;
   std::int64_t primary_since_ms_ = 0;
+  std::unique_ptr<Probe> handover_;
   std::string probe_failure_;  // of the last probe, if the task asks for that
   std::string reported_probe_failure_;
   bool is_probe_report_due_ = false;

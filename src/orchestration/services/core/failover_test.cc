@@ -116,6 +116,25 @@ TEST_F(Failover, the_later_primary_wins_whatever_its_clock_says) {
   EXPECT_EQ(state("zk"), "Degraded MultiplePrimaries");
 }
 
+TEST_F(Failover, an_update_keeps_the_primary_while_no_replica_could_follow) {
+  App db = app("zk");
+  db.instances = 3;
+  db.health_checks = db.primary_check = "check";
+  db.serving_min_milli = db.surplus_max_milli = 0;
+  deploy({db});
+  pass(2);
+  claim(1, 9000);
+  const std::string primary = member(1).task_id;
+  db.command = "sick";
+  deploy({db});
+  pass(30);
+  EXPECT_EQ(member(1).task_id, primary);
+  db.command = "ok again";
+  deploy({db});
+  pass(30);
+  EXPECT_NE(member(1).task_id, primary);
+}
+
 TEST_F(Failover, a_new_leader_keeps_the_primary_until_it_is_reported_or_outranked) {
   App db = stable();
   db.primary_check = "check";

@@ -513,7 +513,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
         drop_next(entry, next->second, now, effects);
       }
     } else {
-      const bool is_too_early = !done && claims_primary(old) && &old == primary_of(entry);
+      const bool is_too_early = must_stay_primary(entry, old, done);
       done = false;
       const bool alive = is_alive(old) && old.eviction == Eviction::none;
       const std::uint32_t less = serves(entry, old) ? 1 : 0;

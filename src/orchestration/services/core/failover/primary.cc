@@ -60,6 +60,19 @@ std::vector<std::uint32_t> places_with_primary_last(const Core::Entry& entry) {
   return places;
 }
 
+bool must_stay_primary(const Core::Entry& entry, const Instance& instance,
+                       bool others_are_updated) {
+  if (!claims_primary(instance) || &instance != primary_of(entry)) {
+    return false;
+  }
+  const bool has_successor = std::ranges::any_of(entry.instances, [&](const auto& one) {
+    return &one.second != &instance && Core::is_good(entry, one.second) &&
+           one.second.eviction == Eviction::none;
+  });
+  return !others_are_updated ||
+         (entry.places.size() > 1 && Core::is_good(entry, instance) && !has_successor);
+}
+
 std::optional<Cause> primary_problem(const Core::Entry& entry) {
   if (entry.app.primary_check.empty()) {
     return std::nullopt;
