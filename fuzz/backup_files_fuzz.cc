@@ -1,6 +1,7 @@
-// The files of `synod cluster backup` and `synod volume backup`.
+// The files of `synod cluster backup` and `synod volume backup`, and the streams of scheduled ones.
 #include "cli/data/backup_file.h"
 #include "cli/data/volume_file.h"
+#include "cli/duties/volume_changes.h"
 #include "fuzz/fuzz.h"
 #include "platform/access/digest.h"
 
@@ -37,6 +38,10 @@ void decode_backup(ByteView input, std::size_t step) {
 }
 
 void one(ByteView input) {
+  static_cast<void>(cli::check_archive(cli::source_of(Bytes(input))).ok());
+  const auto applied =
+      cli::apply_changes(cli::source_of(Bytes(100, 'a')), cli::source_of(Bytes(input)))();
+  SYNOD_CHECK(!applied.ok() || applied->size() <= 100 + input.size());
   decode_backup(input, 7);
   decode_backup(input, input.size());
   const auto header = cli::parse_tar_header(input.substr(0, cli::tar_block_size));
@@ -48,6 +53,7 @@ void one(ByteView input) {
 
 std::vector<Bytes> seeds() {
   return {backup_of({R"({"at":1})", Bytes(40, 'a')}, Bytes(cli::backup_salt_size, 's')),
+          Bytes(cli::changes_magic) + "C" + Bytes(7, 0) + "\5" + Bytes(8, 0) + "E",
           cli::tar_header("volume-1.tar", 1000, 1),
           cli::tar_header("manifest.json", 1ULL << 40, 1)};
 }

@@ -28,6 +28,7 @@ int etcd_main(const std::vector<std::string>& arguments);
 int down_main(const std::vector<std::string>& arguments);
 int drain_main(const std::vector<std::string>& arguments);
 int events_main(const std::vector<std::string>& arguments);
+int export_volume_main(const std::vector<std::string>& arguments);
 int exchange_paths_main(const std::vector<std::string>& arguments);
 int exec_main(const std::vector<std::string>& arguments);
 int executor_main(const std::vector<std::string>& arguments);
@@ -128,6 +129,7 @@ constexpr Command all_commands[] = {
     {"executor", executor_main},
     {"explain", explain_main},
     {"export", export_main},
+    {"export-volume", export_volume_main},
     {"files", files_main},
     {"filter-layer", filter_layer_main},
     {"help", help_main},

@@ -73,12 +73,31 @@ def a_vanished_repository(rig, server):
         server.files = files
 
 
-def a_disk_is_nearly_full(rig):
+def a_disk_is_nearly_full(rig, repository):
     faults.fill(rig, '1,2,3', '91')
     try:
-        fails(rig, 'now', 'SYNOD_STAGING_DIR')
+        rig.synod('backups now')
+        rig.laptop.shell(f'restic -r {repository} snapshots | grep synod-stream')
     finally:
         faults.repair(rig)
+
+
+def a_node_dies_with_the_exclusive_lock(rig, server):
+    lost = []
+
+    def on_write(path, address):
+        node = next(one for one in rig.nodes if one.address == address)
+        if path.startswith('/locks/') and not lost and any(' forget ' in line for line in node.processes()):
+            node.lose_power()
+            lost.append(node)
+    server.on_write = on_write
+    rig.synod('backups now --timeout 1ms', code=4)
+    eventually(lambda: demand(lost, 'nothing prunes'), 120)
+    try:
+        eventually(lambda: rig.synod('backups now', timeout=240), 120)
+    finally:
+        lost[0].power_on()
+    rig.wait_until_healthy()
 
 
 def its_node_dies(rig):
@@ -108,9 +127,10 @@ def test(rig, check):
     check('a deleted app or volume gets its data back', an_app_is_created_again, rig, repository)
     check('a backup is made on time', a_schedule_runs_by_itself, rig)
     check('a repository that vanishes', a_vanished_repository, rig, server)
-    check('a disk is not filled up', a_disk_is_nearly_full, rig)
+    check('a disk that is nearly full stages no volume', a_disk_is_nearly_full, rig, repository)
     check('a wrong password', fails, rig, f'enable {server.url} --password-file wrong', 'wrong password')
     rig.synod(f'backups enable {repository}')
+    check('a node dies with the exclusive lock', a_node_dies_with_the_exclusive_lock, rig, server)
     check('its node dies while an app is suspended', its_node_dies, rig)
 
 

@@ -41,7 +41,7 @@ quota /shop cpus=8; quota /shop; quota; ingress assign a.example.com /shop; ingr
 ingress certificates; ? ingress retry a.example.com
 ingress unassign a.example.com; ? ingress enable; ? ingress status; ? ingress disable
 ? backups status; ? backups enable; ? backups now; ? backups disable; ? backups list /r; ? backups restore /r
-? backups restore-cluster /r
+? backups restore-cluster /r; ? backups verify; ? backups download /r db saved.tar
 ensemble create zk --members 1 --cpus 0.01 --mem 64 --disk 64; ensemble list; ensemble show zk; ensemble scale zk 1
 ensemble restart zk; ? ensemble release zk; ? ensemble adopt zk; ensemble delete --wipe zk
 zk create /a 1; zk set /a 2; zk get /a; zk ls /; zk stat /a; zk quota /a --nodes 5; zk quota /a; zk config

@@ -135,6 +135,14 @@ Status VolumeOperation::await(const std::string& step) {
       session_.interrupted() ? "interrupted" : app + " has not stopped: " + waiting.how_it_ended()};
 }
 
+void VolumeOperation::keep_alive() {
+  if (!state_.is_null() && session_.lane().now() - touched_at_ > Duration::seconds(3)) {
+    static_cast<void>(
+        call_volumes(session_, target_, "GET", route(), {}, Duration::seconds(5)).ok());
+    touched_at_ = session_.lane().now();
+  }
+}
+
 Result<Bytes> VolumeOperation::exchange(Bytes piece) {
   return call_volumes(session_, target_, "POST", fmt::format("{}?piece={}", route(), pieces_++),
                       std::move(piece));

@@ -31,6 +31,8 @@ class VolumeOperation {
   Status await(const std::string& step);
   // The next piece of a backup, or the answer to the next piece of an upload.
   Result<Bytes> exchange(Bytes piece = {});
+  // For a client that is busy between two pieces. It may be called often.
+  void keep_alive();
   // After a failure here it is cancelled. Waits until it is done, and its app runs.
   Status finish(const Status& outcome, const std::string& instance);
 
@@ -45,6 +47,7 @@ class VolumeOperation {
   const Duration limit_;
   json::Value state_;
   std::uint64_t pieces_ = 0;
+  Instant touched_at_;
   bool has_told_of_stop_ = false;
 };
 

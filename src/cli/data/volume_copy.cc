@@ -17,22 +17,6 @@ namespace {
 constexpr char volume_manifest_name[] = "manifest.json";
 constexpr std::size_t volume_manifest_size_max = 1 << 20;
 
-Result<json::Value> read_volume_manifest(ports::File& file) {
-  SYNOD_TRY_ASSIGN(const auto members, list_members(file));
-  const auto found = members.find(volume_manifest_name);
-  if (found == members.end() || found->second.size > volume_manifest_size_max) {
-    return Error{
-        ErrorCode::corrupt,
-        "it was not made by `synod volume backup`; other archives go to `synod volume import`"};
-  }
-  SYNOD_TRY_ASSIGN(const Bytes text, file.read_at(found->second.offset, found->second.size));
-  SYNOD_TRY_ASSIGN(json::Value manifest, json::parse(text));
-  if (manifest["format"].as_int() != 1) {
-    return Error{ErrorCode::unsupported, "it has an unknown format"};
-  }
-  return manifest;
-}
-
 std::uint32_t checksum_of(const json::Value& manifest, const json::Value& member) {
   for (const json::Value& instance : manifest["instances"].items()) {
     for (const json::Value& volume : instance["volumes"].items()) {
@@ -42,15 +26,6 @@ std::uint32_t checksum_of(const json::Value& manifest, const json::Value& member
     }
   }
   return 0;
-}
-
-Status upload_part(VolumeOperation& operation, const PieceSource& source) {
-  for (bool more = true; more;) {
-    SYNOD_TRY_ASSIGN(Bytes piece, source());
-    more = !piece.empty();
-    SYNOD_TRY(operation.exchange(std::move(piece)));
-  }
-  return {};
 }
 
 // The program that prints the source as a plain tar archive.
@@ -82,9 +57,33 @@ Result<std::vector<std::string>> reader_of(ports::Disk& disk, const std::string&
 
 }  // namespace
 
-Status back_up_volumes(Session& session, VolumeOperation& operation, const json::Value& request,
-                       const std::string& file) {
-  SYNOD_TRY_ASSIGN(NewFile out, NewFile::create(session.machine().disk(), file));
+Result<json::Value> read_volume_manifest(ports::File& file) {
+  SYNOD_TRY_ASSIGN(const auto members, list_members(file));
+  const auto found = members.find(volume_manifest_name);
+  if (found == members.end() || found->second.size > volume_manifest_size_max) {
+    return Error{
+        ErrorCode::corrupt,
+        "it was not made by `synod volume backup`; other archives go to `synod volume import`"};
+  }
+  SYNOD_TRY_ASSIGN(const Bytes text, file.read_at(found->second.offset, found->second.size));
+  SYNOD_TRY_ASSIGN(json::Value manifest, json::parse(text));
+  if (manifest["format"].as_int() != 1) {
+    return Error{ErrorCode::unsupported, "it has an unknown format"};
+  }
+  return manifest;
+}
+
+Status upload_part(VolumeOperation& operation, const PieceSource& source) {
+  for (bool more = true; more;) {
+    SYNOD_TRY_ASSIGN(Bytes piece, source());
+    more = !piece.empty();
+    SYNOD_TRY(operation.exchange(std::move(piece)));
+  }
+  return {};
+}
+
+Result<json::Value> read_backup_parts(Session& session, VolumeOperation& operation,
+                                      const json::Value& request, const PartReader& read) {
   SYNOD_TRY(operation.begin(request));
   SYNOD_TRY(operation.await("copying"));
   const WallTime now = session.lane().wall();
@@ -92,32 +91,49 @@ Status back_up_volumes(Session& session, VolumeOperation& operation, const json:
   std::map<std::int64_t, json::Value::Array> volumes;
   int count = 0;
   for (const json::Value& part : state["parts"].items()) {
-    const std::string member = fmt::format("volume-{}.tar", ++count);
-    SYNOD_TRY_ASSIGN(
-        const std::uint32_t checksum,
-        append_member(out, member, now.millis / 1000, [&] { return operation.exchange(); }));
-    volumes[part["instance"].as_int()].push_back(
-        json::Value::object({{"kind", part["kind"]},
-                             {"name", part["name"]},
-                             {"namespace", part["namespace"]},
-                             {"file", member},
-                             {"crc32c", checksum}}));
+    json::Value volume = json::Value::object({{"kind", part["kind"]},
+                                              {"name", part["name"]},
+                                              {"namespace", part["namespace"]},
+                                              {"file", fmt::format("volume-{}.tar", ++count)}});
+    SYNOD_TRY(read(part, &volume));
+    volumes[part["instance"].as_int()].push_back(std::move(volume));
   }
   json::Value instances = json::Value::array();
   for (const auto& [instance, its] : volumes) {
     instances.push(json::Value::object({{"instance", instance}, {"volumes", its}}));
   }
-  const bool is_live = state["live"].as_bool();
-  Bytes manifest =
-      json::to_pretty_string(json::Value::object({{"format", 1},
-                                                  {"app", state["path"]},
-                                                  {"at", text::utc_seconds(now)},
-                                                  {"consistent", !is_live},
-                                                  {"instances", std::move(instances)}}));
-  SYNOD_TRY(append_member(out, volume_manifest_name, now.millis / 1000,
-                          [&manifest] { return std::exchange(manifest, {}); }));
+  return json::Value::object({{"format", 1},
+                              {"app", state["path"]},
+                              {"at", text::utc_seconds(now)},
+                              {"consistent", !state["live"].as_bool()},
+                              {"instances", std::move(instances)}});
+}
+
+Status finish_backup_file(NewFile& out, const json::Value& manifest, std::int64_t now_s) {
+  Bytes text = json::to_pretty_string(manifest);
+  SYNOD_TRY(
+      append_member(out, volume_manifest_name, now_s, [&text] { return std::exchange(text, {}); }));
   SYNOD_TRY(out.append(Bytes(2 * tar_block_size, '\0')));
-  SYNOD_TRY(out.commit());
+  return out.commit();
+}
+
+Status back_up_volumes(Session& session, VolumeOperation& operation, const json::Value& request,
+                       const std::string& file) {
+  SYNOD_TRY_ASSIGN(NewFile out, NewFile::create(session.machine().disk(), file));
+  const std::int64_t now_s = session.lane().wall().millis / 1000;
+  const auto append = [&](const json::Value& /*part*/, json::Value* volume) -> Status {
+    SYNOD_TRY_ASSIGN(const std::uint32_t checksum,
+                     append_member(out, std::string((*volume)["file"].as_string()), now_s,
+                                   [&] { return operation.exchange(); }));
+    volume->set("crc32c", checksum);
+    return {};
+  };
+  SYNOD_TRY_ASSIGN(const json::Value manifest,
+                   read_backup_parts(session, operation, request, append));
+  SYNOD_TRY(finish_backup_file(out, manifest, now_s));
+  const json::Value& state = operation.state();
+  const std::size_t count = state["parts"].items().size();
+  const bool is_live = state["live"].as_bool();
   std::puts(fmt::format(" saved {} volume{} of {} in {}, {:.1f} MiB, not encrypted: {}", count,
                         count == 1 ? "" : "s",
                         state[state["target"].is_null() ? "app" : "target"].as_string(),

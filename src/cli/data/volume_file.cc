@@ -15,7 +15,9 @@ constexpr std::size_t tar_size_at = 124;
 constexpr std::size_t tar_number_size = 12;
 constexpr std::size_t tar_checksum_at = 148;
 constexpr std::size_t tar_checksum_size = 8;
-constexpr std::uint64_t tar_octal_max = (std::uint64_t{1} << 33U) - 1;
+constexpr std::size_t tar_user_at = 108;
+constexpr std::size_t tar_group_at = 116;
+constexpr std::size_t tar_id_size = 8;
 constexpr std::size_t member_piece_size = 2 << 20;
 
 std::uint64_t tar_checksum(ByteView block) {
@@ -40,6 +42,17 @@ std::uint64_t tar_number(ByteView field) {
   return number;
 }
 
+std::string tar_field(std::uint64_t number, std::size_t size) {
+  std::string field = fmt::format("{:0{}o}", number, size - 1);
+  if (field.size() >= size) {
+    field = "\x80" + std::string(size - 1, '\0');
+    for (std::size_t i = size - 1; i > 0; --i, number >>= 8U) {
+      field[i] = static_cast<char>(number);
+    }
+  }
+  return field;
+}
+
 std::size_t tar_padding(std::uint64_t size) {
   return (tar_block_size - size % tar_block_size) % tar_block_size;
 }
@@ -51,29 +64,28 @@ Error not_a_volume_backup() {
 
 }  // namespace
 
-Bytes tar_header(const std::string& name, std::uint64_t size, std::int64_t modified_s) {
+Bytes tar_header(const std::string& name, std::uint64_t size, std::int64_t modified_s,
+                 TarOwner owner) {
   Bytes block(tar_block_size, '\0');
   const auto put = [&block](std::size_t at, const std::string& field) {
     block.replace(at, field.size(), field);
   };
-  std::string size_field = fmt::format("{:011o}", size);
-  if (size > tar_octal_max) {
-    size_field = "\x80" + std::string(tar_number_size - 1, '\0');
-    for (std::size_t i = 0; i < sizeof(size); ++i) {
-      size_field[tar_number_size - 1 - i] = static_cast<char>(size >> (8 * i));
-    }
-  }
   put(0, name);
   put(100, "0000600");  // mode
-  put(108, "0000000");  // user
-  put(116, "0000000");  // group
-  put(tar_size_at, size_field);
+  put(tar_user_at, tar_field(owner.user, tar_id_size));
+  put(tar_group_at, tar_field(owner.group, tar_id_size));
+  put(tar_size_at, tar_field(size, tar_number_size));
   put(136, fmt::format("{:011o}", modified_s));
   put(156, "0");  // a regular file
   put(257, "ustar");
   put(263, "00");
   put(tar_checksum_at, fmt::format("{:07o}", tar_checksum(block)));
   return block;
+}
+
+TarOwner tar_owner(ByteView block) {
+  return {tar_number(block.substr(tar_user_at, tar_id_size)),
+          tar_number(block.substr(tar_group_at, tar_id_size))};
 }
 
 Result<std::pair<std::string, std::uint64_t>> parse_tar_header(ByteView block) {

@@ -23,8 +23,15 @@ struct TarMember {
   std::uint64_t size = 0;
 };
 
+struct TarOwner {
+  std::uint64_t user = 0;
+  std::uint64_t group = 0;
+};
+
 // Precondition: the name has fewer than 100 bytes.
-Bytes tar_header(const std::string& name, std::uint64_t size, std::int64_t modified_s);
+Bytes tar_header(const std::string& name, std::uint64_t size, std::int64_t modified_s,
+                 TarOwner owner = {});
+TarOwner tar_owner(ByteView block);
 // The name and size; corrupt if the checksum is wrong.
 Result<std::pair<std::string, std::uint64_t>> parse_tar_header(ByteView block);
 

@@ -1,10 +1,10 @@
-// The verbs of `synod backups` that read the repository from this machine.
+// The verbs of `synod backups` that read the repository, on the user's machine or on a node.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "server/session/session.h"
+#include "cli/duties/repository.h"
 
 namespace synod::cli {
 
@@ -12,16 +12,32 @@ struct RestoreChoice {
   TargetOptions target;
   std::string before;  // the beginning of a time in UTC; empty: the newest
   std::string ip;
-  std::vector<std::string> apps;  // empty: all
+  std::vector<std::string> apps;  // or projects, or namespaces; empty: all
   bool yes = false;
+  bool only_lost = false;      // in spite of `yes`
+  bool is_job = false;         // a node does it for a user
+  bool is_restricted = false;  // who is no administrator
+
+  bool includes(std::string_view name) const;
 };
 
-// `access`: as for Repository::open.
-Status list_backups(Session& session, const json::Value& access, const RestoreChoice& choice);
-Status restore_cluster_from(Session& session, const json::Value& access,
-                            const RestoreChoice& choice);
-// May be repeated: without `yes`, only volumes whose node is gone are restored.
-Status restore_volumes_from(Session& session, const json::Value& access,
+struct OpenRepository {
+  std::unique_ptr<Repository> repository;
+  std::vector<Repository::Snapshot> snapshots;  // the newest first
+};
+
+Status check_choice(const RestoreChoice& choice);
+// `access` and `staging`: as for Repository::open.
+Result<OpenRepository> open_repository(Session& session, const json::Value& access,
+                                       const std::string& staging, const std::string& before);
+json::Value list_backups(const OpenRepository& source, const RestoreChoice& choice);
+// Reads the newest backup of each instance. In `apps`, by path, what is wrong with it; "/" is the
+// cluster.
+Result<json::Value> verify_backups(Session& session, const OpenRepository& source);
+// `name`: APP or APP.N.
+Status download_backup(Session& session, const OpenRepository& source, const std::string& name,
+                       const std::string& file);
+Status restore_cluster_from(Session& session, const OpenRepository& source,
                             const RestoreChoice& choice);
 
 }  // namespace synod::cli

@@ -1,18 +1,14 @@
-// `synod node-backup`: one run of the schedule, on a control plane node. The app scheduler suspends
-// and resumes the instances, so this process may die at any time.
+// `synod node-backup`: one run or one job of the schedule, on a control plane node.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
-#include <set>
 
-#include "cli/client/waiting.h"
 #include "cli/data/cluster_backup.h"
-#include "cli/data/volume_copy.h"
-#include "cli/duties/repository.h"
-#include "cli/duties/stateful_apps.h"
-#include "server/calls/services_client.h"
-#include "server/config/content.h"
+#include "cli/duties/app_backup.h"
+#include "cli/duties/volume_restore.h"
 #include "server/config/flags.h"
 #include "server/config/secret_file.h"
 #include "server/duties/node_backups.h"
@@ -22,26 +18,9 @@
 namespace synod::cli {
 namespace {
 
-// One app must not hold up the others for ever.
-constexpr Duration app_wait_max = Duration::seconds(600);
-constexpr Duration command_time_max = Duration::seconds(3600);
-
-std::string number_of(const json::Value& task) {
-  const std::string_view name = task["name"].as_string();
-  return std::string(name.substr(name.rfind('.') + 1));
-}
-
-// The numbers of the instances that run and are healthy.
-std::set<std::string> serving_instances(const json::Value& state, const json::Value& app) {
-  std::set<std::string> numbers;
-  for (const json::Value& task : state["tasks"].items()) {
-    if (task["phase"].as_string() == "running" &&
-        task["healthy"].as_bool(app["healthChecks"].items().empty())) {
-      numbers.insert(number_of(task));
-    }
-  }
-  return numbers;
-}
+constexpr Duration cluster_backup_time_max = Duration::seconds(3600);
+// A result travels in the node's report.
+constexpr std::size_t result_rows_max = 1000;
 
 class BackupRun {
  public:
@@ -51,68 +30,53 @@ class BackupRun {
   // The cluster comes first: what an app keeps in the coordinators, such as its log position, is
   // then never ahead of its volumes.
   Result<json::Value> run(const json::Value& order) {
-    cycle_member_ = fmt::format("cycle-{}", order["cycle"].as_int(session_.lane().wall().millis));
-    SYNOD_TRY(prepare(order["create"].as_bool()));
-    SYNOD_TRY(save_cluster());
-    SYNOD_TRY_ASSIGN(const auto apps, apps_with_volumes(session_, target_));
-    json::Value problems = json::Value::object();
-    for (const auto& [name, volumes] : apps) {
-      const auto app = app_definition(session_, target_, name);
-      if (std::ranges::count(order["skip"].items(), json::Value("/" + name)) != 0) {
-        problems.set("/" + name, "");
-      } else if (!app.ok() || (*app)["labels"]["backup.mode"].as_string() != "off") {
-        problems.set("/" + name,
-                     problem_line(app.ok() ? save_app(name, volumes, *app) : app.error()));
-      }
+    SYNOD_TRY(order["create"].as_bool() ? repository_.probe(true, false) : std::string());
+    SYNOD_TRY(repository_.unlock(order["abandoned"], false));
+    SYNOD_TRY_ASSIGN(const auto snapshots, repository_.snapshots());
+    if (order["check"].as_bool()) {
+      SYNOD_TRY(snapshots.empty() ? Status() : stage_password(snapshots));
+      SYNOD_TRY_ASSIGN(const std::string id, repository_.probe(false, true));
+      return json::Value::object({{"repository_id", id}});
     }
-    // The newest three outlive a clock that jumps ahead.
-    const Status pruned = repository_.restic(
-        {"forget", "--quiet", "--prune", "--host=synod", "--tag=synod", "--group-by=tags",
-         "--keep-last=3",
-         fmt::format("--keep-within={}h", (order["keep_s"].as_int() + 3599) / 3600)});
-    return json::Value::object({{"apps", problems},
-                                {"resumed", json::Value::Array(resumed_.begin(), resumed_.end())},
-                                {"retention_problem", problem_line(pruned)}});
+    SYNOD_TRY(stage_password(snapshots));
+    SYNOD_TRY(save_cluster());
+    SYNOD_TRY_ASSIGN(json::Value plan, plan_backups(session_, target_));
+    return order["plans"].as_bool() ? plan : run_without_jobs(order, plan);
   }
 
-  // Reading the repository's id takes a lock there, so this node can write too.
-  Result<json::Value> check(const json::Value& order) {
-    SYNOD_TRY_ASSIGN(const auto snapshots, open(order["create"].as_bool()));
-    SYNOD_TRY(snapshots.empty() ? Status() : stage_password(snapshots));
-    SYNOD_TRY(repository_.restic({"unlock"}));
-    SYNOD_TRY(repository_.restic({"cat", "--quiet", "config"}, "config"));
-    SYNOD_TRY_ASSIGN(const std::string text, read_content(repository_.path_of("config")));
-    SYNOD_TRY_ASSIGN(const json::Value config, json::parse(text));
-    return json::Value::object({{"repository_id", config["id"]}});
+  Result<json::Value> run_job(const json::Value& order, const json::Value& job) {
+    if (job["kind"].as_string() == "prune") {
+      SYNOD_TRY(order["abandoned"].items().empty() ? Status()
+                                                   : repository_.unlock(order["abandoned"], true));
+      SYNOD_TRY(repository_.prune(order["keep_s"].as_int()));
+      return json::Value::object();
+    }
+    SYNOD_TRY_ASSIGN(const bool has_resumed,
+                     back_up_app(session_, target_, paths_.master_socket, repository_, job));
+    return json::Value::object({{"resumed", json::Value::Array(has_resumed ? 1 : 0, job["path"])}});
   }
 
  private:
-  Status run_synod(std::vector<std::string> arguments) {
-    ports::ProcessSpec spec;
-    arguments.insert(arguments.begin(), own_path());
-    spec.argv = std::move(arguments);
-    spec.env = own_environment();
-    return run_quietly(session_, std::move(spec), command_time_max);
-  }
-
-  Result<std::vector<Repository::Snapshot>> open(bool may_create) {
-    auto snapshots = repository_.snapshots();
-    if (!snapshots.ok() && may_create && repository_.restic({"init"}).ok()) {
-      snapshots = std::vector<Repository::Snapshot>();
-    }
-    return snapshots;
-  }
-
-  Status prepare(bool may_create) {
-    SYNOD_TRY_ASSIGN(const auto snapshots, open(may_create));
-    for (const Repository::Snapshot& one : snapshots) {
-      if (std::ranges::count(one.members, cycle_member_) != 0) {
-        finished_.emplace(one.app, one.instance);
-        resumed_.insert(one.app);
+  // While the leader or another node runs 0.7.0.
+  json::Value run_without_jobs(const json::Value& order, const json::Value& plan) {
+    const std::int64_t cycle = order["cycle"].as_int(session_.lane().wall().millis);
+    json::Value problems = json::Value::object();
+    json::Value resumed = json::Value::array();
+    for (json::Value job : plan["planned"].items()) {
+      job.set("cycle", cycle).set("attempt", 1);
+      const auto saved =
+          std::ranges::count(order["skip"].items(), job["path"]) != 0
+              ? Result<bool>(false)
+              : back_up_app(session_, target_, paths_.master_socket, repository_, job);
+      problems.set(job["path"].as_string(), saved.ok() ? "" : problem_line(saved.error()));
+      if (saved.ok() && *saved) {
+        resumed.push(job["path"]);
       }
     }
-    SYNOD_TRY(stage_password(snapshots));
-    return repository_.restic({"unlock"});  // only stale locks
+    return json::Value::object(
+        {{"apps", problems},
+         {"resumed", resumed},
+         {"retention_problem", problem_line(repository_.prune(order["keep_s"].as_int()))}});
   }
 
   // The super user's password. Only the first node has it, so each snapshot takes it from the one
@@ -137,150 +101,77 @@ class BackupRun {
     if (!paths_.has_units()) {
       arguments.push_back("--dir=" + paths_.directory);
     }
-    SYNOD_TRY(run_synod(std::move(arguments)));
+    SYNOD_TRY(run_synod(session_, std::move(arguments), {.limit = cluster_backup_time_max}));
     return repository_.save(cluster_tag, {cluster_member, super_member});
-  }
-
-  Status save_app(const std::string& name, const AppVolumes& volumes, const json::Value& app) {
-    const std::string_view mode = app["labels"]["backup.mode"].as_string();
-    if (mode == "one") {
-      SYNOD_TRY_ASSIGN(const std::string replica, choose_replica(name, volumes, app));
-      return save_copy(name, volumes, app, replica, "any");
-    }
-    if (!mode.empty() && mode != "each") {
-      return Error{ErrorCode::invalid_argument, "the label backup.mode must be each, one or off"};
-    }
-    if (volumes.has_named) {
-      return save_copy(name, volumes, app, "", "all");
-    }
-    Status all;
-    for (const auto& [number, instance] : volumes.instances) {
-      const Status saved = save_copy(name, volumes, app, number, number);
-      // Any other failure may repeat itself with the next instance, after that was stopped too.
-      SYNOD_TRY(instance.is_lost ? Status() : saved);
-      all = all.ok() ? saved : all;
-    }
-    return all;
-  }
-
-  Result<std::string> choose_replica(const std::string& name, const AppVolumes& volumes,
-                                     const json::Value& app) {
-    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
-    const std::set<std::string> serving = serving_instances(state, app);
-    for (const json::Value& task : state["tasks"].items()) {
-      const auto own = volumes.instances.find(number_of(task));
-      if (own != volumes.instances.end() && own->second.is_in_use && serving.contains(own->first) &&
-          (!task["primary"].as_bool() || app["instances"].as_int() == 1)) {
-        return own->first;
-      }
-    }
-    return Error{ErrorCode::busy, "it has no healthy replica"};
-  }
-
-  // `instance`: empty for all.
-  Status save_copy(const std::string& name, const AppVolumes& volumes, const json::Value& app,
-                   const std::string& instance, const std::string& tag) {
-    if (finished_.contains({"/" + name, tag})) {
-      return {};
-    }
-    const std::string command(app["labels"]["backup.command"].as_string());
-    for (const auto& [number, one] : volumes.instances) {
-      if (!command.empty() && one.is_in_use && (instance.empty() || instance == number)) {
-        const Status ran =
-            run_synod({"exec", "--master=" + paths_.master_socket,
-                       fmt::format("{}.{}", name, number), "--", "sh", "-c", command});
-        SYNOD_TRY(ran.ok() ? ran : with_context("backup.command", ran.error()));
-      }
-    }
-    // Read anew: the command may have written a dump, and a node may have been lost.
-    SYNOD_TRY_ASSIGN(auto now, apps_with_volumes(session_, target_));
-    SYNOD_TRY(check_space(now[name], instance));
-    SYNOD_TRY(command.empty() ? check_not_degraded(name, now[name], app, instance) : Status());
-    SYNOD_TRY(write_secret(repository_.path_of(cycle_member_), cycle_member_));
-    VolumeOperation operation(session_, target_, app_wait_max);
-    const Status copied = back_up_volumes(
-        session_, operation, volume_request("backup", name, instance).set("live", !command.empty()),
-        repository_.path_of(volumes_member));
-    const Status resumed = operation.finish(copied, instance);
-    SYNOD_TRY(copied);
-    SYNOD_TRY(repository_.save(fmt::format("app=/{},instance={}", name, tag),
-                               {volumes_member, cycle_member_}));
-    SYNOD_TRY(resumed);
-    return await_health(name, app["tasksHealthy"].as_int());
-  }
-
-  // With one replica down, stopping another can cost a database its quorum.
-  Status check_not_degraded(const std::string& name, const AppVolumes& volumes,
-                            const json::Value& app, const std::string& instance) {
-    const std::int64_t desired = app["instances"].as_int();
-    if (desired < 2) {
-      return {};
-    }
-    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
-    std::set<std::string> serving = serving_instances(state, app);
-    bool stops_one = false;
-    for (const auto& [number, one] : volumes.instances) {
-      stops_one |= one.is_in_use && (instance.empty() || instance == number);
-      if (one.is_lost) {
-        serving.erase(number);
-      }
-    }
-    if (!stops_one || std::ssize(serving) >= desired) {
-      return {};
-    }
-    return Error{ErrorCode::busy,
-                 fmt::format("only {} of {} instances are healthy, so none is suspended. With the "
-                             "label backup.command, a backup suspends nothing",
-                             serving.size(), desired)};
-  }
-
-  // A coordinator shares this disk.
-  Status check_space(const AppVolumes& volumes, const std::string& instance) {
-    SYNOD_TRY_ASSIGN(const ports::Space space,
-                     session_.machine().host().disk_space(repository_.path_of("")));
-    std::uint64_t needed = std::min<std::uint64_t>(space.total_bytes / 10, std::uint64_t{4} << 30U);
-    for (const auto& [number, one] : volumes.instances) {
-      needed += instance.empty() || instance == number ? one.size_bytes : 0;
-    }
-    if (needed > space.available_bytes) {
-      return Error{
-          ErrorCode::full,
-          fmt::format("{} on {} needs {} MiB free; SYNOD_STAGING_DIR names another place",
-                      repository_.path_of(""), session_.machine().host().name(), needed >> 20U)};
-    }
-    return {};
-  }
-
-  Status await_health(const std::string& name, std::int64_t before) {
-    Waiting waiting(session_, app_wait_max);
-    do {
-      SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
-      if (app["tasksHealthy"].as_int() >= std::min(before, app["instances"].as_int())) {
-        return {};
-      }
-    } while (waiting.goes_on() && session_.wait(Duration::millis(500)));
-    return Error{ErrorCode::timed_out, "it has not become healthy again: synod explain " + name};
   }
 
   Session& session_;
   const Target& target_;
   const NodePaths& paths_;
   Repository& repository_;
-  // A file in each snapshot names its cycle. So the repository says which copies are finished, also
-  // after the loss of the node that made them.
-  std::string cycle_member_;
-  std::set<std::pair<std::string, std::string>> finished_;  // apps and instances
-  std::set<std::string> resumed_;                           // these apps
 };
 
-Result<json::Value> run_ordered_backup(const NodePaths& paths, const json::Value& order) {
-  Session session(LogLevel::error, machine::Others::nothing);
+Result<json::Value> run_reading_job(Session& session, const Target& target, const NodePaths& paths,
+                                    const json::Value& order) {
+  const std::string_view kind = order["job"]["kind"].as_string();
+  const json::Value request = json::parse(order["job"]["request"].as_string()).value_or({});
+  RestoreChoice choice;
+  choice.before = request["time"].as_string();
+  choice.yes = request["yes"].as_bool();
+  choice.only_lost = request["lost"].as_bool();
+  choice.is_job = true;
+  choice.is_restricted = request["restricted"].as_bool(true);
+  for (const json::Value& path : request["paths"].items()) {
+    if (path.as_string() != "/") {
+      choice.apps.emplace_back(path.as_string().substr(1));
+    }
+  }
+  SYNOD_TRY(check_choice(choice));
+  SYNOD_TRY_ASSIGN(const OpenRepository source,
+                   open_repository(session, order, paths.backups, choice.before));
+  if (kind == "verify") {
+    return verify_backups(session, source);
+  }
+  if (kind == "list") {
+    json::Value::Array rows = list_backups(source, choice)["snapshots"].items();
+    const bool has_more = rows.size() > result_rows_max;
+    rows.resize(std::min(rows.size(), result_rows_max));
+    return json::Value::object({{"snapshots", rows}, {"more", has_more}});
+  }
+  json::Value lines = json::Value::array();
+  const Status done =
+      restore_apps(session, target, source, choice, [&lines](const std::string& line) {
+        if (lines.items().size() < result_rows_max) {
+          lines.push(line);
+        }
+      });
+  return json::Value::object({{"lines", lines}, {"problem", problem_line(done)}});
+}
+
+// Once its agent has restarted, the job counts as failed, and another may take its place.
+void end_with_parent(ports::Lane& lane, pid_t parent) {
+  lane.after(Duration::seconds(1), [&lane, parent] {
+    if (::getppid() != parent) {
+      ::kill(-::getpid(), SIGINT);
+    }
+    end_with_parent(lane, parent);
+  });
+}
+
+Result<json::Value> run_ordered_backup(Session& session, const NodePaths& paths,
+                                       const json::Value& order) {
+  end_with_parent(session.lane(), ::getppid());
   TargetOptions options;
   options.master = paths.master_socket;
-  SYNOD_TRY_ASSIGN(const Target target, find_target(session, options));
+  SYNOD_TRY_ASSIGN(Target target, find_target(session, options));
+  target.tls = paths.certificate;  // for the coordinators
+  const json::Value& job = order["job"];
+  if (!job.is_null() && job["kind"].as_string() != "backup" && job["kind"].as_string() != "prune") {
+    return run_reading_job(session, target, paths, order);
+  }
   SYNOD_TRY_ASSIGN(const auto repository, Repository::open(session, order, paths.backups));
   BackupRun run(session, target, paths, *repository);
-  return order["check"].as_bool() ? run.check(order) : run.run(order);
+  return job.is_null() ? run.run(order) : run.run_job(order, job);
 }
 
 }  // namespace
@@ -296,9 +187,13 @@ int node_backup_main(const std::vector<std::string>& arguments) {
   if (node_file.empty() || !order.ok()) {
     return fail("node-backup", {ErrorCode::invalid_argument, "use: synod backups now"});
   }
-  const auto done = run_ordered_backup(NodePaths::of_node_file(node_file), *order);
+  Session session(LogLevel::error, machine::Others::nothing);
+  const auto done = run_ordered_backup(session, NodePaths::of_node_file(node_file), *order);
   const json::Value outcome =
-      done.ok() ? *done : json::Value::object({{"problem", problem_line(done.error())}});
+      done.ok()
+          ? *done
+          : json::Value::object({{"problem", fmt::format("{} (on {})", problem_line(done.error()),
+                                                         session.machine().host().name())}});
   std::puts(json::to_string(outcome).c_str());
   return exit_success;
 }

@@ -6,29 +6,21 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <set>
 
-#include "cli/client/waiting.h"
 #include "platform/base/text/strings.h"
-#include "server/config/content.h"
 #include "server/duties/node_duties.h"
 
 namespace synod::cli {
 namespace {
 
-constexpr std::size_t error_tail_size = 250;
 constexpr std::size_t utc_time_size = 19;
-
-struct ErrorTail final : ports::StreamHandler {
-  void on_bytes(ByteView bytes) override {
-    text += bytes;
-    text.erase(0, text.size() - std::min(text.size(), error_tail_size));
-  }
-  void on_eof() override {}
-  void on_drained() override {}
-  void on_closed(const Error& /*reason*/) override {}
-
-  std::string text;
-};
+// Not `synod`, so that 0.7.0 does not take a stream for a backup of the cluster.
+constexpr char stream_tag[] = "synod-stream";
+constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+constexpr Duration probe_time_max = Duration::seconds(45);
+constexpr Duration listing_time_max = Duration::seconds(600);
+constexpr int staging_slots = 100;
 
 // Its parent may be writable for everybody.
 Status make_private_directory(const std::string& path) {
@@ -43,25 +35,25 @@ Status make_private_directory(const std::string& path) {
 
 }  // namespace
 
-Status run_quietly(Session& session, ports::ProcessSpec spec, Duration limit) {
-  ports::Processes& processes = session.machine().processes();
-  spec.descriptors.push_back({2, ports::Descriptor::Kind::pipe_out, ""});
-  SYNOD_TRY_ASSIGN(const auto child, processes.spawn(session.lane(), spec));
-  ErrorTail errors;
-  const auto pipe = child->take_pipe(2);
-  pipe->attach(session.lane(), errors);
-  std::optional<ports::ExitStatus> exit;
-  const auto watch = processes.watch(session.lane(), child->id(),
-                                     [&exit](const ports::ExitStatus& status) { exit = status; });
-  for (Waiting waiting(session, limit); !exit;) {
-    if (!waiting.goes_on()) {
-      static_cast<void>(processes.signal(child->id(), ports::signal_terminate));
-      return Error{ErrorCode::timed_out, "stopped: " + waiting.how_it_ended()};
+Result<Bytes> read_all(const PieceSource& source) {
+  for (Bytes all;;) {
+    SYNOD_TRY_ASSIGN(const Bytes piece, source());
+    if (piece.empty()) {
+      return all;
     }
+    all += piece;
   }
-  const std::string said(text::trim(errors.text));
-  return exit->code == 0 ? Status()
-                         : Error{ErrorCode::io, said.empty() ? ports::to_string(*exit) : said};
+}
+
+Result<json::Value> parse_own_json(const Result<Bytes>& text) {
+  return text.ok() ? json::parse(*text, {.size_bytes_max = text->size(), .values_max = SIZE_MAX})
+                   : text.error();
+}
+
+std::string Repository::Snapshot::member_after(std::string_view prefix) const {
+  const auto found = std::ranges::find_if(
+      members, [&](const std::string& one) { return one.starts_with(prefix); });
+  return found == members.end() ? "" : found->substr(prefix.size());
 }
 
 Result<std::unique_ptr<Repository>> Repository::open(Session& session, const json::Value& access,
@@ -87,10 +79,21 @@ Result<std::unique_ptr<Repository>> Repository::open(Session& session, const jso
   const std::string staging = fmt::format("{}/synod-staging-{}", base, ::geteuid());
   SYNOD_TRY(disk.make_directories(base));
   SYNOD_TRY(make_private_directory(staging));
-  SYNOD_TRY_ASSIGN(made->lock_, disk.lock(staging));
-  made->directory_ = staging + "/files";
+  for (int slot = 1; made->lock_ == nullptr; ++slot) {
+    const std::string own = fmt::format("{}/{}", staging, slot);
+    SYNOD_TRY(make_private_directory(own));
+    if (auto lock = disk.lock(own); lock.ok() || slot == staging_slots) {
+      SYNOD_TRY_ASSIGN(made->lock_, std::move(lock));
+    }
+    made->directory_ = own + "/files";
+  }
   static_cast<void>(disk.remove_tree(made->directory_).ok());
   SYNOD_TRY(make_private_directory(made->directory_));
+  // restic drops the mark from a password file. 0.7.0 has created repositories with it.
+  if (std::string& password = environment["RESTIC_PASSWORD"];
+      password.starts_with(byte_order_mark) && !made->probe(false, false).ok()) {
+    password = std::string(text::trim(std::string_view(password).substr(byte_order_mark.size())));
+  }
   return made;
 }
 
@@ -100,27 +103,47 @@ Repository::~Repository() {
   }
 }
 
-Status Repository::restic(Words arguments, const std::string& output) {
+Result<std::unique_ptr<Program>> Repository::start(Words arguments, Program::Pipe pipe,
+                                                   Duration limit) {
+  const std::string name = "restic " + arguments.front();
   ports::ProcessSpec spec;
   // A coordinator may run beside it.
-  arguments.insert(arguments.begin(), {"nice", "-n5", "restic"});
+  arguments.insert(arguments.begin(), {"nice", "-n5", "restic", "--quiet"});
+  if (!uses_cache) {
+    arguments.emplace_back("--no-cache");
+  }
   spec.argv = std::move(arguments);
   spec.env = environment_;
   spec.directory = directory_;
-  if (!output.empty()) {
-    std::remove(path_of(output).c_str());
-    spec.descriptors = {{1, ports::Descriptor::Kind::append_file, path_of(output)}};
-  }
-  const Status done = run_quietly(session_, std::move(spec));
-  return done.ok() ? done : with_context("restic", done.error());
+  return Program::start(session_, std::move(spec), {pipe, limit, name, meanwhile});
 }
 
-// Without a lock, as fetch(): a lost node may have left one, and the access may be read-only.
+Result<Bytes> Repository::restic(Words arguments, Duration limit) {
+  SYNOD_TRY_ASSIGN(const auto program, start(std::move(arguments), Program::Pipe::output, limit));
+  return read_all([&program] { return program->read(); });
+}
+
+// Taking a lock shows that this machine can write.
+Result<std::string> Repository::probe(bool may_create, bool writes) {
+  const Words read = {"cat", "config", writes ? "--no-lock=false" : "--no-lock"};
+  // It comes first, since restic retries for long if the bucket does not exist yet.
+  const auto created = may_create ? restic({"init"}, probe_time_max) : Bytes();
+  const auto config = parse_own_json(restic(read, probe_time_max));
+  if (config.ok()) {
+    return std::string((*config)["id"].as_string());
+  }
+  return Error{ErrorCode::io,
+               (created.ok() ? "" : created.error().message.substr(0, 250) + "; then ") +
+                   config.error().message};
+}
+
+// Without a lock, as read(): a lost node may have left one, and the access may be read-only.
 Result<std::vector<Repository::Snapshot>> Repository::snapshots() {
-  SYNOD_TRY(restic({"snapshots", "--no-lock", "--json", "--host=synod", "--tag=synod"}, "list"));
-  SYNOD_TRY_ASSIGN(const std::string text, read_content(path_of("list")));
   SYNOD_TRY_ASSIGN(const json::Value listed,
-                   json::parse(text, {.size_bytes_max = text.size(), .values_max = SIZE_MAX}));
+                   parse_own_json(restic({"snapshots", "--no-lock", "--json", "--host=synod",
+                                          "--tag=synod", "--tag", stream_tag},
+                                         listing_time_max)));
+  streams_.clear();
   std::vector<Snapshot> all;
   for (const json::Value& one : listed.items()) {
     std::map<std::string_view, std::string> tags;
@@ -134,23 +157,115 @@ Result<std::vector<Repository::Snapshot>> Repository::snapshots() {
     for (const json::Value& path : one["paths"].items()) {
       all.back().members.emplace_back(text::split(path.as_string(), '/').back());
     }
+    if (tags.contains(stream_tag)) {
+      streams_[all.back().member_after("")] = all.back();
+      all.pop_back();
+    }
   }
   std::ranges::sort(all, std::greater(), &Snapshot::time);
   return all;
 }
 
 Status Repository::save(const std::string& tags, const Words& members) {
-  Words arguments = {"backup", "--quiet", "--force", "--host=synod", "--tag=synod," + tags};
+  Words arguments = {"backup", "--force", "--host=synod", "--tag=synod," + tags};
   arguments.insert(arguments.end(), members.begin(), members.end());
-  Status saved = restic(std::move(arguments));
+  const auto saved = restic(std::move(arguments));
   for (const std::string& member : members) {
     std::remove(path_of(member).c_str());
   }
-  return saved;
+  return saved.ok() ? Status() : saved.error();
+}
+
+Status Repository::save_stream(const std::string& name, const PieceSource& source) {
+  SYNOD_TRY_ASSIGN(const auto program, start({"backup", "--force", "--host=synod", "--tag",
+                                              stream_tag, "--stdin", "--stdin-filename=" + name},
+                                             Program::Pipe::input));
+  for (;;) {
+    SYNOD_TRY_ASSIGN(Bytes piece, source());
+    if (piece.empty()) {
+      return program->finish();
+    }
+    SYNOD_TRY(program->write(std::move(piece)));
+  }
+}
+
+PieceSource Repository::read(const Snapshot& snapshot, const std::string& name) {
+  const std::string id = streams_.contains(name) ? streams_.at(name).id : snapshot.id;
+  return [this, id, name, program = std::shared_ptr<Program>()]() mutable -> Result<Bytes> {
+    if (program == nullptr) {
+      SYNOD_TRY_ASSIGN(program,
+                       start({"dump", "--no-lock", id, "/" + name}, Program::Pipe::output));
+    }
+    return program->read();
+  };
 }
 
 Status Repository::fetch(const Snapshot& snapshot, const std::string& member) {
-  return restic({"dump", "--no-lock", "--quiet", snapshot.id, "/" + member}, member);
+  SYNOD_TRY_ASSIGN(NewFile file, NewFile::create(session_.machine().disk(), path_of(member)));
+  for (const PieceSource source = read(snapshot, member);;) {
+    SYNOD_TRY_ASSIGN(const Bytes piece, source());
+    if (piece.empty()) {
+      return file.commit();
+    }
+    SYNOD_TRY(file.append(piece));
+  }
+}
+
+// restic removes either all locks, or those that it knows to be stale.
+Status Repository::unlock(const json::Value& abandoned_hosts, bool is_alone) {
+  SYNOD_TRY(restic({"unlock"}, probe_time_max));
+  if (abandoned_hosts.items().empty()) {
+    return {};
+  }
+  SYNOD_TRY_ASSIGN(const Bytes listed, restic({"list", "locks", "--no-lock"}, probe_time_max));
+  const Words ids = text::to_strings(text::fields(listed));
+  const auto is_abandoned = [&](const std::string& id) {
+    const json::Value lock =
+        parse_own_json(restic({"cat", "lock", id, "--no-lock"}, probe_time_max)).value_or({});
+    return std::ranges::count(abandoned_hosts.items(), lock["hostname"]) != 0 &&
+           (is_alone || lock["exclusive"].as_bool());
+  };
+  if (!ids.empty() && std::ranges::all_of(ids, is_abandoned)) {
+    SYNOD_TRY(restic({"unlock", "--remove-all"}, probe_time_max));
+  }
+  return {};
+}
+
+Status Repository::prune(std::int64_t keep_s) {
+  // The newest three outlive a clock that jumps ahead.
+  SYNOD_TRY_ASSIGN(
+      const json::Value groups,
+      parse_own_json(
+          restic({"forget", "--json", "--host=synod", "--tag=synod", "--group-by=tags",
+                  "--keep-last=3", fmt::format("--keep-within={}h", (keep_s + 3599) / 3600)})));
+  SYNOD_TRY_ASSIGN(const std::vector<Snapshot> listed, snapshots());
+  // restic skips a snapshot that it cannot load. So a stream stays if either list refers to it.
+  std::set<std::string> copies;
+  for (const Snapshot& one : listed) {
+    copies.insert(copy_prefix + one.member_after(copy_prefix));
+  }
+  bool has_removed = false;
+  for (const json::Value& group : groups.items()) {
+    has_removed |= !group["remove"].items().empty();
+    for (const json::Value& kept : group["keep"].items()) {
+      for (const json::Value& path : kept["paths"].items()) {
+        copies.emplace(text::split(path.as_string(), '/').back());
+      }
+    }
+  }
+  // A recent one may be of a job that was given up, and yet finishes.
+  const auto run = std::ranges::find(listed, "", &Snapshot::app);
+  Words forget = {"forget", "--prune"};
+  for (const auto& [name, stream] : streams_) {
+    if (!copies.contains(copy_prefix + name.substr(0, name.find('.'))) && run != listed.end() &&
+        stream.time < run->time) {
+      forget.push_back(stream.id);
+    }
+  }
+  if (forget.size() > 2 || has_removed) {
+    SYNOD_TRY(restic(forget.size() > 2 ? forget : Words{"prune"}));
+  }
+  return {};
 }
 
 }  // namespace synod::cli

@@ -1,6 +1,6 @@
-// A restic repository, and the private directory through which files go there and come back.
+// A restic repository, and a private directory for the small files that go there and come back.
 //
-// Source   docs/formats/operations.md.
+// Source   docs/formats/backup-repository.md.
 // Threads  The main thread only: calls block.
 #pragma once
 
@@ -8,14 +8,17 @@
 #include <string>
 #include <vector>
 
-#include "server/session/session.h"
+#include "cli/data/volume_file.h"
+#include "cli/duties/program.h"
 
 namespace synod::cli {
 
 inline constexpr char cluster_tag[] = "cluster";
 inline constexpr char cluster_member[] = "cluster.backup";
 inline constexpr char super_member[] = "super";
-inline constexpr char volumes_member[] = "volumes.tar";
+// The file `copy-ID` of a snapshot keeps the streams that are named `ID.*`.
+inline constexpr char copy_prefix[] = "copy-";
+inline constexpr char cycle_prefix[] = "cycle-";
 
 class Repository {
  public:
@@ -26,10 +29,13 @@ class Repository {
     std::string app;       // empty: it is of the cluster
     std::string instance;  // a number; "all" of them; or one that stands for "any"
     Words members = {};
+
+    // The rest of the name of the member that begins so; empty: there is none.
+    std::string member_after(std::string_view prefix) const;
   };
 
   // `access`: repository, password and env. The directory is made in SYNOD_STAGING_DIR, or else in
-  // `parent`. busy: another process uses it.
+  // `parent`.
   static Result<std::unique_ptr<Repository>> open(Session& session, const json::Value& access,
                                                   const std::string& parent);
   ~Repository();
@@ -38,23 +44,41 @@ class Repository {
 
   std::string path_of(const std::string& member) const { return directory_ + "/" + member; }
 
-  Status restic(Words arguments, const std::string& output = "");
+  // Returns the repository's id. Unlike other calls, it gives up before restic's retries end.
+  Result<std::string> probe(bool may_create, bool writes);
   // Ours, the newest first.
   Result<std::vector<Snapshot>> snapshots();
   // Removes the files afterwards.
   Status save(const std::string& tags, const Words& members);
+  // A stream that fails may be stored in part. It counts only once a snapshot refers to it.
+  Status save_stream(const std::string& name, const PieceSource& source);
+  // A member, or a stream that snapshots() has seen. restic starts with the first piece.
+  PieceSource read(const Snapshot& snapshot, const std::string& name);
   Status fetch(const Snapshot& snapshot, const std::string& member);
+  // Removes stale locks, and those of these hosts. Unless `is_alone`, only an exclusive one.
+  Status unlock(const json::Value& abandoned_hosts, bool is_alone);
+  // Precondition: nothing else writes.
+  Status prune(std::int64_t keep_s);
+
+  std::function<void()> meanwhile;  // called while restic is waited for
+  bool uses_cache = true;
 
  private:
   explicit Repository(Session& session) : session_(session) {}
+
+  Result<std::unique_ptr<Program>> start(Words arguments, Program::Pipe pipe, Duration limit = {});
+  // Returns its output.
+  Result<Bytes> restic(Words arguments, Duration limit = {});
 
   Session& session_;
   std::string directory_;
   std::unique_ptr<ports::DirectoryLock> lock_;
   std::map<std::string, std::string> environment_;
+  std::map<std::string, Snapshot> streams_;  // by name
 };
 
-// Runs it to its end, in our process group. An error holds the end of its standard error.
-Status run_quietly(Session& session, ports::ProcessSpec spec, Duration limit = {});
+Result<Bytes> read_all(const PieceSource& source);
+// Without the limits of input from strangers.
+Result<json::Value> parse_own_json(const Result<Bytes>& text);
 
 }  // namespace synod::cli

@@ -1,32 +1,110 @@
 #include "cli/duties/stateful_apps.h"
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "cli/data/volume_client.h"
 #include "server/calls/services_client.h"
 
 namespace synod::cli {
+namespace {
 
-Result<std::map<std::string, AppVolumes>> apps_with_volumes(Session& session,
-                                                            const Target& target) {
-  SYNOD_TRY_ASSIGN(const json::Value listed, list_stored_volumes(session, target));
-  std::map<std::string, AppVolumes> apps;
-  for (const json::Value& row : listed["volumes"].items()) {
-    const std::string name(row["instance"].as_string());
-    if (const std::size_t dot = name.rfind('.'); dot != std::string::npos) {
-      AppVolumes& app = apps[name.substr(0, dot)];
-      app.has_named |= row["type"].as_string() == "named";
-      AppVolumes::Instance& instance = app.instances[name.substr(dot + 1)];
-      instance.size_bytes += row["size_bytes"].as_unsigned();
-      instance.is_lost = row["state"].as_string() == "unavailable";
-      instance.is_in_use = row["state"].as_string() == "in use";
-    }
+void add_volume(const json::Value& row, const std::string& number, AppVolumes* owner) {
+  if (row["type"].as_string() != "persistent") {
+    owner->has_named = true;
+    owner->volumes.emplace(row["name"].as_string(), row["agent_id"].as_string());
   }
-  return apps;
+  AppVolumes::Instance& instance = owner->instances[number];
+  instance.is_lost |= row["state"].as_string() == "unavailable";
+  instance.is_in_use |= row["state"].as_string() == "in use";
 }
 
-json::Value volume_request(const char* kind, const std::string& app, const std::string& instance) {
-  json::Value request = json::Value::object({{"kind", kind}, {"app", app}});
+std::string name_of_target(const json::Value& target) {
+  std::string name(target["target"].as_string());
+  if (target["kind"].as_string() == "job") {
+    std::ranges::replace(name, '.', '/');
+    name += "@job";
+  } else if (target["kind"].as_string() == "volume") {
+    name.append("@").append(target["volume_id"].as_string());
+  }
+  return name;
+}
+
+// An app needs no backup of its own if one that has a backup uses all of its volumes too.
+void find_sharers(const std::set<std::string>& targets, std::map<std::string, AppVolumes>* owners) {
+  for (auto& [name, app] : *owners) {
+    if (targets.contains(name) || app.volumes.empty()) {
+      continue;
+    }
+    for (const std::string& other : targets) {
+      if (std::ranges::includes(owners->at(other).volumes, app.volumes)) {
+        app.saved_with = other;
+        app.project = owners->at(other).project;
+      }
+    }
+  }
+}
+
+}  // namespace
+
+StoredData stored_data_in(const json::Value& listing) {
+  StoredData data;
+  std::multimap<std::string_view, const json::Value*> rows;  // by name
+  for (const char* list : {"volumes", "directories"}) {
+    for (const json::Value& row : listing[list].items()) {
+      if (!row["in_backups"].as_bool(true)) {
+        data.unprotected.emplace(row["owner"].as_string(), row["name"].as_string());
+        continue;
+      }
+      rows.emplace(row["name"].as_string(), &row);
+      json::Value::Array users = row["users"].items();
+      users.push_back(row["instance"]);
+      for (const json::Value& user : users) {
+        const std::string name(user.as_string());
+        if (const std::size_t dot = name.rfind('.'); dot != std::string::npos) {
+          add_volume(row, name.substr(dot + 1), &data.owners[name.substr(0, dot)]);
+        }
+      }
+    }
+  }
+  std::set<std::string> targets;
+  for (const json::Value& target : listing["targets"].items()) {
+    AppVolumes& owner = data.owners[*targets.insert(name_of_target(target)).first];
+    owner.project = target["project"].as_string();
+    if (target["kind"].as_string() == "app") {
+      continue;
+    }
+    const bool has_id = !target["volume_id"].as_string().empty();
+    owner.target =
+        has_id ? json::Value::object({{"volume_id", target["volume_id"]}})
+               : json::Value::object({{"app", target["target"]}, {"only", target["volumes"]}});
+    for (const json::Value& name : target["volumes"].items()) {
+      for (auto [row, end] = rows.equal_range(name.as_string()); row != end; ++row) {
+        if (!has_id || (*row->second)["id"] == target["volume_id"]) {
+          add_volume(*row->second, "1", &owner);
+        }
+      }
+    }
+  }
+  find_sharers(targets, &data.owners);
+  return data;
+}
+
+Result<StoredData> stored_data(Session& session, const Target& target) {
+  SYNOD_TRY_ASSIGN(const json::Value listing, list_stored_volumes(session, target, "", false));
+  return stored_data_in(listing);
+}
+
+bool is_within_name(std::string_view name, std::string_view group) {
+  return group.empty() || name == group || (name.starts_with(group) && name[group.size()] == '/');
+}
+
+json::Value volume_request(const char* kind, const std::string& name, const AppVolumes& volumes,
+                           const std::string& instance) {
+  if (!volumes.target.is_null()) {
+    return json::Value(volumes.target).set("kind", kind);
+  }
+  json::Value request = json::Value::object({{"kind", kind}, {"app", name}});
   if (!instance.empty()) {
     request.set("instance", std::int64_t{std::strtoll(instance.c_str(), nullptr, 10)});
   }
@@ -34,6 +112,9 @@ json::Value volume_request(const char* kind, const std::string& app, const std::
 }
 
 Result<json::Value> app_definition(Session& session, const Target& target, const std::string& app) {
+  if (app.find('@') != std::string::npos) {
+    return json::Value();
+  }
   http::Request request;
   request.target = "/v2/apps/" + app;
   SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));

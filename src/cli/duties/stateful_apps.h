@@ -1,7 +1,8 @@
-// The apps that have volumes, as backups and restores see them.
+// What has volumes, as backups and restores see it: apps, and what owns the volumes of no app.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "server/session/session.h"
@@ -10,20 +11,33 @@ namespace synod::cli {
 
 struct AppVolumes {
   struct Instance {
-    std::uint64_t size_bytes = 0;
     bool is_lost = false;  // its node is not available
     bool is_in_use = false;
   };
 
-  std::map<std::string, Instance> instances;  // by number
+  std::map<std::string, Instance> instances;  // by number; what is no app has the instance 1
   bool has_named = false;                     // which its instances may share
+  std::string project;                        // of Compose
+  std::set<std::pair<std::string, std::string>> volumes;  // names and agents of those it may share
+  std::string saved_with;  // the app whose backup has all of its volumes; empty: its own does
+  json::Value target;      // unless it is an app, the fields that name it in an operation
 };
 
-// By name: "shop/db".
-Result<std::map<std::string, AppVolumes>> apps_with_volumes(Session& session, const Target& target);
+struct StoredData {
+  // By name: "shop/db"; "blog" for a project's idle volumes; "shop/report@job"; "NAME@ID".
+  std::map<std::string, AppVolumes> owners;
+  std::map<std::string, std::string> unprotected;  // by path: the directories that get no backup
+};
+
+// From the app scheduler's list of volumes.
+StoredData stored_data_in(const json::Value& listing);
+Result<StoredData> stored_data(Session& session, const Target& target);
 // `instance`: a number, or empty for all.
-json::Value volume_request(const char* kind, const std::string& app, const std::string& instance);
-// As /v2/apps/ID has it; null for a pod.
+json::Value volume_request(const char* kind, const std::string& name, const AppVolumes& volumes,
+                           const std::string& instance);
+// As /v2/apps/ID has it; null for a pod, or for what is no app.
 Result<json::Value> app_definition(Session& session, const Target& target, const std::string& app);
+// "shop/db" is within "shop/db", "shop" and "".
+bool is_within_name(std::string_view name, std::string_view group);
 
 }  // namespace synod::cli

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "cli/zk/ticket_network.h"
+#include "cli/zk/keys_gateway.h"
 #include "cli/zk/zk_words.h"
 #include "coordination/keyspace/types.h"
 #include "platform/base/text/base64.h"
@@ -38,13 +38,12 @@ std::int64_t integer_in(const json::Value& field) {
 class KeysCommand {
  public:
   KeysCommand(Session& session, const Target& cluster, const KeysFlags& flags)
-      : session_(session),
-        flags_(flags),
+      : flags_(flags),
         key_(flags.words.size() > 1 ? flags.words[1] : ""),
-        network_(session, cluster, "etcd", key_) {}
+        gateway_(session, cluster, key_) {}
 
   Status run(const std::string& verb) {
-    SYNOD_TRY(connect());
+    SYNOD_TRY(gateway_.connect());
     return verb == "ls"    ? list()
            : verb == "get" ? get()
            : verb == "set" ? set()
@@ -54,49 +53,6 @@ class KeysCommand {
 
  private:
   bool as_json() const { return flags_.target.output == "json"; }
-
-  // By a read, so that no write is ever sent twice.
-  Status connect() {
-    SYNOD_TRY_ASSIGN(const Target servers, network_.open());
-    Status last;
-    for (const std::string& server : servers.coordinators) {
-      SYNOD_TRY_ASSIGN(server_, ports::parse_host_port(server, 0));
-      client_ = std::make_unique<http::Client>(
-          session_.lane(), network_, http::ClientOptions{.tls = session_.tls_towards(server_)});
-      const auto answer = call("maintenance/status", json::Value::object());
-      last = answer.ok() ? Status() : Status(answer.error());
-      if (last.ok() || session_.interrupted()) {
-        break;
-      }
-    }
-    return last;
-  }
-
-  Result<json::Value> call(const std::string& method, const json::Value& body) {
-    http::Request request;
-    request.method = "POST";
-    request.target = "/v3/" + method;
-    request.body = json::to_string(body);
-    Result<http::Response> answer = Error{ErrorCode::closed, "interrupted"};
-    const auto pending =
-        client_->request(server_, std::move(request), {}, [&](Result<http::Response> got) {
-          answer = std::move(got);
-          session_.machine().stop();
-        });
-    session_.turn();
-    if (!answer.ok()) {
-      return with_context("coordinator " + ports::to_string(server_), answer.error());
-    }
-    if (answer->status != 200) {
-      constexpr int out_of_range = 11;  // the revision is compacted
-      const bool is_gone = json::parse(answer->body).value_or({})["code"].as_int() == out_of_range;
-      return Error{is_gone                 ? ErrorCode::not_found
-                   : answer->status == 503 ? ErrorCode::unreachable
-                                           : ErrorCode::internal,
-                   sentence_of(*answer)};
-    }
-    return json::parse(answer->body);
-  }
 
   json::Value range(bool is_prefix) const {
     // "/shop" means the namespace, and not "/shopping" too.
@@ -115,8 +71,7 @@ class KeysCommand {
     request.set("keys_only", true).set("limit", page_size);
     json::Value names = json::Value::array();
     for (bool has_more = true; has_more;) {
-      SYNOD_TRY(network_.renew_if_due());
-      SYNOD_TRY_ASSIGN(const json::Value page, call("kv/range", request));
+      SYNOD_TRY_ASSIGN(const json::Value page, gateway_.call("kv/range", request));
       for (const json::Value& one : page["kvs"].items()) {
         const Bytes key = bytes_in(one["key"]);
         request.set("key", text::to_base64(key + '\0'));
@@ -132,7 +87,7 @@ class KeysCommand {
   }
 
   Status get() {
-    SYNOD_TRY_ASSIGN(const json::Value answer, call("kv/range", range(false)));
+    SYNOD_TRY_ASSIGN(const json::Value answer, gateway_.call("kv/range", range(false)));
     if (answer["kvs"].items().empty()) {
       return Error{ErrorCode::not_found, "no key " + key_};
     }
@@ -150,12 +105,13 @@ class KeysCommand {
     SYNOD_TRY_ASSIGN(const Bytes value, typed == "-" ? read_content("-") : Result<Bytes>(typed));
     const auto put =
         json::Value::object({{"key", text::to_base64(key_)}, {"value", text::to_base64(value)}});
-    SYNOD_TRY_ASSIGN(const json::Value answer, call("kv/put", put));
+    SYNOD_TRY_ASSIGN(const json::Value answer, gateway_.call("kv/put", put));
     return tell(json::Value::object({{"revision", integer_in(answer["header"]["revision"])}}), "");
   }
 
   Status remove() {
-    SYNOD_TRY_ASSIGN(const json::Value answer, call("kv/deleterange", range(flags_.is_prefix)));
+    SYNOD_TRY_ASSIGN(const json::Value answer,
+                     gateway_.call("kv/deleterange", range(flags_.is_prefix)));
     const std::int64_t count = integer_in(answer["deleted"]);
     if (count == 0 && !flags_.is_prefix) {
       return Error{ErrorCode::not_found, "no key " + key_};
@@ -165,10 +121,10 @@ class KeysCommand {
   }
 
   Status compact() {
-    SYNOD_TRY_ASSIGN(const json::Value now, call("kv/range", range(false)));
+    SYNOD_TRY_ASSIGN(const json::Value now, gateway_.call("kv/range", range(false)));
     const std::int64_t revision = integer_in(now["header"]["revision"]);
     const auto through = json::Value::object({{"revision", revision}});
-    if (const auto done = call("kv/compaction", through);
+    if (const auto done = gateway_.call("kv/compaction", through);
         !done.ok() && done.error().code != ErrorCode::not_found) {
       return done.error();
     }
@@ -184,12 +140,9 @@ class KeysCommand {
     return {};
   }
 
-  Session& session_;
   const KeysFlags& flags_;
   const Bytes key_;
-  TicketNetwork network_;
-  ports::HostPort server_;
-  std::unique_ptr<http::Client> client_;
+  KeysGateway gateway_;
 };
 
 }  // namespace

@@ -5,7 +5,10 @@
 #include <utility>
 
 #include "platform/access/namespace_state.h"
+#include "platform/ports/member_tls.h"
+#include "platform/ports/socket_path.h"
 #include "server/calls/rights_client.h"
+#include "server/config/installed.h"
 
 namespace synod::cli {
 namespace {
@@ -52,7 +55,13 @@ Result<Target> TicketNetwork::open() {
   if (known.ok() && (*known)["serving"].as_int() == 0) {
     return Error{ErrorCode::unreachable, "no coordinator is serving"};
   }
-  if (!known.ok() || (*known)["ticket_servers"].items().empty() || !session_.tls().enabled()) {
+  // A master's socket has no TLS, but its node knows the CA.
+  const bool by_socket = !cluster_.masters.empty() && ports::is_socket_path(cluster_.masters[0]);
+  const ports::Tls tls =
+      !by_socket ? session_.tls()
+                 : ports::tls_of_file(cluster_.tls.empty() ? own_tls(session_.machine().disk())
+                                                           : cluster_.tls);
+  if (!known.ok() || (*known)["ticket_servers"].items().empty() || !tls.enabled()) {
     return Error{ErrorCode::invalid_argument,
                  std::string("a login reaches only coordinators of 0.8.0 or later that admit "
                              "tasks, as those of `join --secure` do; ") +
@@ -62,7 +71,7 @@ Result<Target> TicketNetwork::open() {
   SYNOD_TRY(renew_if_due());
   Target target;
   zkclient::ConnectString connect;
-  connect.tls.authority_path = session_.tls().authority_path;
+  connect.tls.authority_path = tls.authority_path;
   for (const json::Value& server : (*known)["ticket_servers"].items()) {
     target.coordinators.emplace_back(server.as_string());
     SYNOD_TRY_ASSIGN(const ports::HostPort at,

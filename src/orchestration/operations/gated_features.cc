@@ -44,6 +44,10 @@ bool names_networks(const json::Value& labels) {
   return has_value(labels["discovery.networks"]) || has_value(labels["discovery.isolated"]);
 }
 
+bool names_restore_command(const json::Value& labels) {
+  return has_value(labels["backup.restore-command"]);
+}
+
 struct GatedFeature {
   UsedFeature feature;
   std::string_view path;   // empty: wherever apps and jobs are defined
@@ -53,6 +57,7 @@ struct GatedFeature {
 
 // A field, parameter or route that a release adds needs a line, unless older servers can ignore it.
 constexpr GatedFeature gated_features[] = {
+    {{"backup.restore-command", "0.8.0"}, "", "labels", names_restore_command},
     {{"minAvailable", "0.7.0"}, "", "minAvailable"},
     {{"primaryCheck", "0.7.0"}, "", "primaryCheck"},
     {{"replaceLostAfterSeconds", "0.7.0"}, "", "replaceLostAfterSeconds"},
@@ -61,6 +66,9 @@ constexpr GatedFeature gated_features[] = {
     {{"a schedule with + or |", "0.7.0"}, "", "cron", combines_days},
     {{"a network volume", "0.7.0"}, "", "parameters", mounts_network_volume},
     {{"an HTTPRoute", "0.7.0"}, "/synod/v1/apply/routes", ""},
+    {{"a cron expression for backups", "0.8.0"}, "/synod/v1/backups", "cron"},
+    {{"the verification of backups", "0.8.0"}, "/synod/v1/backups", "verify_every_s"},
+    {{"a request without the repository's password", "0.8.0"}, "/synod/v1/backups/jobs", ""},
     {{"a backup schedule", "0.7.0"}, "/synod/v1/backups", ""},
     {{"a cluster name", "0.7.0"}, "/synod/v1/tls", "add_name"},
     {{"a limit on the ingress's keys", "0.8.0"}, "/synod/v1/ingress", "keys"},

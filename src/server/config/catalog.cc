@@ -154,11 +154,15 @@ constexpr VerbInfo verbs_of_backups[] = {
      "synod backups enable sftp:nas:/synod --password-file restic.pw --every 6h"},
     {"now", "", "make a backup, and wait for it", "synod backups now"},
     {"disable", "", "stop the schedule", "synod backups disable"},
-    {"list ls", "REPOSITORY", "list the backups in a repository",
-     "synod backups list sftp:nas:/synod --password-file restic.pw"},
+    {"list ls", "[REPOSITORY] [APP...]", "list your backups, or those in a repository",
+     "synod backups list\nsynod backups list sftp:nas:/synod --password-file restic.pw"},
+    {"verify", "[REPOSITORY]", "read the newest backups back", "synod backups verify"},
+    {"download", "REPOSITORY APP FILE", "write a backup to a file, for `synod volume restore`",
+     "synod backups download sftp:nas:/synod shop/db db.tar --password-file restic.pw"},
     {"restore-cluster", "REPOSITORY", "start the cluster again on this new machine",
      "synod backups restore-cluster sftp:nas:/synod --password-file restic.pw"},
-    {"restore", "REPOSITORY [APP...]", "restore the volumes that were lost with their nodes",
+    {"restore", "[REPOSITORY] [APP...]", "restore lost volumes, or replace an app's or project's",
+     "synod backups restore shop/db --yes\n"
      "synod backups restore sftp:nas:/synod --password-file restic.pw"},
 };
 

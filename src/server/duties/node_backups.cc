@@ -1,72 +1,140 @@
 #include "server/duties/node_backups.h"
 
 #include <algorithm>
+#include <deque>
 
 #include "orchestration/agent/io/piped_program.h"
 #include "platform/base/text/strings.h"
+#include "platform/ports/entropy.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
 namespace {
 
-constexpr std::size_t problem_line_size_max = 300;
+constexpr std::size_t problem_line_size_max = 500;
 
-class NodeBackups final : public NodeDuty {
+constexpr Duration cleanup_time = Duration::seconds(5);
+
+class BackupProcess {
  public:
-  explicit NodeBackups(Node node) : node_(std::move(node)) {}
-
-  json::Value report() const override {
-    return json::Value::object(
-        {{"restic", is_installed("restic")},
-         {"super", node_.machine.disk().exists(node_.super_file).value_or(false)},
-         {"checks", true},
-         {"run", run_},
-         {"outcome", outcome_}});
-  }
-
-  void follow(const json::Value& order, const std::string& /*host*/) override {
-    if (order["run"].as_int() == run_) {
-      return;
-    }
-    run_ = order["run"].as_int();
-    program_.reset();
-    outcome_ = {};
-    printed_.clear();
-    if (run_ == 0) {
-      return;
-    }
+  BackupProcess(const NodeDuty::Node& node, const json::Value& order) {
     ports::ProcessSpec spec;
-    spec.argv = {own_path(), "node-backup", "--node_file=" + node_.node_file};
+    spec.argv = {own_path(), "node-backup", "--node_file=" + node.node_file};
     spec.env = own_environment();
     spec.env[scheduled_backup_variable] = json::to_string(order);
     spec.is_login = true;  // restic's cache and ssh's keys are in the home directory
     spec.directory = "/";
-    auto started = agent::PipedProgram::start(node_.lane, node_.machine.processes(), spec,
+    auto started = agent::PipedProgram::start(node.lane, node.machine.processes(), spec,
                                               agent::PipedProgram::Direction::reads_output);
     if (!started.ok()) {
-      return take(started.error());
+      take(started.error());
+      return;
     }
     program_ = *std::move(started);
-    program_->read(std::bind_front(&NodeBackups::take, this));
+    program_->read(std::bind_front(&BackupProcess::take, this));
+  }
+
+  // Null while it runs.
+  const json::Value& outcome() const { return outcome_; }
+
+  // restic then removes its lock.
+  void interrupt(const char* why) {
+    if (outcome_.is_null()) {
+      outcome_ = json::Value::object({{"problem", why}});
+      program_->interrupt();
+    }
   }
 
  private:
   void take(const Result<Bytes>& piece) {
     if (piece.ok() && !piece->empty()) {
       printed_ += *piece;
-      return program_->read(std::bind_front(&NodeBackups::take, this));
+      return program_->read(std::bind_front(&BackupProcess::take, this));
     }
     const auto outcome =
         piece.ok() ? json::parse(text::split(text::trim(printed_), '\n').back()) : piece.error();
-    outcome_ =
-        outcome.ok() ? *outcome : json::Value::object({{"problem", problem_line(outcome.error())}});
+    if (outcome_.is_null()) {
+      outcome_ = outcome.ok() ? *outcome
+                              : json::Value::object({{"problem", problem_line(outcome.error())}});
+    }
   }
 
-  const Node node_;
-  std::int64_t run_ = 0;
   Bytes printed_;
   json::Value outcome_;
   std::unique_ptr<agent::PipedProgram> program_;
+};
+
+class NodeBackups final : public NodeDuty {
+ public:
+  explicit NodeBackups(Node node) : node_(std::move(node)) {}
+
+  json::Value report() const override {
+    json::Value jobs = json::Value::object();
+    for (const auto& [id, job] : jobs_) {
+      jobs.set(std::to_string(id), job->outcome());
+    }
+    return json::Value::object(
+        {{"restic", is_installed("restic")},
+         {"super", node_.machine.disk().exists(node_.super_file).value_or(false)},
+         {"checks", true},
+         {"process", process_},
+         {"hostname", node_.machine.host().name()},
+         {"jobs", std::move(jobs)},
+         {"run", run_number_},
+         {"outcome", run_ == nullptr ? json::Value() : run_->outcome()}});
+  }
+
+  void follow(const json::Value& order, const std::string& /*host*/) override {
+    if (order.is_null()) {
+      return;  // a new leader does not know the record yet
+    }
+    const json::Value common = json::Value(order).set("jobs", {});
+    if (std::exchange(run_number_, order["run"].as_int()) != order["run"].as_int()) {
+      cancel(std::move(run_));
+      run_ = run_number_ == 0 ? nullptr : std::make_unique<BackupProcess>(node_, common);
+    }
+    auto former = std::exchange(jobs_, {});
+    for (const json::Value& job : order["jobs"].items()) {
+      const std::int64_t id = job["id"].as_int();
+      if (former.contains(id)) {
+        jobs_.insert(former.extract(id));
+      } else if (job["process"].as_string() == process_) {
+        jobs_[id] = std::make_unique<BackupProcess>(node_, json::Value(common).set("job", job));
+      }
+    }
+    for (auto& [id, job] : former) {
+      cancel(std::move(job));
+    }
+    renew_lease(Duration::millis(order["lease_ms"].as_int()));
+  }
+
+ private:
+  void cancel(std::unique_ptr<BackupProcess> process) {
+    if (process != nullptr) {
+      process->interrupt("it was cancelled");
+      cancelled_.push_back(std::move(process));
+      node_.lane.after(cleanup_time, scope_.wrap([this] { cancelled_.pop_front(); }));
+    }
+  }
+
+  // After that time another node may remove the locks of these jobs.
+  void renew_lease(Duration lease) {
+    node_.lane.cancel(lease_timer_);
+    lease_timer_ = node_.lane.after(lease, scope_.wrap([this] {
+      for (const auto& [id, job] : jobs_) {
+        job->interrupt("its node has not reached the leading master");
+      }
+    }));
+  }
+
+  const Node node_;
+  const std::string process_ = to_string(node_.lane.entropy().uuid());
+  std::int64_t run_number_ = 0;
+  std::unique_ptr<BackupProcess> run_;
+  std::map<std::int64_t, std::unique_ptr<BackupProcess>> jobs_;
+  std::deque<std::unique_ptr<BackupProcess>> cancelled_;
+  ports::TimerId lease_timer_;
+  ports::Scope scope_;
 };
 
 }  // namespace

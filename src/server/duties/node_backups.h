@@ -1,4 +1,5 @@
-// Runs `synod node-backup` for the run that is ordered, and kills it when that no longer is.
+// Runs `synod node-backup` for the run and for each job that is ordered, and ends it when that no
+// longer is.
 #pragma once
 
 #include <memory>

@@ -31,6 +31,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.server.files[self.path] = self.rfile.read(int(self.headers.get('Content-Length', 0)))
+        self.server.on_write(self.path, self.client_address[0])
         self.answer(200)
 
     def do_DELETE(self):
@@ -44,7 +45,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 def serve(rig):
     """The server has the repository's `url`, and its `files` by path."""
     server = http.server.ThreadingHTTPServer((rig.router.address(CLIENTS), 0), Handler)
-    server.files = {}
+    server.files, server.on_write = {}, lambda path, address: None
     server.url = 'rest:http://synod:hush@{}:{}/'.format(*server.server_address)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     return server

@@ -31,6 +31,8 @@ class PipedProgram {
   PipedProgram(const PipedProgram&) = delete;
   PipedProgram& operator=(const PipedProgram&) = delete;
 
+  // As Ctrl-C does, so that it can clean up.
+  void interrupt() { static_cast<void>(processes_.signal_group(child_->id(), 2)); }
   bool is_busy() const { return done_ != nullptr; }
   // The next piece; an empty one once the program has succeeded. Precondition: !is_busy().
   void read(Done done);

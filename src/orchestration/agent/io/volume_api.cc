@@ -26,7 +26,14 @@ constexpr Duration transfer_idle_max = Duration::seconds(std::int64_t{6} * 3600)
 // All scripts run in the work directory.
 
 // $1 the volume, $2 the highest exit status that counts as success: 1 is "files have changed".
+// $3 the name of its index, if it is copied in two passes, $4 this program, $5 their folder.
 constexpr char download_script[] = R"sh(
+case $3 in '' | *[!0-9a-f-]*) ;; *)
+  (umask 077 && mkdir -p -- "$5") || exit
+  find "$5" -type f -mmin +1500 -delete
+  [ "$2" = 0 ] || exec "$4" export-volume live "$1" "$5/$3"
+  [ ! -e "$5/$3" ] || exec "$4" export-volume changes "$1" "$5/$3"
+esac
 tar --create --file=- --numeric-owner --sparse --xattrs --acls --one-file-system \
   --directory="$1" . || [ $? -le "$2" ]
 )sh";
@@ -275,7 +282,8 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
                    is_untrusted ? "1" : "", query_value(request, "map_users") == "true" ? "1" : ""},
                   PipedProgram::Direction::writes_input)
           : start(download_from(transfer.within).c_str(),
-                  {transfer.volume, mode == "live" ? "1" : "0"},
+                  {transfer.volume, mode == "live" ? "1" : "0", query_value(request, "index"),
+                   host_.program, host_.work_dir + "/meta/volume_indexes"},
                   PipedProgram::Direction::reads_output);
   if (!program.ok()) {
     responder.respond(http::text_response(500, program.error().message));

@@ -1,3 +1,3 @@
 synod_folder(controllers/duties LINKS synod_base synod_json synod_ports synod_access synod_http synod_election
   synod_rights synod_operations synod_controllers_nodes synod_controllers_duties_core synod_master_model
-  synod_master_views synod_resources)
+  synod_master_views synod_resources synod_services_jobs)

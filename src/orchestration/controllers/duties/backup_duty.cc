@@ -4,6 +4,9 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/duties/backup_requests.h"
+#include "orchestration/controllers/duties/backup_times.h"
+#include "orchestration/controllers/duties/core/backup_jobs.h"
 #include "platform/access/cipher.h"
 #include "platform/access/digest.h"
 #include "platform/http/prometheus.h"
@@ -11,10 +14,6 @@
 
 namespace synod::duties {
 namespace {
-
-constexpr std::int64_t day_s = 86'400;
-constexpr std::int64_t usual_keep_s = 14 * day_s;
-constexpr std::int64_t period_s_max = 36'500 * day_s;
 
 // "rest:https://ann:secret@host/" without its user and password.
 std::string without_login(std::string repository) {
@@ -34,7 +33,22 @@ BackupOutcome outcome_from(const json::Value& said) {
     outcome.resumed.emplace(id.as_string());
   }
   outcome.repository_id = said["repository_id"].as_string();
+  if (said["planned"].is_array()) {
+    std::ranges::transform(said["planned"].items(), std::back_inserter(outcome.planned.emplace()),
+                           job_from);
+  }
+  for (const auto& [path, what] : said["unprotected"].members()) {
+    outcome.unprotected[path] = what.as_string();
+  }
   return outcome;
+}
+
+std::string busy_host(const BackupSchedule& schedule) {
+  const auto job = std::ranges::find_if(schedule.jobs, [](const auto& one) {
+    return one.second.state == BackupJob::State::running && !one.second.is_requested();
+  });
+  return schedule.is_running || job == schedule.jobs.end() ? schedule.active_host()
+                                                           : job->second.host;
 }
 
 }  // namespace
@@ -48,6 +62,9 @@ BackupDuty::BackupDuty(const master::ExtensionHost& host, const master::Options&
                                  {"password", ""},
                                  {"env", json::Value::object()},
                                  {"every_s", 0},
+                                 {"cron", ""},
+                                 {"time_zone", ""},
+                                 {"verify_every_s", 0},
                                  {"keep_s", 0}}),
             std::bind_front(&BackupDuty::enable, this));
   add_route("POST", {}, [](json::Value stored, const auto&, const auto&) -> Result<json::Value> {
@@ -59,6 +76,32 @@ BackupDuty::BackupDuty(const master::ExtensionHost& host, const master::Options&
   add_route("DELETE", {}, [](json::Value stored, const auto&, const auto&) {
     return stored.set("format", 1).set("enabled", false).set("running", false).set("paused", false);
   });
+  const json::Value request = json::Value::object({{"id", ""},
+                                                   {"kind", ""},
+                                                   {"paths", json::Value::array()},
+                                                   {"time", ""},
+                                                   {"yes", false},
+                                                   {"lost", false}});
+  add_route("POST", "/jobs", {access::Right::read, access::Where::behind}, request,
+            [this](const access::Pass& pass) {
+              return std::bind_front(&BackupDuty::request_job, this, pass);
+            });
+}
+
+Result<json::Value> BackupDuty::request_job(const access::Pass& pass, const json::Value& stored,
+                                            const json::Value& body,
+                                            const nodes::NodeRound& round) const {
+  BackupSchedule schedule = schedule_from(stored);
+  SYNOD_TRY(add_requested_job(schedule, body, pass, lane().wall()));
+  if (stored["sealed"].is_null() || schedule.is_untried) {
+    return Error{ErrorCode::refused, "the cluster has no repository: synod backups enable"};
+  }
+  if (std::ranges::none_of(view_of(round).nodes, [](const auto& one) {
+        return one.second.has_restic && !one.second.process.empty();
+      })) {
+    return Error{ErrorCode::refused, "no control plane node with restic has reported; try again"};
+  }
+  return with_schedule(stored, schedule);
 }
 
 Status BackupDuty::set_repository(json::Value& stored, const json::Value& body) const {
@@ -98,19 +141,14 @@ Result<json::Value> BackupDuty::enable(json::Value stored, const json::Value& bo
       !body["env"].is_null()) {
     SYNOD_TRY(set_repository(stored, body));
   }
-  const std::int64_t every_s = body["every_s"].as_int(stored["every_s"].as_int(day_s));
-  const std::int64_t keep_s = body["keep_s"].as_int(stored["keep_s"].as_int(usual_keep_s));
-  if (every_s < 60 || keep_s < 3600 || std::max(every_s, keep_s) > period_s_max) {
-    return Error{ErrorCode::invalid_argument,
-                 "the interval is at least a minute, the retention at least an hour, and both at "
-                 "most 100 years"};
-  }
-  stored.set("every_s", every_s).set("keep_s", keep_s).set("paused", false);
+  SYNOD_TRY(set_backup_times(stored, body, lane().wall()));
+  stored.set("paused", false);
   BackupSchedule schedule = schedule_from(stored);
   schedule.is_enabled = schedule.is_requested = true;
   schedule.is_running = false;
   schedule.failures = 0;
   const BackupView view = view_of(round);
+  cancel_jobs(schedule, view);
   std::string why = view.nodes.empty() ? "no control plane node has reported yet; try again" : "";
   for (const auto& [host, node] : view.nodes) {
     if (!node.has_restic) {
@@ -130,13 +168,16 @@ Result<json::Value> BackupDuty::enable(json::Value stored, const json::Value& bo
 BackupView BackupDuty::view_of(const nodes::NodeRound& round) const {
   const BackupSchedule schedule = schedule_from(record());
   BackupView view{lane().wall(), {}};
+  view.lease = lease_;
+  view.cron_at = next_cron_time(record(), schedule.cycle_at);
   for (const auto& [host, node] : round.stored.records.nodes) {
     const json::Value said = report_of(host);
     if (said.is_null() || !nodes::works(round.view, host)) {
       continue;
     }
-    view.nodes[host] = {said["restic"].as_bool(), said["super"].as_bool(),
-                        said["checks"].as_bool()};
+    view.nodes[host] = {said["restic"].as_bool(), said["super"].as_bool(), said["checks"].as_bool(),
+                        std::string(said["process"].as_string()),
+                        std::string(said["hostname"].as_string())};
     if (host == schedule.active_host() && said["run"].as_int() == schedule.order_number() &&
         said["outcome"].is_object()) {
       view.outcome = outcome_from(said["outcome"]);
@@ -145,9 +186,32 @@ BackupView BackupDuty::view_of(const nodes::NodeRound& round) const {
   return view;
 }
 
+void BackupDuty::observe_jobs(const BackupSchedule& schedule, BackupView* view) {
+  std::map<std::string, Instant> heard_at;
+  for (const auto& [id, job] : schedule.jobs) {
+    if (job.state != BackupJob::State::running) {
+      continue;
+    }
+    const json::Value said = report_of(job.host);
+    const bool is_silent = said.is_null() && heard_at_.contains(job.host);
+    heard_at[job.host] = is_silent ? heard_at_[job.host] : lane().now();
+    view->silences[job.host] = lane().now() - heard_at[job.host];
+    if (const json::Value& outcome = said["jobs"][std::to_string(id)]; outcome.is_object()) {
+      view->job_outcomes[id] = outcome_from(outcome);
+      results_[id] = outcome;
+    }
+  }
+  heard_at_ = std::move(heard_at);
+  std::erase_if(results_, [&](const auto& one) { return !schedule.jobs.contains(one.first); });
+}
+
 json::Value BackupDuty::advance(const nodes::NodeRound& round) {
+  // Nodes of a large cluster ask for their orders less often.
+  lease_ = std::max(BackupView().lease,
+                    Duration::millis(60 * std::ssize(round.stored.records.machines)));
   const BackupSchedule schedule = schedule_from(record());
   BackupView view = view_of(round);
+  observe_jobs(schedule, &view);
   if (!waits_since_ || view.nodes.contains(schedule.is_running ? schedule.active_host()
                                                                : next_host(schedule, view))) {
     waits_since_ = lane().now();
@@ -166,22 +230,51 @@ json::Value BackupDuty::advance(const nodes::NodeRound& round) {
 
 json::Value BackupDuty::order_for(const std::string& host) const {
   const json::Value::Array& to_check = record()["to_check"].items();
-  if (!record()["running"].as_bool() ||
-      (to_check.empty() ? record()["host"] : to_check.front()).as_string() != host) {
+  const bool has_run = record()["running"].as_bool() &&
+                       (to_check.empty() ? record()["host"] : to_check.front()).as_string() == host;
+  json::Value jobs = json::Value::array();
+  for (const json::Value& job : record()["jobs"].items()) {
+    if (job["host"].as_string() == host && job["state"].as_string() == "running") {
+      jobs.push(job);
+    }
+  }
+  if (!has_run && jobs.items().empty()) {
     return json::Value::object({{"run", 0}});
   }
   const BackupSchedule schedule = schedule_from(record());
-  const std::vector<std::string> skipped = skipped_apps(schedule);
+  const std::vector<std::string> skipped =
+      schedule.plans_jobs ? std::vector<std::string>() : skipped_apps(schedule);
+  const std::vector<std::string> abandoned = abandoned_locks(schedule, lane().wall());
   const auto secret = access::decrypted(
       key_, backups_name, access::from_base64url(record()["sealed"].as_string()).value_or(""));
   return json::parse(secret.value_or(""))
       .value_or({})
-      .set("run", schedule.order_number())
+      .set("run", has_run ? schedule.order_number() : 0)
+      .set("plans", schedule.plans_jobs)
+      .set("jobs", std::move(jobs))
+      .set("lease_ms", lease_.millis())
+      .set("abandoned", json::Value::Array(abandoned.begin(), abandoned.end()))
       .set("check", !to_check.empty())
       .set("cycle", schedule.cycle_at.millis)
       .set("keep_s", record()["keep_s"])
       .set("create", !schedule.has_repository() && host == schedule.host)
       .set("skip", json::Value::Array(skipped.begin(), skipped.end()));
+}
+
+json::Value BackupDuty::requested_jobs(const BackupSchedule& schedule,
+                                       const access::Pass& pass) const {
+  json::Value rows = json::Value::array();
+  for (const auto& [id, job] : schedule.jobs) {
+    if (may_follow_job(job, pass)) {
+      rows.push(json::Value::object(
+          {{"id", json::parse(job.request).value_or({})["id"]},
+           {"kind", name_of(job.kind)},
+           {"state", name_of(job.state)},
+           {"problem", job.problem},
+           {"result", results_.contains(id) ? results_.at(id) : json::Value()}}));
+    }
+  }
+  return rows;
 }
 
 json::Value BackupDuty::document(const nodes::NodeRound& round, const access::Pass& pass) const {
@@ -198,13 +291,28 @@ json::Value BackupDuty::document(const nodes::NodeRound& round, const access::Pa
       app.problem = "the reason needs read access";
     }
     if (pass.may(access::Right::see, id)) {
-      apps.push(row(app).set("id", id));
+      const BackupJob* job = find_job(schedule, BackupJob::Kind::backup, id);
+      apps.push(row(app).set("id", id).set("job", job == nullptr ? "" : name_of(job->state)));
     }
   }
-  json::Value all = json::Value::object({{"enabled", schedule.is_enabled},
-                                         {"every_s", record()["every_s"]},
-                                         {"keep_s", record()["keep_s"]},
-                                         {"apps", std::move(apps)}});
+  json::Value unprotected = json::Value::object();
+  for (const auto& [path, what] : schedule.unprotected) {
+    if (pass.may(access::Right::read, path)) {
+      unprotected.append_member(path, what);
+    }
+  }
+  json::Value all = json::Value::object(
+      {{"enabled", schedule.is_enabled},
+       {"every_s", record()["every_s"]},
+       {"keep_s", record()["keep_s"]},
+       {"cron", record()["cron"].as_string()},
+       {"time_zone", record()["time_zone"].as_string()},
+       {"verify_every_s", record()["verify_every_s"].as_int()},
+       {"verified_at_ms",
+        schedule.verified_at == WallTime() ? json::Value() : schedule.verified_at.millis},
+       {"unprotected", std::move(unprotected)},
+       {"jobs", requested_jobs(schedule, pass)},
+       {"apps", std::move(apps)}});
   if (pass.may(access::Right::read, "/")) {
     all.set("repository", record()["repository"])
         .set("cluster", row(schedule.cluster))
@@ -212,17 +320,33 @@ json::Value BackupDuty::document(const nodes::NodeRound& round, const access::Pa
         .set("node_problems", record()["node_problems"])
         .set("last_problem", schedule.cluster.problem)
         .set("runs", schedule.runs)
-        .set("running_on", schedule.is_running ? name_at(round, schedule.active_host()) : "");
+        .set("finished_runs", finished_runs(schedule))
+        .set("verify_problem", schedule.verify_problem)
+        .set("running_on",
+             finished_runs(schedule) == schedule.runs ? "" : name_at(round, busy_host(schedule)));
   }
   return all;
 }
 
 std::vector<operations::Summary> BackupDuty::summaries() const {
-  if (!record()["running"].as_bool()) {
-    return {};
+  const BackupSchedule schedule = schedule_from(record());
+  std::vector<operations::Summary> all;
+  if (schedule.is_running) {
+    all.push_back({fmt::format("backup-{}", schedule.runs), "backup", "the cluster", "/",
+                   "the schedule", "copying"});
   }
-  return {{fmt::format("backup-{}", record()["runs"].as_int()), "backup", "the cluster", "/",
-           "the schedule", "copying"}};
+  for (const auto& [id, job] : schedule.jobs) {
+    if (job.state == BackupJob::State::running ||
+        (job.state == BackupJob::State::queued && job.is_requested())) {
+      all.push_back({fmt::format("backup-job-{}", id),
+                     job.kind == BackupJob::Kind::backup
+                         ? "backup"
+                         : std::string("backup ") + name_of(job.kind),
+                     job.path == "/" ? "the repository" : job.path.substr(1), job.path,
+                     job.is_requested() ? job.author : "the schedule", name_of(job.state)});
+    }
+  }
+  return all;
 }
 
 std::vector<BackupDuty::Warning> BackupDuty::warnings() const {
@@ -247,6 +371,14 @@ std::vector<BackupDuty::Warning> BackupDuty::warnings() const {
   for (const auto& [host, problem] : schedule.node_problems) {
     if (schedule.is_enabled && problem != schedule.cluster.problem) {
       texts.push_back(fmt::format("the last backup on {} failed: {}", host, problem));
+    }
+  }
+  if (schedule.is_enabled && !schedule.verify_problem.empty()) {
+    texts.push_back("the backups were not verified: " + schedule.verify_problem);
+  }
+  for (const auto& [path, what] : schedule.unprotected) {
+    if (schedule.is_enabled) {
+      texts.push_back(fmt::format("{} has data without a backup: {}", path, what));
     }
   }
   if (texts.empty()) {

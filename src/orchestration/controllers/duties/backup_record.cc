@@ -1,17 +1,84 @@
 #include "orchestration/controllers/duties/backup_record.h"
 
+#include <algorithm>
+#include <array>
+
 namespace synod::duties {
 namespace {
 
+constexpr std::array job_kind_names = {"backup", "prune", "verify", "list", "restore"};
+constexpr std::array job_state_names = {"queued", "running", "done"};
+constexpr std::pair<const char*, std::string BackupJob::*> job_texts[] = {
+    {"path", &BackupJob::path},       {"request", &BackupJob::request},
+    {"by", &BackupJob::author},       {"host", &BackupJob::host},
+    {"process", &BackupJob::process}, {"hostname", &BackupJob::hostname},
+    {"problem", &BackupJob::problem}};
+
+// The first if it is none of them.
+template <typename Enum>
+Enum enum_named(const auto& names, const json::Value& name) {
+  return static_cast<Enum>((std::ranges::find(names, name.as_string()) - names.begin()) %
+                           std::ssize(names));
+}
+
+json::Value job_record(std::int64_t id, const BackupJob& job) {
+  json::Value record =
+      json::Value::object({{"id", id},
+                           {"kind", name_of(job.kind)},
+                           {"state", name_of(job.state)},
+                           {"others", json::Value::Array(job.others.begin(), job.others.end())},
+                           {"suspends", job.suspends},
+                           {"limit_s", job.limit.millis() / 1000},
+                           {"run", job.run},
+                           {"attempt", job.attempt},
+                           {"cycle", job.cycle_at.millis},
+                           {"since_ms", job.since.millis}});
+  for (const auto& [name, member] : job_texts) {
+    if (!(job.*member).empty()) {
+      record.set(name, job.*member);
+    }
+  }
+  return record;
+}
+
 BackupItem item_from(const json::Value& item) {
-  return {WallTime{item["at_ms"].as_int()}, std::string(item["problem"].as_string())};
+  return {WallTime{item["at_ms"].as_int()}, std::string(item["problem"].as_string()),
+          std::string(item["damage"].as_string())};
 }
 
 json::Value item_record(const BackupItem& item) {
-  return json::Value::object({{"at_ms", item.saved_at.millis}, {"problem", item.problem}});
+  return json::Value::object(
+      {{"at_ms", item.saved_at.millis}, {"problem", item.problem}, {"damage", item.damage}});
 }
 
 }  // namespace
+
+const char* name_of(BackupJob::Kind kind) {
+  return job_kind_names.at(static_cast<std::size_t>(kind));
+}
+
+const char* name_of(BackupJob::State state) {
+  return job_state_names.at(static_cast<std::size_t>(state));
+}
+
+BackupJob job_from(const json::Value& record) {
+  BackupJob job;
+  job.kind = enum_named<BackupJob::Kind>(job_kind_names, record["kind"]);
+  job.state = enum_named<BackupJob::State>(job_state_names, record["state"]);
+  for (const auto& [name, member] : job_texts) {
+    job.*member = record[name].as_string();
+  }
+  for (const json::Value& id : record["others"].items()) {
+    job.others.emplace_back(id.as_string());
+  }
+  job.suspends = record["suspends"].as_bool();
+  job.limit = Duration::seconds(record["limit_s"].as_int(job.limit.millis() / 1000));
+  job.run = record["run"].as_int();
+  job.attempt = record["attempt"].as_int();
+  job.cycle_at = {record["cycle"].as_int()};
+  job.since = {record["since_ms"].as_int()};
+  return job;
+}
 
 BackupSchedule schedule_from(const json::Value& record) {
   BackupSchedule schedule;
@@ -37,6 +104,20 @@ BackupSchedule schedule_from(const json::Value& record) {
   for (const auto& [host, problem] : record["node_problems"].members()) {
     schedule.node_problems[host] = problem.as_string();
   }
+  schedule.plans_jobs = record["plans"].as_bool();
+  for (const json::Value& job : record["jobs"].items()) {
+    schedule.jobs[job["id"].as_int()] = job_from(job);
+  }
+  schedule.last_job = record["last_job"].as_int();
+  for (const auto& [name, at] : record["abandoned"].members()) {
+    schedule.abandoned[name] = {at.as_int()};
+  }
+  for (const auto& [path, what] : record["unprotected"].members()) {
+    schedule.unprotected[path] = what.as_string();
+  }
+  schedule.verify_every = Duration::seconds(record["verify_every_s"].as_int());
+  schedule.verified_at = {record["verified_at_ms"].as_int()};
+  schedule.verify_problem = record["verify_problem"].as_string();
   return schedule;
 }
 
@@ -49,7 +130,26 @@ json::Value with_schedule(json::Value record, const BackupSchedule& schedule) {
   for (const auto& [host, problem] : schedule.node_problems) {
     node_problems.append_member(host, problem);
   }
+  json::Value jobs = json::Value::array();
+  for (const auto& [id, job] : schedule.jobs) {
+    jobs.push(job_record(id, job));
+  }
+  json::Value abandoned = json::Value::object();
+  for (const auto& [name, at] : schedule.abandoned) {
+    abandoned.append_member(name, at.millis);
+  }
+  json::Value unprotected = json::Value::object();
+  for (const auto& [path, what] : schedule.unprotected) {
+    unprotected.append_member(path, what);
+  }
   return record.set("format", 1)
+      .set("plans", schedule.plans_jobs)
+      .set("jobs", std::move(jobs))
+      .set("last_job", schedule.last_job)
+      .set("abandoned", std::move(abandoned))
+      .set("unprotected", std::move(unprotected))
+      .set("verified_at_ms", schedule.verified_at.millis)
+      .set("verify_problem", schedule.verify_problem)
       .set("untried", schedule.is_untried)
       .set("to_check", json::Value::Array(schedule.to_check.begin(), schedule.to_check.end()))
       .set("repository_id", schedule.repository_id)
@@ -70,7 +170,7 @@ json::Value with_schedule(json::Value record, const BackupSchedule& schedule) {
 
 json::Value paused_record(json::Value record) {
   if (record["enabled"].as_bool()) {
-    record.set("enabled", false).set("running", false).set("paused", true);
+    record.set("enabled", false).set("running", false).set("paused", true).set("jobs", {});
   }
   return record;
 }

@@ -11,6 +11,11 @@ namespace synod::duties {
 
 inline constexpr char backups_name[] = "backups";
 
+const char* name_of(BackupJob::Kind kind);
+const char* name_of(BackupJob::State state);
+// Also of one that a node has planned.
+BackupJob job_from(const json::Value& record);
+
 BackupSchedule schedule_from(const json::Value& record);
 // The record keeps its other fields.
 json::Value with_schedule(json::Value record, const BackupSchedule& schedule);

@@ -58,6 +58,13 @@ http::Response Duty::show(const access::Pass& pass) const {
 }
 
 void Duty::add_route(const char* method, const json::Value& shape, const Change& change) {
+  add_route(method, "", {access::Right::own, access::Where::root}, shape,
+            [change](const access::Pass&) { return change; });
+}
+
+void Duty::add_route(const char* method, const std::string& suffix, access::Need need,
+                     const json::Value& shape,
+                     const std::function<Change(const access::Pass&)>& change_by) {
   const auto serve = [=, this](const http::Request& request, http::Responder to) {
     json::Value body =
         json::parse(request.body.empty() ? "{}" : request.body, {.size_bytes_max = body_size_max})
@@ -71,11 +78,11 @@ void Duty::add_route(const char* method, const json::Value& shape, const Change&
     if (waiting_.size() >= waiting_max) {
       return to.respond(http::error_response(503, "too many requests are waiting"));
     }
-    waiting_.push_back({change, std::move(body), request.pass, nodes::reply_to(std::move(to))});
+    waiting_.push_back(
+        {change_by(request.pass), std::move(body), request.pass, nodes::reply_to(std::move(to))});
     runner_.wake(name_);
   };
-  host_.router.add(method, "/synod/v1/" + name_, {access::Right::own, access::Where::root},
-                   host_.relayed_to_leader(serve));
+  host_.router.add(method, "/synod/v1/" + name_ + suffix, need, host_.relayed_to_leader(serve));
 }
 
 json::Value Duty::exchange(const std::string& host, const json::Value& report) {
@@ -141,7 +148,9 @@ operations::Decision Duty::decide(const std::string& /*subject*/,
       one.reply(one.outcome.ok()
                     ? show(one.pass)
                     : http::error_response(
-                          one.outcome.error().code == ErrorCode::invalid_argument ? 400 : 409,
+                          one.outcome.error().code == ErrorCode::invalid_argument    ? 400
+                          : one.outcome.error().code == ErrorCode::permission_denied ? 403
+                                                                                     : 409,
                           one.outcome.error().message));
     }
   };

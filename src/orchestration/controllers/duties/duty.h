@@ -36,6 +36,10 @@ class Duty : public operations::Controller, public master::Extension {
   // For administrators. `shape` has a value of the right type for each field of the body. The
   // answer is the document, once the change is stored.
   void add_route(const char* method, const json::Value& shape, const Change& change);
+  // The same at /synod/v1/NAME`suffix`, for a change that depends on its caller.
+  void add_route(const char* method, const std::string& suffix, access::Need need,
+                 const json::Value& shape,
+                 const std::function<Change(const access::Pass&)>& change_by);
 
   // The next record. Called every second once there is one.
   virtual json::Value advance(const nodes::NodeRound& round) = 0;

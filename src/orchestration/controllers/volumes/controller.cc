@@ -172,7 +172,8 @@ void Controller::exchange(const std::string& id, std::uint64_t number, Bytes pie
     done(std::move(result));
   };
   const Part& part = operation.parts[run.next];
-  is_upload ? run.transfers.write(part, std::move(piece), ended) : run.transfers.read(part, ended);
+  is_upload ? run.transfers.write(part, std::move(piece), ended)
+            : run.transfers.read(part, ended, piece);
 }
 
 Status Controller::cancel(const std::string& id) {

@@ -5,7 +5,7 @@
 namespace synod::services::volume_ops {
 
 void Transfers::open(const Part& part, bool is_upload, const Piece& failed,
-                     const std::function<void()>& then) {
+                     const std::function<void()>& then, ByteView index) {
   Open& transfer = is_upload ? upload_ : download_;
   if (!transfer.id.empty()) {
     return then();
@@ -21,6 +21,9 @@ void Transfers::open(const Part& part, bool is_upload, const Piece& failed,
   query += is_upload && part.maps_users ? "&map_users=true" : "";
   query += is_untrusted ? "&untrusted=true" : "";
   query += part.within.empty() ? "" : "&within=" + http::percent_encode(part.within);
+  // An index takes space on the agent that no quota counts.
+  query +=
+      index.empty() || is_restricted_ ? "" : "&index=" + http::percent_encode(index.substr(0, 64));
   transfer.agent = is_upload ? part.to_agent : part.from_agent;
   agents_.ask(
       transfer.agent, "POST", query, {}, scope_.wrap([=, &transfer](const Result<Bytes>& answer) {
@@ -39,16 +42,19 @@ void Transfers::open(const Part& part, bool is_upload, const Piece& failed,
       }));
 }
 
-void Transfers::read(const Part& part, const Piece& done) {
-  open(part, false, done, [this, done] {
-    agents_.ask(download_.agent, "POST", "/transfers/" + download_.id, {},
-                scope_.wrap([this, done](Result<Bytes> piece) {
-                  if (piece.ok() && piece->empty()) {
-                    download_ = {};
-                  }
-                  done(std::move(piece));
-                }));
-  });
+void Transfers::read(const Part& part, const Piece& done, ByteView index) {
+  open(
+      part, false, done,
+      [this, done] {
+        agents_.ask(download_.agent, "POST", "/transfers/" + download_.id, {},
+                    scope_.wrap([this, done](Result<Bytes> piece) {
+                      if (piece.ok() && piece->empty()) {
+                        download_ = {};
+                      }
+                      done(std::move(piece));
+                    }));
+      },
+      index);
 }
 
 void Transfers::write(const Part& part, Bytes piece, const Piece& done) {

@@ -20,8 +20,9 @@ class Transfers {
   Transfers(Agents& agents, const Operation& operation)
       : agents_(agents), is_live_(operation.is_live), is_restricted_(operation.is_restricted) {}
 
-  // The next piece of the part's source; an empty one at its end.
-  void read(const Part& part, const Piece& done);
+  // The next piece of the part's source; an empty one at its end. With the name of an `index`, the
+  // agent notes what a live copy contains, and later sends only the changes to it.
+  void read(const Part& part, const Piece& done, ByteView index = {});
   // An empty piece ends the part, and is answered with the id of its upload.
   void write(const Part& part, Bytes piece, const Piece& done);
   // All of it, answered in the same way.
@@ -37,7 +38,7 @@ class Transfers {
 
   // Calls `then` unless it has called `failed`.
   void open(const Part& part, bool is_upload, const Piece& failed,
-            const std::function<void()>& then);
+            const std::function<void()>& then, ByteView index = {});
 
   Agents& agents_;
   const bool is_live_;

@@ -53,7 +53,8 @@ std::optional<Why> excluded(const Entry& entry, const core::App& app) {
 std::string way_to_give_up(const core::App& app, const core::Instance& instance) {
   const std::string name = app.name + "." + std::to_string(core::place_of(instance.index));
   if (app.labels.contains(core::pin_label)) {
-    return "start the project elsewhere from a backup: synod volume restore " +
+    return "start the project elsewhere from a scheduled backup: synod backups restore " +
+           core::group_of(app.name) + " --lost --yes, or from a file: synod volume restore " +
            core::group_of(app.name) + " FILE --yes";
   }
   if (core::writes_to(app, volumes::Kind::directory) &&
@@ -64,7 +65,8 @@ std::string way_to_give_up(const core::App& app, const core::Instance& instance)
   return app.name.starts_with(core::run_prefix) || app.keeps != core::Keeps::volumes
              ? "discard the data and start elsewhere: synod volume rm VOLUME --agent " +
                    instance.home_name + " --yes"
-             : "start elsewhere from a backup: synod volume restore " + name +
+             : "start elsewhere from a scheduled backup: synod backups restore " + app.name +
+                   " --lost --yes, or from a file: synod volume restore " + name +
                    " FILE, or discard the data: synod volume rm " + name + " --yes";
 }
 
@@ -78,6 +80,12 @@ Why why_home_unavailable(const Entry& entry, const core::Instance& instance) {
           "starts there once it does; if it never will, make sure that its old task no longer runs "
           "there (power the node off), then " +
               way_to_give_up(entry.app, instance)};
+  if (entry.app.replaces_lost_after != Duration()) {
+    const Duration wait = std::max(entry.app.replaces_lost_after, entry.app.stops_after);
+    why.next = "starts there once it does; if the node is lost for " +
+               std::to_string(wait.millis() / 1000) +
+               " s while most other instances are healthy, it is replaced with empty volumes";
+  }
   why.links.push_back({"agent", instance.home, name});
   return why;
 }

@@ -8,6 +8,7 @@
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/app_secrets.h"
+#include "orchestration/services/spec/failover/restore_step.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/translate/file_template.h"
 #include "platform/base/text/base64.h"
@@ -447,6 +448,7 @@ void fill_setup(const core::App& app, const InstanceFacts& instance, v1::TaskInf
   const Json given = setup_json(app);
   mesos::TaskSetup setup;
   fill_files(app, given, instance, &setup);
+  add_restore_step(app, &setup);
   fill_init_steps(given["initSteps"], &setup);
   setup.stop_signal = given["stopSignal"].as_string();
   if (!app.container.empty()) {

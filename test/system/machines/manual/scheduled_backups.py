@@ -70,9 +70,13 @@ def all_machines_are_lost(rig, page, check):
     demand('no dump' in page.type(laptop, 'synod backups now', 1), 'the reason is not shown')
     demand('the backup of /shop/off failed' in laptop.attempt('synod status').stdout, 'status does not say so')
     page.type(laptop, 'synod backups disable')
-    oldest = re.findall(r'(\S+Z) +/shop/live', page.type(laptop, 'synod backups list', REPOSITORY=server.url))[-1]
-    page.type(laptop, 'synod backups restore REPOSITORY APP', REPOSITORY=server.url, APP='shop/live', TIME=oldest)
-    check('an app goes back in time', have_logs, rig, live_1='1 dumped 1')
+    page.type(laptop, 'synod backups verify')
+    oldest = re.findall(r'(\S+Z) +/shop/live', page.type(laptop, 'synod backups list'))[-1]
+    rig.apply(stateful('live', **{'command': 'true', 'restore-command': 'echo loaded >>data/log'}))
+    page.type(laptop, 'synod backups restore APP', APP='shop/live', TIME=oldest)
+    check('an app goes back in time', have_logs, rig, live_1='1 dumped loaded 1')
+    rig.synod('restart shop/live')
+    check('its dump is loaded once', have_logs, rig, live_1='1 dumped loaded 1 1')
 
 
 PARTS = all_machines_are_lost,

@@ -2,25 +2,47 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/duties/core/backup_jobs.h"
+
 namespace synod::duties {
 namespace {
 
 constexpr Duration node_wait_max = Duration::seconds(30);
 constexpr std::int64_t run_ms_max = std::int64_t{24} * 3600 * 1000;
+constexpr Duration prune_time_max = Duration::seconds(21'600);
 constexpr std::int64_t first_retry_ms = 30'000;
 
 bool is_saved(const BackupSchedule& schedule, const BackupItem& item) {
   return schedule.failures != 0 && item.problem.empty() && item.saved_at >= schedule.cycle_at;
 }
 
+void queue_planned(BackupSchedule& schedule, const std::vector<BackupJob>& planned, WallTime now) {
+  std::map<std::string, BackupItem> apps;
+  for (const BackupJob& job : planned) {
+    bool is_done = is_saved(schedule, apps[job.path] = schedule.apps[job.path]);
+    for (const std::string& id : job.others) {
+      is_done &= is_saved(schedule, apps[id] = schedule.apps[id]);
+    }
+    const BackupJob* earlier = find_job(schedule, BackupJob::Kind::backup, job.path);
+    if (!is_done && (earlier == nullptr || earlier->cycle_at != schedule.cycle_at)) {
+      add_job(schedule, job, now);
+    }
+  }
+  schedule.apps = std::move(apps);
+  add_job(schedule, {.kind = BackupJob::Kind::prune, .limit = prune_time_max}, now);
+}
+
 void end_run(BackupSchedule& schedule, const BackupOutcome& outcome, WallTime now) {
   bool has_failed = false;
   const auto note = [&](BackupItem& item, const std::string& problem) {
-    item = {problem.empty() ? schedule.run_at : item.saved_at, problem};
+    item = {problem.empty() ? schedule.run_at : item.saved_at, problem, item.damage};
     has_failed |= !problem.empty();
   };
   note(schedule.cluster, outcome.problem);
-  if (outcome.problem.empty()) {
+  if (outcome.planned) {
+    queue_planned(schedule, *outcome.planned, now);
+    schedule.unprotected = outcome.unprotected;
+  } else if (outcome.problem.empty()) {
     std::erase_if(schedule.apps,
                   [&](const auto& app) { return !outcome.apps.contains(app.first); });
     for (const auto& [id, problem] : outcome.apps) {
@@ -33,7 +55,7 @@ void end_run(BackupSchedule& schedule, const BackupOutcome& outcome, WallTime no
     }
     schedule.retention_problem = outcome.retention_problem;
   }
-  schedule.failures = has_failed ? schedule.failures + 1 : 0;
+  schedule.failures = has_failed ? schedule.failures + 1 : outcome.planned ? schedule.failures : 0;
   schedule.is_running = false;
   schedule.to_check.clear();
   schedule.run_at = now;
@@ -84,31 +106,29 @@ void end_check(BackupSchedule& schedule, const BackupOutcome& outcome, WallTime 
   schedule.is_untried = schedule.is_untried && !schedule.to_check.empty();
 }
 
-}  // namespace
-
-// In turn: a node that cannot reach the repository shows before it is the only one left.
-std::string next_host(const BackupSchedule& schedule, const BackupView& view) {
-  std::vector<std::string> able;
-  for (const auto& [host, node] : view.nodes) {
-    if (node.has_restic && (node.has_super || schedule.has_repository())) {
-      able.push_back(host);
-    }
-  }
-  const auto next = std::ranges::upper_bound(able, schedule.host);
-  return able.empty() ? "" : next == able.end() ? able.front() : *next;
-}
-
-WallTime next_run_at(const BackupSchedule& schedule) {
-  const std::int64_t cycle = schedule.cycle_at.millis + schedule.every.millis();
+bool is_retry_due(const BackupSchedule& schedule, WallTime now) {
   const std::int64_t doublings = std::clamp<std::int64_t>(schedule.failures - 1, 0, 10);
-  const std::int64_t retry = schedule.run_at.millis + (first_retry_ms << doublings);
-  return {schedule.failures == 0 ? cycle : std::min(cycle, retry)};
+  const auto has_failed = [&schedule](const auto& app) {
+    return !app.second.problem.empty() &&
+           find_job(schedule, BackupJob::Kind::backup, app.first) == nullptr;
+  };
+  return schedule.failures != 0 &&
+         now.millis >= schedule.run_at.millis + (first_retry_ms << doublings) &&
+         (!schedule.cluster.problem.empty() || std::ranges::any_of(schedule.apps, has_failed));
 }
 
-BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view) {
+// Also after a clock that was far ahead has been corrected.
+bool is_cycle_due(const BackupSchedule& schedule, const BackupView& view) {
+  const std::int64_t every = schedule.every.millis();
+  return schedule.is_requested || view.now.millis <= schedule.cycle_at.millis - every ||
+         view.now >= view.cron_at.value_or(WallTime{schedule.cycle_at.millis + every});
+}
+
+BackupSchedule advance_run(BackupSchedule schedule, const BackupView& view) {
   const bool has_waited = view.waited >= node_wait_max;
   if (!schedule.is_enabled) {
     schedule.is_running = schedule.is_requested = false;
+    cancel_jobs(schedule, view);
     return schedule;
   }
   if (schedule.is_running) {
@@ -125,12 +145,11 @@ BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view)
     }
     return schedule;
   }
-  // Also after a clock that was far ahead has been corrected.
-  const bool begins_cycle =
-      schedule.is_requested ||
-      std::abs(view.now.millis - schedule.cycle_at.millis) >= schedule.every.millis();
+  const bool begins_cycle = is_cycle_due(schedule, view);
   const std::string host = next_host(schedule, view);
-  if ((!begins_cycle && view.now < next_run_at(schedule)) || (host.empty() && !has_waited)) {
+  const BackupJob* prune = find_job(schedule, BackupJob::Kind::prune);
+  if ((!begins_cycle && !is_retry_due(schedule, view.now)) || (host.empty() && !has_waited) ||
+      (prune != nullptr && prune->state == BackupJob::State::running)) {
     return schedule;
   }
   if (begins_cycle) {
@@ -142,6 +161,11 @@ BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view)
   schedule.is_running = true;
   schedule.host = host;
   schedule.run_at = view.now;
+  schedule.plans_jobs =
+      std::ranges::none_of(view.nodes, [](const auto& one) { return one.second.process.empty(); });
+  if (!schedule.plans_jobs) {
+    cancel_jobs(schedule, view);
+  }
   begin_checks(schedule, view);
   if (host.empty()) {
     end_run(schedule,
@@ -152,9 +176,41 @@ BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view)
   return schedule;
 }
 
+}  // namespace
+
+// In turn: a node that cannot reach the repository shows before it is the only one left.
+std::string next_host(const BackupSchedule& schedule, const BackupView& view) {
+  std::vector<std::string> able;
+  for (const auto& [host, node] : view.nodes) {
+    if (node.has_restic && (node.has_super || schedule.has_repository())) {
+      able.push_back(host);
+    }
+  }
+  const auto next = std::ranges::upper_bound(able, schedule.host);
+  return able.empty() ? "" : next == able.end() ? able.front() : *next;
+}
+
+BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view) {
+  end_jobs(schedule, view);
+  schedule = advance_run(std::move(schedule), view);
+  const std::int64_t age = std::abs(view.now.millis - schedule.verified_at.millis);
+  // The first waits for the first backups, and a failed one is repeated within an hour.
+  const std::int64_t due = std::min<std::int64_t>(
+      schedule.verify_every.millis(), schedule.verify_problem.empty() ? INT64_MAX : 3'600'000);
+  if (schedule.is_enabled && schedule.has_repository() && due != 0 && age >= due &&
+      finished_runs(schedule) != 0 && find_job(schedule, BackupJob::Kind::verify) == nullptr) {
+    add_job(schedule, {.kind = BackupJob::Kind::verify}, view.now);
+  }
+  start_jobs(schedule, view);
+  return schedule;
+}
+
 // It counts as a failed run: whoever waits sees the reason, and a retry soon clears it.
 BackupSchedule resumed_schedule(BackupSchedule previous, const BackupSchedule& failed) {
   previous.runs = failed.runs;
+  previous.jobs = failed.jobs;
+  previous.last_job = failed.last_job;
+  previous.abandoned = failed.abandoned;
   previous.failures = 0;
   end_run(previous, {"the previous setting stays, because " + failed.cluster.problem},
           failed.run_at);
@@ -177,6 +233,7 @@ std::string problem_of(const BackupSchedule& schedule, const BackupItem& item, W
       since != WallTime() && now.millis - since.millis > 2 * schedule.every.millis();
   return !schedule.is_enabled    ? ""
          : !item.problem.empty() ? "failed: " + item.problem
+         : !item.damage.empty()  ? "cannot be read back: " + item.damage
          : is_late               ? "is late"
                                  : "";
 }

@@ -1,4 +1,5 @@
-// When the next backup runs, and on which node.
+// When the next run begins, and on which node. A run saves the cluster and plans a job for each
+// group of volumes (backup_jobs.h). While a node of 0.7.0 takes turns, it saves the volumes itself.
 //
 // Invariants  B1 One run is ordered at a time.
 //             B2 A time of success is recorded only once the data is in the repository.
@@ -23,6 +24,31 @@ namespace synod::duties {
 struct BackupItem {
   WallTime saved_at = {};    // when its last good run began
   std::string problem = {};  // of its last run
+  std::string damage = {};   // that the last verification has found
+};
+
+struct BackupJob {
+  enum class Kind : std::uint8_t { backup, prune, verify, list, restore };
+  enum class State : std::uint8_t { queued, running, done };
+
+  Kind kind = Kind::backup;
+  std::string path = "/";
+  std::vector<std::string> others = {};  // apps whose volumes it saves too
+  bool suspends = false;
+  Duration limit = Duration::seconds(86'400);
+  std::string request = {};  // of a user, for the node
+  std::string author = {};
+  std::int64_t run = 0;
+  std::int64_t attempt = 0;  // the schedule's failures before it
+  WallTime cycle_at = {};
+  State state = State::queued;
+  WallTime since = {};  // in that state
+  std::string host = {};
+  std::string process = {};  // this and the next as in BackupNode
+  std::string hostname = {};
+  std::string problem = {};
+
+  bool is_requested() const { return !request.empty(); }
 };
 
 struct BackupSchedule {
@@ -42,6 +68,14 @@ struct BackupSchedule {
   std::vector<std::string> to_check = {};  // hosts that open the repository before this run
   std::string repository_id = {};          // that the first of them has found
   std::map<std::string, std::string> node_problems = {};  // by host, until it succeeds
+  bool plans_jobs = false;                                // the current run
+  std::map<std::int64_t, BackupJob> jobs = {};
+  std::int64_t last_job = 0;
+  std::map<std::string, WallTime> abandoned = {};  // by host name: when its lost jobs have ended
+  std::map<std::string, std::string> unprotected = {};  // by path: the data that has no backup
+  Duration verify_every = {};                           // 0: never
+  WallTime verified_at = {};
+  std::string verify_problem = {};
 
   const std::string& active_host() const { return to_check.empty() ? host : to_check.front(); }
   // A node that checks and then saves must tell the two orders apart.
@@ -56,13 +90,17 @@ struct BackupOutcome {
   std::string retention_problem = {};
   std::set<std::string> resumed = {};  // apps with a copy from an earlier run of the cycle
   std::string repository_id = {};      // of a check
+  std::optional<std::vector<BackupJob>> planned = {};  // in place of `apps`
+  std::map<std::string, std::string> unprotected = {};
 };
 
 // A working control plane node that reports.
 struct BackupNode {
   bool has_restic = false;
-  bool has_super = false;  // the password that opens the cluster's backup
-  bool can_check = false;  // since 0.8.0
+  bool has_super = false;     // the password that opens the cluster's backup
+  bool can_check = false;     // since 0.8.0
+  std::string process = {};   // changes when its agent restarts; empty: it runs no jobs
+  std::string hostname = {};  // as in its locks
 };
 
 struct BackupView {
@@ -70,6 +108,10 @@ struct BackupView {
   std::map<std::string, BackupNode> nodes;    // by host
   std::optional<BackupOutcome> outcome = {};  // of the current run
   Duration waited = {};  // for a word from its node, or else for any node that can run one
+  std::map<std::int64_t, BackupOutcome> job_outcomes = {};
+  std::map<std::string, Duration> silences = {};  // of the hosts of jobs
+  Duration lease = Duration::seconds(30);         // a node without orders for so long ends its jobs
+  std::optional<WallTime> cron_at = {};  // when the next cycle begins, in place of the interval
 };
 
 BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view);
@@ -78,7 +120,6 @@ BackupSchedule resumed_schedule(BackupSchedule previous, const BackupSchedule& f
 // Empty if no node can make the next backup.
 std::string next_host(const BackupSchedule& schedule, const BackupView& view);
 std::vector<std::string> skipped_apps(const BackupSchedule& schedule);
-WallTime next_run_at(const BackupSchedule& schedule);
 // Its failure, or that it is late; empty if all is well.
 std::string problem_of(const BackupSchedule& schedule, const BackupItem& item, WallTime now);
 

@@ -3,6 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "orchestration/controllers/duties/core/backup_jobs.h"
+#include "platform/base/prng.h"
+
 namespace synod::duties {
 namespace {
 
@@ -115,6 +118,116 @@ TEST_F(CheckedBackups, ASuccessOnOneNodeDoesNotHideTheFailureOfAnother) {
   pass(3600);
   pass(1, BackupOutcome());
   EXPECT_THAT(schedule.node_problems, testing::IsEmpty());
+}
+
+struct BackupJobs : Backups {
+  using Kind = BackupJob::Kind;
+  BackupJobs() {
+    view.nodes = {{"a", {true, true, true, "1", "ha"}}, {"b", {true, true, true, "1", "hb"}}};
+  }
+
+  void saves_the_cluster() {
+    ASSERT_NE(runs_on(), "");
+    pass(1, BackupOutcome{.planned = planned});
+  }
+  std::map<std::string, std::int64_t> running() const {
+    std::map<std::string, std::int64_t> ids;
+    for (const auto& [id, job] : schedule.jobs) {
+      if (job.state == BackupJob::State::running) {
+        EXPECT_TRUE(ids.emplace(job.path, id).second) << job.path << " runs twice";
+      }
+    }
+    return ids;
+  }
+  void ends(const std::string& path, const BackupOutcome& outcome = {}) {
+    ASSERT_TRUE(running().contains(path)) << path;
+    view.job_outcomes = {{running()[path], outcome}};
+    pass(1);
+  }
+
+  std::vector<BackupJob> planned = {{.path = "/a/hangs", .limit = Duration::seconds(5000)},
+                                    {.path = "/b/one", .suspends = true},
+                                    {.path = "/b/two", .suspends = true}};
+};
+
+TEST_F(BackupJobs, OneThatHangsHoldsUpNeitherOthersNorTheNextCycle) {
+  for (const int wait : {0, 3600}) {
+    pass(wait);
+    saves_the_cluster();
+    ends("/b/one");
+    ends("/b/two");
+    EXPECT_GE(schedule.apps["/b/two"].saved_at, schedule.cycle_at);
+    EXPECT_EQ(finished_runs(schedule), 0);
+  }
+  pass(1400);
+  EXPECT_EQ(schedule.apps["/a/hangs"].problem, "it has not finished within 5000 s");
+}
+
+TEST_F(BackupJobs, TheLockOfALostNodeIsRemovedOnceItsLeaseHasEnded) {
+  planned.clear();
+  pass(0);
+  saves_the_cluster();
+  schedule.is_requested = true;
+  view.nodes.erase("a");
+  view.silences["a"] = Duration::seconds(29);
+  pass(29);
+  EXPECT_EQ(runs_on(), "");
+  view.silences["a"] = Duration::seconds(30);
+  pass(1);
+  EXPECT_EQ(runs_on(), "b");
+  EXPECT_THAT(abandoned_locks(schedule, view.now), testing::ElementsAre("ha"));
+}
+
+TEST_F(BackupJobs, OnlyAVerificationClearsTheDamageThatOneHasFound) {
+  planned = {{.path = "/db"}};
+  schedule.verify_every = Duration::seconds(86'400);
+  pass(0);
+  saves_the_cluster();
+  ends("/db");
+  ends("/");
+  ends("/", {"", {{"/db", "a pack is missing"}}});
+  pass(3600);
+  saves_the_cluster();
+  ends("/db");
+  EXPECT_EQ(problem_of(schedule, schedule.apps["/db"], view.now),
+            "cannot be read back: a pack is missing");
+}
+
+TEST_F(BackupJobs, ACronTimeTakesThePlaceOfTheInterval) {
+  view.cron_at = {view.now.millis + 10'000};
+  pass(9);
+  EXPECT_EQ(runs_on(), "");
+  pass(1);
+  EXPECT_EQ(runs_on(), "a");
+}
+
+TEST_F(BackupJobs, UnderFaultsNoneOverlapWronglyAndAfterwardsAllIsSaved) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    SCOPED_TRACE(seed);
+    Prng random(seed);
+    for (int step = 0; step < 400; ++step) {
+      const auto is_faulty = [&] { return step < 200 && random.below(8) == 0; };
+      view.job_outcomes.clear();
+      for (const auto& [path, id] : running()) {
+        if (random.below(2) == 0) {
+          view.job_outcomes[id] = {is_faulty() ? "failed" : ""};
+        }
+      }
+      view.nodes["a"].process = is_faulty() ? std::to_string(step) : view.nodes["a"].process;
+      view.silences["b"] = is_faulty() ? view.lease : Duration();
+      schedule.is_requested |= is_faulty();
+      if (is_faulty()) {
+        add_job(schedule, {.kind = Kind::restore, .path = "/b", .request = "{}"}, view.now);
+      }
+      pass(30, is_faulty() ? BackupOutcome{"failed"} : BackupOutcome{.planned = planned});
+      const auto now = running();
+      ASSERT_LE(now.count("/b") + now.count("/b/one") + now.count("/b/two"), 1U);
+      ASSERT_TRUE(!now.contains("/") || (now.size() == 1 && !schedule.is_running));
+    }
+    for (const BackupJob& job : planned) {
+      EXPECT_EQ(problem_of(schedule, schedule.apps.at(job.path), view.now), "");
+    }
+  }
 }
 
 }  // namespace

@@ -1,0 +1,20 @@
+// The backup of one group of volumes. The app scheduler suspends and resumes their users, so the
+// process may die at any time.
+//
+// Threads  The main thread only.
+#pragma once
+
+#include <string>
+
+#include "cli/duties/repository.h"
+
+namespace synod::cli {
+
+// The jobs for all volumes in `planned`, and in `unprotected` what none of them saves.
+Result<json::Value> plan_backups(Session& session, const Target& target);
+// `job`: a planned one, with its `cycle` and `attempt`. Returns whether an earlier attempt had
+// saved some of its instances.
+Result<bool> back_up_app(Session& session, const Target& target, const std::string& master,
+                         Repository& repository, const json::Value& job);
+
+}  // namespace synod::cli

@@ -1,0 +1,174 @@
+#include "cli/duties/saved_copy.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "cli/data/volume_copy.h"
+#include "cli/duties/volume_changes.h"
+#include "platform/base/checksum.h"
+#include "platform/ports/entropy.h"
+#include "server/config/secret_file.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr char layout_1_member[] = "volumes.tar";
+constexpr char layout_2_member[] = "layout-2.json";
+// So much of each pass waits on the disk. Small changes then keep no app stopped for restic.
+constexpr std::uint64_t staged_size_max = std::uint64_t{128} << 20U;
+
+PieceSource read_stream(Repository& repository, const Repository::Snapshot& snapshot,
+                        const json::Value& stream) {
+  return [source = repository.read(snapshot, std::string(stream["name"].as_string())), stream,
+          size = std::uint64_t{0}, checksum = std::uint32_t{0}]() mutable -> Result<Bytes> {
+    SYNOD_TRY_ASSIGN(Bytes piece, source());
+    size += piece.size();
+    checksum = crc32c(checksum, piece);
+    if (piece.empty() &&
+        (size != stream["size"].as_unsigned() || checksum != stream["crc32c"].as_unsigned())) {
+      return Error{ErrorCode::corrupt, "the backup is damaged: its checksum differs"};
+    }
+    return piece;
+  };
+}
+
+// Its manifest is at its end, so it is staged.
+Result<SavedCopy> open_layout_1(Session& session, Repository& repository,
+                                const Repository::Snapshot& snapshot) {
+  const std::string path = repository.path_of(layout_1_member);
+  SYNOD_TRY(repository.fetch(snapshot, layout_1_member));
+  SYNOD_TRY_ASSIGN(const std::shared_ptr<ports::File> file,
+                   session.machine().disk().open(path, ports::OpenMode::read));
+  std::remove(path.c_str());
+  SavedCopy copy;
+  SYNOD_TRY_ASSIGN(copy.manifest, read_volume_manifest(*file));
+  SYNOD_TRY_ASSIGN(auto members, list_members(*file));
+  for (const json::Value& instance : copy.manifest["instances"].items()) {
+    for (const json::Value& volume : instance["volumes"].items()) {
+      const std::string name(volume["file"].as_string());
+      copy.volumes[name] = [file, member = members[name],
+                            checksum = volume["crc32c"].as_unsigned()] {
+        return read_member(*file, member, static_cast<std::uint32_t>(checksum));
+      };
+    }
+  }
+  return copy;
+}
+
+}  // namespace
+
+CopyWriter::CopyWriter(Session& session, Repository& repository)
+    : session_(session), repository_(repository), id_(to_string(session.lane().entropy().uuid())) {}
+
+Result<json::Value> CopyWriter::store(const PieceSource& source) {
+  const std::string name = fmt::format("{}.{}", id_, ++streams_);
+  SYNOD_TRY_ASSIGN(const auto file, session_.machine().disk().open(repository_.path_of(name),
+                                                                   ports::OpenMode::create_new));
+  std::uint64_t size = 0;
+  std::uint32_t checksum = 0;
+  bool has_ended = false;
+  const auto next = [&]() -> Result<Bytes> {
+    SYNOD_TRY_ASSIGN(Bytes piece, source());
+    size += piece.size();
+    checksum = crc32c(checksum, piece);
+    has_ended = piece.empty();
+    return piece;
+  };
+  while (!has_ended && size < staging_left_) {
+    SYNOD_TRY_ASSIGN(const Bytes piece, next());
+    SYNOD_TRY(file->write_at(size - piece.size(), piece));
+  }
+  if (has_ended) {
+    staging_left_ -= size;
+    staged_.push_back(name);
+  } else {
+    std::remove(repository_.path_of(name).c_str());
+    const PieceSource staged = read_member(*file, {0, size}, checksum);
+    SYNOD_TRY(repository_.save_stream(name, [&] {
+      Result<Bytes> piece = staged();
+      return piece.ok() && piece->empty() ? next() : piece;
+    }));
+  }
+  return json::Value::object({{"name", name}, {"size", size}, {"crc32c", checksum}});
+}
+
+Status CopyWriter::read_volumes(VolumeOperation& operation, const json::Value& request,
+                                bool has_two_passes) {
+  // A coordinator shares this disk.
+  SYNOD_TRY_ASSIGN(const ports::Space space,
+                   session_.machine().host().disk_space(repository_.path_of("")));
+  const std::uint64_t reserve = std::min(space.total_bytes / 10, std::uint64_t{4} << 30U);
+  staging_left_ = space.available_bytes > reserve + staged_size_max ? staged_size_max : 0;
+  const KeepAlive alive(repository_, operation);
+  const auto read_part = [&](const json::Value& part, json::Value* volume) -> Status {
+    FirstPass& first = first_[fmt::format("{} {} {}", part["instance"].as_int(),
+                                          part["kind"].as_string(), part["name"].as_string())];
+    const bool is_first = has_two_passes && request["live"].as_bool();
+    if (is_first) {
+      first.index = to_string(session_.lane().entropy().uuid());
+    }
+    SYNOD_TRY_ASSIGN(const json::Value stream,
+                     store([&] { return operation.exchange(first.index); }));
+    volume->set("first", first.stream).set("stream", stream);
+    first.stream = stream;
+    return {};
+  };
+  SYNOD_TRY_ASSIGN(manifest_, read_backup_parts(session_, operation, request, read_part));
+  return {};
+}
+
+Status CopyWriter::commit(const std::string& tags, std::int64_t cycle, const json::Value& fields) {
+  for (const auto& [name, value] : fields.members()) {
+    manifest_.set(name, value);
+  }
+  for (const std::string& name :
+       {std::string(layout_2_member), copy_prefix + id_, cycle_prefix + std::to_string(cycle)}) {
+    SYNOD_TRY(write_secret(repository_.path_of(name),
+                           name == layout_2_member ? json::to_string(manifest_) : name));
+    staged_.push_back(name);
+  }
+  return repository_.save(tags, staged_);
+}
+
+Result<SavedCopy> open_copy(Session& session, Repository& repository,
+                            const Repository::Snapshot& snapshot) {
+  if (std::ranges::count(snapshot.members, layout_2_member) == 0) {
+    return snapshot.member_after("layout-").empty()
+               ? open_layout_1(session, repository, snapshot)
+               : Error{ErrorCode::unsupported, "a later release has made this backup"};
+  }
+  SavedCopy copy;
+  SYNOD_TRY_ASSIGN(copy.manifest,
+                   parse_own_json(read_all(repository.read(snapshot, layout_2_member))));
+  for (const json::Value& instance : copy.manifest["instances"].items()) {
+    for (const json::Value& volume : instance["volumes"].items()) {
+      copy.volumes[std::string(volume["file"].as_string())] = [&repository, snapshot, volume] {
+        return apply_changes(read_stream(repository, snapshot, volume["first"]),
+                             read_stream(repository, snapshot, volume["stream"]));
+      };
+    }
+  }
+  return copy;
+}
+
+Status write_copy(Session& session, const SavedCopy& copy, const std::string& file) {
+  SYNOD_TRY_ASSIGN(NewFile out, NewFile::create(session.machine().disk(), file));
+  const std::int64_t now_s = session.lane().wall().millis / 1000;
+  json::Value::Array instances = copy.manifest["instances"].items();
+  for (json::Value& instance : instances) {
+    json::Value::Array volumes = instance["volumes"].items();
+    for (json::Value& volume : volumes) {
+      const std::string name(volume["file"].as_string());
+      SYNOD_TRY_ASSIGN(const std::uint32_t checksum,
+                       append_member(out, name, now_s, copy.volumes.at(name)()));
+      volume.set("crc32c", checksum);
+    }
+    instance.set("volumes", std::move(volumes));
+  }
+  return finish_backup_file(
+      out, json::Value(copy.manifest).set("instances", instances).set("state", {}), now_s);
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,69 @@
+// One copy of an app's volumes in the repository: how it is written, and read in any layout.
+//
+// Invariant  The snapshot with the manifest is written last, so a copy that is listed is whole.
+// Source     docs/formats/backup-repository.md.
+// Threads    The main thread only.
+#pragma once
+
+#include <string>
+
+#include "cli/data/volume_client.h"
+#include "cli/duties/repository.h"
+
+namespace synod::cli {
+
+class CopyWriter {
+ public:
+  CopyWriter(Session& session, Repository& repository);
+
+  // Begins the backup operation, and reads all of its parts. With `has_two_passes`, a live one is
+  // followed by one that stops the app and reads only what has changed.
+  Status read_volumes(VolumeOperation& operation, const json::Value& request, bool has_two_passes);
+  // `fields` are added to the manifest.
+  Status commit(const std::string& tags, std::int64_t cycle, const json::Value& fields);
+
+ private:
+  struct FirstPass {
+    std::string index;
+    json::Value stream;
+  };
+
+  Result<json::Value> store(const PieceSource& source);
+
+  Session& session_;
+  Repository& repository_;
+  const std::string id_;
+  std::map<std::string, FirstPass> first_;  // by instance, kind and name
+  json::Value manifest_;
+  Repository::Words staged_;
+  std::uint64_t staging_left_ = 0;
+  int streams_ = 0;
+};
+
+struct SavedCopy {
+  json::Value manifest;
+  // By the manifest's `file`: each call reads that volume's tar archive anew.
+  std::map<std::string, std::function<PieceSource()>> volumes;
+};
+
+// Borrows the repository.
+Result<SavedCopy> open_copy(Session& session, Repository& repository,
+                            const Repository::Snapshot& snapshot);
+// As `synod volume backup` writes it.
+Status write_copy(Session& session, const SavedCopy& copy, const std::string& file);
+
+// Keeps an operation from timing out while restic is slow.
+class KeepAlive {
+ public:
+  KeepAlive(Repository& repository, VolumeOperation& operation) : repository_(repository) {
+    repository.meanwhile = [&operation] { operation.keep_alive(); };
+  }
+  ~KeepAlive() { repository_.meanwhile = nullptr; }
+  KeepAlive(const KeepAlive&) = delete;
+  KeepAlive& operator=(const KeepAlive&) = delete;
+
+ private:
+  Repository& repository_;
+};
+
+}  // namespace synod::cli

@@ -1,0 +1,98 @@
+#include "cli/duties/volume_changes.h"
+
+#include <gtest/gtest.h>
+
+#include "cli/duties/repository.h"
+#include "platform/base/prng.h"
+
+namespace synod::cli {
+namespace {
+
+using Files = std::map<std::string, Bytes>;
+
+Bytes archive_of(const Files& files) {
+  Bytes archive = tar_header("./", 0, 1, {3'000'000, 7});
+  for (const auto& [name, content] : files) {
+    archive.append(tar_header(name, content.size(), 1)).append(content);
+    archive.append((tar_block_size - archive.size() % tar_block_size) % tar_block_size, '\0');
+  }
+  return archive + Bytes(2 * tar_block_size, '\0');
+}
+
+PieceSink appending_to(Bytes* all) {
+  return [all](ByteView bytes) {
+    all->append(bytes);
+    return Status();
+  };
+}
+
+Bytes changes_between(const Files& before, Files after) {
+  Bytes index;
+  Bytes changes;
+  EXPECT_TRUE(index_archive(
+                  source_of(archive_of(before)), [](const TarEntry&) { return "stamp"; },
+                  appending_to(&index))
+                  .ok());
+  const auto unchanged =
+      find_unchanged(source_of(index), [&](const std::string& name, const auto&) {
+        return after.contains(name) && after.at(name) == before.at(name) && after.erase(name) == 1;
+      });
+  EXPECT_TRUE(write_changes(source_of(archive_of(after)), source_of(index), *unchanged,
+                            appending_to(&changes))
+                  .ok());
+  return changes;
+}
+
+TEST(VolumeChanges, GiveTheLaterArchiveAndNoPartOfThemDoes) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    Prng random(seed);
+    const auto changed = [&random](Files files) {
+      for (int i = 0; i < 6; ++i) {
+        Bytes& content = files["./" + std::to_string(random.below(12))];
+        content.resize(1 + random.below(200'000), static_cast<char>(random.below(256)));
+        ++content[random.below(content.size())];
+      }
+      files.erase("./" + std::to_string(random.below(12)));
+      return files;
+    };
+    const Files before = changed({});
+    const Files after = changed(before);
+    const Bytes changes = changes_between(before, after);
+    const auto applied = [&](std::size_t size) {
+      return read_all(
+          apply_changes(source_of(archive_of(before)), source_of(changes.substr(0, size))));
+    };
+    ASSERT_TRUE(applied(changes.size()).value_or("") == archive_of(after)) << seed;
+    ASSERT_FALSE(
+        applied(changes_magic.size() + random.below(changes.size() - changes_magic.size())).ok())
+        << seed;
+  }
+}
+
+TEST(VolumeChanges, HoldOnlyTheChangedBlockOfALargeFile) {
+  const Files before = {{"./db", Bytes(5'000'000, 'a')}};
+  Files after = before;
+  after["./db"][3'000'000] = 'b';
+  EXPECT_LT(changes_between(before, after).size(), 70'000U);
+}
+
+TEST(VolumeChanges, AnEarlierAgentSendsAWholeArchive) {
+  const Bytes archive = archive_of({{"./a", "b"}});
+  EXPECT_EQ(read_all(apply_changes(nullptr, source_of(archive))).value_or(""), archive);
+}
+
+TEST(VolumeChanges, AMarkerBelongsToTheOwnerOfTheVolume) {
+  PieceReader reader(with_empty_file(source_of(archive_of({{"./a", "b"}})), "marker"));
+  EXPECT_EQ(read_tar_entry(reader)->name, "./");
+  EXPECT_EQ(read_tar_entry(reader)->owner.user, 3'000'000U);
+  EXPECT_EQ(read_tar_entry(reader)->name, "./a");
+}
+
+TEST(ProgramErrors, KeepTheCauseAndDropTheStack) {
+  EXPECT_EQ(cause_in("Save(<lock/1>): Access Denied\nmain.main\n\tmain.go:98\nruntime.goexit\n"
+                     "\tasm.s:1594\nunable to create lock\n"),
+            "Save(<lock/1>): Access Denied; unable to create lock");
+}
+
+}  // namespace
+}  // namespace synod::cli

@@ -1,0 +1,465 @@
+#include "cli/duties/volume_restore.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/client/waiting.h"
+#include "cli/data/volume_copy.h"
+#include "cli/duties/app_state.h"
+#include "cli/duties/saved_copy.h"
+#include "cli/duties/stateful_apps.h"
+#include "cli/duties/tar_stream.h"
+#include "orchestration/services/core/deployment.h"
+#include "orchestration/services/spec/failover/restore_step.h"
+#include "platform/access/rights.h"
+#include "platform/base/text/utc.h"
+#include "server/calls/services_client.h"
+
+namespace synod::cli {
+namespace {
+
+using Snapshot = Repository::Snapshot;
+
+constexpr Duration restored_wait_max = Duration::seconds(600);
+
+// An app that was deleted and created again may be empty, and so may its newest backup.
+Status check_one_life(Session& session, const Target& target, const std::string& name,
+                      const std::vector<Snapshot>& snapshots) {
+  SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, target, name));
+  const json::Value::Array& versions = app["versions"].items();
+  const auto first =
+      std::ranges::find_if(versions, [](const json::Value& one) { return one["first"].as_bool(); });
+  // The oldest of a full history is only where that ends.
+  if (first == versions.end() ||
+      (first == versions.end() - 1 && versions.size() >= services::core::versions_max)) {
+    return {};
+  }
+  const std::string created = text::utc_seconds({(*first)["at_ms"].as_int()});
+  const auto is_own = [id = "/" + name](const Snapshot& one) { return one.app == id; };
+  const auto newest = std::ranges::find_if(snapshots, is_own);
+  const auto before = std::find_if(newest, snapshots.end(), [&](const Snapshot& one) {
+    return is_own(one) && one.time + "Z" < created;
+  });
+  if (before == newest || before == snapshots.end()) {
+    return {};
+  }
+  return Error{ErrorCode::invalid_argument,
+               fmt::format("it was created again at {}. For its data from before, add --time {}Z; "
+                           "for its newest backup, --time {}Z",
+                           created, before->time, newest->time)};
+}
+
+// Adds the instances that the app's last backup has, and that have no volumes now.
+void add_missing_instances(const std::string& name, const json::Value& definition,
+                           const std::vector<Snapshot>& snapshots, AppVolumes* volumes) {
+  auto one = std::ranges::find(snapshots, "/" + name, &Snapshot::app);
+  const std::string cycle = one == snapshots.end() ? "" : one->member_after(cycle_prefix);
+  // 0.7.0 names no cycle, and begins each with the cluster's snapshot.
+  for (; one != snapshots.end() && (!cycle.empty() || !one->app.empty()); ++one) {
+    if (one->app != "/" + name || one->member_after(cycle_prefix) != cycle) {
+      continue;
+    }
+    const bool is_numbered = one->instance != "all" && one->instance != "any";
+    const std::int64_t count = std::max<std::int64_t>(definition["instances"].as_int(), 1);
+    for (std::int64_t i = 1; i <= (is_numbered ? 1 : count); ++i) {
+      volumes->instances.try_emplace(is_numbered ? one->instance : std::to_string(i),
+                                     AppVolumes::Instance{.is_lost = true});
+    }
+  }
+}
+
+// What one operation restores.
+struct Restoration {
+  SavedCopy copy;
+  std::map<std::string, json::Value> states;  // by app
+};
+
+// Adds the volumes that `all` lacks. The app scheduler finds those of a project by kind and name.
+void merge_copy(const SavedCopy& copy, std::set<std::string>* seen, SavedCopy* all) {
+  json::Value instances = all->manifest["instances"];
+  for (json::Value instance : copy.manifest["instances"].items()) {
+    json::Value volumes = json::Value::array();
+    for (json::Value volume : instance["volumes"].items()) {
+      if (seen->insert(fmt::format("{} {}", volume["kind"].as_string(), volume["name"].as_string()))
+              .second) {
+        const std::string file = fmt::format("volume-{}.tar", seen->size());
+        all->volumes[file] = copy.volumes.at(std::string(volume["file"].as_string()));
+        volumes.push(volume.set("file", file));
+      }
+    }
+    instances.push(instance.set("volumes", volumes));
+  }
+  all->manifest = json::Value(all->manifest.is_null() ? copy.manifest : all->manifest)
+                      .set("instances", instances);
+}
+
+class VolumeRestore {
+ public:
+  VolumeRestore(Session& session, const Target& target, const OpenRepository& source,
+                const RestoreChoice& choice, const std::function<void(const std::string&)>& say)
+      : session_(session), target_(target), source_(source), choice_(choice), say_(say) {}
+
+  Status run() {
+    SYNOD_TRY(choose());
+    std::string failures;
+    const auto note = [&](const std::string& name, const Status& done) {
+      failures += done.ok() ? "" : fmt::format("\n  {}: {}", name, done.error().message);
+      return session_.interrupted() ? done : Status();
+    };
+    for (const std::string& project : whole_projects()) {
+      SYNOD_TRY(note(project, restore_project(project)));
+      std::erase_if(chosen_, [&](const auto& one) { return is_within_name(one.first, project); });
+    }
+    for (const auto& [name, volumes] : chosen_) {
+      SYNOD_TRY(note(name, restore_app(name, volumes)));
+    }
+    // After the loss of the cluster, apps may also need what the operator restores next.
+    for (const std::string& name :
+         choice_.apps.empty() || !failures.empty() ? std::set<std::string>() : restored_) {
+      SYNOD_TRY(await_working(name));
+    }
+    return failures.empty() ? Status() : Error{ErrorCode::io, "not restored:" + failures};
+  }
+
+ private:
+  bool replaces() const { return choice_.yes && !choice_.only_lost; }
+  bool has_backup(const std::string& name) const {
+    return std::ranges::count(source_.snapshots, "/" + name, &Snapshot::app) != 0;
+  }
+
+  Status choose() {
+    SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_));
+    for (const auto& [name, volumes] : data.owners) {
+      const std::string& other = volumes.saved_with;
+      if (choice_.includes(name) && (other.empty() || !has_backup(other))) {
+        chosen_[name] = volumes;
+      } else if (choice_.includes(name) && !choice_.includes(other)) {
+        if (!has_backup(name)) {
+          return Error{
+              ErrorCode::not_found,
+              fmt::format("the volumes of {} are in the backup of {}: name that", name, other)};
+        }
+        chosen_[name] = volumes;
+      }
+    }
+    for (const std::string& name : choice_.apps) {
+      SYNOD_TRY_ASSIGN(const json::Value definition, app_definition(session_, target_, name));
+      const bool has_volumes = std::ranges::any_of(
+          data.owners, [&](const auto& one) { return is_within_name(one.first, name); });
+      if (definition.is_null() && !has_volumes) {
+        return Error{ErrorCode::not_found,
+                     "there is no app \"" + name + "\"; create it with 0 instances first"};
+      }
+      if (!has_volumes || chosen_.contains(name)) {
+        add_missing_instances(name, definition, source_.snapshots, &chosen_[name]);
+        if (chosen_[name].instances.empty()) {
+          return Error{ErrorCode::not_found, "the repository has no backup of " + name};
+        }
+      }
+    }
+    for (const auto& [name, volumes] : chosen_) {
+      const Status clear = replaces() && choice_.before.empty() && volumes.target.is_null()
+                               ? check_one_life(session_, target_, name, source_.snapshots)
+                               : Status();
+      SYNOD_TRY(clear.ok() ? clear : with_context(name, clear.error()));
+    }
+    return {};
+  }
+
+  // Those of which everything is restored, and no volume's name stands for several.
+  std::set<std::string> whole_projects() const {
+    std::set<std::string> whole;
+    std::set<std::string> partial;
+    std::map<std::pair<std::string, std::string>, std::string> agents;  // by project and volume
+    for (const auto& [name, app] : chosen_) {
+      bool is_whole = !app.project.empty() && choice_.includes(app.project);
+      for (const auto& [number, instance] : app.instances) {
+        is_whole &= instance.is_lost || replaces();
+      }
+      for (const auto& [volume, agent] : app.volumes) {
+        is_whole &= agents.try_emplace({app.project, volume}, agent).first->second == agent;
+      }
+      (is_whole ? whole : partial).insert(app.project);
+    }
+    std::erase_if(whole, [&](const std::string& one) { return partial.contains(one); });
+    return whole;
+  }
+
+  // Anybody can put the name of another team's volume into an app, and so into its backups.
+  Status check_own_volumes(const SavedCopy& copy, const std::string& path) const {
+    for (const json::Value& instance : copy.manifest["instances"].items()) {
+      for (const json::Value& volume : instance["volumes"].items()) {
+        if (choice_.is_restricted && volume["kind"].as_string() == "named" &&
+            volume["namespace"].as_string() != access::top_of(path)) {
+          return Error{ErrorCode::permission_denied,
+                       fmt::format("the volume {} did not belong to {}", volume["name"].as_string(),
+                                   access::top_of(path))};
+        }
+      }
+    }
+    return {};
+  }
+
+  // A copy that was made live gets the marker of the app's restore command.
+  Result<SavedCopy> open(const Snapshot& snapshot) {
+    const std::string name = snapshot.app.substr(1);
+    SYNOD_TRY_ASSIGN(SavedCopy copy, open_copy(session_, *source_.repository, snapshot));
+    SYNOD_TRY(check_own_volumes(copy, snapshot.app));
+    if (copy.manifest["consistent"].as_bool()) {
+      return copy;
+    }
+    SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
+    const bool has_command = !app["labels"][services::restore_command_label].as_string().empty();
+    if (!has_command && choice_.is_job && app["instances"].as_int() != 0) {
+      return Error{
+          ErrorCode::refused,
+          fmt::format(
+              "{0} would start on files that were copied while it wrote them. Give it the label "
+              "backup.restore-command, or first: synod stop {0}",
+              name)};
+    }
+    if (!has_command) {
+      say_(
+          fmt::format("warning: {} has no backup.restore-command. Its files were copied while it "
+                      "wrote them, and may be damaged: load its dump before you use it",
+                      name));
+    }
+    // A later command must not load this dump over what the app has written since.
+    if (has_command || (app.is_null() && copy.manifest["has_restore_command"].as_bool())) {
+      for (auto& [file, read] : copy.volumes) {
+        read = [plain = read, marker = services::restore_marker(name)] {
+          return with_empty_file(plain(), marker);
+        };
+      }
+    }
+    return copy;
+  }
+
+  // In one operation, so that its services stop together and move to one node.
+  Status restore_project(const std::string& project) {
+    Restoration all;
+    std::set<std::string> apps;
+    std::set<std::string> volumes;
+    for (const Snapshot& one : source_.snapshots) {
+      const std::string name = one.app.empty() ? "" : one.app.substr(1);
+      const bool is_current =
+          name == project || chosen_.contains(name) || chosen_.contains(project);
+      if (is_within_name(name, project) && is_current && apps.insert(name).second) {
+        SYNOD_TRY_ASSIGN(const SavedCopy copy, open(one));
+        const std::size_t before = volumes.size();
+        merge_copy(copy, &volumes, &all.copy);
+        if (volumes.size() > before && !copy.manifest["state"].is_null()) {
+          all.states[name] = copy.manifest["state"];
+        }
+      }
+    }
+    if (apps.empty()) {
+      return Error{ErrorCode::not_found, "the repository has no backup of it"};
+    }
+    std::set<std::string> writers;
+    for (const auto& [name, state] : all.states) {
+      writers.insert(name);
+    }
+    restored_.merge(apps);
+    return while_stopped(writers,
+                         [&] { return restore(volume_request("restore", project, {}, ""), all); });
+  }
+
+  Status restore_app(const std::string& name, const AppVolumes& volumes) {
+    std::vector<std::pair<std::string, const Snapshot*>> steps;
+    for (const auto& [number, instance] : volumes.instances) {
+      if (!instance.is_lost && !replaces()) {
+        continue;
+      }
+      const auto found =
+          std::ranges::find_if(source_.snapshots, [&, &own = number](const Snapshot& one) {
+            return one.app == "/" + name &&
+                   (one.instance == own || one.instance == "all" || one.instance == "any");
+          });
+      if (found == source_.snapshots.end()) {
+        return Error{
+            ErrorCode::not_found,
+            fmt::format("the repository has no backup of {0}.{1}. To start it empty: synod "
+                        "volume rm {0}.{1} --yes",
+                        name, number)};
+      }
+      steps.emplace_back(number, &*found);
+    }
+    if (steps.empty()) {
+      say_(name + " has its volumes; to replace them, name it and pass --yes");
+      return {};
+    }
+    // The oldest state is ahead of no volume.
+    std::ranges::stable_sort(steps, {}, [](const auto& step) { return step.second->time; });
+    const bool is_whole = steps.size() == volumes.instances.size();
+    if (is_whole && steps.back().second->instance == "all") {
+      steps = {{"", steps.back().second}};
+    }
+    Restoration next;
+    SYNOD_TRY_ASSIGN(next.copy, open(*steps[0].second));
+    if (is_whole && !next.copy.manifest["state"].is_null()) {
+      next.states[name] = next.copy.manifest["state"];
+    }
+    restored_.insert(name);
+    // Old and restored instances must not run side by side.
+    const bool stops = replaces() && (steps.size() > 1 || !next.states.empty());
+    return while_stopped(stops ? std::set{name} : std::set<std::string>(), [&]() -> Status {
+      for (std::size_t i = 0; i < steps.size(); ++i) {
+        if (i != 0 && steps[i].second != steps[i - 1].second) {
+          SYNOD_TRY_ASSIGN(next.copy, open(*steps[i].second));
+        }
+        SYNOD_TRY(restore(volume_request("restore", name, volumes, steps[i].first), next));
+        next.states.clear();
+      }
+      return {};
+    });
+  }
+
+  Status scale(const std::string& name, std::int64_t count) {
+    http::Request request;
+    request.method = "PUT";
+    request.target = "/v2/apps/" + name + "?force=true";
+    request.headers.set("content-type", "application/json");
+    request.body = json::to_string(json::Value::object({{"instances", count}}));
+    SYNOD_TRY_ASSIGN(const http::Response answer,
+                     call_services(session_, target_, std::move(request)));
+    return answer.status == 200 ? Status() : Error{ErrorCode::io, message_of(answer)};
+  }
+
+  Status await_stopped(const std::string& name) {
+    Waiting waiting(session_, restored_wait_max);
+    do {
+      SYNOD_TRY_ASSIGN(const json::Value listing,
+                       list_stored_volumes(session_, target_, name, false));
+      if (std::ranges::none_of(stored_data_in(listing).owners[name].instances,
+                               [](const auto& one) { return one.second.is_in_use; })) {
+        return {};
+      }
+    } while (waiting.goes_on() && session_.wait(Duration::millis(250)));
+    return Error{ErrorCode::timed_out, name + " has not stopped"};
+  }
+
+  // As by `synod stop`, so that an app that is restored in part stays stopped if this process dies.
+  Status while_stopped(const std::set<std::string>& names, const std::function<Status()>& work) {
+    std::map<std::string, std::int64_t> counts;
+    for (const std::string& name : replaces() ? names : std::set<std::string>()) {
+      SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
+      if (app["instances"].as_int() != 0) {
+        say_("stopping " + name);
+        counts[name] = app["instances"].as_int();
+        SYNOD_TRY(scale(name, 0));
+      }
+      SYNOD_TRY(app.is_null() ? Status() : await_stopped(name));
+    }
+    has_changed_data_ = false;
+    Status done = work();
+    for (const auto& [name, count] : counts) {
+      if (done.ok() || !has_changed_data_) {
+        SYNOD_TRY(scale(name, count));
+      } else {
+        // A backup that is made meanwhile would have the partial data.
+        say_(fmt::format(
+            "{0} stays stopped. Repeat the restore with --time {1}Z, and then: synod start {0}",
+            name, source_.snapshots.front().time));
+      }
+    }
+    return done;
+  }
+
+  // The znodes and keys are written once all data has been read, and before an instance can start.
+  Status upload(VolumeOperation& operation, const Restoration& what) {
+    const json::Value::Array parts = operation.state()["parts"].items();
+    for (const json::Value& part : parts) {
+      const auto volume = what.copy.volumes.find(std::string(part["file"].as_string()));
+      if (volume == what.copy.volumes.end()) {
+        return Error{ErrorCode::not_found,
+                     fmt::format("the backup has no volume {}", part["name"].as_string())};
+      }
+      const PieceSource source = volume->second();
+      SYNOD_TRY(upload_part(operation, [&]() -> Result<Bytes> {
+        Result<Bytes> piece = source();
+        if (piece.ok() && piece->empty() && &part == &parts.back()) {
+          has_changed_data_ = true;
+          for (const auto& [name, state] : what.states) {
+            SYNOD_TRY(write_app_state(session_, target_, "/" + name, state,
+                                      source_.repository->meanwhile));
+            say_("restored the znodes and keys of " + name);
+          }
+        }
+        return piece;
+      }));
+    }
+    return operation.await("done");
+  }
+
+  // It does not wait for the instance, which may need one that is restored later.
+  Status restore(json::Value request, const Restoration& what) {
+    request.set("yes", choice_.yes)
+        .set("manifest", json::Value(what.copy.manifest).set("state", {}));
+    if (choice_.is_restricted) {
+      request.set("restricted", true);
+    }
+    VolumeOperation operation(session_, target_, {});
+    const KeepAlive alive(*source_.repository, operation);
+    SYNOD_TRY(operation.begin(request));
+    if (const Status done = upload(operation, what); !done.ok()) {
+      return operation.finish(done, "");
+    }
+    for (const json::Value& note : operation.state()["notes"].items()) {
+      say_(std::string(note.as_string()));
+    }
+    return {};
+  }
+
+  // Until it has a primary, or has loaded its dump.
+  Status await_working(const std::string& name) {
+    SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
+    const bool needs_primary = !app["primaryCheck"].is_null();
+    if (app["instances"].as_int() == 0 && !app.is_null()) {
+      say_(fmt::format("{0} is stopped: synod start {0}", name));
+    }
+    if (app["instances"].as_int() == 0 ||
+        (!needs_primary && app["labels"][services::restore_command_label].is_null())) {
+      return {};
+    }
+    bool fails = false;
+    Waiting waiting(session_, restored_wait_max);
+    do {
+      SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
+      for (const json::Value& task : state["tasks"].items()) {
+        if (task["phase"].as_string() == "running" &&
+            (!needs_primary || task["primary"].as_bool())) {
+          say_(fmt::format("{} is {}", task["name"].as_string(),
+                           needs_primary ? "the primary" : "running"));
+          return {};
+        }
+        fails |= task["phase"].as_string() == "restarting" && task["failures"].as_int() > 2;
+      }
+    } while (!fails && waiting.goes_on() && session_.wait(Duration::millis(500)));
+    return Error{ErrorCode::io,
+                 fmt::format("the data is restored, but {0} {1}: synod explain {0}", name,
+                             fails           ? "fails to start"
+                             : needs_primary ? "has no primary"
+                                             : "is not running yet")};
+  }
+
+  Session& session_;
+  const Target& target_;
+  const OpenRepository& source_;
+  const RestoreChoice& choice_;
+  const std::function<void(const std::string&)>& say_;
+  std::map<std::string, AppVolumes> chosen_;
+  std::set<std::string> restored_;
+  bool has_changed_data_ = false;
+};
+
+}  // namespace
+
+Status restore_apps(Session& session, const Target& target, const OpenRepository& source,
+                    const RestoreChoice& choice,
+                    const std::function<void(const std::string&)>& say) {
+  return VolumeRestore(session, target, source, choice, say).run();
+}
+
+}  // namespace synod::cli
