@@ -23,10 +23,16 @@ apps:
       volumes: [{containerPath: data, mode: RW, persistent: {size: 1024}}]
     primaryCheck: {protocol: HTTP, path: /primary, portIndex: 1}
     healthChecks:                         # never kills: copying the data may take hours
-      - {protocol: HTTP, path: /readiness, portIndex: 1, intervalSeconds: 2, maxConsecutiveFailures: 0}
+      - protocol: COMMAND                 # Patroni's /readiness also passes on a replica that no longer replicates
+        command: {value: /usr/bin/python3 member.py check}
+        intervalSeconds: 2
+        maxConsecutiveFailures: 0
     unreachableStrategy: {stopAfterSeconds: 240, replaceLostAfterSeconds: 300}
     taskKillGracePeriodSeconds: 30
-    labels: {backup.mode: one}            # of one replica, while the others serve
+    labels:
+      backup.mode: one                    # of one replica, while the others serve
+      backup.znodes: /shop/patroni        # Patroni elects no server whose log is behind the position there
+      primary.handover-command: /usr/bin/python3 member.py hand-over
     secrets: &secrets
       password: {source: shop/db-password}
     cmd: |
@@ -66,6 +72,67 @@ apps:
               postgresql:
                 use_pg_rewind: true
                 parameters: {wal_sender_timeout: 10s, wal_receiver_timeout: 10s, max_wal_size: 256MB}
+      - {path: password, secret: password, mode: "0400"}
+      - path: member.py
+        content: |
+          """check: passes on the primary, and on a replica that has its log. hand-over: makes a replica the primary."""
+          import base64
+          import json
+          import os
+          import sys
+          import time
+          import urllib.request
+
+          NAME, OWN = 'db' + os.environ['SYNOD_INSTANCE'], 'http://127.0.0.1:' + os.environ['PORT1']
+          PASSWORD = open('password').read()
+          # A segment's name has its timeline, and then its number.
+          IS_GONE = """SELECT min(substr(name, 9)) > substr(pg_walfile_name('0/1'::pg_lsn + %s), 9)
+                       FROM pg_ls_waldir() WHERE length(name) = 24"""
+
+
+          def get(url: str) -> dict:
+              return json.load(urllib.request.urlopen(url, timeout=3))
+
+
+          def post(path: str, **body: str) -> None:
+              login = {'Authorization': 'Basic ' + base64.b64encode(f'patroni:{PASSWORD}'.encode()).decode()}
+              urllib.request.urlopen(urllib.request.Request(OWN + path, json.dumps(body).encode(), login))
+
+
+          def rebuild_if_behind(primary: dict, position: int) -> None:
+              import psycopg2
+              cursor = psycopg2.connect(host=primary['host'], port=primary['port'], user='postgres', password=PASSWORD).cursor()
+              cursor.execute(IS_GONE, [position])
+              if cursor.fetchone()[0]:
+                  post('/reinitialize')
+
+
+          def problem() -> str | None:
+              own = get(OWN + '/patroni')
+              if own['state'] != 'running':
+                  return 'the state of PostgreSQL is ' + own['state']
+              if own['role'] != 'replica':
+                  return None
+              primary = next((one for one in get(OWN + '/cluster')['members'] if one['role'] == 'leader'), None)
+              sender = get(primary['api_url']) if primary else {}
+              if primary and primary['name'] == NAME:
+                  return None                 # it is being promoted
+              if 'location' not in sender.get('xlog', {}):
+                  return 'there is no primary'
+              if not any(one['application_name'] == NAME for one in sender.get('replication', [])):
+                  rebuild_if_behind(primary, max(own['xlog']['received_location'], own['xlog']['replayed_location']))
+                  return 'it does not replicate'
+              for _ in range(25):
+                  if get(OWN + '/patroni').get('xlog', {}).get('received_location', 0) >= sender['xlog']['location']:
+                      return None
+                  time.sleep(0.2)
+              return 'it is more than five seconds behind'
+
+
+          try:
+              sys.exit(problem() if sys.argv[1] == 'check' else post('/switchover', leader=NAME))
+          except OSError as error:
+              sys.exit(f'member.py: {error}')
 
   - id: web
     instances: 2
