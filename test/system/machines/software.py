@@ -14,7 +14,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 SOURCES = HERE.parents[2]
 TOOLS = ('debootstrap', 'runc', 'ip', 'nft', 'dpkg-deb', 'mkfs.ext4', 'losetup')
 # Beside what the package recommends.
-EXTRAS = 'haproxy, keepalived, nginx-light, openssl, procps, python3, restic'
+EXTRAS = 'haproxy, keepalived, nginx-light, openssh-server, openssl, procps, python3, restic'
 
 
 def told(*command, timeout=200):
