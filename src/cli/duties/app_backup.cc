@@ -209,6 +209,12 @@ class AppBackup {
       return {};
     }
     SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name_));
+    for (const json::Value& task : state["tasks"].items()) {
+      if (task["primary"].as_bool() && number_of(task) == instance &&
+          app_["labels"]["backup.mode"].as_string() == "one") {
+        return Error{ErrorCode::busy, "the replica has become the primary during the copy"};
+      }
+    }
     std::set<std::string> serving = serving_instances(state, app_);
     for (const auto& [number, one] : volumes_.instances) {
       if (one.is_lost) {

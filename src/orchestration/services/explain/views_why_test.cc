@@ -291,7 +291,8 @@ TEST_F(WhyTest, an_instance_waits_where_its_volumes_are) {
   EXPECT_EQ(why(),
             "no_room: its volumes are on a1, which is not accepting tasks | starts there once it "
             "does; if it never will, make sure that its old task no longer runs there (power the "
-            "node off), then start elsewhere from a backup: synod volume restore web.1 "
+            "node off), then start elsewhere from a scheduled backup: synod backups restore web "
+            "--lost --yes, or from a file: synod volume restore web.1 "
             "FILE, or discard the data: synod volume rm web.1 --yes");
   offered("S1", placement::Insufficient{"cpus", 100, 50});
   EXPECT_EQ(why(),
