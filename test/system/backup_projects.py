@@ -8,7 +8,7 @@ from machines.manual import advice
 FILE = '''x-idle: &idle {image: busybox, command: [sh, -c, "exec sleep 9999"], stop_grace_period: 0s, restart: always}
 services:
   app: {<<: *idle, volumes: ["media:/media", "./uploads:/uploads", "/srv/films:/films"]}
-  web: {<<: *idle, volumes: ["media:/media:ro"]}
+  web: {<<: *idle, volumes: ["media:/media:ro", "./web.conf:/web.conf:ro"]}
   db: {<<: *idle, volumes: ["/db"]}
 volumes: {media: {}}
 '''
@@ -50,11 +50,13 @@ def outlives_its_node(rig):
     rig[1].shell('mkdir -p /srv/films')
     print(rig.laptop.shell(command, timeout=300))
     has(rig, 'last')
+    rig.synod('exec blog/web -- sh -c "grep configured /web.conf"')
 
 
 def test(rig, check):
     rig.up(control=1, workers=1)
     rig[2].write('/srv/blog/compose.yaml', FILE)
+    rig[2].write('/srv/blog/web.conf', 'configured')
     compose = f'cd /srv/blog; SYNOD_TOKEN={rig.tokens["admin"]} synod compose'
     rig.synod('acl limit /blog root=yes host_paths=/srv')
     rig[2].shell(f'{compose} up -d')

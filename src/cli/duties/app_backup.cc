@@ -40,7 +40,7 @@ std::set<std::string> serving_instances(const json::Value& state, const json::Va
 // Zero if it names none.
 Result<Duration> backup_timeout(const json::Value& app) {
   const std::string text(app["labels"]["backup.timeout"].as_string());
-  const auto limit = text.empty() ? Duration() : parse_duration(text);
+  auto limit = text.empty() ? Duration() : parse_duration(text);
   if (!limit.ok() ||
       (!text.empty() && (*limit < Duration::seconds(1) || *limit > Duration::seconds(604'800)))) {
     return Error{ErrorCode::invalid_argument, "the label backup.timeout must be from 1s to 7d"};
@@ -168,8 +168,8 @@ class AppBackup {
                        std::max(timeout_, command_time_max)));
     }
     // The dump of an app that does not run is older than its files.
-    const bool is_live = !command.empty() && !users.empty();
-    const bool has_two_passes = command.empty() && !users.empty();
+    const bool is_live = volumes_.is_read_only || (!command.empty() && !users.empty());
+    const bool has_two_passes = !is_live && !users.empty();
     json::Value request = volume_request("backup", name_, volumes_, instance);
     CopyWriter copy(session_, repository_);
     if (has_two_passes) {
@@ -189,6 +189,7 @@ class AppBackup {
     SYNOD_TRY(copy.commit(
         fmt::format("app=/{},instance={}", name_, tag), job_["cycle"].as_int(),
         json::Value::object({{"state", state_},
+                             {"consistent", !is_live || volumes_.is_read_only},
                              {"has_restore_command",
                               !app_["labels"][services::restore_command_label].is_null()}})));
     SYNOD_TRY(resumed);

@@ -44,7 +44,7 @@ class Znodes {
   // Parents first, without ephemeral ones.
   Result<json::Value> read() {
     SYNOD_TRY(connect());
-    SYNOD_TRY(call<void>(root_, [&](auto done) { connection_.client().sync(root_, done); }));
+    SYNOD_TRY(call<void>(root_, [&](const auto& done) { connection_.client().sync(root_, done); }));
     json::Value nodes = json::Value::array();
     for (std::vector<std::string> paths = {root_}; !paths.empty();) {
       const std::string path = std::move(paths.back());
@@ -65,7 +65,7 @@ class Znodes {
                  : removed.error();
     }
     const std::string parent = root_.substr(0, root_.rfind('/'));
-    SYNOD_TRY(call<void>(parent, [&](auto done) { client.create_path(parent, done); }));
+    SYNOD_TRY(call<void>(parent, [&](const auto& done) { client.create_path(parent, done); }));
     for (const json::Value& node : nodes.items()) {
       meanwhile();
       const std::string path(node["path"].as_string());
@@ -75,7 +75,7 @@ class Znodes {
             {static_cast<std::int32_t>(one["perms"].as_int()),
              {std::string(one["scheme"].as_string()), std::string(one["id"].as_string())}});
       }
-      SYNOD_TRY(call<zkclient::Created>(path, [&](auto done) {
+      SYNOD_TRY(call<zkclient::Created>(path, [&](const auto& done) {
         client.create(path, text::from_base64(node["data"].as_string()).value_or(""),
                       zkclient::CreateMode::persistent, done, acl);
       }));
@@ -100,15 +100,15 @@ class Znodes {
   Status read_one(const std::string& path, json::Value* nodes, std::vector<std::string>* paths) {
     using AclAndStat = std::pair<zkwire::AclList, zkwire::Stat>;
     zkclient::Client& client = connection_.client();
-    SYNOD_TRY_ASSIGN(const auto data, call<zkclient::Data>(path, [&](auto done) {
+    SYNOD_TRY_ASSIGN(const auto data, call<zkclient::Data>(path, [&](const auto& done) {
                        client.get_data(path, nullptr, done);
                      }));
     if (data.stat.ephemeral_owner != 0) {
       return {};
     }
     SYNOD_TRY_ASSIGN(const auto acl,
-                     call<AclAndStat>(path, [&](auto done) { client.get_acl(path, done); }));
-    SYNOD_TRY_ASSIGN(const auto children, call<zkclient::Children>(path, [&](auto done) {
+                     call<AclAndStat>(path, [&](const auto& done) { client.get_acl(path, done); }));
+    SYNOD_TRY_ASSIGN(const auto children, call<zkclient::Children>(path, [&](const auto& done) {
                        client.get_children(path, nullptr, done);
                      }));
     // Otherwise the backup would succeed, and its restore fail.

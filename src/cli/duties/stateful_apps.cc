@@ -10,12 +10,13 @@ namespace synod::cli {
 namespace {
 
 void add_volume(const json::Value& row, const std::string& number, AppVolumes* owner) {
-  if (row["type"].as_string() != "persistent") {
+  if (row["type"].as_string() != "persistent" && row["type"].as_string() != "anonymous") {
     owner->has_named = true;
     owner->volumes.emplace(row["name"].as_string(), row["agent_id"].as_string());
   }
   AppVolumes::Instance& instance = owner->instances[number];
-  instance.is_lost |= row["state"].as_string() == "unavailable";
+  instance.is_lost |=
+      row["state"].as_string() == "unavailable" || row["state"].as_string() == "missing";
   instance.is_in_use |= row["state"].as_string() == "in use";
 }
 
@@ -37,7 +38,8 @@ void find_sharers(const std::set<std::string>& targets, std::map<std::string, Ap
       continue;
     }
     for (const std::string& other : targets) {
-      if (std::ranges::includes(owners->at(other).volumes, app.volumes)) {
+      if (!owners->at(other).is_read_only &&
+          std::ranges::includes(owners->at(other).volumes, app.volumes)) {
         app.saved_with = other;
         app.project = owners->at(other).project;
       }
@@ -49,21 +51,16 @@ void find_sharers(const std::set<std::string>& targets, std::map<std::string, Ap
 
 StoredData stored_data_in(const json::Value& listing) {
   StoredData data;
-  std::multimap<std::string_view, const json::Value*> rows;  // by name
   for (const char* list : {"volumes", "directories"}) {
     for (const json::Value& row : listing[list].items()) {
+      const std::string name(row["instance"].as_string());
+      const std::size_t dot = name.rfind('.');
       if (!row["in_backups"].as_bool(true)) {
-        data.unprotected.emplace(row["owner"].as_string(), row["name"].as_string());
-        continue;
-      }
-      rows.emplace(row["name"].as_string(), &row);
-      json::Value::Array users = row["users"].items();
-      users.push_back(row["instance"]);
-      for (const json::Value& user : users) {
-        const std::string name(user.as_string());
-        if (const std::size_t dot = name.rfind('.'); dot != std::string::npos) {
-          add_volume(row, name.substr(dot + 1), &data.owners[name.substr(0, dot)]);
-        }
+        data.unprotected.emplace(
+            name.empty() ? std::string(row["owner"].as_string()) : "/" + name.substr(0, dot),
+            row["name"].as_string());
+      } else if (dot != std::string::npos) {
+        add_volume(row, name.substr(dot + 1), &data.owners[name.substr(0, dot)]);
       }
     }
   }
@@ -71,19 +68,15 @@ StoredData stored_data_in(const json::Value& listing) {
   for (const json::Value& target : listing["targets"].items()) {
     AppVolumes& owner = data.owners[*targets.insert(name_of_target(target)).first];
     owner.project = target["project"].as_string();
-    if (target["kind"].as_string() == "app") {
-      continue;
+    owner.is_read_only = true;
+    for (const json::Value& use : target["uses"].items()) {
+      add_volume(use, std::to_string(use["instance"].as_int()), &owner);
+      owner.is_read_only &= !use["writes"].as_bool();
     }
-    const bool has_id = !target["volume_id"].as_string().empty();
-    owner.target =
-        has_id ? json::Value::object({{"volume_id", target["volume_id"]}})
-               : json::Value::object({{"app", target["target"]}, {"only", target["volumes"]}});
-    for (const json::Value& name : target["volumes"].items()) {
-      for (auto [row, end] = rows.equal_range(name.as_string()); row != end; ++row) {
-        if (!has_id || (*row->second)["id"] == target["volume_id"]) {
-          add_volume(*row->second, "1", &owner);
-        }
-      }
+    if (!target["volume_id"].as_string().empty()) {
+      owner.target = json::Value::object({{"volume_id", target["volume_id"]}});
+    } else if (target["kind"].as_string() != "app" || owner.is_read_only) {
+      owner.target = json::Value::object({{"app", target["target"]}, {"only", target["volumes"]}});
     }
   }
   find_sharers(targets, &data.owners);

@@ -17,10 +17,11 @@ struct AppVolumes {
 
   std::map<std::string, Instance> instances;  // by number; what is no app has the instance 1
   bool has_named = false;                     // which its instances may share
-  std::string project;                        // of Compose
+  bool is_read_only = false;  // all that it adds to the backups is files that it only reads
+  std::string project;        // of Compose
   std::set<std::pair<std::string, std::string>> volumes;  // names and agents of those it may share
   std::string saved_with;  // the app whose backup has all of its volumes; empty: its own does
-  json::Value target;      // unless it is an app, the fields that name it in an operation
+  json::Value target;      // unless it is a whole app, the fields that name it in an operation
 };
 
 struct StoredData {

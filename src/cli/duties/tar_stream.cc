@@ -130,7 +130,11 @@ PieceSource with_empty_file(PieceSource archive, const std::string& name) {
       if (top.header.empty() || top.padded_size != 0) {
         return damaged_archive();
       }
-      return top.header + tar_header("./" + name, 0, 1, top.owner);
+      SYNOD_TRY_ASSIGN(const TarEntry next, read_tar_entry(*reader));
+      // That is how a bind mount of a single file travels, and it must stay alone.
+      return top.header +
+             (next.name == "./.synod-file" ? "" : tar_header("./" + name, 0, 1, top.owner)) +
+             (next.header.empty() ? Bytes(tar_block_size, '\0') : next.header);
     }
     SYNOD_TRY_ASSIGN(const ByteView rest, reader->take_some(UINT64_MAX));
     return Bytes(rest);

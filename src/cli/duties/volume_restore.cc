@@ -330,9 +330,8 @@ class VolumeRestore {
   Status await_stopped(const std::string& name) {
     Waiting waiting(session_, restored_wait_max);
     do {
-      SYNOD_TRY_ASSIGN(const json::Value listing,
-                       list_stored_volumes(session_, target_, name, false));
-      if (std::ranges::none_of(stored_data_in(listing).owners[name].instances,
+      SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_));
+      if (std::ranges::none_of(data.owners[name].instances,
                                [](const auto& one) { return one.second.is_in_use; })) {
         return {};
       }
