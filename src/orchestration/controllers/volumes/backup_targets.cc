@@ -1,6 +1,7 @@
 #include "orchestration/controllers/volumes/backup_targets.h"
 
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/records/volume_json.h"
 
 namespace synod::services::volume_ops {
 namespace {
@@ -30,6 +31,7 @@ class BackupTargets {
              {"kind", std::get<1>(key)},
              {"volume_id", std::get<2>(key)},
              {"project", row.project},
+             {"uses", row.uses},
              {"volumes", json::Value::Array(row.names.begin(), row.names.end())}}));
       }
     }
@@ -41,7 +43,21 @@ class BackupTargets {
     std::string place;
     std::string project;
     std::set<std::string> names = {};
+    json::Value uses = json::Value::array();
   };
+
+  void add_use(Row& row, const Mounter& user, const AppVolume& volume, bool writes) const {
+    const char* state = !situation_.facts.is_reachable(user.agent_id) ? "unavailable"
+                        : user.has_task                               ? "in use"
+                                                                      : "idle";
+    row.names.insert(volume.name);
+    row.uses.push(json::Value::object({{"instance", user.instance},
+                                       {"name", volume.name},
+                                       {"type", volume_kind_name(volume.kind)},
+                                       {"agent_id", user.agent_id},
+                                       {"state", state},
+                                       {"writes", writes}}));
+  }
 
   bool is_new(const std::string& agent, const AppVolume& volume) {
     if (volume.is(volumes::Kind::directory)) {
@@ -66,8 +82,8 @@ class BackupTargets {
                                  : !volume.writes && volume.is(volumes::Kind::directory) &&
                                        with_data_.contains(project);
       if (is_due && is_new(one.agent_id, volume)) {
-        rows_.try_emplace({one.app, "app", ""}, Row{one.place, project})
-            .first->second.names.insert(volume.name);
+        add_use(rows_.try_emplace({one.app, "app", ""}, Row{one.place, project}).first->second, one,
+                volume, writes);
         with_data_.insert(project);
       }
     }
@@ -83,12 +99,14 @@ class BackupTargets {
     const bool is_of_project = volume.owner.kind == Owner::project;
     const bool is_of_job =
         volume.owner.kind == Owner::job && !situation_.core.apps().contains(owner);
-    rows_
-        .try_emplace(is_of_project ? Key(owner, "project", "")
-                     : is_of_job   ? Key(owner, "job", "")
-                                   : Key(volume.name, "volume", volume.id),
-                     Row{place_of(volume), is_of_project ? owner : ""})
-        .first->second.names.insert(volume.name);
+    Row& row = rows_
+                   .try_emplace(is_of_project ? Key(owner, "project", "")
+                                : is_of_job   ? Key(owner, "job", "")
+                                              : Key(volume.name, "volume", volume.id),
+                                Row{place_of(volume), is_of_project ? owner : ""})
+                   .first->second;
+    add_use(row, {.app = "", .instance = 1, .agent_id = volume.node.id}, app_volume_of(volume),
+            true);
   }
 
   using Key = std::tuple<std::string, std::string, std::string>;  // target, kind, volume's id
