@@ -99,6 +99,11 @@ apps:
               urllib.request.urlopen(urllib.request.Request(OWN + path, json.dumps(body).encode(), login))
 
 
+          def position_of(replica: dict) -> int:
+              """After a restart it has replayed more than it has received."""
+              return max(replica.get('xlog', {}).get(f'{kind}_location', 0) for kind in ('received', 'replayed'))
+
+
           def rebuild_if_behind(primary: dict, position: int) -> None:
               import psycopg2
               cursor = psycopg2.connect(host=primary['host'], port=primary['port'], user='postgres', password=PASSWORD).cursor()
@@ -120,10 +125,10 @@ apps:
               if 'location' not in sender.get('xlog', {}):
                   return 'there is no primary'
               if not any(one['application_name'] == NAME for one in sender.get('replication', [])):
-                  rebuild_if_behind(primary, max(own['xlog']['received_location'], own['xlog']['replayed_location']))
+                  rebuild_if_behind(primary, position_of(own))
                   return 'it does not replicate'
               for _ in range(25):
-                  if get(OWN + '/patroni').get('xlog', {}).get('received_location', 0) >= sender['xlog']['location']:
+                  if position_of(get(OWN + '/patroni')) >= sender['xlog']['location']:
                       return None
                   time.sleep(0.2)
               return 'it is more than five seconds behind'
