@@ -88,7 +88,7 @@ def all_users_of_a_volume_stop_and_move_together(rig):
 def a_volume_that_has_vanished_is_not_created_again(rig):
     as_ann(rig, 'stop shop/worker')
     rig[3].shell('rm -r $(find /var/lib/synod* -path "*/volumes/orders")')
-    rig.laptop.attempt('synod start shop/worker --detach')
+    rig.laptop.attempt('synod start shop/worker --timeout 2s')
     eventually(lambda: has(rig.laptop.attempt('synod explain shop/worker').stdout, 'orders is missing'))
     has(rig.synod('volume ls'), 'missing')
     as_ann(rig, 'volume restore shop/worker idle.tar --yes')
@@ -183,7 +183,6 @@ def one_command_restores_a_project_whose_node_is_lost(rig):
 
 def test(rig, check):
     rig.up(control=1, workers=2)
-    rig.add_team('ann', 'shop')
     login = f'echo {rig.tokens["admin"]} | SYNOD_TLS=/etc/authority.pem synod login --master {rig[1].address}'
     for node in rig.nodes:
         node.write('/etc/authority.pem', rig.laptop.read('/etc/authority.pem'))

@@ -23,7 +23,7 @@ from residents import call  # noqa: E402
 class App:
     """Each start adds a line to a file in its volume."""
 
-    def __init__(self, cluster: Cluster, name: str, image: str = '', volume: str = '') -> None:
+    def __init__(self, cluster: Cluster, name: str, image: str = '', volume: str = '', agent: str = '') -> None:
         self.cluster, self.name = cluster, name
         self.file = os.path.join(cluster.directory, name.replace('/', '_') + '.tar')
         volume = volume or name
@@ -33,6 +33,7 @@ class App:
                      if image else {'type': 'MESOS', 'volumes': [persistent]})
         call(cluster.addresses('services')[0], 'POST', '/v2/apps',
              {'id': '/' + name, 'cpus': 0.1, 'mem': 64, 'container': container, 'taskKillGracePeriodSeconds': 0,
+              'constraints': [['name', 'IS', agent]] if agent else [],
               'cmd': f'echo start >> {"/" if image else ""}data/starts; exec sleep 600'})
 
     def rows(self) -> Any:
@@ -134,7 +135,7 @@ def outlive_their_agent(cluster: Cluster, saved: list[App], image: str) -> None:
 def replaces_no_other_apps_data(app: App, image: str) -> None:
     elsewhere = 'a2' if app.agent() == 'a1' else 'a1'
     app.cluster.run('drain', '--keep', app.agent())
-    other = App(app.cluster, 'other', image, volume=app.name)
+    other = App(app.cluster, 'other', image, volume=app.name, agent=elsewhere)
     other.has_started(1, elsewhere)
     app.cluster.run('stop', 'other')
     for words in (('move', elsewhere), ('restore', app.file, '--agent', elsewhere)):
