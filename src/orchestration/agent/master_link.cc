@@ -50,7 +50,9 @@ void MasterLink::connect(const ports::HostPort& master, const AgentCall& subscri
   call.mutable_versions()->set_protocol(mesos::internal_protocol);
   call.mutable_versions()->set_oldest(mesos::internal_protocol_oldest);
   call.mutable_versions()->set_program("synod " + version_);
-  call.mutable_versions()->add_features(gated_release);
+  for (const char* release : gated_releases) {
+    call.mutable_versions()->add_features(release);
+  }
   subscribe_ = mesos::encode_protobuf(call);
   master_ = master;
   redirects_ = 0;

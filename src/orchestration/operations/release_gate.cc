@@ -13,6 +13,8 @@ namespace {
 // Then an outage of the masters no longer holds requests up.
 constexpr Duration unknown_for_max = Duration::seconds(20);
 
+constexpr char master_is_behind[] = "the leading master runs an earlier release";
+
 // An earlier master shows its release by the first of these routes that it has. Mesos has none.
 constexpr std::pair<const char*, const char*> routes_of_releases[] = {
     {release_route, gated_release}, {"/synod/v1/nodes", "0.6.0"}, {"/synod/v1/me", "0.5.0"}};
@@ -23,6 +25,11 @@ void LowestRelease::lower_to(const std::string& other, const std::string& why) {
   if (is_earlier_release(other, release)) {
     *this = {other, why};
   }
+}
+
+json::Value::Array with_gated_releases(json::Value::Array others) {
+  others.insert(others.begin(), std::begin(gated_releases), std::end(gated_releases));
+  return others;
 }
 
 bool uses_gated_feature(const http::Request& request) {
@@ -48,16 +55,26 @@ void ReleaseWatch::start(Sources sources) {
 LowestRelease ReleaseWatch::lowest() const {
   LowestRelease lowest =
       told_.value_or(LowestRelease{previous_release, "their releases are not known yet"});
-  if (has_old_scheduler_) {
-    lowest.lower_to(previous_release, "an app scheduler runs an earlier release");
-  }
+  lowest.lower_to(of_schedulers_, "an app scheduler runs an earlier release");
   return lowest;
 }
 
-void ReleaseWatch::look() {
-  sources_.schedulers_know(gated_release, scope_.wrap([this](const Result<bool>& all) {
-    has_old_scheduler_ = all.ok() ? !*all : has_old_scheduler_;
+void ReleaseWatch::ask_schedulers(std::size_t step) {
+  if (step == std::size(gated_releases)) {
+    of_schedulers_ = previous_release;
+    return;
+  }
+  sources_.schedulers_know(gated_releases[step], scope_.wrap([this, step](const Result<bool>& all) {
+    if (all.ok() && *all) {
+      of_schedulers_ = gated_releases[step];
+    } else if (all.ok()) {
+      ask_schedulers(step + 1);
+    }
   }));
+}
+
+void ReleaseWatch::look() {
+  ask_schedulers(0);
   const auto master = sources_.master();
   master ? ask(*master, 0) : look_again();
 }
@@ -77,13 +94,15 @@ void ReleaseWatch::ask(const ports::HostPort& master, std::size_t step) {
         }
         if (status == 200 && step == 0) {
           const json::Value told = json::parse(answer->body).value_or({});
-          told_ = {std::string(told["release"].as_string()),
-                   std::string(told["outdated"].as_string())};
+          // An earlier master finds nothing outdated about its own release.
+          const std::string why(told["outdated"].as_string());
+          told_.emplace().lower_to(std::string(told["release"].as_string()),
+                                   why.empty() ? master_is_behind : why);
           has_seen_all_ = told_->outdated.empty();
         } else if (status == 404) {
           told_ = LowestRelease();
         } else if (status != 0 && step != 0) {
-          told_ = {routes_of_releases[step].second, "the leading master runs an earlier release"};
+          told_ = {routes_of_releases[step].second, master_is_behind};
           has_seen_all_ = false;
         }
         look_again();

@@ -14,6 +14,7 @@
 #include "orchestration/operations/features.h"
 #include "platform/access/seal.h"
 #include "platform/http/client.h"
+#include "platform/json/value.h"
 #include "platform/ports/scope.h"
 
 namespace synod::operations {
@@ -22,7 +23,7 @@ namespace synod::operations {
 // the agents that are not connected.
 inline constexpr char release_route[] = "/synod/v1/release";
 
-// Of a server that does not list gated_release, unless its version is lower.
+// Of a server that lists none of gated_releases, unless its version is lower.
 inline constexpr char previous_release[] = "0.6.0";
 
 struct LowestRelease {
@@ -31,6 +32,9 @@ struct LowestRelease {
 
   void lower_to(const std::string& other, const std::string& why);
 };
+
+// The `features` of an app scheduler.
+json::Value::Array with_gated_releases(json::Value::Array others);
 
 // Whether the request may have to wait at all.
 bool uses_gated_feature(const http::Request& request);
@@ -53,6 +57,7 @@ class ReleaseWatch {
 
  private:
   void look();
+  void ask_schedulers(std::size_t step);
   void ask(const ports::HostPort& master, std::size_t step);
   void look_again();
 
@@ -62,7 +67,7 @@ class ReleaseWatch {
   std::optional<LowestRelease> told_ = LowestRelease();  // by the master; nullopt: not yet
   bool has_seen_all_ = false;                            // and none was behind
   Instant began_;
-  bool has_old_scheduler_ = false;
+  const char* of_schedulers_ = gated_release;  // the lowest
   std::unique_ptr<http::Call> call_;
   ports::Scope scope_;
 };

@@ -89,5 +89,42 @@ TEST(ReleaseGate, a_leading_master_of_an_earlier_release_counts_and_mesos_does_n
   });
 }
 
+TEST(ReleaseGate, servers_of_0_7_0_hold_back_only_later_features) {
+  test::Real real;
+  std::unique_ptr<http::Server> master;
+  std::unique_ptr<ReleaseWatch> watch;
+  std::string of_master = "0.7.0";
+  std::string of_scheduler = gated_release;
+  real.on_lane([&] {
+    master = std::make_unique<http::Server>(
+        real.lane(), real.machine().network(), http::ServerOptions{},
+        [&](const http::Request&, http::Responder responder) {
+          responder.respond(
+              http::json_response(200, R"({"outdated":"","release":")" + of_master + "\"}"));
+        });
+    ASSERT_TRUE(master->listen({"127.0.0.1", 0}).ok());
+    watch = std::make_unique<ReleaseWatch>(real.lane(), real.machine().network(), ports::Tls());
+    watch->start({[&](const char* release, const FeatureKnown& known) {
+                    known(!is_earlier_release(of_scheduler, release));
+                  },
+                  [&] {
+                    return ports::HostPort{"127.0.0.1", master->address().port};
+                  },
+                  nullptr});
+  });
+  const auto waits_for = [&](const char* who) {
+    return real.eventually([&] {
+      return watch->lowest().release == "0.7.0" && watch->lowest().outdated.starts_with(who);
+    });
+  };
+  EXPECT_TRUE(waits_for("the leading master"));
+  real.on_lane([&] { std::swap(of_master, of_scheduler); });
+  EXPECT_TRUE(waits_for("an app scheduler"));
+  real.on_lane([&] {
+    watch.reset();
+    master.reset();
+  });
+}
+
 }  // namespace
 }  // namespace synod::operations

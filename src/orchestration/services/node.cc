@@ -38,8 +38,8 @@ Bytes candidate_of(const ports::HostPort& advertised) {
   return json::to_string(json::Value::object(
       {{"address", json::Value::object({{"ip", advertised.host},
                                         {"port", static_cast<std::int64_t>(advertised.port)}})},
-       {"features", json::Value::Array{gated_release, volume_ops::suspensions_feature,
-                                       volume_ops::catalog_feature}}}));
+       {"features", operations::with_gated_releases(
+                        {volume_ops::suspensions_feature, volume_ops::catalog_feature})}}));
 }
 
 // What the core does in one step of what can wait, in looks at an offer: about two milliseconds.

@@ -10,8 +10,10 @@ namespace synod::master {
 using operations::previous_release;
 
 std::string release_of(const mesos::internal::Versions& versions) {
-  if (std::ranges::count(versions.features(), gated_release) != 0) {
-    return gated_release;
+  for (const char* release : gated_releases) {
+    if (std::ranges::count(versions.features(), release) != 0) {
+      return release;
+    }
   }
   const std::string& program = versions.program();  // "synod 0.5.0"
   const std::string_view version = std::string_view(program).substr(program.find(' ') + 1);

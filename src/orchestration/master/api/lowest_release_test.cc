@@ -14,6 +14,8 @@ TEST(LowestRelease, an_agent_shows_its_release_by_its_features_and_its_version) 
   EXPECT_EQ(release_of(versions), "0.5.0");
   versions.set_program("synod 0.7.0-dev");
   EXPECT_EQ(release_of(versions), "0.6.0");
+  versions.add_features("0.7.0");
+  EXPECT_EQ(release_of(versions), "0.7.0");
   versions.add_features(gated_release);
   EXPECT_EQ(release_of(versions), gated_release);
 }
