@@ -96,6 +96,16 @@ void Http1Connection::abandon() {
   stream_.reset();
 }
 
+bool Http1Connection::is_idle_for(Duration time) const {
+  return state_ == State::waiting && exchange_ != 0 && stream_->buffered() == 0 &&
+         deadline_ - owner_.lane.now() < owner_.options.idle_timeout - time;
+}
+
+void Http1Connection::evict() {
+  const auto keep = shared_from_this();
+  next_ != nullptr ? next_->cut(whole_connection) : cut(whole_connection);
+}
+
 // --- input
 
 // The first words of a client of HTTP/2 are no request: from then on it is served by that.

@@ -55,6 +55,10 @@ class Http1Connection final : public Connection, public ports::StreamHandler {
   void start();
   void drain() override;
   void abandon() override;
+  // Between two requests, for longer than that.
+  bool is_idle_for(Duration time) const;
+  // Closes at once, whichever version it speaks.
+  void evict();
 
   bool serves(std::uint64_t exchange) const override;
   void respond(std::uint64_t exchange, Response response) override;

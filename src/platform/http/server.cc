@@ -1,6 +1,8 @@
 #include "platform/http/server.h"
 
+#include <algorithm>
 #include <map>
+#include <set>
 
 #include "platform/base/check.h"
 #include "platform/base/input_limits.h"
@@ -138,9 +140,14 @@ namespace {
 // Connections that wait to be accepted. When a master falls all its agents come to the next one at
 // once, and one that finds no room asks again a second later.
 constexpr int backlog = 4096;
+// A client with no more than this part of the connections loses none that is in use.
+constexpr std::size_t safe_share_divisor = 256;
+constexpr Duration spare_after_idle = Duration::seconds(5);
 }  // namespace
 
 struct Server::Parts {
+  using Clients = std::map<std::string, std::set<std::uint64_t>>;  // by certificate and address
+
   Parts(ports::Lane& on, ports::Network& by, ServerOptions with, Handler to)
       : lane(on),
         network(by),
@@ -149,20 +156,58 @@ struct Server::Parts {
         handler(std::bind_front(&Overload::handle, &overload)),
         late_heads(on) {}
 
+  // So that no client keeps the others out. Its newest connection goes: an agent's stream is old.
+  bool make_room(const std::string& client) {
+    const auto most =
+        std::ranges::max_element(by_client, {}, [](const auto& one) { return one.second.size(); });
+    const auto own = by_client.find(client);
+    const std::size_t held = own == by_client.end() ? 0 : own->second.size();
+    if (most != by_client.end() &&
+        most->second.size() > std::max(held + 1, options.connections_max / safe_share_divisor)) {
+      lane.log().warning("http", "closed a connection of {}, which has the most: {}", most->first,
+                         limits::past(limits::http_connections, options.connections_max));
+      connections.at(*most->second.rbegin())->evict();
+      return true;
+    }
+    const auto spare = std::ranges::find_if(
+        connections, [](const auto& one) { return one.second->is_idle_for(spare_after_idle); });
+    if (spare == connections.end()) {
+      return false;
+    }
+    spare->second->evict();
+    return true;
+  }
+
+  void forget(Clients::iterator client, std::uint64_t id) {
+    if (const auto ended = connections.extract(id)) {
+      client->second.erase(id);
+      if (client->second.empty()) {
+        by_client.erase(client);
+      }
+    }
+  }
+
   void adopt(std::unique_ptr<ports::Stream> stream, bool on_loopback) {
-    if (connections.size() >= options.connections_max) {
+    const ports::Peer& peer = stream->peer();
+    const std::string name = peer.certificate_subject.empty()
+                                 ? peer.address.host
+                                 : peer.certificate_subject + " at " + peer.address.host;
+    if (connections.size() >= options.connections_max && !make_room(name)) {
       lane.log().warning("http", "connection from {} rejected: {}",
                          ports::to_string(stream->peer().address),
                          limits::past(limits::http_connections, options.connections_max));
       return;
     }
     const std::uint64_t id = ++connection_last;
+    const auto client = by_client.try_emplace(name).first;
+    client->second.insert(id);
     auto metered = std::make_unique<MeteredStream>(overload, std::move(stream));
     MeteredStream& meter = *metered;
     const auto connection = std::make_shared<Http1Connection>(
         id,
         Connection::Owner{lane, options, handler, date, late_heads,
-                          [this](std::uint64_t ended) { connections.erase(ended); }, on_loopback},
+                          [this, client](std::uint64_t ended) { forget(client, ended); },
+                          on_loopback},
         std::move(metered));
     meter.belongs_to(connection);
     connections.emplace(id, connection);
@@ -177,6 +222,7 @@ struct Server::Parts {
   HttpDate date;
   LateHeads late_heads;
   std::vector<std::unique_ptr<ports::Listener>> listeners;
+  Clients by_client;
   // Shared with calls under way inside a connection, which may end itself.
   std::map<std::uint64_t, std::shared_ptr<Http1Connection>> connections;
   std::uint64_t connection_last = 0;
