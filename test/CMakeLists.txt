@@ -227,6 +227,7 @@ synod_system_test(system_dataplane 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/dataplane.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_dataplane PROPERTIES SKIP_RETURN_CODE 77)
 include(system/relay.cmake)
+include(system/kept_connections.cmake)
 synod_system_test(system_mapped_ports 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/mapped_ports.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_mapped_ports PROPERTIES SKIP_RETURN_CODE 77)

@@ -24,19 +24,31 @@ class FourLetterWord final : public ports::StreamHandler {
   FourLetterWord(ports::Lane& lane, ports::Network& network, const ports::HostPort& server,
                  ports::DialOptions options, std::string word, Answered answered);
 
+  // Abandons what is under way; not from within the callback. Repeated `mntr` uses one connection
+  // where the server offers that.
+  void ask_again(std::string word, Answered answered);
+
   void on_bytes(ByteView bytes) override;
-  void on_eof() override { stream_->close(); }
+  void on_eof() override {
+    is_idle_ = false;
+    stream_->close();
+  }
   void on_closed(const Error& reason) override;
 
  private:
+  void connect();
   void dial(const ports::Address& to);
+  void answer(Result<std::string> result);
 
   ports::Lane& lane_;
   ports::Network& network_;
+  const ports::HostPort server_;
   ports::DialOptions options_;
   std::string word_;
   Answered answered_;
   Bytes text_;
+  bool keeps_ = false;    // the server has offered it in its last answer
+  bool is_idle_ = false;  // stream_ can take the next word
   std::unique_ptr<ports::Dial> dial_;
   std::unique_ptr<ports::Stream> stream_;
   ports::Scope scope_;

@@ -15,6 +15,8 @@ namespace {
 
 bool may_repeat(const std::string& method) { return method == "GET" || method == "HEAD"; }
 
+// For the handshake of another call, which may never end.
+constexpr Duration turn_wait_max = Duration::millis(500);
 constexpr Framing::Kind in_chunks = Framing::Kind::chunked;
 
 std::string bytes_of(const Request& request, const ports::HostPort& to, bool body_follows) {
@@ -62,18 +64,17 @@ class CallInProgress final : public Call, private WireUser {
         kind_(kind),
         consumer_(std::move(consumer)) {
     set_timer(options_.timeout);
-    if (kind_ == Kind::one_shot) {
-      wire_ = pool_->borrow(to_);
-    }
-    if (wire_ != nullptr) {
-      reused_ = true;
-      send();
-    } else {
+    if (kind_ == Kind::stream) {
       resolve();
+    } else {
+      begin(pool_->is_dialling(to_));
     }
   }
 
-  ~CallInProgress() override { lane_.cancel(timer_); }
+  ~CallInProgress() override {
+    lane_.cancel(timer_);
+    leave_burst();
+  }
 
   void pause() override {
     paused_ = true;
@@ -104,6 +105,31 @@ class CallInProgress final : public Call, private WireUser {
   }
 
  private:
+  void begin(bool waits) {
+    wire_ = pool_->borrow(to_);
+    if (wire_ != nullptr) {
+      reused_ = true;
+      send();
+    } else if (waits) {
+      pool_->wait(to_, this);
+      turn_timer_ =
+          lane_.after(std::min(turn_wait_max, options_.timeout / 4), [this] { on_turn(); });
+    } else {
+      pool_->begin_dial(to_, this);
+      resolve();
+    }
+  }
+
+  void on_turn() override {
+    leave_burst();
+    begin(false);
+  }
+
+  void leave_burst() {
+    lane_.cancel(std::exchange(turn_timer_, ports::TimerId()));
+    pool_->leave(to_, this);
+  }
+
   void send_more(Bytes bytes) {
     if (consumer_.on_end == nullptr) {
       return;  // it is over
@@ -149,6 +175,7 @@ class CallInProgress final : public Call, private WireUser {
         lane_, to, options, scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> stream) {
           if (stream.ok()) {
             dial_.reset();
+            leave_burst();
             wire_ = std::make_unique<Wire>(lane_, std::move(stream).value());
             send();
           } else if (!addresses_.empty()) {
@@ -279,6 +306,7 @@ class CallInProgress final : public Call, private WireUser {
   void end(Status status) {
     lane_.cancel(std::exchange(timer_, ports::TimerId()));
     scope_.reset();
+    leave_burst();
     if (wire_ != nullptr) {
       wire_->use(nullptr);
       // Not destroyed here: this may be inside of its own callback.
@@ -309,6 +337,7 @@ class CallInProgress final : public Call, private WireUser {
   bool paused_ = false;
   std::optional<Error> ended_by_;
   ports::TimerId timer_;
+  ports::TimerId turn_timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   ports::Scope scope_;
 };

@@ -3,12 +3,19 @@
 // A Stream is tied to one handler for good, so the handler must outlive a Call: that is the Wire.
 // While no Call uses it, anything it hears is the end of it.
 //
+// TLS connections are expensive, so a few of them are kept beyond ClientOptions::idle_timeout. The
+// kernel probes these, and one is used only if its peer has answered within that timeout. So a
+// request that cannot be repeated is not sent to a machine that lost power earlier.
+//
+// Source   docs/decisions/3700-kept-connections.md.
 // Threads  the Client's Lane.
 #pragma once
 
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
+#include <set>
 
 #include "platform/http/client.h"
 
@@ -24,6 +31,8 @@ class WireUser {
   virtual void on_wire_bytes(ByteView bytes) = 0;
   virtual void on_wire_end(const Error& reason) = 0;
   virtual void on_wire_drained() {}
+  // After WirePool::wait(): it can borrow or dial now.
+  virtual void on_turn() = 0;
 };
 
 class Wire final : public ports::StreamHandler {
@@ -87,6 +96,12 @@ class WirePool {
   // An open connection that nobody uses, the latest first; nullptr if there is none.
   std::unique_ptr<Wire> borrow(const ports::HostPort& endpoint);
   void give_back(const ports::HostPort& endpoint, std::unique_ptr<Wire> wire);
+  // A burst of calls makes one handshake at a time, and so needs few connections.
+  bool is_dialling(const ports::HostPort& endpoint) const;
+  void begin_dial(const ports::HostPort& endpoint, WireUser* user);
+  void wait(const ports::HostPort& endpoint, WireUser* user);
+  // The user neither dials nor waits any more.
+  void leave(const ports::HostPort& endpoint, WireUser* user);
   // The Client is gone: keeps nothing any more.
   void close();
 
@@ -95,14 +110,23 @@ class WirePool {
     ports::HostPort endpoint;
     std::unique_ptr<Wire> wire;
     ports::TimerId timer;
+    bool is_overdue = false;  // idle for longer than idle_timeout
+  };
+  struct Burst {
+    std::set<WireUser*> dialling;
+    std::list<WireUser*> waiting;
   };
 
   void drop(std::list<Idle>::iterator at);
+  bool keeps_longer(Wire& wire) const;
+  void on_idle_timeout(std::list<Idle>::iterator at);
+  void wake_later(const ports::HostPort& endpoint);
 
   ports::Lane& lane_;
   ports::Network& network_;
   const ClientOptions options_;
   std::list<Idle> idle_;  // a list: its nodes stay where they are
+  std::map<ports::HostPort, Burst> bursts_;
   bool closed_ = false;
   ports::Scope scope_;
 };

@@ -65,7 +65,8 @@ class Opening {
   }
 
   void connect(const ports::Address& to, const SocketAddress& target,
-               std::shared_ptr<TlsContext> tls) {
+               std::shared_ptr<TlsContext> tls, const std::string& peer_host) {
+    peer_host_ = peer_host;
     what_ = "connect " + ports::to_string(to);
     peer_.address = to;
     auto socket = make_socket(target.family());
@@ -136,7 +137,7 @@ class Opening {
   }
 
   void begin_tls() {
-    transport_ = make_tls_transport(tls_context_, std::move(socket_));
+    transport_ = make_tls_transport(tls_context_, std::move(socket_), peer_host_);
     step();
   }
 
@@ -190,6 +191,7 @@ class Opening {
   ThreadLane& lane_;
   Done done_;
   std::string what_;
+  std::string peer_host_;
   ports::Peer peer_;
   Descriptor socket_;                        // until the transport takes it
   std::shared_ptr<TlsContext> tls_context_;  // shared with the listener
@@ -398,7 +400,7 @@ class TcpNetwork final : public ports::Network {
     }
     std::shared_ptr<TlsContext> tls;
     if (options.tls.enabled()) {
-      auto made = make_tls_context(options.tls, TlsRole::client);
+      auto made = client_tls_context(options.tls);
       if (!made.ok()) {
         return std::make_unique<FailedDial>(thread, std::move(made).error(), std::move(done));
       }
@@ -406,7 +408,7 @@ class TcpNetwork final : public ports::Network {
     }
     auto dial = std::make_unique<TcpDial>(thread, std::move(done));
     dial->opening().set_timeout(options.timeout, "connect " + ports::to_string(to));
-    dial->opening().connect(to, *target, std::move(tls));
+    dial->opening().connect(to, *target, std::move(tls), options.tls.peer_host);
     return dial;
   }
 

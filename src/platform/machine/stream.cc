@@ -129,6 +129,9 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
   int descriptor() const { return transport_ == nullptr ? -1 : transport_->descriptor(); }
   std::optional<ports::UnixUser> user() const { return user_behind(descriptor(), peer_.address); }
   bool by_tls() const { return transport_ != nullptr && transport_->by_tls(); }
+  bool has_outdated_certificates() const {
+    return transport_ != nullptr && transport_->has_outdated_certificates();
+  }
 
  private:
   // --- reading
@@ -468,6 +471,16 @@ class CoreStream final : public ports::Stream, public ports::TcpControls {
     const bool is_known = !by_tls() && ::ioctl(core_->descriptor(), SIOCOUTQ, &in_kernel) == 0;
     return is_known ? buffered() + static_cast<std::size_t>(in_kernel) : 0;
   }
+  std::optional<Duration> silence() const override {
+    tcp_info info{};
+    socklen_t size = sizeof(info);
+    if (::getsockopt(core_->descriptor(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0 ||
+        info.tcpi_state == TCP_CLOSE) {
+      return std::nullopt;
+    }
+    return Duration::millis(std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv));
+  }
+  bool has_outdated_certificates() const override { return core_->has_outdated_certificates(); }
 
  private:
   void set_option(int level, int name, int value) {

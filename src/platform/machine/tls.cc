@@ -1,11 +1,11 @@
 #include "platform/machine/tls.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <array>
@@ -14,23 +14,42 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include "platform/machine/crypto/key_store.h"
 #include "platform/machine/crypto/open_connections.h"
+#include "platform/machine/crypto/result_cache.h"
 #include "platform/machine/crypto/revocations.h"
 #include "platform/machine/crypto/subject.h"
 #include "platform/machine/crypto/tls_folder.h"
 
 namespace synod::machine {
+namespace {
+
+std::set<std::string> files_of(const ports::Tls& tls) {
+  return {tls.certificate_path, tls.key_path, tls.authority_path, tls.certificate_password.path,
+          tls.authority_password.path};
+}
+
+std::string stamps_of(const std::set<std::string>& files) {
+  std::string text;
+  for (const std::string& path : files) {
+    text += stamp_of(path) + ' ';
+  }
+  return text;
+}
+
+}  // namespace
 
 class TlsContext {
  public:
   TlsContext(SSL_CTX* context, TlsRole role, const ports::Tls& tls)
       : context_(context),
         role_(role),
-        peer_host_(tls.peer_host),
+        files_(files_of(tls)),
+        stamps_(stamps_of(files_)),
         peer_hosts_(tls.peer_hosts),
         revocations_path_(tls.reload ? tls.authority_path : ""),
         by_host_(tls.by_host_path.empty() ? ports::Tls() : tls) {
@@ -44,7 +63,7 @@ class TlsContext {
 
   SSL_CTX* get() const { return context_; }
   TlsRole role() const { return role_; }
-  const std::string& peer_host() const { return peer_host_; }
+  bool is_outdated() const { return stamps_of(files_) != stamps_; }
   const std::function<std::vector<std::string>()>& peer_hosts() const { return peer_hosts_; }
   // Where later revocations appear; "": they do not count.
   const std::string& revocations_path() const { return revocations_path_; }
@@ -61,7 +80,8 @@ class TlsContext {
   std::vector<std::shared_ptr<TlsContext>> others_;
   std::string protocols_;
   const TlsRole role_;
-  const std::string peer_host_;
+  const std::set<std::string> files_;
+  const std::string stamps_;  // from before they were read
   const std::function<std::vector<std::string>()> peer_hosts_;
   const std::string revocations_path_;
   const ports::Tls by_host_;
@@ -82,15 +102,6 @@ Error tls_error(const std::string& what) {
     ERR_error_string_n(number, text, sizeof(text));
   }
   return Error{ErrorCode::io, what + ": " + text};
-}
-
-// What tells a file from the one that replaces it; empty if there is none.
-std::string stamp_of(const std::string& path) {
-  struct stat facts {};
-  return path.empty() || ::stat(path.c_str(), &facts) != 0
-             ? ""
-             : fmt::format("{}:{}:{}.{}", facts.st_ino, facts.st_size, facts.st_mtim.tv_sec,
-                           facts.st_mtim.tv_nsec);
 }
 
 // Our own certificate with its chain, and its key.
@@ -255,7 +266,7 @@ std::uint32_t unsigned_seconds(WallTime time) {
 
 class OpenSslTransport final : public TlsTransport {
  public:
-  OpenSslTransport(std::shared_ptr<TlsContext> context, Descriptor socket)
+  OpenSslTransport(std::shared_ptr<TlsContext> context, Descriptor socket, const std::string& host)
       : context_(std::move(context)), socket_(std::move(socket)), ssl_(SSL_new(context_->get())) {
     SSL_set_fd(ssl_, socket_.get());
     if (context_->role() == TlsRole::server) {
@@ -263,7 +274,6 @@ class OpenSslTransport final : public TlsTransport {
       return;
     }
     SSL_set_connect_state(ssl_);
-    const std::string& host = context_->peer_host();
     X509_VERIFY_PARAM* wanted = SSL_get0_param(ssl_);
     if (!host.empty() && X509_VERIFY_PARAM_set1_ip_asc(wanted, host.c_str()) != 1) {
       X509_VERIFY_PARAM_set1_host(wanted, host.data(), host.size());
@@ -365,6 +375,7 @@ class OpenSslTransport final : public TlsTransport {
     return read_end_ != nullptr || (!needs_input_ && SSL_has_pending(ssl_) == 1);
   }
   bool resets_on_close() const override { return true; }
+  bool has_outdated_certificates() const override { return context_->is_outdated(); }
 
  private:
   void note_peer_certificate() {
@@ -474,6 +485,21 @@ Result<std::shared_ptr<TlsContext>> make_tls_context(const ports::Tls& tls, TlsR
   return context;
 }
 
+Result<std::shared_ptr<TlsContext>> client_tls_context(const ports::Tls& tls) {
+  static auto* const cache = new ResultCache<std::shared_ptr<TlsContext>>(8 << 10);
+  const auto make = [&tls] { return make_tls_context(tls, TlsRole::client); };
+  // Changes of the system's authorities would go unnoticed, and functions cannot be compared.
+  if (tls.authority_path.empty() || tls.peer_hosts) {
+    return make();
+  }
+  const std::array texts{tls.certificate_path,        tls.key_path,
+                         tls.authority_path,          tls.certificate_password.text,
+                         tls.authority_password.text, stamps_of(files_of(tls))};
+  const std::array flags{tls.require_peer_certificate, tls.version_1_2, tls.version_1_3,
+                         tls.reload};
+  return cache->get(fmt::format("{}{}{}", texts, flags, tls.ciphers), make);
+}
+
 std::shared_ptr<TlsContext> TlsContext::for_host(const std::string& host) {
   const std::scoped_lock lock(hosts_mutex_);
   for (const std::string& path : paths_for_host(by_host_.by_host_path, host)) {
@@ -572,8 +598,8 @@ std::string TlsFiles::stamps() const {
 }
 
 std::unique_ptr<TlsTransport> make_tls_transport(const std::shared_ptr<TlsContext>& context,
-                                                 Descriptor socket) {
-  return std::make_unique<OpenSslTransport>(context, std::move(socket));
+                                                 Descriptor socket, const std::string& peer_host) {
+  return std::make_unique<OpenSslTransport>(context, std::move(socket), peer_host);
 }
 
 }  // namespace synod::machine

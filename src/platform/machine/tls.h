@@ -24,6 +24,9 @@ class TlsContext;
 // one checks against the system's authorities; one that names "*" talks to anybody.
 Result<std::shared_ptr<TlsContext>> make_tls_context(const ports::Tls& tls, TlsRole role);
 
+// Of a client. Connections with the same settings share it, until one of its files changes.
+Result<std::shared_ptr<TlsContext>> client_tls_context(const ports::Tls& tls);
+
 // The context of a server that goes on for years: files that have changed are taken up when the
 // next client comes, but not more than once a second. Until a set of files fits together, the one
 // before it counts.
@@ -59,7 +62,8 @@ class TlsTransport : public Transport {
   bool by_tls() const final { return true; }
 };
 
+// `peer_host`: of a client, as in ports::Tls.
 std::unique_ptr<TlsTransport> make_tls_transport(const std::shared_ptr<TlsContext>& context,
-                                                 Descriptor socket);
+                                                 Descriptor socket, const std::string& peer_host);
 
 }  // namespace synod::machine

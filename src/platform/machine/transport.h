@@ -41,6 +41,7 @@ class Transport {
   // Whether closing with unread bytes would make the kernel drop what was sent (TCP's reset).
   virtual bool resets_on_close() const = 0;
   virtual bool by_tls() const { return false; }
+  virtual bool has_outdated_certificates() const { return false; }
   // The writing end of a pipe: once it has ended there is nothing left to wait for.
   virtual bool write_only() const { return false; }
 };

@@ -87,7 +87,8 @@ MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& 
       ca_(ca),
       upgrade_(host, options, controller),
       duties_(host, options, controller),
-      client_(host.lane, network, {.tls = options.tls}) {
+      // A kept connection would pass a firewall that admits no new one.
+      client_(host.lane, network, {.tls = options.tls, .idle_connections_max = 0}) {
   upgrade::add_routes(host, controller, upgrade_);
   controller.other_operations.push_back(&upgrade_);
   // Callers show a join token or a node certificate, which the handlers check.

@@ -174,6 +174,10 @@ class NodeUpkeep::Renewal {
       return Error{ErrorCode::unsupported, "key, certificate and CA are in separate files"};
     }
     SYNOD_TRY_ASSIGN(const std::string before, read_content(path));
+    std::string inputs = before + json::to_string(trust_to_json(trust));
+    if (!renewed && inputs == unchanged_by_) {
+      return {};
+    }
     const auto after = updated_node_file(before, trust, renewed);
     if (!after.ok()) {
       return with_context(path, after.error());
@@ -181,6 +185,8 @@ class NodeUpkeep::Renewal {
     if (*after != before) {
       SYNOD_TRY(replace_private_file(path, *after));
       lane_.log().info("tls", "{} {}", renewed ? "renewed" : "updated", path);
+    } else {
+      unchanged_by_ = std::move(inputs);
     }
     return {};
   }
@@ -202,6 +208,7 @@ class NodeUpkeep::Renewal {
   Instant claim_at_;
   std::string new_key_;  // of the request under way
   std::string problem_;
+  std::string unchanged_by_;  // the file and the trust that last needed no update
 };
 
 NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options,

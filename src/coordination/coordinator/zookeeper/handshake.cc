@@ -8,6 +8,7 @@
 #include "coordination/coordinator/zookeeper/connection.h"
 #include "coordination/coordinator/zookeeper/four_letter.h"
 #include "coordination/coordinator/zookeeper/task_limits.h"
+#include "coordination/zkwire/kept_mntr.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::coordinator {
@@ -52,7 +53,8 @@ bool EdgeConnection::answer_four_letter_word() {
   if (waiting.size() < word_size) {
     return false;
   }
-  const ByteView word = waiting.substr(0, word_size);
+  const bool is_kept = waiting == zkwire::kept_mntr_word;
+  const ByteView word = is_kept ? "mntr" : waiting.substr(0, word_size);
   if (std::find(http_methods.begin(), http_methods.end(), word) != http_methods.end()) {
     out_ = word == "PRI " ? answer_to_http2() : answer_to_http();
     door_.warn_of_wrong_protocol(address(), "HTTP (which belongs at admin.serverPort)");
@@ -69,7 +71,18 @@ bool EdgeConnection::answer_four_letter_word() {
   if (!answer.has_value()) {
     return false;
   }
+  const bool may_keep = word == "mntr" && stream_->by_tls() &&
+                        four_letter_allowed(word, edge().options()) && unread_bytes() == 0 &&
+                        !edge().draining();
   out_ = *answer;
+  out_ += may_keep ? zkwire::kept_mntr_offer : "";
+  if (is_kept && may_keep) {
+    out_ += zkwire::kept_mntr_end;
+    mark_dirty();
+    work_->frames = zkwire::FrameReader(edge().options().frame_size_bytes_max);
+    established_ = edge().lane().now();  // it is closed once it is idle for handshake_timeout
+    return true;
+  }
   close("a four-letter word was answered");
   return true;
 }

@@ -16,6 +16,8 @@ namespace {
 constexpr Duration probe_interval = Duration::seconds(3);
 constexpr Duration ask_interval = Duration::millis(900);
 constexpr std::size_t asked_at_once = 50;
+// With more agents, a round takes longer than a connection is kept.
+constexpr std::size_t kept_agents_max = 3000;
 constexpr Duration probe_answer_timeout = Duration::seconds(10);
 constexpr Duration requeue_interval = Duration::seconds(5);
 constexpr std::size_t listed_max = 3;
@@ -83,7 +85,7 @@ HealthMonitor::HealthMonitor(const master::ExtensionHost& host, ports::Network& 
     : host_(host),
       path_(options.zk.path),
       own_host_(options.listen.host),
-      client_(host.lane, network, {.tls = options.tls}),
+      client_(host.lane, network, {.tls = options.tls, .idle_connections_max = kept_agents_max}),
       prober_(host.lane, network) {}
 
 void HealthMonitor::update(const master::Picture& picture, View& view) {

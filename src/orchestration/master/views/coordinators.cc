@@ -6,13 +6,13 @@
 #include <string_view>
 #include <utility>
 
+#include "coordination/zkclient/four_letter.h"
 #include "platform/json/value.h"
 
 namespace synod::master {
 
 namespace {
 
-constexpr std::size_t answer_size_max = 64 << 10;
 // Loopback and racks answer in a millisecond; the page must not wait for a dead one.
 constexpr Duration patience = Duration::millis(700);
 // Where that leaves no quorum, the servers or this machine may just be busy.
@@ -139,20 +139,18 @@ std::string state_quotas_page(const std::vector<CoordinatorView>& servers,
                                               {"namespaces", namespaces}}));
 }
 
-// One server: mntr, and srvr if that is not allowed; each word needs a connection of its own.
-class Coordinators::Question : public ports::StreamHandler {
+// One server: mntr, and srvr if that is not allowed.
+class Coordinators::Question {
  public:
-  Question(Coordinators& owner, std::size_t server) : owner_(owner), server_(server) {
+  // It takes over the connection of an earlier question to that server.
+  Question(Coordinators& owner, std::size_t server,
+           const std::vector<std::unique_ptr<Question>>& earlier)
+      : owner_(owner), server_(server) {
     view_.endpoint = owner.servers_[server];
-    owner_.network_.resolve(owner_.lane_, view_.endpoint,
-                            scope_.wrap([this](Result<std::vector<ports::Address>> found) {
-                              if (!found.ok()) {
-                                end();
-                                return;
-                              }
-                              address_ = found->front();
-                              ask("mntr");
-                            }));
+    if (server < earlier.size() && earlier[server]->view_.endpoint == view_.endpoint) {
+      client_ = std::move(earlier[server]->client_);
+    }
+    ask("mntr");
   }
 
   void end() {
@@ -165,33 +163,23 @@ class Coordinators::Question : public ports::StreamHandler {
   }
   bool leads() const { return ended_ && (view_.state == "leader" || view_.state == "standalone"); }
 
-  void on_bytes(ByteView bytes) override {
-    if (answer_.size() + bytes.size() <= answer_size_max) {
-      answer_ += bytes;
-    }
-  }
-  void on_eof() override { stream_->close(); }
-  void on_closed(const Error& /*reason*/) override {
-    // The stream may not be destroyed in its own callback.
-    next_ = owner_.lane_.after(Duration(), scope_.wrap([this] { judge(); }));
-  }
-
  private:
   void ask(const char* word) {
     word_ = word;
-    answer_.clear();
-    dial_ = owner_.network_.dial(
-        owner_.lane_, address_,
-        {patience_for_quorum, zkclient::tls_towards(owner_.zk_, view_.endpoint)},
-        scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> made) {
-          if (!made.ok()) {
-            end();
-            return;
-          }
-          stream_ = *std::move(made);
-          stream_->attach(owner_.lane_, *this);
-          stream_->write(word_);
-        }));
+    auto take = [this](const Result<std::string>& answer) {
+      if (!answer.ok() && answer.error().code != ErrorCode::closed) {
+        return end();
+      }
+      answer_ = answer.ok() ? *answer : "";
+      owner_.lane_.after(Duration(), scope_.wrap([this] { judge(); }));
+    };
+    if (client_ != nullptr) {
+      return client_->ask_again(word, take);
+    }
+    client_ = std::make_unique<zkclient::FourLetterWord>(
+        owner_.lane_, owner_.network_, view_.endpoint,
+        ports::DialOptions{patience_for_quorum, zkclient::tls_towards(owner_.zk_, view_.endpoint)},
+        word, take);
   }
 
   void judge() {
@@ -209,13 +197,10 @@ class Coordinators::Question : public ports::StreamHandler {
   Coordinators& owner_;
   std::size_t server_;
   CoordinatorView view_;
-  ports::Address address_;
   std::string word_;
   std::string answer_;
   bool ended_ = false;
-  ports::TimerId next_;
-  std::unique_ptr<ports::Dial> dial_;
-  std::unique_ptr<ports::Stream> stream_;
+  std::unique_ptr<zkclient::FourLetterWord> client_;
   ports::Scope scope_;
 };
 
@@ -235,11 +220,11 @@ void Coordinators::look(Duration age, std::function<void()> done) {
     answer_later();
     return;
   }
-  questions_.clear();
+  const auto earlier = std::exchange(questions_, {});
   settle_servers();
   open_ = servers_.size();
   for (std::size_t i = 0; i < servers_.size(); ++i) {
-    questions_.push_back(std::make_unique<Question>(*this, i));
+    questions_.push_back(std::make_unique<Question>(*this, i, earlier));
   }
   timer_ = lane_.after(patience, [this, began = lane_.now()] { stop_waiting(began); });
 }

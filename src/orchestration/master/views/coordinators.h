@@ -6,7 +6,7 @@
 //
 // Source   ZooKeeper Administrator's Guide, "The Four Letter Words".
 // Threads  Confined to its Lane.
-// Memory   One short connection to each server while a look is under way.
+// Memory   At most one connection to each server.
 #pragma once
 
 #include <cstdint>

@@ -17,6 +17,7 @@
 
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/machine/crypto/key_store.h"
+#include "platform/machine/crypto/result_cache.h"
 
 namespace synod::machine {
 namespace {
@@ -173,6 +174,21 @@ bool end_certificate(X509* one, X509* issuer, EVP_PKEY* issuer_key, const char* 
          X509_sign(one, issuer_key, EVP_sha256()) != 0;
 }
 
+// Parsed once, because it signs for each task that starts.
+Result<std::shared_ptr<const KeyStore>> parsed_authority(const Identity& authority) {
+  using Parsed = std::shared_ptr<const KeyStore>;
+  static auto* const cache = new ResultCache<Parsed>(8 << 10);
+  return cache->get(authority.certificate + authority.key, [&]() -> Result<Parsed> {
+    const auto store = std::make_shared<KeyStore>();
+    store->certificates.push_back(read_back<Certificate>(authority.certificate, PEM_read_bio_X509));
+    store->key = read_back<Key>(authority.key, PEM_read_bio_PrivateKey);
+    if (store->certificates.front() == nullptr || store->key == nullptr) {
+      return signing_error("the CA's certificate and key");
+    }
+    return Parsed(store);
+  });
+}
+
 Result<Identity> authority_by(const Key& key, Certificate certificate, const std::string& name) {
   X509* one = certificate.get();
   if (X509_set_issuer_name(one, X509_get_subject_name(one)) != 1 ||
@@ -301,10 +317,9 @@ Result<KeyPair> make_key() {
 
 Result<std::string> sign_app(const Identity& authority, const std::string& public_key,
                              const std::string& uri, int days) {
-  const auto issuer = read_back<Certificate>(authority.certificate, PEM_read_bio_X509);
-  const auto issuer_key = read_back<Key>(authority.key, PEM_read_bio_PrivateKey);
+  SYNOD_TRY_ASSIGN(const auto issuer, parsed_authority(authority));
   const auto key = read_back<Key>(public_key, PEM_read_bio_PUBKEY);
-  if (issuer == nullptr || issuer_key == nullptr || key == nullptr) {
+  if (key == nullptr) {
     return signing_error("the public key of " + uri);
   }
   if (uri.find_first_of(", \t\r\n") != std::string::npos) {  // OpenSSL reads a list here
@@ -313,8 +328,8 @@ Result<std::string> sign_app(const Identity& authority, const std::string& publi
   CertificateWish wish;
   wish.days = days;
   SYNOD_TRY_ASSIGN(const Certificate certificate, begin_certificate(wish, key.get()));
-  if (!end_certificate(certificate.get(), issuer.get(), issuer_key.get(), "serverAuth,clientAuth",
-                       "critical,URI:" + uri)) {
+  if (!end_certificate(certificate.get(), issuer->certificates.front().get(), issuer->key.get(),
+                       "serverAuth,clientAuth", "critical,URI:" + uri)) {
     return signing_error("certificate of " + uri);
   }
   return written_by([&](BIO* bio) { PEM_write_bio_X509(bio, certificate.get()); });

@@ -1,6 +1,7 @@
 #include "platform/machine/crypto/certificate_facts.h"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -12,11 +13,13 @@
 
 #include "platform/base/bytes.h"
 #include "platform/machine/crypto/key_store.h"
+#include "platform/machine/crypto/result_cache.h"
 
 namespace synod::machine {
 namespace {
 
 using MemoryBio = std::unique_ptr<BIO, decltype(&BIO_free)>;
+using FactsCache = ResultCache<std::vector<CertificateFacts>>;
 using DigestContext = std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)>;
 
 MemoryBio reader_of(const std::string& text) {
@@ -117,24 +120,32 @@ CertificateFacts facts_of(x509_st* certificate) {
 }
 
 std::vector<CertificateFacts> certificates_in(const std::string& pem) {
-  std::vector<CertificateFacts> all;
-  for (const Certificate& one : parse_certificates(pem)) {
-    all.push_back(facts_of(one.get()));
-  }
-  return all;
+  static auto* const cache = new FactsCache(8 << 20);  // a master sees the chain of each node
+  return *cache->get(pem, [&pem] {
+    std::vector<CertificateFacts> all;
+    for (const Certificate& one : parse_certificates(pem)) {
+      all.push_back(facts_of(one.get()));
+    }
+    return all;
+  });
 }
 
 Result<std::vector<CertificateFacts>> read_certificates(const std::string& path,
                                                         const ports::Password& password) {
-  SYNOD_TRY_ASSIGN(const KeyStore store, read_key_store(path, password));
-  std::vector<CertificateFacts> all;
-  for (const Certificate& one : store.certificates) {
-    const bool is_own =
-        store.key != nullptr && X509_check_private_key(one.get(), store.key.get()) == 1;
-    all.insert(is_own ? all.begin() : all.end(), facts_of(one.get()));
-  }
-  ERR_clear_error();
-  return all;
+  static auto* const cache = new FactsCache(16 << 10);
+  const std::string input =
+      fmt::format("{}\n{}\n{}\n{}", path, stamp_of(path), stamp_of(password.path), password.text);
+  return cache->get(input, [&]() -> Result<std::vector<CertificateFacts>> {
+    SYNOD_TRY_ASSIGN(const KeyStore store, read_key_store(path, password));
+    std::vector<CertificateFacts> all;
+    for (const Certificate& one : store.certificates) {
+      const bool is_own =
+          store.key != nullptr && X509_check_private_key(one.get(), store.key.get()) == 1;
+      all.insert(is_own ? all.begin() : all.end(), facts_of(one.get()));
+    }
+    ERR_clear_error();
+    return all;
+  });
 }
 
 std::string private_key_in(const std::string& pem) {
@@ -147,7 +158,9 @@ std::string private_key_in(const std::string& pem) {
   return text_in(out);
 }
 
-Status verify_chain(const std::string& chain, const std::string& roots, Expiry expiry) {
+namespace {
+
+Status verify_uncached(const std::string& chain, const std::string& roots, Expiry expiry) {
   const std::vector<Certificate> shown = parse_certificates(chain);
   if (shown.empty()) {
     return Error{ErrorCode::permission_denied, "there is no certificate"};
@@ -172,6 +185,27 @@ Status verify_chain(const std::string& chain, const std::string& roots, Expiry e
   sk_X509_free(others);
   ERR_clear_error();
   return valid ? Status() : Status(Error{ErrorCode::permission_denied, why});
+}
+
+}  // namespace
+
+// The verdict changes with time only when one of the certificates begins or expires.
+Status verify_chain(const std::string& chain, const std::string& roots, Expiry expiry) {
+  static auto* const cache = new ResultCache<bool>(1 << 20);
+  std::string input = fmt::format("{} {} {} {}{}", expiry == Expiry::checked, chain.size(),
+                                  roots.size(), chain, roots);
+  const std::int64_t now_ms = std::int64_t{std::time(nullptr)} * 1000;
+  for (const std::string* pem : {&chain, &roots}) {
+    for (const CertificateFacts& one : certificates_in(*pem)) {
+      const std::int64_t begins_ms = one.issued.millis - certificate_backdating_s * 1000;
+      input += begins_ms <= now_ms && now_ms < one.expires.millis ? '+' : '-';
+    }
+  }
+  SYNOD_TRY(cache->get(input, [&]() -> Result<bool> {
+    SYNOD_TRY(verify_uncached(chain, roots, expiry));
+    return true;
+  }));
+  return {};
 }
 
 Result<std::string> sign_text(const std::string& key, const std::string& text) {

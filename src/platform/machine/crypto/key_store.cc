@@ -5,6 +5,7 @@
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 #include <openssl/x509v3.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <array>
@@ -166,6 +167,14 @@ Result<KeyStore> read_key_store(const std::string& path, const ports::Password& 
   SYNOD_TRY_ASSIGN(std::string word, word_of(password));
   Result<KeyStore> store = read_any(path, bytes, std::move(word));
   return store.ok() ? std::move(store) : with_context(path, std::move(store).error());
+}
+
+std::string stamp_of(const std::string& path) {
+  struct stat facts {};
+  return path.empty() || ::stat(path.c_str(), &facts) != 0
+             ? ""
+             : fmt::format("{}:{}:{}.{}", facts.st_ino, facts.st_size, facts.st_mtim.tv_sec,
+                           facts.st_mtim.tv_nsec);
 }
 
 Status order_chain(KeyStore& store) {

@@ -38,4 +38,7 @@ Status order_chain(KeyStore& store);
 // Whether it names the host: an address as such, or a name.
 bool is_for(x509_st* certificate, const std::string& host);
 
+// What tells a file from the one that replaces it; empty if there is none.
+std::string stamp_of(const std::string& path);
+
 }  // namespace synod::machine

@@ -1,10 +1,12 @@
-// What a proxy needs of a TCP connection beyond Stream. Streams that are no sockets do without.
+// What a proxy or a pool needs of a TCP connection beyond Stream. Streams that are no sockets do
+// without.
 //
 // Threads  As the Stream, which must be attached.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "platform/base/instant.h"
 #include "platform/ports/stream.h"
@@ -19,6 +21,8 @@ class TcpControls {
   virtual void limit_stalls(Duration limit) = 0;
   virtual std::size_t unacknowledged() const = 0;
   virtual void limit_reads(std::uint32_t bytes) = 0;
+  virtual std::optional<Duration> silence() const = 0;
+  virtual bool has_outdated_certificates() const = 0;
 };
 
 // Drops what is queued and sends RST. The handler's on_closed follows, with ErrorCode::unreachable.
@@ -55,6 +59,26 @@ inline void limit_reads(Stream& stream, std::uint32_t bytes) {
   if (auto* const tcp = dynamic_cast<TcpControls*>(&stream)) {
     tcp->limit_reads(bytes);
   }
+}
+
+// Whether the peer's kernel has acknowledged anything within this time, be it a probe.
+inline bool was_heard_within(const Stream& stream, Duration time) {
+  const auto* const tcp = dynamic_cast<const TcpControls*>(&stream);
+  const auto silence = tcp != nullptr ? tcp->silence() : std::nullopt;
+  return silence && *silence <= time;
+}
+
+// Whether the kernel has ended the connection, so that another can have the same addresses. The
+// Stream need not be attached.
+inline bool is_disconnected(const Stream& stream) {
+  const auto* const tcp = dynamic_cast<const TcpControls*>(&stream);
+  return tcp != nullptr && !tcp->silence();
+}
+
+// Whether a file that it was dialled with has changed: by a renewal, a revocation or another CA.
+inline bool has_outdated_certificates(const Stream& stream) {
+  const auto* const tcp = dynamic_cast<const TcpControls*>(&stream);
+  return tcp != nullptr && tcp->has_outdated_certificates();
 }
 
 }  // namespace synod::ports
