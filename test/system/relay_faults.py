@@ -27,6 +27,16 @@ client.send(b'id\1\0\0\1\0\0\0\0\0\0\x05local\x0ccoordinators\x05synod\0\0\1\0\1
 os.kill(agent, signal.SIGCONT)
 assert client.recv(512).startswith(b'id')
 '''
+# No task runs this. It sends a put, and resets the connection. A task then connects from the same port.
+RESET = r"""import socket, struct, sys
+body = b'{"key":"L3BheS9mb3JnZWQ=","value":"eA=="}'
+with socket.create_connection((sys.argv[1], 2379), 10, ('', 29876)) as client:
+    client.sendall(b'POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s' % (len(body), body))
+    client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0))
+"""
+REUSE = """until [ -s /srv/relay ]; do sleep 0.2; done
+curl -s --local-port 29876 $(cat /srv/relay):2379/v3/kv/put -H Host:localhost -d '{"key":"L3BheS9vd24=","value":"eA=="}'
+exec sleep 1000"""
 
 
 def all_hear(node, word):
@@ -44,6 +54,18 @@ def crash(node):
     all_hear(node, 'crashed')
 
 
+def reused_port(rig, node):
+    rig.apply({'id': '/pay/reuse', 'cmd': REUSE, 'constraints': [['hostname', 'LIKE', 'h4']]}, user='pia')
+    relay = node.shell('ss -Htn state established dport = 2379').split()[3].partition(':')[0]
+    node.write('/srv/reset.py', RESET)
+    pid = node.shell(f'{DATAPLANES} --oldest').strip()
+    node.shell(f'kill -STOP {pid}; python3 /srv/reset.py {relay}; echo {relay} >/srv/relay; '
+               'for n in $(seq 100); do ss -Htn state established sport = 29876 | grep -q . && break; sleep 0.1; done; '
+               f'kill -CONT {pid}')
+    eventually(lambda: rig.synod('keys get /pay/own'))
+    demand('/pay/forged' not in rig.synod('keys ls /pay'), 'it was carried under the identity of the task')
+
+
 def upgrade(node):
     old = node.shell(f'{DATAPLANES} --oldest').strip()
     node.shell('touch $(command -v synod); systemctl restart synod-agent')
@@ -58,6 +80,7 @@ def test(rig, check):
     rig.apply({'id': '/pay/clients', 'cmd': CLIENTS, 'mem': 256,
                'constraints': [['hostname', 'LIKE', 'h4']]}, user='pia')
     all_hear(worker, 'started')
+    check('a reset connection is not taken for the next one of its port', reused_port, rig, worker)
     faults.cut(rig, 'h3', 'h1,h2')
     check('clients leave a coordinator without a quorum', all_hear, worker, 'isolated')
     faults.repair(rig)

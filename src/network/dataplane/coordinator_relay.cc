@@ -45,6 +45,11 @@ class CoordinatorRelay::Connection {
   const ports::HostPort& server() const { return server_; }
 
   void begin(const CoordinatorRelayOptions::Task& task, std::string_view protocol) {
+    // The task was found by the connection's addresses. After a reset they may be another task's,
+    // while what the first one sent can still be read.
+    if (ports::is_disconnected(*task_.stream)) {
+      return end();
+    }
     container_ = task.container;
     greeting_ = fmt::format("task {} {}\n", protocol, task.token);
     has_session_ = protocol == "zookeeper";
