@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "platform/base/text/strings.h"
 #include "platform/ports/scope.h"
@@ -14,6 +15,16 @@ namespace {
 
 constexpr Duration order_time_max = Duration::seconds(180);
 constexpr std::size_t lego_file_size_max = 1 << 20;
+
+// "lego version 5.0.1 linux/amd64". Debian's build of 4.9.1 says "dev", which counts as 0.
+int major_version_in(std::string_view printed) {
+  const auto words = text::split(printed, ' ');
+  std::string_view version = words.size() > 2 ? words[2] : "";
+  version.remove_prefix(version.starts_with('v') ? 1 : 0);
+  int major = 0;
+  std::from_chars(version.data(), version.data() + version.size(), major);
+  return major;
+}
 
 class Lego final : public certificates::Tools::Running {
  public:
@@ -50,12 +61,10 @@ class Lego final : public certificates::Tools::Running {
     }
     spec.directory = order_.directory;
     spec.descriptors = {{2, ports::Descriptor::Kind::append_file, path_of("log")}};
-    SYNOD_TRY_ASSIGN(child_, machine_.processes().spawn(machine_.main_lane(), spec));
-    watch_ = machine_.processes().watch(machine_.main_lane(), child_->id(),
-                                        [this](const ports::ExitStatus& status) {
-                                          child_.reset();
-                                          finish(outcome_of(status));
-                                        });
+    SYNOD_TRY(run(spec, [this](const ports::ExitStatus& status) {
+      Result<Bytes> outcome = outcome_of(status);
+      outcome.ok() ? finish(std::move(outcome)) : check_version(outcome.error());
+    }));
     machine_.main_lane().after(order_time_max, scope_.wrap([this] {
       watch_.reset();
       finish(Error{ErrorCode::timed_out, "the ACME server has not answered for three minutes"});
@@ -64,6 +73,37 @@ class Lego final : public certificates::Tools::Running {
   }
 
  private:
+  Status run(const ports::ProcessSpec& spec, std::function<void(const ports::ExitStatus&)> ended) {
+    SYNOD_TRY_ASSIGN(child_, machine_.processes().spawn(machine_.main_lane(), spec));
+    watch_ = machine_.processes().watch(
+        machine_.main_lane(), child_->id(),
+        [this, ended = std::move(ended)](const ports::ExitStatus& status) {
+          child_.reset();
+          machine_.main_lane().post(scope_.wrap([ended, status] { ended(status); }));
+        });
+    return {};
+  }
+
+  // Version 5 has other flags, and fails before it asks the CA.
+  void check_version(const Error& failure) {
+    ports::ProcessSpec spec;
+    spec.argv = {"lego", "--version"};
+    spec.env = own_environment();
+    spec.directory = order_.directory;
+    spec.descriptors = {{1, ports::Descriptor::Kind::append_file, path_of("version")}};
+    const Status started = run(spec, [this, failure](const ports::ExitStatus&) {
+      const int major = major_version_in(
+          ports::read_file(machine_.disk(), path_of("version"), lego_file_size_max).value_or(""));
+      finish(major <= 4 ? failure
+                        : Error{ErrorCode::unsupported,
+                                fmt::format("{} has lego {}, but Synod needs lego 4",
+                                            machine_.host().name(), major)});
+    });
+    if (!started.ok()) {
+      finish(failure);
+    }
+  }
+
   std::string path_of(const std::string& name) const { return order_.directory + "/" + name; }
 
   Status write(const std::string& name, ByteView bytes) const {

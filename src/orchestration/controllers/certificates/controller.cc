@@ -15,6 +15,7 @@ using operations::Action;
 
 constexpr char the_subject[] = "certificates";
 constexpr char charges_record[] = "@charges";  // among the orders; no host has this name
+constexpr char suppliers_record[] = "@suppliers";
 constexpr Duration news_delay = Duration::seconds(1);
 constexpr std::size_t problem_size_max = 400;
 
@@ -30,6 +31,15 @@ operations::Write write_of_charges(const std::vector<Charge>& charges) {
   }
   return {std::string("@order.") + charges_record,
           json::to_string(json::Value::object({{"format", 1}, {"charges", all}}))};
+}
+
+operations::Write write_of_suppliers(const std::map<std::string, std::string>& suppliers) {
+  json::Value hosts = json::Value::object();
+  for (const auto& [host, supplier] : suppliers) {
+    hosts.append_member(host, supplier);
+  }
+  return {std::string("@order.") + suppliers_record,
+          json::to_string(json::Value::object({{"format", 1}, {"hosts", hosts}}))};
 }
 
 std::function<void(Status)> ending(const Action::Done& done) {
@@ -52,6 +62,12 @@ void Controller::lead(operations::Store& store, const std::map<std::string, Byte
   vault_.emplace(lane_, *tools_, sources_.secrets);
   for (const auto& [host, text] : orders) {
     const json::Value record = json::parse(text).value_or({});
+    if (host == suppliers_record) {
+      for (const auto& [name, supplier] : record["hosts"].members()) {
+        view_.suppliers[name] = supplier.as_string();
+      }
+      continue;
+    }
     if (host == charges_record) {
       for (const json::Value& one : record["charges"].items()) {
         view_.charges.push_back({std::string(one["namespace"].as_string()),
@@ -178,6 +194,10 @@ std::optional<operations::Write> Controller::next_write(const operations::Progre
                        outcome.result->empty() ? "issued" : *outcome.result);
       return write_of(host);
     }
+  }
+  if (view_.suppliers != plan_.suppliers) {
+    view_.suppliers = plan_.suppliers;
+    return write_of_suppliers(view_.suppliers);
   }
   if (std::exchange(has_new_charges_, false)) {
     return write_of_charges(view_.charges);

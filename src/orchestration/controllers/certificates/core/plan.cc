@@ -41,6 +41,12 @@ std::string payer_of(const View& view, const std::string& host) {
   return std::string(names::core::namespace_of(*apps.begin()));
 }
 
+// "/shop"; empty if the secret is no namespace's.
+std::string_view supplier_of(std::string_view secret) {
+  const std::string_view scope = scope_of(secret).value_or("");
+  return scope.substr(0, scope.find('/', 1));
+}
+
 // A budget must not let a certificate expire, unless its renewal keeps failing.
 bool is_free_renewal(const View& view, const std::string& host) {
   const auto order = view.orders.find(host);
@@ -70,6 +76,9 @@ class Planner {
     }
     for (const auto& [host, secrets] : candidates_) {
       if (HostState state = state_of(host, secrets); state.is_due || !state.secret.empty()) {
+        if (const std::string_view supplier = supplier_of(state.secret); !supplier.empty()) {
+          plan_.suppliers[host] = supplier;
+        }
         plan_.hosts[host] = std::move(state);
       }
     }
@@ -121,7 +130,7 @@ class Planner {
     const std::string name = routed_name_of(host);
     const auto roots = view_.roots.find(name);
     return std::ranges::all_of(roots != view_.roots.end() ? roots->second : view_.routed.at(name),
-                               [top = scope.substr(0, scope.find('/', 1))](const std::string& app) {
+                               [top = supplier_of(secret)](const std::string& app) {
                                  return names::core::is_below("/" + app, top);
                                });
   }
@@ -151,7 +160,11 @@ class Planner {
   auto rank_of(const std::string& secret, const std::string& host) {
     const Certificate& one = view_.certificates.at(secret);
     const auto scope = scope_of(secret);
-    return std::tuple(is_valid(one), is_of_owner(secret, host), scope ? scope->size() + 1 : 0,
+    const bool is_owners = is_of_owner(secret, host);
+    const auto last = view_.suppliers.find(host);
+    const bool came_first =
+        !is_owners && last != view_.suppliers.end() && last->second == supplier_of(secret);
+    return std::tuple(is_valid(one), is_owners, came_first, scope ? scope->size() + 1 : 0,
                       is_of_issuer(secret), one.expires);
   }
 
@@ -224,7 +237,27 @@ class Planner {
     }
   }
 
+  // Among several, a namespace leaves room for an eighth of what it has. Certificates that are
+  // not routed do not count: they give way.
+  std::set<std::string> full_namespaces() const {
+    std::map<std::string, std::size_t> held;
+    std::size_t all = orders_at_once_max;
+    for (const auto& [host, apps] : view_.routed) {
+      const bool has_one = view_.issuer && view_.certificates.contains(view_.issuer->folder + host);
+      held[payer_of(view_, host)] += has_one ? 1 : 0;
+      all += has_one ? 1 : 0;
+    }
+    std::set<std::string> full;
+    for (const auto& [name, count] : held) {
+      if (held.size() > 1 && all + count / 8 > limits::folder_secrets.value) {
+        full.insert(name);
+      }
+    }
+    return full;
+  }
+
   void choose_orders() {
+    const std::set<std::string> full = full_namespaces();
     std::map<std::string, std::int64_t> used;  // by namespace
     std::int64_t left = account_orders_max;
     for (const Charge& charge : view_.charges) {
@@ -240,9 +273,11 @@ class Planner {
       if (!state.is_due || view_.running.contains(host)) {
         continue;
       }
-      if (stored_ + orders_at_once_max > limits::folder_secrets.value &&
-          !view_.certificates.contains(view_.issuer->folder + host)) {
+      const bool is_new = !view_.certificates.contains(view_.issuer->folder + host);
+      if (is_new && stored_ + orders_at_once_max > limits::folder_secrets.value) {
         state.problem = "no certificate is ordered: " + limits::past(limits::folder_secrets);
+      } else if (is_new && full.contains(payer_of(view_, host))) {
+        state.problem = "no certificate is ordered: the remaining ones are for other namespaces";
       } else if (order == nullptr || !is_backing_off(*order)) {
         // A namespace takes no more than it leaves, and for retries a third of that.
         const std::int64_t attempts = order == nullptr ? 0 : order->attempts;

@@ -4,7 +4,8 @@
 //                that it shares and does not own, only while the host has no other valid one.
 //             C2 No host is ordered before the time that its last order has set.
 //             C3 Only certificates that were ordered are deleted, and none that is presented.
-//             C4 No namespace uses up the orders that the account may place.
+//             C4 No namespace uses up the orders that the account may place, or the room for
+//                certificates.
 // Source      docs/certificates.md.
 #pragma once
 
@@ -65,6 +66,7 @@ struct View {
   std::map<std::string, Order> orders;  // by host
   std::vector<Charge> charges;
   std::set<std::string> running;
+  std::map<std::string, std::string> suppliers;  // of the last Plan
 };
 
 struct HostState {
@@ -78,8 +80,9 @@ struct Plan {
   std::set<std::string> unused;       // users' secrets that name no host of their namespace
   std::vector<std::string> to_order;  // hosts
   std::vector<std::string> to_delete;
-  std::vector<std::string> to_forget;  // hosts whose orders no longer matter
-  WallTime until;                      // time alone changes nothing before
+  std::vector<std::string> to_forget;            // hosts whose orders no longer matter
+  std::map<std::string, std::string> suppliers;  // by host: the namespace of what is presented
+  WallTime until;                                // time alone changes nothing before
 };
 
 Plan plan_of(const View& view);

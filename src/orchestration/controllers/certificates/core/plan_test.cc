@@ -158,5 +158,33 @@ TEST(CertificatePlan, one_namespace_leaves_orders_for_the_others) {
   EXPECT_EQ(plan_of(view).to_order.size(), 2U);
 }
 
+TEST(CertificatePlan, on_a_host_without_an_owner_the_first_supplier_stays) {
+  View view;
+  view.now = day(0);
+  view.routed["a.test"] = {"pay/api"};
+  view.certificates["/pay/ingress-tls/a"] = {{"a.test"}, day(-1), day(30)};
+  view.suppliers = plan_of(view).suppliers;
+  view.routed["a.test"].insert("blog/deep/web");
+  view.certificates["/blog/deep/ingress-tls/a"] = {{"a.test"}, day(-9), day(900)};
+  const auto presented = [&view] { return plan_of(view).hosts.at("a.test").secret; };
+  EXPECT_EQ(presented(), "/pay/ingress-tls/a");
+  view.certificates["/pay/ingress-tls/renewed"] = {{"a.test"}, day(0), day(60)};
+  EXPECT_EQ(presented(), "/pay/ingress-tls/renewed");
+  view.now = day(61);
+  EXPECT_EQ(presented(), "/blog/deep/ingress-tls/a");
+}
+
+TEST(CertificatePlan, a_namespace_leaves_room_for_the_certificates_of_others) {
+  View view = with_issuer();
+  for (int i = 0; i < 900; ++i) {
+    const std::string host = std::to_string(i) + ".shop.test";
+    view.routed[host] = {"shop/web"};
+    view.certificates["/ingress-acme/new/" + host] = {{host}, day(-1), day(i == 0 ? 0 : 90)};
+  }
+  EXPECT_THAT(plan_of(view).to_order, ElementsAre("0.shop.test", "shop.test"));
+  view.routed["pay.test"] = {"pay/web"};
+  EXPECT_THAT(plan_of(view).to_order, ElementsAre("0.shop.test", "pay.test"));
+}
+
 }  // namespace
 }  // namespace synod::certificates
