@@ -1,9 +1,13 @@
 """Which machines get the ingress's address and its keys."""
 import sys
+import time
 
+from cluster import Failed
 from ingress_address import ADDRESS, answers, holder, holders
 from machines import faults, sandbox
 from machines.checks import demand, eventually
+
+CONNECTED = '/.well-known/synod/connected'
 
 
 def refuses_what_is_taken(rig):
@@ -21,12 +25,37 @@ def keeps_keys_from_workers(rig):
         said = node.shell('curl -sk -d{} -H "X-Synod-Ingress: 1" -H "X-Synod-Console: 1" -w "%{http_code} " '
                           f'--cert "$(sed -n s/^SYNOD_TLS=//p /etc/synod/joined.conf)" {urls}')
         demand(set(said.split()) == {'307', status}, f'{node} gets {said}')
+    eventually(lambda: gets(rig[4], '403'))
+    eventually(lambda: rig.synod('ingress enable --keys all'))
     eventually(lambda: gets(rig[4], '200'))
     eventually(lambda: rig.synod('ingress enable --keys chosen'))
     rig.synod('ingress enable --keys some', code=2)
     eventually(lambda: gets(rig[4], '403'))
     for number in 1, 2:
         eventually(lambda: gets(rig[number], '200'))
+
+
+def loses_the_clients(rig, node):
+    """Without its agent it hears no claim, as if ARP were cut too, and keeps the address."""
+    node.shell('systemctl kill --kill-whom=main --signal=STOP synod-agent')
+    faults.cut(rig, str(node))
+    try:
+        eventually(lambda: answers(CONNECTED, node.address, 503))
+        eventually(lambda: demand(len(holders(rig)) == 2, 'no other node takes the address'))
+        eventually(lambda: answers(CONNECTED))
+        failed = 0
+        for _ in range(100):
+            time.sleep(0.3)  # over a whole period of its announcements
+            try:
+                answers(CONNECTED, timeout=2)
+            except Failed:
+                failed += 1
+        print(f'            {failed} of 100 requests did not reach the majority')
+        demand(failed <= 20, 'too many')
+    finally:
+        node.shell('systemctl kill --kill-whom=main --signal=CONT synod-agent')
+        faults.repair(rig)
+    rig.wait_until_healthy()
 
 
 def yields(rig, node):
@@ -48,6 +77,7 @@ def test(rig, check):
     eventually(lambda: rig.synod(f'ingress enable --address {ADDRESS}'), 120)
     check('an address that is in use is refused', refuses_what_is_taken, rig)
     check('only ingress nodes get keys', keeps_keys_from_workers, rig)
+    check('a holder that cannot yield loses the clients', loses_the_clients, rig, holder(rig))
     first = holder(rig)
     check('a holder that is cut off yields', yields, rig, first)
     check('and serves again as the last survivor', survives, rig, first)

@@ -25,6 +25,12 @@ void print_ingress(const json::Value& setting) {
                     node["holds_address"].as_bool() ? address : "-"});
   }
   std::fputs(rows.size() == 1 ? "" : table(rows).c_str(), stdout);
+  if (setting["enabled"].as_bool() && setting["keys"].is_string()) {
+    std::puts(
+        setting["keys"].as_string() == "chosen"
+            ? " only these nodes get the keys of certificates"
+            : " any node can fetch the keys of certificates; --keys=chosen limits that to these");
+  }
 }
 
 Result<json::Value> enable_ingress(Session& session, const Target& target, const json::Value& body,
@@ -59,7 +65,7 @@ std::optional<int> ingress_setting_main(const std::vector<std::string>& argument
     flags.text("attribute=NAME:VALUE", &fields["attribute"],
                "enable: use the nodes with this attribute; none: the control plane");
     flags.text("keys=all|chosen", &fields["keys"],
-               "enable: which nodes may fetch the keys of certificates; at first all");
+               "enable: which nodes may fetch the keys of certificates");
     add_timeout_flag(flags, &limit);
   }
   if (const auto exit = flags.parse(arguments)) {

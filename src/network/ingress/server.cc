@@ -11,6 +11,8 @@ constexpr Duration listen_retry_interval = Duration::seconds(1);
 constexpr Duration drain_poll_interval = Duration::millis(50);
 constexpr Duration drained_within = Duration::seconds(10);
 constexpr char readiness_path[] = "/.well-known/synod/ready";
+constexpr char connected_path[] = "/.well-known/synod/connected";
+constexpr Duration quorum_grace = Duration::seconds(5);  // outlasts an election
 
 }  // namespace
 
@@ -25,12 +27,21 @@ Server::Server(ports::Lane& lane, ports::Network& network, names::Directory& dir
       proxy_({lane, network, directory.table(), balancer_},
              {.reports = options_.reports, .router = this, .limits = options_.limits}) {
   directory_.add(*this);
+  watch_quorum();
 }
 
 Server::~Server() {
   directory_.remove(*this);
   lane_.cancel(timer_);
   lane_.cancel(extra_timer_);
+  lane_.cancel(quorum_timer_);
+}
+
+void Server::watch_quorum() {
+  if (options_.reaches_quorum()) {
+    connected_until_ = lane_.now() + quorum_grace;
+  }
+  quorum_timer_ = lane_.after(Duration::seconds(1), [this] { watch_quorum(); });
 }
 
 Status Server::start() {
@@ -133,7 +144,10 @@ void Server::on_change(const names::core::Change& change) {
 }
 
 Result<const routing::Entry*, http::Response> Server::route(const http::ProxiedRequest& request) {
-  if (request.target == readiness_path) {
+  if (request.target == connected_path && lane_.now() > connected_until_) {
+    return http::text_response(503, "No quorum of coordinators is reachable.\n");
+  }
+  if (request.target == readiness_path || request.target == connected_path) {
     return is_ready() ? http::text_response(200, "Ready.\n")
                       : http::text_response(503, is_cut_off_ ? "Cut off.\n" : "Stopping.\n");
   }

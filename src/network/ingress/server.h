@@ -37,6 +37,7 @@ struct ServerOptions {
   proxy::Limits limits = {};
   names::calls::Sink* reports = nullptr;
   AccessLog* access_log = nullptr;
+  std::function<bool()> reaches_quorum = [] { return true; };
 };
 
 class Server final : public names::DirectoryListener, public proxy::Router {
@@ -69,6 +70,7 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   Result<std::unique_ptr<ports::Listener>> listen_at(const Endpoint& endpoint);
   void open_extra(const Endpoint& endpoint, bool has_warned);
   void open_or_retry();
+  void watch_quorum();
   void await_drained(Instant deadline);
 
   ports::Lane& lane_;
@@ -87,6 +89,8 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   ports::TimerId timer_;
   bool has_extra_ = false;
   ports::TimerId extra_timer_;
+  Instant connected_until_;
+  ports::TimerId quorum_timer_;
 };
 
 }  // namespace synod::ingress

@@ -49,6 +49,7 @@ class Node {
   // What is counted here goes to the schedulers.
   calls::Sink& counts() { return reporter_; }
   bool is_current() const { return follower_.is_current(); }
+  bool reaches_quorum() const { return schedulers_ != nullptr && schedulers_->is_connected(); }
   // Another process writes the file from now on.
   void stop_caching() { cache_.reset(); }
 

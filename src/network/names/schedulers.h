@@ -29,6 +29,9 @@ class Schedulers {
   Schedulers(ports::Lane& lane, ports::Network& network, zkclient::ConnectString connect,
              Duration session_timeout, Found found);
 
+  // To a coordinator that has a quorum.
+  bool is_connected() const { return client_->state() == zkclient::State::connected; }
+
  private:
   struct Look;  // at all of them, one after the other
 

@@ -62,9 +62,12 @@ int ArpSocket::attach() const {
   return is_bound ? at.sll_ifindex : 0;
 }
 
-void ArpSocket::claim() const { send(claim_mark); }
+void ArpSocket::claim() const {
+  send(claim_mark);
+  send("", address_);  // gratuitous ARP
+}
 
-void ArpSocket::send(std::string_view mark) const {
+void ArpSocket::send(std::string_view mark, in_addr sender) const {
   const sockaddr_ll to = arp_broadcast(attach());
   sockaddr_ll own{};
   socklen_t size = sizeof(own);
@@ -76,6 +79,7 @@ void ArpSocket::send(std::string_view mark) const {
   packet.ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, sizeof(address_),
                    htons(ARPOP_REQUEST)};
   std::memcpy(packet.arp_sha, own.sll_addr, ETH_ALEN);
+  std::memcpy(packet.arp_spa, &sender, sizeof(sender));
   std::ranges::copy(mark, packet.arp_tha);
   std::memcpy(packet.arp_tpa, &address_, sizeof(address_));
   (void)::sendto(socket_.get(), &packet, sizeof(packet), 0, reinterpret_cast<const sockaddr*>(&to),

@@ -1,4 +1,4 @@
-// ARP about one IPv4 address on one interface. What it sends changes nobody's cache.
+// ARP about one IPv4 address on one interface.
 //
 // Source  RFC 5227, packet(7); docs/decisions/3602-the-majority-claims-the-address.md.
 #pragma once
@@ -25,14 +25,15 @@ class ArpSocket {
 
   // Whoever holds the address answers.
   void probe() const { send(""); }
-  // Tells the other nodes that this one holds it, and reaches the leading master.
+  // Tells the other nodes that this one holds it, and reaches the leading master. Also draws the
+  // clients' traffic here, which needs no help from a holder that is cut off.
   void claim() const;
   // Since the last call.
   Heard receive() const;
 
  private:
   int attach() const;
-  void send(std::string_view mark) const;
+  void send(std::string_view mark, in_addr sender = {}) const;
 
   in_addr address_{};
   std::string interface_;

@@ -32,7 +32,8 @@ constexpr Duration arp_tick = Duration::millis(duties::CutOffWatch::tick_ms);
 constexpr int arp_probes = 3;
 
 // The check succeeds if the ingress has made the file anew since the last one. The address is a
-// /32, so that it is never the source of the node's own connections.
+// /32, so that it is never the source of the node's own connections. keepalived announces it
+// seldom, so that a holder with orders wins the clients over one that is cut off.
 constexpr char keepalived_template[] = R"(# Written by the agent, for `synod ingress enable`.
 global_defs {{
   enable_script_security
@@ -55,7 +56,8 @@ vrrp_instance synod {{
   priority {2}
   advert_int 0.8
   garp_master_delay 1
-  garp_master_refresh 3
+  garp_master_refresh 30
+  higher_prio_send_advert true
   unicast_src_ip {3}
   check_unicast_src
   unicast_peer {{

@@ -178,6 +178,18 @@ std::unique_ptr<ingress::CertificateCache> cache_certificates(const names::NodeP
                                                      });
 }
 
+void stop_ingress(Session& session, ingress::Server& server, const IngressFlags& given) {
+  machine::Machine& machine = session.machine();
+  server.announce_stop();
+  if (given.shutdown_delay > Duration()) {
+    ports::Scope delay;
+    session.lane().after(given.shutdown_delay, delay.wrap([&machine] { machine.stop(); }));
+    session.turn();
+  }
+  server.drain([&machine] { machine.stop(); });
+  session.turn();
+}
+
 int serve(Session& session, const zkclient::ConnectString& connect, const IngressFlags& given,
           ingress::ServerOptions options) {
   machine::Machine& machine = session.machine();
@@ -212,6 +224,7 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
   names::Node node(ports, follows);
   const StaleMark mark(session.lane(), given.work_dir, [&node] { return node.is_current(); });
   options.reports = &node.counts();
+  options.reaches_quorum = [&node] { return node.reaches_quorum(); };
   std::optional<ingress::AccessLog> access_log;
   if (!given.access_log.empty()) {
     if (const Status opened = append_to_access_log(given.access_log, ""); !opened.ok()) {
@@ -236,14 +249,7 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
     keep_beating(session.lane(), beats, server, given);
   }
   session.turn();
-  server.announce_stop();
-  if (given.shutdown_delay > Duration()) {
-    ports::Scope delay;
-    session.lane().after(given.shutdown_delay, delay.wrap([&machine] { machine.stop(); }));
-    session.turn();
-  }
-  server.drain([&machine] { machine.stop(); });
-  session.turn();
+  stop_ingress(session, server, given);
   access_log.reset();
   machine.call(files_lane, [] {});  // its last lines are written
   return exit_success;

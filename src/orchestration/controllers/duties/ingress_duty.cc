@@ -72,7 +72,14 @@ Result<json::Value> IngressDuty::enable(const json::Value& stored, const json::V
     merged.set("hosts", {});
   }
   const IngressNodes nodes = nodes_of(round);
-  const IngressSetting setting = choose_hosts(setting_from(merged.set("enabled", true)), nodes);
+  IngressSetting setting = setting_from(merged.set("enabled", true));
+  const bool is_exclusive = setting.is_exclusive;
+  // By naming the attribute, the administrator admits the nodes that have it now.
+  setting.is_exclusive = is_exclusive && body["attribute"].is_null();
+  setting = choose_hosts(std::move(setting), nodes);
+  setting.is_exclusive =
+      is_exclusive || (!stored["enabled"].as_bool() && body["keys"].is_null() &&
+                       setting.attribute.empty() && has_all_ingresses(setting, nodes));
   if (!setting.address.empty() && !is_ipv4(setting.address)) {
     return Error{ErrorCode::invalid_argument, "the address must be IPv4, such as 10.0.0.200"};
   }

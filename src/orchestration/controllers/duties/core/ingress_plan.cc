@@ -65,9 +65,12 @@ IngressSetting choose_hosts(IngressSetting setting, const IngressNodes& nodes) {
   std::erase_if(setting.hosts, is_removed);
   std::erase_if(setting.peers, is_removed);
   for (const auto& [host, node] : nodes) {
+    const bool is_trusted =
+        !setting.is_exclusive || node.is_control_plane || setting.hosts.contains(host);
     const bool matches = setting.attribute.empty() ? node.is_control_plane
-                         : node.attributes         ? node.attributes->contains(setting.attribute)
-                                                   : setting.hosts.contains(host);
+                         : node.attributes
+                             ? is_trusted && node.attributes->contains(setting.attribute)
+                             : setting.hosts.contains(host);
     if (setting.is_enabled && matches && !node.is_leaving) {
       setting.hosts.insert(host);
     } else {
@@ -79,6 +82,12 @@ IngressSetting choose_hosts(IngressSetting setting, const IngressNodes& nodes) {
     }
   }
   return setting;
+}
+
+bool has_all_ingresses(const IngressSetting& setting, const IngressNodes& nodes) {
+  return std::ranges::none_of(nodes, [&setting](const auto& one) {
+    return one.second.report && one.second.report->serves && !setting.hosts.contains(one.first);
+  });
 }
 
 std::string why_cannot_hold(const std::string& address, const IngressReport& report) {

@@ -3,6 +3,7 @@
 // Invariants  I1 A node that may still run VRRP stays a peer until it is removed. Otherwise it
 //                would hear nobody, and take the address.
 //             I2 Silence changes nothing.
+//             I3 A node sets its own attributes, so they alone give no worker the keys.
 // Purity      Functions of their arguments.
 #pragma once
 
@@ -53,6 +54,8 @@ struct IngressNode {
 using IngressNodes = std::map<std::string, IngressNode>;  // by host
 
 IngressSetting choose_hosts(IngressSetting setting, const IngressNodes& nodes);
+// Whether all ingresses that run are among its hosts.
+bool has_all_ingresses(const IngressSetting& setting, const IngressNodes& nodes);
 // Why a new setting cannot work on its hosts; empty if it can.
 std::string why_refused(const IngressSetting& setting, const IngressNodes& nodes);
 // Who uses the setting's address already; empty: nobody. nullopt: a host is still probing.

@@ -103,5 +103,22 @@ TEST(CutOffWatch, YieldsOnlyWhileTheMajorityHoldsTheAddress) {
   EXPECT_FALSE(yields_after(1, false, false)) << "the holder is gone";
 }
 
+TEST(IngressPlan, AWorkerCannotGiveItselfTheKeys) {
+  IngressNodes nodes = two_and_a_spare();
+  nodes["4"].attributes = std::set<std::string>{"edge:yes"};
+  IngressSetting setting = choose_hosts({true, "", "edge:yes"}, nodes);
+  nodes["1"].attributes = nodes["5"].attributes = nodes["4"].attributes;
+  EXPECT_THAT(choose_hosts(setting, nodes).hosts, ElementsAre("1", "4", "5"));
+  setting.is_exclusive = true;
+  EXPECT_THAT(choose_hosts(setting, nodes).hosts, ElementsAre("1", "4"));
+}
+
+TEST(IngressPlan, AnIngressThatWasStartedByHandIsNoticed) {
+  IngressNodes nodes = two_and_a_spare();
+  EXPECT_FALSE(has_all_ingresses(choose_hosts({true}, nodes), nodes));
+  nodes["3"].report = IngressReport();
+  EXPECT_TRUE(has_all_ingresses(choose_hosts({true}, nodes), nodes));
+}
+
 }  // namespace
 }  // namespace synod::duties
