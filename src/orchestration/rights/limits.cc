@@ -157,6 +157,21 @@ Status change_limits(Limits* limits, const json::Value& wish) {
   return check_lists(*limits);
 }
 
+// All limits are one record, in which a new namespace also gets its Unix user.
+Status check_share_of_limits(const access::Book& book, const std::string& place,
+                             const Asker& asker) {
+  constexpr std::ptrdiff_t paths_max = limits::rights_limits.value / 10;
+  const std::string top = access::top_of(place);
+  const auto is_below = [&top](const auto& one) { return access::top_of(one.first) == top; };
+  if (asker.is_open || book.limits.places.contains(place) ||
+      !book.judge(asker.who, access::Right::own, "/", asker.now_ms) ||
+      std::ranges::count_if(book.limits.places, is_below) < paths_max) {
+    return {};
+  }
+  return impossible(top + " has limits on " + std::to_string(paths_max) +
+                    " paths; only an owner of / can add more");
+}
+
 }  // namespace
 
 Result<UserRange> user_range_from(const std::string& text) {
@@ -226,6 +241,7 @@ Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker
     const bool is_new = limits.run_as.empty();
     SYNOD_TRY(change_limits(&limits, wish));
     SYNOD_TRY(check_sole_owner(changed, place, limits));
+    SYNOD_TRY(check_share_of_limits(book, place, asker));
     const std::string top = access::top_of(place);
     if (!limits.run_as.empty() && place != top) {
       return impossible("all tasks of " + top + " run as one user: set run_as there");

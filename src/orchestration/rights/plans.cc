@@ -50,6 +50,20 @@ std::optional<Error> missing_for(const Asker& asker, const Book& book, const std
                                                  : missing(asker, book, Right::own, "/");
 }
 
+// Every server keeps all grants, so a team cannot add to them without end.
+Status check_grants_of_namespace(const Book& book, const std::string& place) {
+  constexpr std::size_t grants_max = 10'000;
+  const std::string top = access::top_of(place);
+  std::size_t count = 0;
+  for (auto it = book.places.lower_bound(top);
+       it != book.places.end() && it->first.starts_with(top); ++it) {
+    count += access::top_of(it->first) == top ? it->second.size() : 0;
+  }
+  return count < grants_max ? Status()
+                            : wrong(top + " has " + std::to_string(count) +
+                                    " grants; only an owner of / can add more");
+}
+
 bool is_letter_of_names(char letter) {
   return static_cast<unsigned char>(letter) > ' ' && letter != 0x7f && letter != ':' &&
          letter != '/';
@@ -352,6 +366,11 @@ Plan to_grant(Grant grant, Asker asker) {
     const std::vector<Grant> grants = with(book, made, asker.now_ms);
     if (grants.size() > limits::rights_grants.value) {
       return wrong(limits::past(limits::rights_grants));
+    }
+    const auto before = book.places.find(grant.place);
+    if ((before == book.places.end() || grants.size() > before->second.size()) &&
+        missing(asker, book, Right::own, "/")) {
+      SYNOD_TRY(check_grants_of_namespace(book, grant.place));
     }
     // An owner who is given less for good is one less.
     const bool is_less = grant.right != Right::own && grant.until_ms == 0;

@@ -5,6 +5,7 @@
 #include "orchestration/rights/api.h"
 #include "orchestration/rights/doors.h"
 #include "orchestration/rights/keeper.h"
+#include "orchestration/rights/limits.h"
 #include "orchestration/rights/plans.h"
 #include "platform/access/digest.h"
 #include "platform/access/password.h"
@@ -555,6 +556,31 @@ TEST_F(RightsTest, changes_at_once_on_two_servers_all_count) {
     return first.doors->book()->places.at("/shop").size() == 40 &&
            second.doors->book()->places.at("/shop").size() == 40;
   }));
+}
+
+TEST(RightsShares, a_team_cannot_add_grants_and_limits_without_end) {
+  const auto owner_of = [](const std::string& place) {
+    return access::Grant{"ann", Right::own, place, 0, "", ""};
+  };
+  access::Book book;
+  for (const char* top : {"/shop", "/shopping"}) {
+    book.places[top] = {owner_of(top)};
+  }
+  for (int i = 0; i < 10'000; ++i) {
+    const std::string place = "/shop/" + std::to_string(i);
+    book.places[place] = {owner_of(place)};
+    book.limits.places["/shop/" + std::to_string(i % 1000)].secrets_mib = 1;
+  }
+  const Asker ann{{.name = "ann"}};
+  const Asker root{access::of_the_cluster()};
+  const json::Value no_paths = json::Value::object({{"host_paths", json::Value::array()}});
+  for (const auto& [place, asker, fits] : {std::tuple("/shop/new", ann, false),
+                                           {"/shop/7", ann, true},
+                                           {"/shopping/new", ann, true},
+                                           {"/shop/new", root, true}}) {
+    EXPECT_EQ(to_grant(owner_of(place), asker)(book).ok(), fits) << place;
+    EXPECT_EQ(to_limits(place, no_paths, {}, asker)(book).ok(), fits) << place;
+  }
 }
 
 }  // namespace

@@ -139,6 +139,10 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   api_.show_pods_by(pods_);
   api_.check_exposure_by(hosts_);
   job_api_.look_for_secrets_by(why_no);
+  api_.admit_by(
+      [this](const auto& pass, const auto& app) { return definitions_.admit(pass, app); });
+  job_api_.admit_by(
+      [this](const auto& pass, const auto& job) { return definitions_.admit(pass, job); });
 }
 
 EnsembleController::Callbacks Node::ensemble_callbacks() {
@@ -507,6 +511,8 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   calls_.lead();
   releases_.start({std::bind_front(&Node::all_know, this), [this] { return master_address_; },
                    doors_.voucher()});
+  definitions_.start([this] { return doors_.are_on() ? master_address_ : std::nullopt; },
+                     doors_.voucher());
   images_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
                                      election::private_acl_for(options_.zk)});

@@ -32,6 +32,7 @@
 #include "orchestration/services/agent_snapshots.h"
 #include "orchestration/services/call_counts.h"
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/definition_budget.h"
 #include "orchestration/services/image_puller.h"
 #include "orchestration/services/ingress_hosts.h"
 #include "orchestration/services/loss_api.h"
@@ -194,6 +195,7 @@ class Node : public election::ElectionHandler {
   IngressHosts hosts_{core_, names_, port_failures_, [this] { return leader_status(); }};
   CallCounts calls_;
   operations::ReleaseWatch releases_{lane_, network_, options_.tls};
+  DefinitionBudget definitions_{lane_, network_, options_.tls, core_, jobs_.core()};
   Patience patience_;
   std::string store_trouble_;
   rights::Doors doors_;

@@ -325,7 +325,8 @@ std::optional<http::Response> Api::why_not(const access::Pass& pass, const core:
   if (const auto why = walls ? why_beyond(*walls, app) : std::nullopt) {
     return refusal(422, *why);
   }
-  return std::nullopt;
+  const std::string full = admit_ ? admit_(pass, app) : "";
+  return full.empty() ? std::nullopt : std::optional(refusal(422, full));
 }
 
 std::optional<http::Response> Api::host_conflict(const access::Pass& pass,

@@ -93,6 +93,9 @@ class Api {
   // Why the app cannot have the secrets that it names; "": it can.
   using WhyNoSecrets = std::function<std::string(const core::App&, const std::string& place)>;
   void look_for_secrets_by(WhyNoSecrets why_no) { why_no_secrets_ = std::move(why_no); }
+  // Why its namespace has no room for the definition; "": it has.
+  using Admit = std::function<std::string(const access::Pass&, const core::App&)>;
+  void admit_by(Admit admit) { admit_ = std::move(admit); }
   void take_snapshots_by(forecast::SnapshotSource source) { snapshots_ = std::move(source); }
   void ask_again_by(http::Handler handler) { forward_.ask_again_by(std::move(handler)); }
   // Who knows what the containers of pods do; outlives it.
@@ -316,6 +319,7 @@ class Api {
   std::multimap<std::uint64_t, Waiting> refused_;  // by the last request that came before
   std::string trouble_;                            // of the store
   WhyNoSecrets why_no_secrets_;
+  Admit admit_;
   const Pods* pods_ = nullptr;
   const ExposureRules* exposure_ = nullptr;
   Notes notes_;

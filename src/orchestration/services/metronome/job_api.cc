@@ -302,7 +302,8 @@ std::optional<http::Response> JobApi::why_not(const access::Pass& pass, access::
   if (const auto beyond = walls ? why_beyond(*walls, app_of_run(job, "job")) : std::nullopt) {
     return refused(422, *beyond);
   }
-  return std::nullopt;
+  const std::string full = admit_ ? admit_(pass, job) : "";
+  return full.empty() ? std::nullopt : std::optional(refused(422, full));
 }
 
 void JobApi::put(const http::Request& asked, jobs::Job job, jobs::Must must,

@@ -37,6 +37,9 @@ class JobApi {
   // Why a run of the job cannot have the secrets that it names; "": it can.
   using WhyNoSecrets = std::function<std::string(const core::App&, const std::string& place)>;
   void look_for_secrets_by(WhyNoSecrets why_no) { why_no_secrets_ = std::move(why_no); }
+  // Why its namespace has no room for the definition; "": it has.
+  using Admit = std::function<std::string(const access::Pass&, const jobs::Job&)>;
+  void admit_by(Admit admit) { admit_ = std::move(admit); }
   // Of each job what our own commands read of it, for the page.
   json::Rows::Texts rows() const;
   // Why nothing can be stored at the moment; "": it can.
@@ -110,6 +113,7 @@ class JobApi {
   std::map<std::uint64_t, Waiting> waiting_;
   std::string trouble_;
   WhyNoSecrets why_no_secrets_;
+  Admit admit_;
   std::uint64_t requests_ = 0;
 };
 
