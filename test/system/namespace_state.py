@@ -16,7 +16,7 @@ from greedy import CREATE, create_body, text
 from machines import sandbox
 from machines.checks import demand, eventually
 
-ADD_WATCH, REFUSED = 106, -1
+EXISTS, GET_DATA, ADD_WATCH, REFUSED, NO_AUTH = 3, 4, 106, -1, -102
 COUNT_MAX = 4096
 
 
@@ -28,10 +28,13 @@ class Team:
     def __init__(self, rig, user, place):
         self.host, self.tls = rig[1].address, ssl.create_default_context(cafile=f'{rig.laptop.root}/etc/authority.pem')
         token = re.search(r'synod_\S+', rig.synod(f'token new {user}'))[0]
-        master = http.client.HTTPSConnection(self.host, 5050, context=self.tls, timeout=60)
-        master.request('POST', '/synod/v1/rights/ticket', json.dumps({'place': place}),
-                       {'Authorization': f'Bearer {token}', 'Content-Type': 'application/json'})
-        self.ticket = json.load(master.getresponse())['ticket']
+        self.headers = {'Authorization': f'Bearer {token}', 'Content-Type': 'application/json'}
+        self.ticket = json.load(self.post(5050, '/synod/v1/rights/ticket', {'place': place}))['ticket']
+
+    def post(self, port, path, body):
+        server = http.client.HTTPSConnection(self.host, port, context=self.tls, timeout=60)
+        server.request('POST', path, json.dumps(body), self.headers)
+        return server.getresponse()
 
     def connect(self, protocol):
         plain = socket.create_connection((self.host, 2181), 60)
@@ -173,6 +176,81 @@ def privacy(rig):
     read('/shop/password', 0)
 
 
+def parents(rig):
+    rig.synod('quota /shop private=yes; synod zk set -c /shop/a/b/shared 1; synod zk set -c /shop/a/other/c 1; '
+              'synod zk share /shop/a/b/shared /pay', user='ann')
+    pay = Session(Team(rig, 'pia', '/pay'))
+    paths = [text(f'/shop/a{rest}') + bytes(1) for rest in ('', '/b', '/other', '/absent')]
+    demand((codes := pay.pipeline(EXISTS, paths)) == [0, 0, NO_AUTH, NO_AUTH], str(codes))
+    demand((codes := pay.pipeline(GET_DATA, paths)) == [NO_AUTH] * 4, str(codes))
+
+
+def revocation(rig):
+    def is_closed(stream):
+        try:
+            return stream.recv(1) == b''
+        except OSError as error:
+            return not isinstance(error, TimeoutError)
+    rig.synod('user add sam --groups shop')
+    sam, ann = Team(rig, 'sam', '/shop'), Team(rig, 'ann', '/shop')
+    stream, session = sam.connect('etcd'), Session(ann)
+    demand(sam.put('/shop/a', 1) is None, 'the ticket does not work')
+    rig.synod('user rm sam')
+    demand(is_closed(stream), 'an open connection stays')
+    demand(is_closed(sam.connect('etcd')), 'the ticket is still accepted')
+    demand(session.pipeline(EXISTS, [text('/shop') + bytes(1)]) == [0], "another user's connection has ended")
+
+
+def definitions(rig):
+    def add_app(team, name):
+        return team.post(8080, '/v2/apps', {'id': name, 'cmd': 'x' * 100_000, 'instances': 0}).status
+
+    def add_job(team, name):
+        run = {'cmd': 'x' * 100_000, 'cpus': 0.1, 'mem': 32, 'disk': 0}
+        return team.post(8080, '/v1/jobs', {'id': name, 'run': run}).status
+    shop, pay = teams(rig)
+    apps = [add_app(shop, f'/shop/large{i}') for i in range(20)]
+    jobs = [add_job(shop, f'shop.job{i}') for i in range(12)]
+    demand(apps[:12] == [201] * 12 and apps[-1] == jobs[-1] == 422, f'{apps} {jobs}')
+    demand(add_app(pay, '/pay/large') == add_job(pay, 'pay.job') == 201, '/pay has no room')
+    rig.apply({'id': '/shop/large0', 'cmd': 'y' * 100_000, 'instances': 0}, user='ann')
+    rig.synod('delete shop/large1', user='ann')
+    eventually(lambda: demand(add_job(shop, 'shop.last') == 201, 'a deleted app still counts'))
+
+
+def etcd_port(rig):
+    def gets(user, method, request):
+        return rig[1].shell(f"setpriv --reuid {user} curl -sm 5 127.0.0.1:2379/v3/{method} "
+                            f"-d '{json.dumps(request)}' || true")
+    rig[1].shell('printf "synod.etcd.port=2379\\nsynod.slowRequestMs=1\\n" >>/etc/synod/joined.cfg; '
+                 'systemctl restart synod-coordinator')
+    rig.wait_until_healthy()
+    shop, _ = teams(rig)
+    demand((said := shop.put('/shop/a', 1)) is None, f'a task: {said}')
+    one, everything = {'key': encoded('/shop/a')}, {'key': encoded('/'), 'range_end': encoded('0')}
+    for call in (('kv/range', one), ('kv/deleterange', everything), ('watch', {'create_request': everything}),
+                 ('election/leader', {'name': ''}), ('maintenance/snapshot', {}), ('auth/enable', {})):
+        demand('private namespace' in (said := gets('nobody', *call)), f'{call}: {said[:200]}')
+    demand('revision' in gets('nobody', 'kv/put', {'key': encoded('/shopping/a')}), 'other keys are closed too')
+    demand('kvs' in gets('root', 'kv/range', one), 'root cannot read it')
+    demand('synod.etcd.port' not in rig.synod('status'), 'a needless warning')
+    rig.synod('quota /shop private=no')
+    for command in 'status', 'doctor':
+        says(rig, command, 'exposes the keys')
+
+
+def slow_calls(rig):
+    shop, _ = teams(rig)
+
+    def leaves_traces():
+        shop.put('/shop/slow\n', 1_000_000)
+        demand(re.search(r'slow call: \S*Put took \d+ ms; key=/shop/slow\\x0a .*request_bytes=1000\d+ '
+                         '.*client=.?shop/:ann@', rig[1].journal(200), re.IGNORECASE), 'it is not logged')
+        demand('grpc_server_handling_seconds_count{grpc_method="Put"' in rig[1].shell('curl -s 127.0.0.1:2379/metrics'),
+               'it is not measured')
+    eventually(leaves_traces, 30)
+
+
 def without_defaults(rig):
     demand('synod quota / ' not in rig.laptop.attempt('synod doctor').stdout, 'a new cluster must opt in')
     rig.synod('quota / znodes=none keys=none private=none')
@@ -194,6 +272,11 @@ def test(rig, check):
     check('znodes have a default share, and hard quotas hold', znodes, rig)
     check('watches of znodes are limited', znode_watches, rig)
     check('a tree is private until its team opens it', privacy, rig)
+    check('only the parents of a shared znode exist for others', parents, rig)
+    check('a ticket ends with its login', revocation, rig)
+    check('definitions have a budget', definitions, rig)
+    check("etcd's port neither denies tasks nor exposes their keys", etcd_port, rig)
+    check('slow calls are logged and measured', slow_calls, rig)
     check('doctor tells an older cluster how to opt in', without_defaults, rig)
 
 

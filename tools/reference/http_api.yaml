@@ -871,6 +871,7 @@ groups:
             serving!: integer Coordinators that serve.
             enforcing!: integer Those of them that report quotas.
             ticket_servers!: [string A coordinator that accepts tickets.]
+            open_etcd_ports: [string The host of a coordinator whose `synod.etcd.port` exposes the keys of tasks.]
             namespaces!: object By name, with `znodes_bytes`, `znodes_quota`, `keys_bytes`, `keys_quota` and `private`; `/` has the defaults.
       POST /synod/v1/rights/quotas:
         at: {master: change}

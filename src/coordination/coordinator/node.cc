@@ -162,7 +162,8 @@ struct Node::Parts {
         etcd_services[i] = std::make_unique<etcd::Service>(
             etcd::ServicePorts{etcd_lane(i), lanes.packer, lanes.network, shared, to_engine, inbox,
                                lanes.etcd_edges.empty() ? i : inbox, i == 0,
-                               options.machine.resident_bytes},
+                               options.machine.resident_bytes,
+                               Duration::millis(options.config.slow_request_ms)},
             options.config.etcd, options.config.auth, options.config.audit);
       });
     }
@@ -287,10 +288,11 @@ struct Node::Parts {
     const std::vector<EtcdListener> all = options.config.etcd.listeners();
     etcd_listeners_pending = all.size();
     if (!all.empty() && admits_workloads(options.config.auth)) {
-      lanes.edges[0]->log().warning(
-          "etcd",
-          "synod.etcd.port is set: unless etcd's authentication is on, this server denies tasks, "
-          "and the port's clients can read their keys; `synod keys` needs no port");
+      lanes.edges[0]->log().warning("etcd",
+                                    "synod.etcd.port is set: unless etcd's authentication is on, "
+                                    "this server denies the tasks "
+                                    "of namespaces that are not private, and the port's clients "
+                                    "can read their keys; `synod keys` needs no port");
     }
     for (const EtcdListener& listener : all) {
       listen_for_etcd(listener, &listener == &all.front());

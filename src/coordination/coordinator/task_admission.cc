@@ -17,6 +17,7 @@ constexpr std::size_t task_line_size_max = 4096;
 constexpr std::size_t arrivals_waiting_max = 1024;
 constexpr std::size_t namespace_etcd_connections_max = 4096;  // a quarter of an edge's
 constexpr std::uint32_t anonymous_per_second_max = 20;        // each may write a session to the log
+constexpr Duration ticket_check_interval = Duration::seconds(1);
 constexpr Duration admission_warning_interval = Duration::seconds(60);
 
 }  // namespace
@@ -50,6 +51,13 @@ class TaskAdmission::Arrival final : public ports::Stream, private ports::Stream
     name(std::string_view(task.task_of).substr(1));
     peer_.certificate_subject = task.task_of;
     peer_.certificate_expires_s = static_cast<std::uint32_t>(task.until_ms / 1000);
+  }
+
+  // Closes the connection once that is false.
+  void require(std::function<bool()> is_valid) {
+    lane_.after(ticket_check_interval, scope_.wrap([this, is_valid = std::move(is_valid)] {
+      is_valid() ? require(is_valid) : stream_->close();
+    }));
   }
 
   void attach(ports::Lane& /*lane*/, ports::StreamHandler& handler) override {
@@ -133,6 +141,7 @@ class TaskAdmission::Arrival final : public ports::Stream, private ports::Stream
   bool has_ended_ = false;
   bool is_paused_ = false;
   bool is_released_ = false;
+  ports::Scope scope_;
 };
 
 TaskAdmission::TaskAdmission(Edge& edge, Admitted admitted)
@@ -210,7 +219,22 @@ std::optional<TaskAdmission::Protocol> TaskAdmission::identify(std::string_view 
     arrival.keep(etcd_connections_.add(name, 1));
   }
   arrival.become(login);
+  if (login.issued_to != access::Authentication()) {
+    arrival.require([this, alive = std::weak_ptr(alive_), login] {
+      return !alive.expired() && is_valid(login);
+    });
+  }
   return words == "task etcd" ? Protocol::etcd : Protocol::zookeeper;
+}
+
+bool TaskAdmission::is_valid(const RightsLogin& login) {
+  bool has_ids = false;
+  edge_.with_state([&](const znode::State& state) {
+    has_ids =
+        rights_identities(state.tree(), edge_.options().auth.rights, login, edge_.lane().wall())
+            .has_value();
+  });
+  return has_ids;
 }
 
 bool TaskAdmission::takes_anonymous() {

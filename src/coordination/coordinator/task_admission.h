@@ -21,6 +21,8 @@
 
 namespace synod::coordinator {
 
+struct RightsLogin;
+
 class TaskAdmission {
  public:
   enum class Protocol : std::uint8_t { zookeeper, etcd };
@@ -40,6 +42,7 @@ class TaskAdmission {
   void decide(std::uint64_t number);
   bool is_cluster_state_open();
   std::optional<Protocol> identify(std::string_view line, Arrival& arrival);
+  bool is_valid(const RightsLogin& login);
   bool takes_anonymous();
   void warn(const ports::Address& from, std::string_view why);
 
@@ -51,6 +54,7 @@ class TaskAdmission {
   Instant second_began_;
   std::uint32_t anonymous_in_second_ = 0;
   std::optional<Instant> warned_at_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // connections may outlive it
   ports::Scope scope_;
 };
 

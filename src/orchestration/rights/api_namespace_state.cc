@@ -5,6 +5,7 @@
 #include "orchestration/rights/idempotency.h"
 #include "platform/access/namespace_state.h"
 #include "platform/access/seal.h"
+#include "platform/access/validity.h"
 
 namespace synod::rights {
 namespace {
@@ -89,9 +90,14 @@ void Api::issue_ticket(const http::Request& request, http::Responder responder) 
   if (key.empty()) {
     return responder.respond(http::error_response(503, "The cluster's key is not known yet"));
   }
-  const std::int64_t until_ms = now_ms() + access::ticket_life_ms;
-  const access::Who bearer{.task_of = *place + "/:" + request.pass.who().name,
-                           .authentication = {.until_ms = until_ms}};
+  // It ends with the caller's credential.
+  access::Who bearer{.task_of = *place + "/:" + request.pass.who().name,
+                     .authentication = request.pass.who().authentication};
+  std::int64_t until_ms = now_ms() + access::ticket_life_ms;
+  if (const std::int64_t expiry = access::expiry_of(*book(), bearer.authentication); expiry != 0) {
+    until_ms = std::min(until_ms, expiry);
+  }
+  bearer.authentication.until_ms = until_ms;
   responder.respond(http::json_response(
       200, json::to_string(json::Value::object(
                {{"ticket", access::sealed(bearer, until_ms, key)}, {"until", until_ms}}))));

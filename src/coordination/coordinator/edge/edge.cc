@@ -513,7 +513,8 @@ EdgeFacts Edge::facts(const FactsWanted& wanted) {
     facts.digest = shared_.state.digest();
     facts.enforces_quota = shared_.enforces_quota();
     if (wanted.namespaces) {
-      facts.namespaces = quotas_.report(shared_.state, admits_workloads(options_.auth));
+      facts.namespaces =
+          quotas_.report(shared_.state, admits_workloads(options_.auth), options_.has_etcd_port);
     }
     const auto members = shared_.state.settings().find("config");
     facts.members = members == shared_.state.settings().end() ? "" : members->second;

@@ -45,6 +45,7 @@ EdgeOptions edge_options(const ZooConfig& config, EdgeIndex index, std::size_t e
   options.connections_max = config.connections_max;
   options.frame_size_bytes_max = config.frame_size_bytes_max;
   options.state_limit_bytes = config.state_limit_bytes.value_or(0);
+  options.has_etcd_port = config.etcd.port.has_value();
   options.etcd_quota_bytes = config.etcd.quota_bytes.value_or(0);
   options.output_bytes_max = output_bytes_of_edge(config, edges);
   EdgeShareLimits& shares = options.shares;

@@ -54,6 +54,7 @@ struct EdgeOptions {
   // Of the replicated state; 0: none. What would make it larger is refused.
   std::uint64_t state_limit_bytes = 0;
   std::uint64_t etcd_quota_bytes = 0;  // only reported
+  bool has_etcd_port = false;          // likewise
   // What all hold and have at the engine.
   EdgeShareLimits shares;
   // A connection without a session is closed after this.

@@ -83,6 +83,17 @@ void Barriers::lose() {
   }
 }
 
+std::size_t Barriers::pending() const {
+  std::size_t count = gathered_.size();
+  for (const auto& [token, waiters] : asked_) {
+    count += waiters.size();
+  }
+  for (const Ready& one : ready_) {
+    count += one.waiters.size();
+  }
+  return count;
+}
+
 void Barriers::settle(Slot applied) {
   for (auto it = ready_.begin(); it != ready_.end();) {
     if (it->slot > applied && planted_ != PlantedBug::sync_not_awaited) {

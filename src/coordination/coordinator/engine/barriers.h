@@ -44,6 +44,8 @@ class Barriers {
   void lose();
   // Answers those whose slots are applied.
   void settle(Slot applied);
+  // Those that are not answered yet.
+  std::size_t pending() const;
 
  private:
   struct Waiter {

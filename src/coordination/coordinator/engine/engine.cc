@@ -533,6 +533,7 @@ void Engine::update_view() {
   const paxos::Core::Followers followers = core_->followers();
   view.followers = static_cast<std::uint32_t>(followers.following);
   view.synced_followers = static_cast<std::uint32_t>(followers.synced);
+  view.pending_syncs = barriers_.pending();
   view.synced_observers = static_cast<std::uint32_t>(followers.synced_observers);
   view.rules = options_.release.rules;
   view.agreed_rules = core_->agreed_rules();

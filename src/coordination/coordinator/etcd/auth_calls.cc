@@ -190,6 +190,7 @@ void serve_auth(Context& context, const CallPtr& call, const etcdwire::Message& 
                      .keys = {request.bytes(2), request.bytes(3)}});
     case MethodId::authenticate:
       return context.edge.barrier(
+          call->task_namespace(),
           [&context, call, name, password = request.bytes(2)](keyspace::Failure failure) {
             failure != keyspace::Failure::none ? call->fail(failure)
                                                : check_password(context, call, name, password);

@@ -2,6 +2,7 @@
 
 #include "coordination/etcdwire/gateway.h"
 #include "platform/grpc/grpc.h"
+#include "platform/http/printable.h"
 #include "platform/json/writer.h"
 
 #include <utility>
@@ -11,6 +12,7 @@ namespace {
 
 constexpr std::size_t stream_high_water_bytes = 1 << 20;
 constexpr int grpc_cancelled = 1;
+constexpr std::size_t logged_key_size_max = 200;
 // A call that waits takes more memory than such a response.
 constexpr std::size_t tiny_response_bytes = 1024;
 
@@ -58,14 +60,63 @@ Call::~Call() {
   }
 }
 
+bool SlowCalls::logs(Duration took) {
+  if (threshold_ == Duration() || took < threshold_ || lane_.now() < quiet_until_) {
+    return false;
+  }
+  quiet_until_ = lane_.now() + Duration::millis(100);
+  return true;
+}
+
+void Call::measure(std::shared_ptr<SlowCalls> slow, const ports::Address& client) {
+  using enum etcdwire::MethodId;
+  const etcdwire::MethodId id = method_.id;
+  if (!method_.streams_requests() && id != snapshot && id != lock && id != campaign &&
+      id != observe) {
+    measured_.began = slow->lane().now();
+    measured_.client = client;
+    measured_.slow = std::move(slow);
+  }
+}
+
+void Call::describe(const etcdwire::Message& request, std::size_t size) {
+  using enum etcdwire::MethodId;
+  measured_.request_bytes = size;
+  if (method_.id <= delete_range) {
+    measured_.key = request.bytes(1);
+    measured_.range_end = method_.id == put ? "" : request.bytes(2);
+  } else if (const auto compare = method_.id == txn ? request.message(1) : std::nullopt) {
+    measured_.key = compare->bytes(3);
+  }
+}
+
+void Call::end_measurement(EtcdCallCounts& counts) const {
+  ports::Lane& lane = measured_.slow->lane();
+  const Duration took = lane.now() - measured_.began;
+  counts.durations[static_cast<int>(method_.id)].add(took);
+  if (measured_.slow->logs(took)) {
+    lane.log().warning(
+        "etcd",
+        "slow call: {} took {} ms; key={} range_end={} request_bytes={} response_bytes={} "
+        "client={} user={}",
+        method_.name(), took.millis(), http::printable(measured_.key, logged_key_size_max),
+        http::printable(measured_.range_end, logged_key_size_max), measured_.request_bytes,
+        measured_.response_bytes, ports::to_string(measured_.client), http::printable(caller.user));
+  }
+}
+
 // A client that has left is not a failure of the server: alerts count those.
 void Call::count(int code) {
   if (const auto counts = std::exchange(counts_, nullptr)) {
     ++counts->handled[{static_cast<int>(method_.id), is_open() ? code : grpc_cancelled}];
+    if (measured_.slow != nullptr) {
+      end_measurement(*counts);
+    }
   }
 }
 
 void Call::answer(ByteView message) {
+  measured_.response_bytes = message.size();
   count(0);
   http::Response response =
       is_json_ ? http::json_response(200, etcdwire::to_json(method_.response, message))
@@ -94,6 +145,7 @@ void Call::send(ByteView message) {
 }
 
 void Call::send_piece(ByteView piece) {
+  measured_.response_bytes += piece.size();
   budget_->add_unsent(*account_, piece.size());
   stream_->write_record(piece);
 }

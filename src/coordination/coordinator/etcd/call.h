@@ -13,10 +13,26 @@
 #include "coordination/coordinator/messages/etcd_metrics.h"
 #include "coordination/etcdwire/errors.h"
 #include "coordination/etcdwire/methods.h"
+#include "coordination/etcdwire/protobuf.h"
 #include "coordination/keyspace/users.h"
 #include "platform/http/server.h"
+#include "platform/ports/lane.h"
 
 namespace synod::coordinator::etcd {
+
+// Which calls of one Lane are logged as slow.
+class SlowCalls {
+ public:
+  SlowCalls(ports::Lane& lane, Duration threshold) : lane_(lane), threshold_(threshold) {}
+  ports::Lane& lane() const { return lane_; }
+  // At most ten times a second.
+  bool logs(Duration took);
+
+ private:
+  ports::Lane& lane_;
+  const Duration threshold_;
+  Instant quiet_until_;
+};
 
 class Call : public std::enable_shared_from_this<Call> {
  public:
@@ -28,6 +44,11 @@ class Call : public std::enable_shared_from_this<Call> {
 
   const etcdwire::Method& method() const { return method_; }
   bool is_open() const { return stream_ != nullptr ? stream_->is_open() : responder_.is_open(); }
+
+  // From now until its end, unless it streams or waits for a lock.
+  void measure(std::shared_ptr<SlowCalls> slow, const ports::Address& client);
+  // For the log, if it is slow.
+  void describe(const etcdwire::Message& request, std::size_t size);
 
   // The one response.
   void answer(ByteView message);
@@ -67,9 +88,21 @@ class Call : public std::enable_shared_from_this<Call> {
 
   keyspace::Caller caller;
   Bytes task_prefix;             // of the keys that a task is limited to; empty: it is no task
+  bool is_anonymous = false;     // limited by anonymous_may_request()
   bool requires_leader = false;  // the client would rather fail than wait for one
 
  private:
+  struct Measurement {
+    std::shared_ptr<SlowCalls> slow;  // nullptr: it is not measured
+    Instant began;
+    ports::Address client;
+    Bytes key;
+    Bytes range_end;
+    std::size_t request_bytes = 0;
+    std::size_t response_bytes = 0;
+  };
+
+  void end_measurement(EtcdCallCounts& counts) const;
   void ended();
   void wait(OutputBudget::Need need, UniqueFunction<void()> callback);
   void count(int code);
@@ -84,6 +117,7 @@ class Call : public std::enable_shared_from_this<Call> {
   const std::shared_ptr<OutputBudget::Account> account_;
   std::size_t list_bytes_ = 0;
   std::function<void()> on_drained_;
+  Measurement measured_;
   bool awaits_room_ = false;
 };
 using CallPtr = std::shared_ptr<Call>;

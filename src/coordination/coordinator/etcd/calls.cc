@@ -75,9 +75,10 @@ void Context::write_and_answer(const CallPtr& call, const keyspace::Command& com
 }
 
 void Context::read_and_answer(const CallPtr& call, Look look) {
-  edge.barrier([this, call, look = std::move(look)](keyspace::Failure failure) {
-    failure != keyspace::Failure::none ? call->fail(failure) : answer_from_here(call, look);
-  });
+  edge.barrier(
+      call->task_namespace(), [this, call, look = std::move(look)](keyspace::Failure failure) {
+        failure != keyspace::Failure::none ? call->fail(failure) : answer_from_here(call, look);
+      });
 }
 
 void Context::answer_from_here(const CallPtr& call, const Look& look) const {

@@ -100,7 +100,7 @@ class Contender final : public OpenCall, Watcher {
 
   void look_soon() {
     context_.watches.remove(std::exchange(watch_, 0));
-    context_.edge.barrier(scope_.wrap([this](keyspace::Failure failure) {
+    context_.edge.barrier(call().task_namespace(), scope_.wrap([this](keyspace::Failure failure) {
       failure != keyspace::Failure::none ? fail(failure) : look();
     }));
   }
@@ -277,10 +277,11 @@ void serve_election(Context& context, const CallPtr& call, const etcdwire::Messa
       return context.write_and_answer(
           call, context.command(*call, keyspace::Op{keyspace::Remove{{name, {}}}}));
     case MethodId::leader:
-      return context.edge.barrier([&context, call, name](keyspace::Failure failure) {
-        failure != keyspace::Failure::none ? call->fail(failure)
-                                           : answer_leader(context, call, name);
-      });
+      return context.edge.barrier(
+          call->task_namespace(), [&context, call, name](keyspace::Failure failure) {
+            failure != keyspace::Failure::none ? call->fail(failure)
+                                               : answer_leader(context, call, name);
+          });
     default: act_as_leader(context, call, request);
   }
 }

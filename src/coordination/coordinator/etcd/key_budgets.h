@@ -27,6 +27,7 @@ class KeyBudgets {
   explicit KeyBudgets(NamespaceQuotas quotas) : quotas_(std::move(quotas)) {}
 
   void refresh(const znode::Tree& tree) { quotas_.refresh(tree); }
+  const NamespaceQuotas& quotas() const { return quotas_; }
   bool binds(std::string_view task) const { return quotas_.binds(!task.empty()); }
 
   // nullopt: it exceeds a quota. Else the caller keeps the holds until the command is decided.

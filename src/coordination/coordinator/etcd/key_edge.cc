@@ -285,6 +285,20 @@ void KeyEdge::barrier(Passed done) {
   }
 }
 
+void KeyEdge::barrier(std::string_view task, Passed done) {
+  if (task.empty()) {
+    return barrier(std::move(done));
+  }
+  if (barriers_of_tasks_.of(task) >= barriers_max - barriers_) {
+    return done(Failure::too_many_requests);
+  }
+  barrier(
+      [hold = barriers_of_tasks_.add(task, 1), done = std::move(done)](Failure failure) mutable {
+        hold.reset();
+        done(failure);
+      });
+}
+
 void KeyEdge::begin_round() {
   Round& round = rounds_[++last_ticket_];
   round.waiters.swap(gathered_);

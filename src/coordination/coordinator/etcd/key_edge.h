@@ -15,6 +15,7 @@
 
 #include "coordination/coordinator/etcd/write_queue.h"
 #include "coordination/coordinator/messages/shared.h"
+#include "coordination/coordinator/quotas/holdings.h"
 #include "coordination/etcdwire/messages.h"
 #include "coordination/keyspace/store.h"
 #include "platform/ports/lane.h"
@@ -43,6 +44,8 @@ class KeyEdge {
   void write(const keyspace::Command& command, Written done, std::string_view task = {});
   // Calls back once this replica has everything that was acknowledged anywhere before the call.
   void barrier(Passed done);
+  // A namespace gets no more places in the queue than it leaves to the others.
+  void barrier(std::string_view task, Passed done);
   // Returns look(const keyspace::Store&), called inside the gate.
   template <typename Look>
   auto read(Look look) const {
@@ -137,6 +140,7 @@ class KeyEdge {
   std::vector<Passed> gathered_;
   std::map<std::uint64_t, Round> rounds_;
   std::size_t barriers_ = 0;
+  Holdings barriers_of_tasks_;
   std::uint64_t last_ticket_ = 0;
 
   bool has_caught_up_ = false;

@@ -131,10 +131,12 @@ void read_keys(Context& context, const CallPtr& call, keyspace::Op op) {
       context.edge.planted() == PlantedKeyBug::read_without_barrier) {
     return read_here(context, call, std::move(op));
   }
-  context.edge.barrier([&context, call, op = std::move(op)](keyspace::Failure failure) mutable {
-    failure != keyspace::Failure::none ? call->fail(failure)
-                                       : read_here(context, call, std::move(op));
-  });
+  context.edge.barrier(call->task_namespace(),
+                       [&context, call, op = std::move(op)](keyspace::Failure failure) mutable {
+                         failure != keyspace::Failure::none
+                             ? call->fail(failure)
+                             : read_here(context, call, std::move(op));
+                       });
 }
 
 }  // namespace

@@ -170,12 +170,13 @@ void serve_lease(Context& context, const CallPtr& call, const etcdwire::Message&
       return context.write_and_answer(call, context.command(*call, keyspace::RevokeLease{id}));
     case etcdwire::MethodId::lease_time_to_live:
       return context.edge.barrier(
+          call->task_namespace(),
           [&context, call, id, wants_keys = request.flag(2)](keyspace::Failure failure) {
             failure != keyspace::Failure::none ? call->fail(failure)
                                                : tell_time_to_live(context, call, id, wants_keys);
           });
     default:
-      context.edge.barrier([&context, call](keyspace::Failure failure) {
+      context.edge.barrier(call->task_namespace(), [&context, call](keyspace::Failure failure) {
         failure != keyspace::Failure::none ? call->fail(failure) : list_leases(context, call);
       });
   }

@@ -85,9 +85,10 @@ void serve_maintenance(Context& context, const CallPtr& call, const etcdwire::Me
       if (!request.flag(1)) {
         return list_members(context, call);
       }
-      return context.edge.barrier([&context, call](keyspace::Failure failure) {
-        failure != keyspace::Failure::none ? call->fail(failure) : list_members(context, call);
-      });
+      return context.edge.barrier(
+          call->task_namespace(), [&context, call](keyspace::Failure failure) {
+            failure != keyspace::Failure::none ? call->fail(failure) : list_members(context, call);
+          });
     case MethodId::member_add:
     case MethodId::member_remove:
     case MethodId::member_update:

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "coordination/coordinator/messages/task_peer.h"
 #include "platform/http/prometheus.h"
 
 namespace synod::coordinator::etcd {
@@ -69,6 +70,11 @@ void add_call_metrics(http::MetricsWriter& out, EtcdCallCounts sum) {
     all.emplace(all.begin(), "grpc_code", code_names.at(static_cast<std::size_t>(key.second)));
     handled.add(all, count);
   }
+  auto durations = out.histogram("grpc_server_handling_seconds",
+                                 "Calls that neither stream nor wait for a lock.");
+  for (const auto& [id, times] : sum.durations) {
+    add_durations(durations, labels[id], times);
+  }
   out.counter("etcd_server_proposals_failed_total", "Writes that timed out.")
       .add(sum.writes_failed);
 }
@@ -83,6 +89,9 @@ EtcdCallCounts sum_of_edges(const EtcdMetrics& metrics) {
     }
     for (const auto& [key, count] : counts.handled) {
       sum.handled[key] += count;
+    }
+    for (const auto& [method, times] : counts.durations) {
+      sum.durations[method].add(times);
     }
     sum.writes_failed += counts.writes_failed;
   }
@@ -156,6 +165,7 @@ void serve_health(Context& context, const http::Request& request, http::Responde
     return responder.respond(health_response(is_json, check, "RAFT NO LEADER"));
   }
   context.edge.barrier(
+      namespace_of(task_of(request.peer)),
       [is_json, check, responder = std::move(responder)](keyspace::Failure f) mutable {
         responder.respond(health_response(is_json, check, etcdwire::error_of(f).text));
       });

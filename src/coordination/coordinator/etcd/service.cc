@@ -35,7 +35,7 @@ bool is_grpc(const http::Request& request) {
   return request.headers.get("content-type").starts_with("application/grpc");
 }
 
-http::ServerOptions server_options_of(const EtcdKeys& keys) {
+http::ServerOptions server_options_of(const EtcdKeys& keys, bool admits_tasks) {
   http::ServerOptions options;
   options.body_size_bytes_max = 2 * (keys.request_bytes_max + grpc_overhead_bytes);
   // Watches send only while their client keeps up, but a revision is one message of any size.
@@ -43,7 +43,7 @@ http::ServerOptions server_options_of(const EtcdKeys& keys) {
   options.http2_streams_max = 16384;  // Go's client queues calls behind open watches
   options.http2_queues_bodies = true;
   options.names = {http::any_authority};  // Go's clients up to 3.5.0 send a URL, or a list of them
-  options.asks_users = keys.local_users != access::for_everyone;
+  options.asks_users = admits_tasks || keys.local_users != access::for_everyone;
   options.in_pieces = [](const http::Request& head) {
     const etcdwire::Method* method = etcdwire::find_grpc_method(head.path);
     return method != nullptr && method->streams_requests() && is_grpc(head);
@@ -60,7 +60,8 @@ class Service::Parts {
                  std::move(options), auth.rights, audits),
         does_chores_(ports.is_first),
         admits_tasks_(admits_workloads(auth)),
-        server_(ports.lane, ports.network, server_options_of(context_.options),
+        slow_calls_(std::make_shared<SlowCalls>(ports.lane, ports.slow_request)),
+        server_(ports.lane, ports.network, server_options_of(context_.options, admits_tasks_),
                 [this](http::Request request, http::Responder responder) {
                   route(std::move(request), std::move(responder));
                 }),
@@ -143,6 +144,8 @@ class Service::Parts {
     auto call = std::make_shared<Call>(*method, is_json, std::move(responder), context_.counts,
                                        context_.output);
     call->task_prefix = task.empty() || has_all ? Bytes() : Bytes(namespace_of(task)) + "/";
+    call->is_anonymous = admits_tasks_ && is_anonymous(request);
+    call->measure(slow_calls_, request.peer.address);
     call->requires_leader =
         request.headers.get(is_json ? "grpc-metadata-hasleader" : "hasleader") == "true";
     admit({std::move(call), std::move(request), body, is_json}, false);
@@ -155,11 +158,14 @@ class Service::Parts {
     if (is_draining_ || (call.requires_leader && context_.edge.lost_leader())) {
       return call.fail(is_draining_ ? keyspace::Failure::stopped : keyspace::Failure::no_leader);
     }
-    if (!task_of(arrival.request.peer).empty() && has_unprotected_keys()) {
-      return call.fail({7, "tasks need etcd's authentication where synod.etcd.port is set"});
+    refresh_budgets();
+    // The port's clients may keep their keys under the name of a namespace that is not private.
+    if (!call.task_prefix.empty() && has_unprotected_keys() &&
+        !context_.budgets.quotas().has_private_keys(call.task_namespace())) {
+      return call.fail({7,
+                        "tasks need etcd's authentication where synod.etcd.port is set, or a "
+                        "private namespace"});
     }
-    context_.edge.read_shared(
-        [this](const Shared& shared) { context_.budgets.refresh(shared.state.tree()); });
     const keyspace::Failure unknown = check_caller(arrival, is_current);
     const bool needs_no_quorum = method == etcdwire::MethodId::status ||
                                  method == etcdwire::MethodId::health ||
@@ -170,13 +176,25 @@ class Service::Parts {
     if (is_current) {
       return call.fail(unknown);
     }
-    context_.edge.barrier([this, arrival = std::move(arrival)](keyspace::Failure failure) mutable {
-      failure != keyspace::Failure::none ? arrival.call->fail(failure)
-                                         : admit(std::move(arrival), true);
-    });
+    context_.edge.barrier(call.task_namespace(),
+                          [this, arrival = std::move(arrival)](keyspace::Failure failure) mutable {
+                            failure != keyspace::Failure::none ? arrival.call->fail(failure)
+                                                               : admit(std::move(arrival), true);
+                          });
   }
 
-  // The port's clients may keep theirs under a namespace's name, as Kubernetes does in /registry.
+  void refresh_budgets() {
+    context_.edge.read_shared(
+        [this](const Shared& shared) { context_.budgets.refresh(shared.state.tree()); });
+  }
+
+  // Neither a task, nor with a certificate, nor a Unix user whom the operator trusts.
+  bool is_anonymous(const http::Request& request) const {
+    return request.peer.certificate_subject.empty() &&
+           !(request.user &&
+             (request.user->is_owner || context_.options.local_users != access::for_everyone));
+  }
+
   bool has_unprotected_keys() const {
     return context_.options.port.has_value() &&
            !context_.edge.read([](const keyspace::Store& s) { return s.users().enabled(); });
@@ -240,7 +258,7 @@ class Service::Parts {
   }
 
   // nullopt: the call has failed.
-  std::optional<etcdwire::Message> parse(Call& call, ByteView bytes) const {
+  std::optional<etcdwire::Message> parse(Call& call, ByteView bytes) {
     const bool fits = bytes.size() <= context_.options.request_bytes_max;
     const auto message = fits ? etcdwire::Message::parse(bytes) : std::nullopt;
     if (!message.has_value()) {
@@ -250,6 +268,17 @@ class Service::Parts {
                })) {
       call.fail(keyspace::Failure::permission_denied);
       return std::nullopt;
+    } else if (call.is_anonymous && has_unprotected_keys()) {
+      refresh_budgets();  // a stream may be old
+      if (!context_.edge.read([&](const keyspace::Store& store) {
+            return anonymous_may_request(context_.budgets.quotas(), call.method().id, *message,
+                                         store);
+          })) {
+        call.fail({7,
+                   "this would reach the keys of a private namespace: it needs a client "
+                   "certificate, or root on the coordinator's machine"});
+        return std::nullopt;
+      }
     }
     return message;
   }
@@ -295,6 +324,7 @@ class Service::Parts {
     }
     // MethodId is ordered by service.
     const MethodId method = call->method().id;
+    call->describe(*request, messages.front().size());
     if (method == MethodId::snapshot) {
       return serve_snapshot(context_, call);
     }
@@ -345,7 +375,7 @@ class Service::Parts {
         }));
   }
 
-  void receive(OpenCall& open, ByteView bytes) const {
+  void receive(OpenCall& open, ByteView bytes) {
     if (const auto message = open.call().is_open() ? parse(open.call(), bytes) : std::nullopt) {
       open.receive(*message);
     }
@@ -472,6 +502,7 @@ class Service::Parts {
   Context context_;
   const bool does_chores_;
   const bool admits_tasks_;
+  const std::shared_ptr<SlowCalls> slow_calls_;
   bool is_relieving_ = false;
   Instant chores_at_;
   Instant counted_history_at_ = lane().now();

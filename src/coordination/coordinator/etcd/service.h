@@ -29,6 +29,7 @@ struct ServicePorts {
   EdgeIndex place = 0;                                 // at the gate
   bool is_first = false;                               // it publishes the URL and compacts
   std::function<std::uint64_t()> resident_bytes = {};  // of the process; empty: unknown
+  Duration slow_request = {};                          // zero: none is logged
 };
 
 class Service {

@@ -1,21 +1,27 @@
 #include "coordination/coordinator/etcd/task_limits.h"
 
 #include <algorithm>
+#include <functional>
 #include <variant>
 
 namespace synod::coordinator::etcd {
 namespace {
 
-class PrefixCheck {
+class KeyCheck {
  public:
-  PrefixCheck(const Bytes& prefix, const keyspace::Store& store) : prefix_(prefix), store_(store) {}
+  using Allows = std::function<bool(const keyspace::KeyRange&)>;
+  KeyCheck(Allows allows, const keyspace::Store& store)
+      : allows_(std::move(allows)), store_(store) {}
 
-  bool key(const Bytes& name) const { return name.starts_with(prefix_); }
+  bool key(const Bytes& name) const { return allows_({name, ""}); }
+  // Of a lock or an election.
+  bool name(const Bytes& text) const { return allows_(keyspace::KeyRange::prefix(text + "/")); }
   // Revoking it would delete its keys, and its TTL lists them. They are sorted.
   bool lease(keyspace::LeaseId id) const {
     const auto found = store_.leases().find(id);
     return found == store_.leases().end() || found->second.keys.empty() ||
-           (key(*found->second.keys.begin()) && key(*found->second.keys.rbegin()));
+           allows_({*found->second.keys.begin(), *found->second.keys.rbegin() + '\0'}) ||
+           std::ranges::all_of(found->second.keys, [this](const Bytes& one) { return key(one); });
   }
   // One that cannot be decoded is rejected as malformed later.
   bool request(keyspace::OpResult::Kind kind, const etcdwire::Message& message) const {
@@ -33,13 +39,38 @@ class PrefixCheck {
   bool operator()(const keyspace::Put& put) const { return key(put.key) && lease(put.lease); }
   template <typename WithRange>
   bool operator()(const WithRange& one) const {
-    return lies_within(one.keys, prefix_);
+    return allows_(one.keys);
   }
 
  private:
-  const Bytes& prefix_;
+  Allows allows_;
   const keyspace::Store& store_;
 };
+
+bool keys_pass(const KeyCheck& check, etcdwire::MethodId method, const etcdwire::Message& request) {
+  using enum etcdwire::MethodId;
+  using Kind = keyspace::OpResult::Kind;
+  switch (method) {
+    case range: return check.request(Kind::range, request);
+    case put: return check.request(Kind::put, request);
+    case delete_range: return check.request(Kind::remove, request);
+    case txn: return check.request(Kind::txn, request);
+    case lease_revoke:
+    case lease_keep_alive:
+    case lease_time_to_live: return check.lease(request.number(1));
+    case lock:
+    case campaign: return check.name(request.bytes(1)) && check.lease(request.number(2));
+    case leader:
+    case observe: return check.name(request.bytes(1));
+    case unlock: return check.key(request.bytes(1));
+    case proclaim:
+    case resign: {
+      const auto key = request.message(1);
+      return !key || (check.key(key->bytes(2)) && check.lease(key->number(4)));
+    }
+    default: return true;
+  }
+}
 
 }  // namespace
 
@@ -82,30 +113,30 @@ bool task_may_call(const etcdwire::Method* method, std::string_view path) {
 
 bool task_may_request(const Bytes& prefix, etcdwire::MethodId method,
                       const etcdwire::Message& request, const keyspace::Store& store) {
-  using enum etcdwire::MethodId;
-  using Kind = keyspace::OpResult::Kind;
-  const PrefixCheck check(prefix, store);
-  switch (method) {
-    case range: return check.request(Kind::range, request);
-    case put: return check.request(Kind::put, request);
-    case delete_range: return check.request(Kind::remove, request);
-    case txn: return check.request(Kind::txn, request);
-    case lease_revoke:
-    case lease_keep_alive:
-    case lease_time_to_live: return check.lease(request.number(1));
-    case alarm: return request.number(1) == 0;  // only lists them
-    case lock:
-    case campaign: return check.key(request.bytes(1) + "/") && check.lease(request.number(2));
-    case leader:
-    case observe: return check.key(request.bytes(1) + "/");
-    case unlock: return check.key(request.bytes(1));
-    case proclaim:
-    case resign: {
-      const auto key = request.message(1);
-      return !key || (check.key(key->bytes(2)) && check.lease(key->number(4)));
-    }
-    default: return true;
+  if (method == etcdwire::MethodId::alarm) {
+    return request.number(1) == 0;  // only lists them
   }
+  return keys_pass(
+      {[&prefix](const keyspace::KeyRange& keys) { return lies_within(keys, prefix); }, store},
+      method, request);
+}
+
+bool anonymous_may_request(const NamespaceQuotas& quotas, etcdwire::MethodId method,
+                           const etcdwire::Message& request, const keyspace::Store& store) {
+  using enum etcdwire::MethodId;
+  const auto is_public = [&quotas](const keyspace::KeyRange& keys) {
+    return !quotas.reaches_private_keys(keys);
+  };
+  // Whoever manages users can become root.
+  if (method == snapshot ||
+      (method >= auth_enable && method < lock && method != auth_status && method != authenticate)) {
+    return is_public(keyspace::KeyRange::prefix(""));
+  }
+  if (method == watch) {
+    const auto create = request.message(1);
+    return !create || is_public(etcdwire::decode_watch_create(*create).keys);
+  }
+  return keys_pass({is_public, store}, method, request);
 }
 
 Bytes members_for_task(const etcdwire::Header& header) {

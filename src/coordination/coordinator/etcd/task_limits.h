@@ -6,6 +6,7 @@
 
 #include <string_view>
 
+#include "coordination/coordinator/quotas/namespace_quotas.h"
 #include "coordination/etcdwire/messages.h"
 #include "coordination/etcdwire/methods.h"
 #include "coordination/keyspace/store.h"
@@ -17,6 +18,9 @@ bool task_may_call(const etcdwire::Method* method, std::string_view path);
 // Of each message of such a call. A watch is checked when it is created, so that its stream lives.
 bool task_may_request(const Bytes& prefix, etcdwire::MethodId method,
                       const etcdwire::Message& request, const keyspace::Store& store);
+// The reverse, for a client of synod.etcd.port that nothing identifies: all but private keys.
+bool anonymous_may_request(const NamespaceQuotas& quotas, etcdwire::MethodId method,
+                           const etcdwire::Message& request, const keyspace::Store& store);
 // Always true of an empty prefix.
 bool lies_within(const keyspace::KeyRange& keys, const Bytes& prefix);
 

@@ -15,6 +15,7 @@ struct EtcdCallCounts {
   std::map<int, std::uint64_t> started;
   std::map<std::pair<int, int>, std::uint64_t> handled;  // by method and gRPC code
   std::uint64_t writes_failed = 0;                       // without an outcome
+  std::map<int, Histogram> durations = {};               // by method
 
   friend bool operator==(const EtcdCallCounts&, const EtcdCallCounts&) = default;
 };

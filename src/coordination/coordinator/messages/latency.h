@@ -37,6 +37,16 @@ class Histogram {
     max_us_ = std::max(max_us_, us);
   }
 
+  void add(const Histogram& other) {
+    for (std::size_t i = 0; i < counts_.size(); ++i) {
+      counts_[i] += other.counts_[i];
+    }
+    count_ += other.count_;
+    sum_us_ += other.sum_us_;
+    max_us_ = std::max(max_us_, other.max_us_);
+  }
+  friend bool operator==(const Histogram&, const Histogram&) = default;
+
   std::uint64_t count() const { return count_; }
   std::int64_t sum_us() const { return sum_us_; }
   std::int64_t max_us() const { return max_us_; }

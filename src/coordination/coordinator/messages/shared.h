@@ -50,6 +50,7 @@ struct ClusterView {
   std::uint32_t synced_followers =
       0;  // a leader's: of those, the ones that have all that is chosen
   std::uint32_t synced_observers = 0;
+  std::uint64_t pending_syncs = 0;
   RulesVersion rules;           // the newest that are known here
   std::int64_t lease_ms = 0;    // asked for (synod.leaseMs); 0: none
   bool lease_held = false;      // a leader's, when this was written

@@ -12,7 +12,7 @@
 namespace synod::coordinator {
 namespace {
 
-// Masters read no more than 64 KiB of mntr.
+// Masters of 0.7.0 read no more than 64 KiB of mntr.
 constexpr std::size_t report_size_max = 48 << 10;
 
 template <typename Visit>
@@ -91,6 +91,13 @@ void NamespaceQuotas::refresh(const znode::Tree& tree) {
   }
   defaults_ = namespaces_["/"];
   namespaces_.erase("/");
+  private_prefixes_.clear();
+  for (const auto& [name, unused] : namespaces_) {
+    if (has_private_keys(name)) {
+      private_prefixes_.push_back(name + "/");
+    }
+  }
+  std::ranges::sort(private_prefixes_);
   has_own_quotas_ = std::ranges::any_of(
       namespaces_, [](const auto& one) { return one.second.znode_bytes || one.second.key_bytes; });
 }
@@ -135,7 +142,19 @@ bool NamespaceQuotas::is_private(std::string_view name) const {
          !is_reserved_znode(name, rights_);
 }
 
-std::string NamespaceQuotas::report(const znode::State& state, bool admits_tasks) const {
+// Kubernetes keeps its keys in /registry, which is also a likely name of a namespace.
+bool NamespaceQuotas::has_private_keys(std::string_view name) const {
+  return is_private(name) && name != "/registry";
+}
+
+bool NamespaceQuotas::reaches_private_keys(const keyspace::KeyRange& keys) const {
+  const auto next = std::ranges::upper_bound(private_prefixes_, keys.key);
+  return (next != private_prefixes_.begin() && keys.key.starts_with(*std::prev(next))) ||
+         (next != private_prefixes_.end() && keys.reaches(*next));
+}
+
+std::string NamespaceQuotas::report(const znode::State& state, bool admits_tasks,
+                                    bool has_etcd_port) const {
   if (!admits_tasks && !has_records_) {
     return "";
   }
@@ -163,6 +182,11 @@ std::string NamespaceQuotas::report(const znode::State& state, bool admits_tasks
   std::string text = lines_of("/", defaults_) + report_line("/", "admits_tasks", admits_tasks) +
                      report_line("/", "znodes_capacity", capacity_.znode_bytes) +
                      report_line("/", "keys_capacity", capacity_.key_bytes);
+  if (admits_tasks && has_etcd_port &&
+      (state.keys() == nullptr || !state.keys()->users().enabled()) &&
+      (private_prefixes_.size() < namespaces_.size() || defaults_.is_private != true)) {
+    text += report_line("/", "open_etcd_port", 1);
+  }
   for (std::size_t i = 0; i < rows.size() && text.size() < report_size_max; ++i) {
     text += rows[i].second;
   }

@@ -12,7 +12,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "coordination/keyspace/store.h"
 #include "coordination/znode/state.h"
 
 namespace synod::coordinator {
@@ -45,8 +47,13 @@ class NamespaceQuotas {
   // False of a top-level znode that is no namespace's.
   bool is_private(std::string_view name) const;
 
+  // Whether its prefix of etcd's keys is closed to anonymous clients of synod.etcd.port.
+  bool has_private_keys(std::string_view name) const;
+  // Whether the range reaches into such a prefix.
+  bool reaches_private_keys(const keyspace::KeyRange& keys) const;
+
   // Lines for mntr; none on a cluster without tasks or quotas.
-  std::string report(const znode::State& state, bool admits_tasks) const;
+  std::string report(const znode::State& state, bool admits_tasks, bool has_etcd_port) const;
 
  private:
   struct Settings {
@@ -64,6 +71,7 @@ class NamespaceQuotas {
   std::int64_t read_at_zxid_ = 0;
   bool has_records_ = false;
   bool has_own_quotas_ = false;
+  std::vector<std::string> private_prefixes_;  // sorted
   Settings defaults_;
   std::map<std::string, Settings, std::less<>> namespaces_;
 };

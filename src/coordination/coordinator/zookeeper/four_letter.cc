@@ -197,6 +197,14 @@ void add_value(Values& values, const char* key, const T& value) {
   values.emplace_back(fmt::format("zk_{}", key), fmt::format("{}", value));
 }
 
+void add_leader(Values& values, const ClusterView& cluster) {
+  add_value(values, "leader_uptime", cluster.leading.millis());
+  add_value(values, "learners", cluster.followers);
+  add_value(values, "synced_followers", cluster.synced_followers);
+  add_value(values, "synced_observers", cluster.synced_observers);
+  add_value(values, "pending_syncs", cluster.pending_syncs);
+}
+
 void add_rules(Values& values, const ClusterView& cluster) {
   add_value(values, "synod_rules", cluster.rules.value());
   if (cluster.role == paxos::Role::leader) {
@@ -278,10 +286,7 @@ Values gauge_values(const EdgeFacts& facts, const EdgeOptions& options) {
   }
   add("auth_failed_count", s.auth_failed);
   if (!options.standalone && c.role == paxos::Role::leader) {
-    add("leader_uptime", c.leading.millis());
-    add("learners", c.followers);
-    add("synced_followers", c.synced_followers);
-    add("synced_observers", c.synced_observers);
+    add_leader(values, c);
   }
   // Ours.
   add("last_zxid", hex(facts.zxid));

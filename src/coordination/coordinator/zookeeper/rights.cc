@@ -38,6 +38,20 @@ void read_token(const znode::Tree& tree, const std::string& rights, std::string 
   }
 }
 
+bool is_revoked_in(const znode::Tree& tree, const std::string& rights,
+                   const access::Authentication& shown) {
+  if (shown == access::Authentication()) {
+    return false;
+  }
+  access::Book book;
+  read_token(tree, rights, shown.token, &book);
+  read_record(tree, rights, access::revoked_certificates_node, &book);
+  if (!shown.account.empty()) {
+    read_record(tree, rights, "names/" + shown.account, &book);
+  }
+  return access::is_revoked(book, shown);
+}
+
 }  // namespace
 
 std::vector<zkwire::Id> ids_of_task(std::string place) {
@@ -59,8 +73,10 @@ RightsLogin rights_login(const znode::Tree& tree, const std::string& rights, std
   if (!access::looks_like_identity(token) && !book.key.empty()) {
     const auto ticket =
         access::unsealed(token, now.millis, access::hmac_sha256(book.key, access::ticket_purpose));
-    return ticket ? RightsLogin{"", ticket->task_of, ticket->authentication.until_ms}
-                  : RightsLogin();
+    return ticket && !is_revoked_in(tree, rights, ticket->authentication)
+               ? RightsLogin{"", ticket->task_of, ticket->authentication.until_ms,
+                             ticket->authentication}
+               : RightsLogin();
   }
   const auto identity = access::identity_in(token, now.millis, book.key);
   // A framework's role is a place too, and may have any name.
@@ -74,7 +90,9 @@ std::optional<std::vector<zkwire::Id>> rights_identities(const znode::Tree& tree
                                                          const RightsLogin& login, WallTime now) {
   const std::string& hash = login.token_hash;
   if (hash.empty()) {
-    return login.until_ms > now.millis ? std::optional(ids_of_task(login.task_of)) : std::nullopt;
+    return login.until_ms > now.millis && !is_revoked_in(tree, rights, login.issued_to)
+               ? std::optional(ids_of_task(login.task_of))
+               : std::nullopt;
   }
   access::Book book;
   read_token(tree, rights, hash, &book);

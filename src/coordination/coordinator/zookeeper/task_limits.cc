@@ -13,6 +13,7 @@ namespace synod::coordinator {
 namespace {
 
 constexpr std::int32_t sequential_flag = 2;
+constexpr std::size_t searched_for_shares_max = 1000;
 
 bool is_id_of_task(const zkwire::Id& id) { return id.scheme == "synod" && id.id.starts_with('/'); }
 
@@ -38,6 +39,25 @@ bool is_shared_with(const TaskView& task, std::string_view path, std::int32_t pe
     const std::string_view step = namespace_of(path);
     node = step.empty() ? nullptr : znode::Tree::child(*node, step.substr(1));
     path.remove_prefix(step.size());
+  }
+  return false;
+}
+
+// Whether a znode below it is shared with the task. The nearest are searched, inside the gate.
+bool leads_to_shared(const TaskView& task, std::string_view path) {
+  const znode::Node* start =
+      task.quotas.is_private(namespace_of(path)) ? task.tree.find(path) : nullptr;
+  std::vector<const znode::Node*> found(start == nullptr ? 0 : 1, start);
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    if (names_task(*task.tree.acl_of(*found[i]), zkwire::perm::all, task.reader)) {
+      return true;
+    }
+    const znode::ChildList* children = found[i]->children();
+    for (znode::ChildList::Place at; children != nullptr && children->at(at) != nullptr &&
+                                     found.size() <= searched_for_shares_max;
+         at = children->next(at)) {
+      found.push_back(children->at(at));
+    }
   }
   return false;
 }
@@ -117,9 +137,10 @@ bool task_may_read(zkwire::OpCode op, ByteView body, const TaskView& task) {
     return false;
   }
   if (const auto* one = std::get_if<zkwire::PathWatchRequest>(&*request)) {
-    // Recipes check each parent of a shared znode, and the root lists these names anyway.
-    return (op == zkwire::OpCode::exists && task.quotas.is_private(one->path)) ||
-           task_may_read(one->path, task);
+    // Recipes check each parent of a shared znode. The root lists the top-level ones anyway.
+    return task_may_read(one->path, task) ||
+           (op == zkwire::OpCode::exists &&
+            (task.quotas.is_private(one->path) || leads_to_shared(task, one->path)));
   }
   if (const auto* many = std::get_if<zkwire::MultiReadRequest>(&*request)) {
     return std::ranges::all_of(many->parts, [&task](const zkwire::MultiReadPart& part) {

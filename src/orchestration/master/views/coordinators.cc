@@ -108,6 +108,7 @@ std::string state_quotas_page(const std::vector<CoordinatorView>& servers,
   std::int64_t serving = 0;
   std::int64_t enforcing = 0;
   json::Value ticket_servers = json::Value::array();
+  json::Value open_etcd_ports = json::Value::array();
   for (const CoordinatorView& server : servers) {
     if (server.state == "unreachable" || server.state == "electing") {
       continue;
@@ -116,6 +117,9 @@ std::string state_quotas_page(const std::vector<CoordinatorView>& servers,
     if (const auto all = server.namespaces.find("/"); all != server.namespaces.end()) {
       ++enforcing;
       newest = server.zxid >= newest->zxid ? &server : newest;
+      if (all->second.contains("open_etcd_port")) {
+        open_etcd_ports.push(server.endpoint.host);
+      }
       if (all->second.contains("admits_tasks") && all->second.at("admits_tasks") != 0) {
         ticket_servers.push(ports::to_string(server.endpoint));
       }
@@ -136,6 +140,7 @@ std::string state_quotas_page(const std::vector<CoordinatorView>& servers,
   return json::to_string(json::Value::object({{"serving", serving},
                                               {"enforcing", enforcing},
                                               {"ticket_servers", ticket_servers},
+                                              {"open_etcd_ports", open_etcd_ports},
                                               {"namespaces", namespaces}}));
 }
 
