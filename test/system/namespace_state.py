@@ -240,6 +240,7 @@ def etcd_port(rig):
 
 
 def slow_calls(rig):
+    rig.synod('quota /shop private=yes')
     shop, _ = teams(rig)
 
     def leaves_traces():
