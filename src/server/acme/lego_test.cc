@@ -11,6 +11,7 @@
 namespace synod::cli {
 namespace {
 
+// NOLINTBEGIN(concurrency-mt-unsafe): no other thread reads the environment meanwhile
 // Of an order by a lego of that version that rejects its flags.
 std::string failure_with_lego(const std::string& version) {
   const test::TemporaryDirectory directory;
@@ -36,6 +37,7 @@ std::string failure_with_lego(const std::string& version) {
   ::setenv("PATH", path.c_str(), 1);
   return failure;
 }
+// NOLINTEND(concurrency-mt-unsafe)
 
 TEST(Lego, a_version_with_other_flags_is_named) {
   EXPECT_THAT(failure_with_lego("v5.0.1"), testing::HasSubstr("has lego 5, but"));
