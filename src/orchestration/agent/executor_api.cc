@@ -3,6 +3,7 @@
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/lease.h"
+#include "orchestration/mesos/local_restart.h"
 #include "orchestration/mesos/recordio.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/executor.pb.h"
@@ -136,6 +137,10 @@ void ExecutorApi::handle(http::Request request, http::Responder responder) {
     const auto& status = call.update().status();
     handler_.step(core::ExecutorUpdated{key, core::TaskKey{key.framework, status.task_id().value()},
                                         update_of(key, status)});
+  } else if (executor->second.spec.kind == core::ExecutorKind::command &&
+             call.message().data() == mesos::master_question) {
+    questions_.try_emplace(key, lane_.now());
+    answer_questions();
   } else {
     handler_.on_message(key, call.message().data());
   }
@@ -272,6 +277,27 @@ void ExecutorApi::renew_leases(Instant asked) {
   master_heard_ = std::max(asked, master_heard_.value_or(asked));
   for (const core::ExecutorKey& key : leased_) {
     renew_lease(key);
+  }
+  answer_questions();
+}
+
+// Only a new round trip counts: the connection to a master without power stays open.
+void ExecutorApi::answer_questions() {
+  for (const auto& [key, since] : std::exchange(questions_, {})) {
+    const bool is_present = master_heard_ >= since;
+    if (!is_present && lane_.now() - since < mesos::master_absent_after) {
+      questions_.emplace(key, since);
+      continue;
+    }
+    Event event;
+    event.set_type(Event::MESSAGE);
+    event.mutable_message()->set_data(is_present ? mesos::master_present : mesos::master_absent);
+    send(key, event);
+  }
+  question_timer_.reset();
+  if (!questions_.empty()) {
+    lane_.after(Duration::millis(100), question_timer_.wrap([this] { answer_questions(); }));
+    handler_.ask_master();
   }
 }
 

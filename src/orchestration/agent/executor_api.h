@@ -38,6 +38,8 @@ struct ExecutorApiHandler {
   std::function<std::string()> address;
   // Whether that executor sent it, by its token; nullptr: nobody asks.
   std::function<bool(const core::ExecutorKey&, const http::Request&)> is_from = nullptr;
+  // Its answer leads to renew_leases().
+  std::function<void()> ask_master = [] {};
 };
 
 class ExecutorApi {
@@ -66,6 +68,7 @@ class ExecutorApi {
   void beat();
   bool has_lease(const core::Executor& executor) const;
   void renew_lease(const core::ExecutorKey& key);
+  void answer_questions();
 
   ports::Lane& lane_;
   const core::Core& core_;
@@ -75,6 +78,8 @@ class ExecutorApi {
   std::uint64_t subscriptions_ = 0;
   std::set<core::ExecutorKey> leased_;  // of the subscribers
   std::optional<Instant> master_heard_;
+  std::map<core::ExecutorKey, Instant> questions_;  // whether there is a master; since when
+  ports::Scope question_timer_;
   ports::TimerId heartbeat_;
   ports::Scope scope_;
 };

@@ -95,7 +95,8 @@ Node::Node(const Options& options, const NodePorts& ports, NodeHandler handler)
                          [this] { return advertised_.host; },
                          [this](const core::ExecutorKey& key, const http::Request& request) {
                            return is_from_executor(key, request);
-                         }});
+                         },
+                         [this] { link_->request_lease(); }});
   views_ = std::make_unique<Views>(*this);
 }
 

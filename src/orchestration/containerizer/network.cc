@@ -122,6 +122,12 @@ std::string link_lines(const std::string& container_id, const NetworkAddresses& 
       " overlay=" + addresses.overlay_prefix +
       " n=" + std::to_string(first_try(task_name.empty() ? container_id : task_name)) + "\n";
   script += R"sh(case $pid in /*) at=$pid ;; *) at=/proc/$pid/ns/net ;; esac
+# A restart in place keeps the address.
+if [ -n "$SYNOD_FORMER_ADDRESS" ]; then
+  ip link del "$name" 2>/dev/null || :
+  low=${SYNOD_FORMER_ADDRESS#*.*.}
+  n=$(((${low%.*} + 253) % 254 * 254 + ${low#*.} - 1))
+fi
 # A network with smaller frames may drop larger ones without ICMP.
 mtu=1500 before=
 ways_out=$(ip -o -4 route show default 2>/dev/null | while read -r route; do

@@ -148,6 +148,22 @@ void AgentLink::send(const v1::TaskStatus& status) {
   post_next();
 }
 
+bool AgentLink::send_message(const std::string& data) {
+  if (!subscribed_ || given_up_) {
+    return false;
+  }
+  v1::executor::Call call;
+  call.set_type(v1::executor::Call::MESSAGE);
+  call.mutable_executor_id()->set_value(options_.executor_id);
+  call.mutable_framework_id()->set_value(options_.framework_id);
+  call.mutable_message()->set_data(data);
+  subscription_.post(mesos::encode_protobuf(call),
+                     [this](mesosclient::Outcome, const std::string&) {
+                       lane_.after(Duration(), scope_.wrap([this] { post_next(); }));
+                     });
+  return true;
+}
+
 void AgentLink::post_next() {
   if (!subscribed_ || !subscription_.settled() || post_timer_ != ports::TimerId()) {
     return;

@@ -59,6 +59,8 @@ class AgentLink {
   void start();
   // Queues one update. The status is complete, uuid included.
   void send(const ::mesos::v1::TaskStatus& status);
+  // Sends a MESSAGE, at most once. False without a subscription.
+  bool send_message(const std::string& data);
   // The task that a SUBSCRIBE names as unacknowledged until one of its updates is acknowledged.
   void hold_task(const ::mesos::v1::TaskInfo& task);
   // No update waits for its acknowledgement.

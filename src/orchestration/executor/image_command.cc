@@ -78,6 +78,15 @@ void ImageCommand::start() {
   open_host();
 }
 
+void ImageCommand::start_again(const std::string& address) {
+  environment_["SYNOD_FORMER_ADDRESS"] = address;
+  for (const char* name : {"pid", "address", "runtime.log", terminal_socket}) {
+    static_cast<void>(disk_.remove(options_.bundle + "/" + name).ok());
+  }
+  run({options_.runtime, "--root=state", "delete", "--force", options_.container},
+      Output::descriptors(), [this] { start(); });
+}
+
 // Only to save time: if it fails, `connect` tries again and says why.
 void ImageCommand::open_host() {
   if (!disk_.exists(options_.bundle + "/open_host").value_or(false)) {

@@ -68,6 +68,8 @@ class ImageCommand {
                ports::Processes& processes, ImageCommandHandler handler);
 
   void start();
+  // In a bundle whose container has ended. `address`: the one that it had, if any.
+  void start_again(const std::string& address);
 
  private:
   void run(std::vector<std::string> argv, std::vector<ports::Descriptor> descriptors,

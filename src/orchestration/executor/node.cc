@@ -118,6 +118,7 @@ void Node::on_event(const v1::executor::Event& event) {
   switch (event.type()) {
     case v1::executor::Event::SUBSCRIBED:
       agent_tells_start_ = false;
+      restarter_.give_up();  // its question is lost
       for (const auto& capability : event.subscribed().framework_info().capabilities()) {
         wants_killing_ = wants_killing_ ||
                          capability.type() == v1::FrameworkInfo::Capability::TASK_KILLING_STATE;
@@ -126,10 +127,14 @@ void Node::on_event(const v1::executor::Event& event) {
     case v1::executor::Event::LAUNCH: launch(event.launch().task()); break;
     case v1::executor::Event::KILL:
       if (task_ != nullptr && event.kill().task_id().value() == task_->task_id().value()) {
+        must_end_ = true;
         kill(grace_of(event.kill().kill_policy(), grace_of(task_->kill_policy(), kill_grace)));
       }
       break;
-    case v1::executor::Event::MESSAGE: renew_lease(event.message().data()); break;
+    case v1::executor::Event::MESSAGE:
+      renew_lease(event.message().data());
+      restarter_.on_message(event.message().data());
+      break;
     case v1::executor::Event::ACKNOWLEDGED: finish_when_settled(); break;
     case v1::executor::Event::SHUTDOWN: shutdown(); break;
     default: break;
@@ -205,7 +210,7 @@ std::vector<InitSteps::Step> Node::init_steps() {
 
 void Node::initialize(std::function<void()> then) {
   std::vector<InitSteps::Step> steps = init_steps();
-  if (steps.empty()) {
+  if (steps.empty() || restarter_.restarts() != 0) {  // their files are still there
     return then();
   }
   init_ = std::make_unique<InitSteps>(
@@ -294,10 +299,13 @@ void Node::launch_in_image() {
                           },
                           [this](const ports::ExitStatus& status) { on_exit(status); },
                           [this](std::function<void()> start) { initialize(std::move(start)); }});
-  in_image_->start();
+  restarter_.restarts() == 0 ? in_image_->start() : in_image_->start_again(address_);
 }
 
 Status Node::on_connected(const std::string& address) {
+  if (restarter_.restarts() != 0) {  // its ports are still open
+    return address == address_ ? Status() : Error{ErrorCode::busy, "its address is taken"};
+  }
   address_ = address;
   SYNOD_TRY(mapped_ports_.open(options_.ports, address));
   for (const ports::MappedPort& port : options_.shared_ports) {
@@ -321,7 +329,7 @@ void Node::on_running(ports::ProcessId command) {
   command_ = command;
   phase_ = Phase::running;
   lane_.log().info("executor", "task {} runs as pid {}", task_->task_id().value(), command.pid);
-  send(v1::TASK_RUNNING, "");
+  send(v1::TASK_RUNNING, restart_note_);
   if (task_->has_max_completion_time()) {
     overtime_timer_ = lane_.after(Duration::nanos(task_->max_completion_time().nanoseconds()),
                                   scope_.wrap([this] {
@@ -344,6 +352,7 @@ Status Node::signal(int number) {
 }
 
 void Node::kill(Duration grace) {
+  restarter_.give_up();
   if (phase_ == Phase::starting) {
     kill_asked_ = std::min(grace, kill_asked_.value_or(grace));
     if (init_ != nullptr) {
@@ -406,9 +415,11 @@ void Node::kill_now() {
 }
 
 void Node::shutdown() {
+  must_end_ = true;
   switch (phase_) {
     case Phase::waiting: finish(0); return;
     case Phase::starting:
+    case Phase::exited:
     case Phase::running:
       kill(
           std::max(options_.shutdown_grace - mesos::shutdown_reserve, options_.shutdown_grace / 2));
@@ -424,7 +435,46 @@ void Node::terminate() {
 
 // What it left running may write on, and is ended with us.
 void Node::on_exit(const ports::ExitStatus& status) {
-  output_.settle([this, status] { ended(status); });
+  output_.settle([this, status] {
+    const auto policy = mesos::local_restart_of(*task_);
+    if (!policy || must_end_ || task_->has_max_completion_time() || !lease_expired_.empty() ||
+        (status.code == 0 && !killed_ && !policy->after_success)) {
+      return ended(status);
+    }
+    phase_ = Phase::exited;
+    stop_checks();
+    lane_.cancel(kill_timer_);
+    restarter_.on_exit(*policy,
+                       {[this] { return link_.send_message(mesos::master_question); },
+                        [this] { return kill_leftovers(); }, [this, status] { restart(status); },
+                        [this, status] { ended(status); }});
+  });
+}
+
+bool Node::kill_leftovers() {
+  static_cast<void>(signal(ports::signal_kill));
+  bool has_any = false;
+  for (const auto& process : processes_.find_by_environment("MESOS_SANDBOX", options_.sandbox)) {
+    if (process.id.pid != processes_.self().pid) {
+      has_any = true;
+      static_cast<void>(processes_.signal(process.id, ports::signal_kill));
+    }
+  }
+  return has_any;
+}
+
+void Node::restart(const ports::ExitStatus& status) {
+  restart_note_ = "Restart " + std::to_string(restarter_.restarts()) +
+                  " by its node, which reached no master: " + words_of(status);
+  output_.complain("synod: " + restart_note_);
+  phase_ = Phase::starting;
+  init_.reset();
+  killed_ = false;
+  kill_deadline_.reset();
+  unhealthy_.clear();
+  healthy_ = healthy_ ? std::optional(false) : std::nullopt;
+  primary_since_ms_ = 0;
+  in_image_ == nullptr ? run_command() : launch_in_image();
 }
 
 void Node::ended(const ports::ExitStatus& status) {

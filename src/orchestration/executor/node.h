@@ -23,6 +23,7 @@
 #include "orchestration/executor/init_steps.h"
 #include "orchestration/executor/mapped_ports.h"
 #include "orchestration/executor/output.h"
+#include "orchestration/executor/restarter.h"
 #include "orchestration/mesos/task_setup.h"
 #include "platform/base/instant.h"
 #include "platform/base/result.h"
@@ -85,7 +86,7 @@ class Node {
   void terminate();
 
  private:
-  enum class Phase { waiting, starting, running, ended };
+  enum class Phase { waiting, starting, running, exited, ended };
 
   void on_event(const ::mesos::v1::executor::Event& event);
   void launch(const ::mesos::v1::TaskInfo& task);
@@ -112,6 +113,8 @@ class Node {
   void hand_over_and_stop(Duration grace);
   void kill_now();
   void on_exit(const ports::ExitStatus& status);
+  bool kill_leftovers();
+  void restart(const ports::ExitStatus& status);
   void ended(const ports::ExitStatus& status);
   void end(::mesos::v1::TaskState state, const std::string& message,
            const ports::ExitStatus& status);
@@ -159,6 +162,9 @@ class Node {
   bool agent_tells_start_ = false;       // of each renewal; one of 0.6.0 tells only its age
   ports::TimerId lease_timer_;
   std::string lease_expired_;  // in words; empty: it has not
+  Restarter restarter_{lane_};
+  std::string restart_note_;  // about the last restart in place
+  bool must_end_ = false;     // unlike after a failed health check
   bool link_gone_ = false;
   bool is_terminated_ = false;
   bool finishing_ = false;

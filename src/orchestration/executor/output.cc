@@ -119,6 +119,7 @@ void Output::take_terminal(std::unique_ptr<ports::Stream> terminal) {
 }
 
 void Output::take(ports::Child& child) {
+  std::erase_if(sources_, [](const auto& source) { return source->stream() == nullptr; });
   if (auto terminal = wants_terminal() ? child.take_pipe(0) : nullptr) {
     take_terminal(std::move(terminal));
   }

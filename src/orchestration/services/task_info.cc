@@ -7,6 +7,7 @@
 #include <limits>
 
 #include "orchestration/mesos/lease.h"
+#include "orchestration/mesos/local_restart.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/volume_labels.h"
@@ -179,6 +180,24 @@ void pin_image(const core::Image& image, v1::ContainerInfo* container) {
   }
 }
 
+// A node that is cut off knows neither how many attempts are left, nor whether the instance has
+// been replaced. So an app that may have only one writer needs a lease, or must wait for its node.
+bool may_restart_locally(const core::App& app) {
+  if (!core::is_service(app) || app.restart == core::RestartPolicy::never ||
+      app.restarts_max != core::restarts_without_end || !app.pod.empty() ||
+      !core::ensemble_of(app).empty()) {
+    return false;
+  }
+  if (app.stops_after != Duration()) {
+    return true;
+  }
+  if (!app.primary_check.empty() || app.replaces_lost_after != Duration()) {
+    return false;
+  }
+  return core::is_bound_to_home(app) || app.global || app.replaced_after == core::never ||
+         (!core::replaces_in_turn(app) && !app.writes_network_volume);
+}
+
 }  // namespace
 
 std::map<std::string, std::string> environment_of(const core::App& app,
@@ -292,6 +311,10 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
   }
   if (app.stops_after != Duration()) {
     mesos::request_lease(app.stops_after, task);
+  }
+  if (may_restart_locally(app)) {
+    mesos::request_local_restart(
+        {app.restart == core::RestartPolicy::always, app.backoff_first, app.backoff_max}, task);
   }
   if (core::has_checks(app)) {
     mesos::request_startup_probes(startup_probe_delay(app.health_checks), task);
