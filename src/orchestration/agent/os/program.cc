@@ -92,6 +92,11 @@ std::string last_words(const std::string& errors) {
     return "no reason was given";
   }
   const std::size_t begin = errors.rfind('\n', end);
+  // nft ends with the faulty rule and a line of carets.
+  if (const std::size_t at = errors.find("Error: ");
+      errors[end] == '^' && at != std::string::npos) {
+    return errors.substr(at, errors.find('\n', at) - at);
+  }
   return errors.substr(begin == std::string::npos ? 0 : begin + 1,
                        end - (begin == std::string::npos ? 0 : begin + 1) + 1);
 }
