@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "orchestration/controllers/apply/local_call.h"
 #include "orchestration/controllers/apply/steps.h"
+#include "orchestration/operations/local_call.h"
 #include "orchestration/services/core/names.h"
 
 namespace synod::applies {
@@ -178,12 +178,12 @@ void ApplyController::observe(const std::string& id, ports::Scope& scope,
   entry.rollouts.clear();
   for (const std::size_t step : watched_steps(apply.status)) {
     if (apply.steps[step].kind == Kind::ensemble) {  // it never pauses, so it is the last
-      entry.call = call_locally(routes_, ensemble_query_of(entry.record, step),
-                                scope.wrap([&entry, step, done](const http::Response& response) {
-                                  entry.rollouts[step] =
-                                      rollout_of_ensemble(entry.record.apply.steps[step], response);
-                                  done({});
-                                }));
+      entry.call = operations::call_locally(
+          routes_, ensemble_query_of(entry.record, step),
+          scope.wrap([&entry, step, done](const http::Response& response) {
+            entry.rollouts[step] = rollout_of_ensemble(entry.record.apply.steps[step], response);
+            done({});
+          }));
       return;
     }
     entry.rollouts[step] = apply.steps[step].kind != Kind::app
@@ -198,7 +198,7 @@ operations::Action ApplyController::call(Entry& entry, std::string name, http::R
   return {std::move(name), [this, &entry, request = std::move(request)](
                                ports::Scope& scope, const operations::Action::Done& done) {
             is_submitting_ = true;
-            entry.call = call_locally(
+            entry.call = operations::call_locally(
                 routes_, request,
                 scope.wrap([&entry, done, path = request.path](const http::Response& response) {
                   const Json body = json::parse(response.body).value_or({});

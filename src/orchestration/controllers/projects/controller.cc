@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "orchestration/compose/translate.h"
-#include "orchestration/controllers/apply/local_call.h"
 #include "orchestration/controllers/projects/core/moves.h"
 #include "orchestration/controllers/projects/core/operation_json.h"
+#include "orchestration/operations/local_call.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/explain/idempotency.h"
 #include "orchestration/services/marathon/answers.h"
@@ -300,7 +300,7 @@ operations::Action ProjectController::next_action(const std::string& id, Entry& 
         const Step& step = entry.operation.steps.front();
         request.headers.set(services::idempotency_header, is_move(step) ? id + step.object : id);
         request.pass = access::Pass(entry.caller, nullptr, 0);
-        entry.call = applies::call_locally(
+        entry.call = operations::call_locally(
             routes_, std::move(request), scope.wrap([&entry, done](const http::Response& response) {
               entry.response = response;
               done(Bytes());

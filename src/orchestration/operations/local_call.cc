@@ -1,10 +1,10 @@
-#include "orchestration/controllers/apply/local_call.h"
+#include "orchestration/operations/local_call.h"
 
 #include <utility>
 
 #include "platform/http/exchanges.h"
 
-namespace synod::applies {
+namespace synod::operations {
 namespace {
 
 class LocalConnection final : public http::Connection {
@@ -52,4 +52,4 @@ std::shared_ptr<void> call_locally(const http::Handler& handler, http::Request r
   return connection;
 }
 
-}  // namespace synod::applies
+}  // namespace synod::operations

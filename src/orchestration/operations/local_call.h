@@ -6,10 +6,10 @@
 
 #include "platform/http/server.h"
 
-namespace synod::applies {
+namespace synod::operations {
 
 // `done` may be called at once. Dropping the result abandons the request.
 std::shared_ptr<void> call_locally(const http::Handler& handler, http::Request request,
                                    std::function<void(const http::Response&)> done);
 
-}  // namespace synod::applies
+}  // namespace synod::operations
