@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/requests.h"
 
 namespace synod::services {
@@ -11,6 +12,7 @@ void Diagnoses::use(const forecast::SnapshotPtr& snapshot) {
   if (snapshot != snapshot_) {
     snapshot_ = snapshot;
     known_.clear();
+    budgeted_.reset();
   }
 }
 
@@ -44,6 +46,36 @@ const std::vector<placement::RejectedNode>* Diagnoses::of(const core::Core::Entr
     found = known_.emplace(std::move(key), placement::diagnose(query, snapshot_->nodes)).first;
   }
   return found->second ? &*found->second : nullptr;
+}
+
+const core::App* Diagnoses::protected_app(const core::App& waiting,
+                                          const std::vector<placement::RejectedNode>& nodes) {
+  if (!budgeted_) {
+    budgeted_.emplace();
+    for (const auto& [name, entry] : core_.apps()) {
+      if (entry.app.min_available != 0) {
+        budgeted_->push_back(name);
+      }
+    }
+  }
+  for (const std::string& name : *budgeted_) {
+    const auto found = core_.apps().find(name);
+    if (found == core_.apps().end() || found->second.app.priority >= waiting.priority ||
+        core::overrides_minimum(core_, found->second.app, waiting.priority)) {
+      continue;
+    }
+    const core::Availability available(core_, found->second, {});
+    for (const placement::RejectedNode& node : nodes) {
+      const auto here = std::ranges::count_if(found->second.instances, [&](const auto& one) {
+        return one.second.agent_id == node.id && available.counts(one.second.task_id);
+      });
+      if (here != 0 && placement::is_lack_of_capacity(node.rejection) &&
+          available.ready() - here < available.minimum(core::Purpose::required)) {
+        return &found->second.app;
+      }
+    }
+  }
+  return nullptr;
 }
 
 }  // namespace synod::services

@@ -28,6 +28,9 @@ class Diagnoses {
   // Null if it fits somewhere, or if that is not known. Valid until the next use().
   const std::vector<placement::RejectedNode>* of(const core::Core::Entry& entry,
                                                  const core::Instance& instance);
+  // An app whose minAvailable keeps this one from preempting it on a node that lacks only capacity.
+  const core::App* protected_app(const core::App& waiting,
+                                 const std::vector<placement::RejectedNode>& nodes);
 
  private:
   // App, its revision and version, and the instance if it has needs of its own.
@@ -36,6 +39,7 @@ class Diagnoses {
   const core::Core& core_;
   forecast::SnapshotPtr snapshot_;
   std::map<Key, std::optional<std::vector<placement::RejectedNode>>> known_;
+  std::optional<std::vector<std::string>> budgeted_;  // apps with minAvailable
 };
 
 }  // namespace synod::services

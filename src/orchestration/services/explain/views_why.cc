@@ -150,6 +150,19 @@ std::optional<Why> why_home_rejected(const Entry& entry, const core::Instance& i
 }
 
 // nullopt if the instance fits somewhere, or if that is not known.
+std::string budget_in_the_way(const core::App& app,
+                              const std::vector<placement::RejectedNode>& nodes,
+                              const Surroundings& around) {
+  const core::App* other = around.diagnoses->protected_app(app, nodes);
+  if (other == nullptr) {
+    return "";
+  }
+  return around.sees && around.sees(other->name)
+             ? "; " + other->name + " has a lower priority, but its minAvailable of " +
+                   std::to_string(other->min_available) + " limits preemption"
+             : "; an app has a lower priority, but its minAvailable limits preemption";
+}
+
 std::optional<Why> why_by_dry_run(const Entry& entry, const core::Instance& instance,
                                   const Surroundings& around) {
   const auto* nodes = around.diagnoses == nullptr ? nullptr : around.diagnoses->of(entry, instance);
@@ -173,11 +186,13 @@ std::optional<Why> why_by_dry_run(const Entry& entry, const core::Instance& inst
       why->links.clear();  // no agent is to blame, and every waiting app's row would list them
       why->next = "starts once there is capacity";
     }
+    const std::string budget = budget_in_the_way(app, *nodes, around);
     // For plain resources the master also knows how large the agents are, and what would fit.
     const auto room = around.rooms.find(need_of(app));
     if (core::Need::of(app) && room != around.rooms.end() && !room->second.is_somewhere) {
-      return Why{"no_room", true, room->second.text, room->second.advice};
+      return Why{"no_room", true, room->second.text + budget, room->second.advice};
     }
+    why->text += budget;
   }
   if (app.colocated && !entry.tried.required_agent.empty()) {
     why->text = "its group runs on " + entry.tried.required_agent + ", and " + why->text;
