@@ -1,6 +1,7 @@
 // `synod wait`: until an apply has ended, an app is deployed and healthy, or a job's runs have
 // ended.
 #include <fmt/format.h>
+#include <set>
 
 #include "cli/apply/stored_apply.h"
 #include "cli/client/job_client.h"
@@ -45,18 +46,53 @@ Awaited awaited_app(const Json& app) {
   return now;
 }
 
-Awaited awaited_job(const Json& job) {
+// `runs`: those that were active at any look.
+Awaited awaited_job(const Json& job, std::set<std::string>& runs) {
+  for (const Json& active : job["runs"].items()) {
+    runs.emplace(active["id"].as_string());
+  }
   const Json& run = newest_run(job);
   if (run.is_null() || !job["runs"].items().empty()) {
     return {std::nullopt, "running", run.is_null() ? "it has not run yet" : "a run is active"};
+  }
+  for (const Json& failed : job["failed"].items()) {
+    if (runs.contains(std::string(failed["id"].as_string()))) {
+      return {false, "failed", std::string(failed["why"].as_string())};
+    }
   }
   const bool has_succeeded = run["succeeded"].as_bool();
   return {has_succeeded, has_succeeded ? "succeeded" : "failed",
           std::string(run["why"].as_string())};
 }
 
+Result<Awaited> awaited_run(const Json& job, const std::string& id) {
+  for (const std::string list : {"runs", "succeeded", "failed"}) {
+    for (const Json& run : job[list].items()) {
+      if (run["id"].as_string() == id) {
+        return list == "runs"
+                   ? Awaited{std::nullopt, "running", "the run is active"}
+                   : Awaited{list == "succeeded", list, std::string(run["why"].as_string())};
+      }
+    }
+  }
+  return Error{ErrorCode::not_found, "the job has no run \"" + id + "\""};
+}
+
+std::vector<std::string> apps_below(Session& session, const Target& target,
+                                    const std::string& name) {
+  std::vector<std::string> members;
+  const Json all = ask_services(session, target, "").value_or({});
+  for (const Json& app : all["apps"].items()) {
+    if (app["name"].as_string().starts_with(name + "/")) {
+      members.emplace_back(app["name"].as_string());
+    }
+  }
+  return members;
+}
+
 // An apply that has yet to reach the object comes first: its old version would look done.
-Result<Awaited> look_at(Session& session, const Target& target, const std::string& name) {
+Result<Awaited> look_at(Session& session, const Target& target, const std::string& name,
+                        std::set<std::string>& runs) {
   if (names_apply(name)) {
     SYNOD_TRY_ASSIGN(const Json apply, call_applies(session, target, "GET",
                                                     "/" + http::percent_encode(name) + "?step=0"));
@@ -68,30 +104,50 @@ Result<Awaited> look_at(Session& session, const Target& target, const std::strin
       pending.error().code != ErrorCode::permission_denied) {
     return pending.error();
   }
+  const auto app = find_app(session, target, name);
   if (pending.ok() && !(*pending)["applies"].items().empty()) {
-    Awaited apply = awaited_apply((*pending)["applies"].items().front());
-    apply.message = "its apply has not reached it: " + apply.message;
-    return apply;
+    const Json& last = (*pending)["applies"].items().front();
+    const std::int64_t ended_ms = last["ended_at_ms"].as_int();
+    // Unless the app was deployed in another way after that apply had failed.
+    if (ended_ms == 0 || !app.ok() ||
+        (*app)["last_deployment"]["started_at_ms"].as_int() <= ended_ms) {
+      Awaited apply = awaited_apply(last);
+      apply.message = "its apply has not reached it: " + apply.message;
+      return apply;
+    }
   }
-  if (const auto app = find_app(session, target, name);
-      app.ok() || app.error().code != ErrorCode::not_found) {
+  if (app.ok() || app.error().code != ErrorCode::not_found) {
     return app.ok() ? Result<Awaited>(awaited_app(*app)) : app.error();
   }
   const auto job = find_job(session, target, job_id_of(name));
   if (!job.ok() && job.error().code == ErrorCode::not_found) {
+    if (const std::size_t slash = name.rfind('/'); slash != std::string::npos) {
+      if (const auto owner = find_job(session, target, job_id_of(name.substr(0, slash)));
+          owner.ok()) {
+        return awaited_run(*owner, name.substr(slash + 1));
+      }
+    }
     return Error{ErrorCode::not_found, "there is no app or job \"" + name + "\""};
   }
-  return job.ok() ? Result<Awaited>(awaited_job(*job)) : job.error();
+  return job.ok() ? Result<Awaited>(awaited_job(*job, runs)) : job.error();
 }
 
 int wait_for_one(Session& session, const Target& target, Waiting& waiting, const std::string& name,
                  bool as_json) {
   Awaited last;
+  std::set<std::string> runs;
   do {
-    const auto now = look_at(session, target, name);
+    const auto now = look_at(session, target, name, runs);
     if (!now.ok() && (now.error().code == ErrorCode::not_found ||
                       now.error().code == ErrorCode::permission_denied)) {
-      return fail("wait", now.error());
+      const std::vector<std::string> members = apps_below(session, target, name);
+      for (const std::string& member : members) {
+        if (const int exit = wait_for_one(session, target, waiting, member, as_json);
+            exit != exit_success) {
+          return exit;
+        }
+      }
+      return members.empty() ? fail("wait", now.error()) : exit_success;
     }
     last = now.ok() ? *now : Awaited{std::nullopt, "unknown", now.error().message};
     if (!as_json && !last.has_succeeded) {
@@ -117,7 +173,8 @@ int wait_main(const std::vector<std::string>& arguments) {
   Flags flags("wait");
   add_target_flags(flags, &options);
   add_timeout_flag(flags, &limit);
-  flags.rest("NAME", &names, "an app, a job, or the ID that `apply --detach` printed");
+  flags.rest("NAME", &names,
+             "an app, a namespace, a job, JOB/RUN, or the ID that `apply --detach` printed");
   flags.footer("Exit code: 0 all succeeded, 1 one failed or was rolled back, 4 timed out.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

@@ -105,6 +105,10 @@ int events_main(const std::vector<std::string>& arguments) {
         (count != SIZE_MAX || events.error().code == ErrorCode::permission_denied)) {
       return fail("events", events.error());
     }
+    if (events.ok() && events->empty() && !names.empty() && !follows && tail != 0) {
+      fmt::print(stderr, "synod events: there are no events about \"{}\"; check the name\n",
+                 names.front());
+    }
     for (const Json& event : std::move(events).value_or({})) {
       fmt::print("{}\n", options.output == "json" ? json::to_string(event) : event_line(event));
     }

@@ -5,8 +5,10 @@
 #include <memory>
 #include <vector>
 
+#include "cli/client/named.h"
 #include "cli/tasks/last_lines.h"
 #include "cli/tasks/log_subject.h"
+#include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
@@ -258,13 +260,21 @@ int print_logs(Session& session, const Target& target, const LogsOptions& option
       return fail("logs", with_context(options.names.front() + " is stopped", launches.error()));
     }
   }
-  if (launches->empty()) {
-    return fail("logs",
-                Error{ErrorCode::not_found, options.names.front() + " has not been started yet"},
-                "synod explain " + options.names.front());
+  const std::string& name = options.names.front();
+  const Status printed = launches->empty()
+                             ? Error{ErrorCode::not_found, name + " has not been started yet"}
+                             : printer.print(*launches);
+  if (printed.ok()) {
+    return exit_success;
   }
-  const Status printed = printer.print(*launches);
-  return printed.ok() ? exit_success : fail("logs", printed.error());
+  // It may have run on a node that is lost.
+  Error error = printed.error();
+  const json::Value app = find_app(session, target, plain_name(name)).value_or({});
+  if (const std::string why(app["why"]["text"].as_string());
+      !why.empty() && error.code != ErrorCode::permission_denied) {
+    error.message = (launches->empty() ? name + " has no task" : error.message) + ": " + why;
+  }
+  return fail("logs", error, launches->empty() ? "synod explain " + name : "");
 }
 
 }  // namespace

@@ -47,6 +47,7 @@ Json apply_view(const ApplyController::Entry& entry, const std::string& only = "
                             {"state", is_paused ? "paused" : to_string(status.state)},
                             {"message", runs ? waits_for(entry) : status.message},
                             {"author", record.author},
+                            {"ended_at_ms", record.ended_ms},
                             {"steps", std::move(steps)},
                             {"pruned", record.pruned}});
   return record.rejection.is_null() ? view : view.set("rejection", record.rejection);
