@@ -135,6 +135,7 @@ set(SYNOD_FOLDERS
   orchestration/translate orchestration/allocator coordination/zkclient
   platform/http platform/grpc orchestration/mesosclient orchestration/containerizer coordination/election
   orchestration/operations/core orchestration/operations orchestration/controllers/volumes/core
+  orchestration/conditions
   orchestration/rights orchestration/master/core orchestration/controllers/nodes/core
   orchestration/services/placement orchestration/volumes
   orchestration/agent/core orchestration/services/core orchestration/services/jobs orchestration/controllers/ensembles/core
@@ -149,7 +150,7 @@ set(SYNOD_FOLDERS
   orchestration/controllers/certificates/core orchestration/controllers/certificates
   orchestration/controllers/apply
   orchestration/controllers/projects/core orchestration/controllers/projects
-  orchestration/controllers/upgrade/core orchestration/controllers/upgrade
+  orchestration/controllers/upgrade/core orchestration/controllers/upgrade orchestration/controllers/health
   orchestration/controllers/duties/core orchestration/controllers/duties
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
   network/ingress network/dockerapi network/dataplane

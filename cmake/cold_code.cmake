@@ -9,7 +9,7 @@ set(SYNOD_COLD_TARGETS "^synod_(${SYNOD_COLD_TARGETS})$")
 # Folders that serve requests, but whose time goes into system calls or into other folders, are optimized lightly.
 set(SYNOD_WARM_TARGETS
   "agent|agent_.*" executor "services_(explain|forecast|jobs|marathon|spec|view)" "master_(registry|views)" rights
-  volumes names election coordinator coordinator_admin zkdata mirror yaml "machine_(crypto|posix)")
+  volumes names election coordinator coordinator_admin zkdata mirror yaml conditions "machine_(crypto|posix)")
 list(JOIN SYNOD_WARM_TARGETS "|" SYNOD_WARM_TARGETS)
 set(SYNOD_WARM_TARGETS "^synod_(${SYNOD_WARM_TARGETS})$")
 set(SYNOD_COLD OFF)

@@ -546,6 +546,7 @@ synod_system_test(system_deployed_otherwise 800 HUNT ${system}
 set_tests_properties(system_deployed_otherwise PROPERTIES SKIP_RETURN_CODE 77)
 include(system/machines/tests.cmake)
 include(system/backups.cmake)
+include(system/health.cmake)
 include(system/host_data.cmake)
 # Three machines of Debian with the package, each lost in turn. Both find the root in one folder.
 set(three_machines "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines.py" --synod $<TARGET_FILE:synod>

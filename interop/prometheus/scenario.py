@@ -179,7 +179,7 @@ class Scenario:
         self.prometheus.wait('synod_deployment_state{app="shop/web",state="succeeded"}')
         self.prometheus.wait('synod_job_last_success_timestamp_seconds{job_name="good"} > 0')
         self.prometheus.fires('SynodServerDown', instance=self.spare_agent)
-        self.prometheus.wait('count(ALERTS) == 1')
+        self.prometheus.wait('count(ALERTS{code!="DiskLow"}) == 1')  # the disk is the host's
 
     def dashboard(self) -> None:
         with open(f'{MONITORING}/grafana-dashboard.json') as f:
@@ -225,6 +225,7 @@ class Scenario:
         self.send('DELETE', '/v2/apps/pair?force=true')
         self.coordinators[0].kill()
         self.prometheus.fires('SynodNodeLossNotSurvived', cause='control_plane')
+        self.prometheus.fires('SynodConditionWarning', code='CoordinatorDown')
         self.coordinators[0].start()
         wait_until_served(self.coordinators)
 
@@ -281,6 +282,7 @@ class Scenario:
             self.small.kill()
             fill(client, '/large')
             self.prometheus.fires('SynodStateNearLimit')
+            self.prometheus.fires('SynodConditionCritical', code='StateFull')
             # Masters have a reserve beyond the limit, which only their own znodes use up.
             client.create('/mesos.synod/large')
             fill(client, '/mesos.synod/large')

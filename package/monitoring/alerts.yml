@@ -3,10 +3,28 @@
 # and synod-ingress. Only a leader exports cluster-wide series, so rules aggregate `instance` away: a failover then
 # does not resolve an alert or restart its `for`.
 groups:
+  # Whatever `synod get conditions` lists. The codes that are left out have a rule of their own below.
+  - name: synod-conditions
+    rules:
+      - alert: SynodConditionCritical
+        expr: max by (code, kind, object) (synod_condition{severity="critical",code!~"AppDown|EtcdNoSpace|StateNotWritten"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.code }}: {{ or $labels.object $labels.kind }}. Run: synod get conditions"
+      - alert: SynodConditionWarning
+        expr: >-
+          max by (code, kind, object)
+          (synod_condition{severity="warning",code!~"AgentUnreachable|AgentAcceptsNoTasks|JobFailed"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.code }}: {{ or $labels.object $labels.kind }}. Run: synod get conditions"
+
   - name: synod-servers
     rules:
       - alert: SynodServerDown
-        expr: up{job=~"synod-.*"} == 0
+        expr: max without (via) (up{job=~"synod-.*"}) == 0
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -3,6 +3,33 @@
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
+  - name: conditions fire by severity, unless they have a rule of their own
+    interval: 1m
+    input_series:
+      - {series: 'synod_condition{code="IngressDown",severity="critical",kind="cluster"}', values: 1x6}
+      - {series: 'synod_condition{code="AppDown",severity="critical",kind="app",object="web"}', values: 1x6}
+      - {series: 'synod_condition{code="DiskLow",severity="warning",kind="node",object="h2"}', values: 1x6}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: SynodConditionCritical
+        exp_alerts:
+          - exp_labels: {severity: critical, code: IngressDown, kind: cluster}
+            exp_annotations: {summary: "IngressDown: cluster. Run: synod get conditions"}
+      - {eval_time: 4m, alertname: SynodConditionWarning}
+      - eval_time: 5m
+        alertname: SynodConditionWarning
+        exp_alerts:
+          - exp_labels: {severity: warning, code: DiskLow, kind: node, object: h2}
+            exp_annotations: {summary: "DiskLow: h2. Run: synod get conditions"}
+
+  - name: a server is up if any master relays its metrics
+    interval: 1m
+    input_series:
+      - {series: 'up{job="synod-agent",instance="h4",via="h1"}', values: 0x4}
+      - {series: 'up{job="synod-agent",instance="h4",via="h2"}', values: 1x4}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: SynodServerDown}
+
   - name: a missed scrape is no alert, and other jobs are ignored
     interval: 1m
     input_series:

@@ -27,6 +27,8 @@ int ensemble_main(const std::vector<std::string>& arguments);
 int etcd_main(const std::vector<std::string>& arguments);
 int down_main(const std::vector<std::string>& arguments);
 int drain_main(const std::vector<std::string>& arguments);
+int alerts_main(const std::vector<std::string>& arguments);
+int get_main(const std::vector<std::string>& arguments);
 int events_main(const std::vector<std::string>& arguments);
 int export_volume_main(const std::vector<std::string>& arguments);
 int exchange_paths_main(const std::vector<std::string>& arguments);
@@ -105,6 +107,7 @@ int ingress_command(const std::vector<std::string>& arguments) {
 
 constexpr Command all_commands[] = {
     {"agent", agent_main},
+    {"alerts", alerts_main},
     {"apply", apply_main},
     {"attach", attach_main},
     {"audit", audit_main},
@@ -132,6 +135,7 @@ constexpr Command all_commands[] = {
     {"export-volume", export_volume_main},
     {"files", files_main},
     {"filter-layer", filter_layer_main},
+    {"get", get_main},
     {"help", help_main},
     {"history", history_main},
     {"import", import_main},

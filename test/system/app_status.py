@@ -127,7 +127,10 @@ class Checks:
 
     def all_of_it_survives_a_failover(self):
         restarts = self.app('loop')['status']['restarts']
-        started = next(task['started_at_ms'] for task in self.app('web')['tasks'] if task['ready'])
+        ready = next(task for task in self.app('web')['tasks'] if task['ready'])
+        # Its event was noted a moment after the task began, and keeps that time if it was stored.
+        started = max(ready['started_at_ms'], *(note['at_ms'] for note in self.app('web')['notes']
+                                                if (note['kind'], note['task_id']) == ('running', ready['task_id'])))
         leader = self.leader()
         processes = self.cluster.of_role('services')
         self.address = next(p['address'] for p in processes if p['address'] != leader)

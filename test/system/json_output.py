@@ -33,7 +33,7 @@ job rm nightly once later
 volume ls; volume backup db db.tar; volume restore db db.tar --yes; ? volume move db a2; volume rm db --yes
 ? volume import named db.tar; delete --wipe db
 status; nodes; nodes ls; ? doctor; rebalance --dry-run; rebalance; rebalance --auto off; drain a1; drain a1 --off
-? cluster upgrade
+? cluster upgrade; get nodes; alerts status; alerts enable http://127.0.0.1:9/ --delay 1h; alerts disable
 ? cluster secure
 ? nodes promote a1; ? nodes demote a1
 ? nodes token; ? nodes tokens; ? nodes revoke 1; ? nodes set --size 3; ? nodes remove nobody; ? cluster backup saved

@@ -42,7 +42,7 @@ SECRET = 'for-nobody-at-all'
 GRANTS = {'viewer': ('see', '/'), 'reader': ('read', '/'), 'team': ('enter', '/pay')}
 # The program adds these to the servers' own tables.
 ADDED = {'master': [('GET', '/synod/v1/backup'), ('POST', '/synod/v1/backup'), ('GET', '/synod/v1/recoveries')],
-         'agent': [('GET', '/synod/v1/node')]}
+         'agent': [('GET', '/synod/v1/node'), ('GET', '/metrics/ingress')]}
 APP = {'id': '/shop/web', 'cmd': 'true', 'cpus': 0.1, 'mem': 32}
 JOB = {'id': 'shop.report', 'run': {'cmd': 'echo ' + PRIVATE, 'cpus': 0.1, 'mem': 32, 'disk': 0}}
 POD = {'id': '/shop/pod', 'containers': [

@@ -480,6 +480,31 @@ groups:
         note: See [formats/operations.md](formats/operations.md).
       DELETE /synod/v1/drains/{key}: {at: {master: own /}, does: Cancel a drain, note: The node stays cordoned.}
 
+  - name: Conditions and monitoring
+    about: See [conditions.md](conditions.md) and [monitoring.md](monitoring.md).
+    parameters:
+      kind: string A kind of objects, such as `app` or `condition`.
+      selector: string Labels, such as `a=b,c!=d,e,!f`.
+      address: string A coordinator's client address.
+    routes:
+      GET /synod/v1/objects/{kind}:
+        at: {master: see, scheduler: read /}
+        does: List objects with their conditions
+        note: An app scheduler lists only its own kinds, and takes no selector.
+        query: [selector]
+      GET /synod/v1/alerts: {at: {master: own /}, does: Show the webhook and its alerts}
+      PUT /synod/v1/alerts:
+        at: {master: own /}
+        does: Set the webhook
+        body: {url!: string Where alerts are posted., delay_s: integer How long a condition must last or be absent.}
+      DELETE /synod/v1/alerts: {at: {master: own /}, does: Remove the webhook}
+      GET /synod/v1/quorum: {at: {master: see}, does: Say why the coordinators have no quorum}
+      GET /synod/v1/monitoring/targets: {at: {master: see /}, does: List the servers for Prometheus}
+      GET /synod/v1/monitoring/coordinators/{address}:
+        at: {master: see /}
+        does: Get a coordinator's metrics
+        gives: {200: text}
+
   - name: Ensembles and volumes
     about: See [managed-ensembles.md](managed-ensembles.md) and [formats/volumes.md](formats/volumes.md).
     parameters:

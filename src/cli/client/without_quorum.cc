@@ -187,7 +187,9 @@ std::optional<int> tell_lost_quorum(Session& session, const Target& target,
   }
   if (!target.file && any_responds) {
     std::printf(
-        " The other machines are down, or this one is cut off from them: check the network.\n");
+        " The other machines are down, or this one is cut off from them: check the network.\n"
+        " If most control plane nodes are lost for good, run on a surviving one: synod cluster "
+        "recover\n");
   }
   std::fflush(stdout);
   const bool may_start = !target.file && !any_responds && has_units(session.machine().disk());

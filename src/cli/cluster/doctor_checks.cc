@@ -168,9 +168,21 @@ class Checklist {
 
   void check_health() {
     for (const json::Value& problem : facts_.view["health"]["problems"].items()) {
+      const std::string advice(problem["advice"].as_string());
       const bool is_etcd = problem["code"].as_string() == "EtcdNoSpace";
       add("health", std::string(problem["text"].as_string()),
-          is_etcd ? "see the check etcd" : "synod explain");
+          is_etcd          ? "see the check etcd"
+          : advice.empty() ? "synod explain"
+                           : advice);
+    }
+    // These do not fail the check. Other warnings have a check of their own.
+    for (const json::Value& one : facts_.view["health"]["conditions"].items()) {
+      const std::string_view kind = one["kind"].as_string();
+      if (!one["degrades"].as_bool() &&
+          (kind == "operation" || kind == "job" || kind == "cluster")) {
+        add("health",
+            fmt::format("warning: {}. {}", one["cause"].as_string(), one["advice"].as_string()));
+      }
     }
     for (const json::Value& ensemble : facts_.ensembles.items()) {
       const std::string name(ensemble["name"].as_string());

@@ -1,7 +1,9 @@
 // `synod status`: what the leading master and the scheduler say.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
+#include <map>
 
 #include "cli/apps/explain.h"
 #include "cli/apps/ingress_hosts.h"
@@ -10,6 +12,7 @@
 #include "cli/client/notices.h"
 #include "cli/client/state_quotas.h"
 #include "cli/client/without_quorum.h"
+#include "cli/cluster/condition_lines.h"
 #include "cli/cluster/etcd_status.h"
 #include "cli/cluster/operation_lines.h"
 #include "server/calls/services_client.h"
@@ -157,6 +160,7 @@ std::string servers_lines(const ClusterView& view) {
 
 void print_agents(const ClusterView& view) {
   constexpr std::size_t named_max = 8;
+  constexpr std::size_t alike_max = 5;
   std::string active;
   std::size_t count = 0;
   for (const Json& agent : view.json["agents"].items()) {
@@ -166,8 +170,12 @@ void print_agents(const ClusterView& view) {
   }
   std::printf(" agents   %zu/%zu%s%s\n", count, view.json["agents"].items().size(), active.c_str(),
               count > named_max ? as_typed(", ...: synod nodes").c_str() : "");
+  std::map<std::string, std::size_t> inactive;  // by state
   for (const Json& agent : view.json["agents"].items()) {
     const std::string state(agent["state"].as_string());
+    if (state != "active" && ++inactive[state] > alike_max) {
+      continue;
+    }
     const std::int64_t now_ms = view.json["now_at_ms"].as_int();
     const bool changes = agent["why"]["next_at_ms"].as_int() > now_ms;
     const std::string note =
@@ -179,6 +187,11 @@ void print_agents(const ClusterView& view) {
     if (const std::string warning(agent["warning"].as_string()); !warning.empty()) {
       std::printf(" agent    %s: %s\n", std::string(agent["name"].as_string()).c_str(),
                   warning.c_str());
+    }
+  }
+  for (const auto& [state, alike] : inactive) {
+    if (alike > alike_max) {
+      fmt::print(" agents   {} more {}: {}\n", alike - alike_max, state, as_typed("synod nodes"));
     }
   }
 }
@@ -262,6 +275,17 @@ void print_status(Session& session, const Target& target, const ClusterView& vie
     std::printf(" quota    %s:  %s\n", one.text.c_str(), one.advice.c_str());
   }
   std::fputs(key_copy_line(session, target).c_str(), stdout);
+  // Without those that have a fuller line above.
+  Json::Array others = merged["health"]["conditions"].items();
+  std::erase_if(others, [&merged](const Json& one) {
+    const std::string_view kind = one["kind"].as_string();
+    return kind == "app" || kind == "job" || kind == "ensemble" || kind == "certificate" ||
+           one["code"] == "DiskLow" || one["code"].as_string().starts_with("Agent") ||
+           std::ranges::any_of(merged["notices"].items(), [&one](const Json& notice) {
+             return notice["text"] == one["cause"];
+           });
+  });
+  std::fputs(condition_lines(others).c_str(), stdout);
   std::printf(" health   %s\n", std::string(merged["health"]["text"].as_string()).c_str());
 }
 

@@ -81,6 +81,13 @@ class Join {
     SYNOD_TRY(await_agent(plan.agent));
     if (!flags_.secure) {
       tell(plan);
+      if (flags_.first) {
+        std::fputs(
+            "synod join: warning: without --secure, a node that changes its address does not get "
+            "its volumes back, and a lost control plane node is not replaced. See docs/nodes.md; "
+            "to convert this cluster: synod cluster secure\n",
+            stderr);
+      }
     }
     return {};
   }

@@ -47,6 +47,7 @@ std::vector<std::string> node_row(const json::Value& agent, const ClusterView& v
           number_in_words(allocated["cpus"].as_double()) + "/" +
               number_in_words(total["cpus"].as_double()),
           fmt::format("{:.0f}/{:.0f} MiB", allocated["mem"].as_double(), total["mem"].as_double()),
+          std::string(agent["version"].as_string()),
           node_note(agent)};
 }
 
@@ -82,7 +83,7 @@ void add_roles(const json::Value& controller, const ClusterView& view,
                   : ports::parse_host_port(one[2], 0).value_or(ports::HostPort{}).host) == host;
     });
     if (row == rows->end()) {
-      row = rows->insert(row, {host, "no agent", host, "0", "", "", "", ""});
+      row = rows->insert(row, {host, "no agent", host, "0", "", "", "", "", ""});
     }
     (*row)[row->size() - 2] = node["role"].as_string();
     if (const std::string_view preference = node["preference"].as_string();
@@ -106,7 +107,7 @@ int list_nodes(Session& session, const Target& target, bool as_json) {
     return exit_success;
   }
   std::vector<std::vector<std::string>> rows = {
-      {"NAME", "STATE", "ADDRESS", "TASKS", "CPUS", "MEM", "NOTE"}};
+      {"NAME", "STATE", "ADDRESS", "TASKS", "CPUS", "MEM", "VERSION", "NOTE"}};
   for (const json::Value& agent : view->json["agents"].items()) {
     rows.push_back(node_row(agent, *view));
   }

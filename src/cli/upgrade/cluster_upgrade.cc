@@ -61,15 +61,24 @@ class UpgradeCommand {
 
  private:
   Result<json::Value> submit() {
-    if (package_.empty()) {
+    if (package_.empty() && !flags_.rollback) {
       return ask_rights(session_, target_, flags_.cancel ? "DELETE" : "GET",
                         upgrade::upgrade_route);
     }
-    return ask_rights(session_, target_, "POST", upgrade::upgrade_route,
-                      json::Value::object({{"file", flags_.file.substr(flags_.file.rfind('/') + 1)},
-                                           {"sha256", access::to_hex(access::sha256(package_))},
-                                           {"size", std::ssize(package_)},
-                                           {"batch", flags_.batch}}));
+    json::Value body = json::Value::object({{"batch", flags_.batch}});
+    if (!package_.empty()) {
+      body.set("file", flags_.file.substr(flags_.file.rfind('/') + 1))
+          .set("sha256", access::to_hex(access::sha256(package_)))
+          .set("size", std::ssize(package_));
+    }
+    // A master of 0.7.0 rejects these fields.
+    if (flags_.rollback) {
+      body.set("rollback", true);
+    }
+    if (flags_.canary) {
+      body.set("canary", true);
+    }
+    return ask_rights(session_, target_, "POST", upgrade::upgrade_route, body);
   }
 
   bool uploads() const { return !package_.empty() && !state_["upload_from"].is_null(); }
@@ -98,9 +107,9 @@ class UpgradeCommand {
       // Until the nodes have the package, a new leader would need it from here.
       const bool detaches = flags_.detach && (step == "install" || package_.empty());
       if (detaches || (!(has_answer && uploads()) && !waiting_.goes_on())) {
-        std::puts(
-            as_typed(" the upgrade continues; to follow it: synod cluster upgrade " + flags_.file)
-                .c_str());
+        std::puts(as_typed(" the upgrade continues; to follow it: synod cluster upgrade " +
+                           std::string(flags_.rollback ? "--rollback " : "") + flags_.file)
+                      .c_str());
         return detaches ? exit_success : waiting_.exit_code();
       }
       const auto answer = ask();
@@ -181,6 +190,9 @@ class UpgradeCommand {
 void add_upgrade_flags(Flags& flags, UpgradeFlags* upgrade) {
   flags.number("batch", &upgrade->batch, "upgrade: workers at a time; 0 is a tenth of the nodes");
   flags.toggle("cancel", &upgrade->cancel, "upgrade: begin no further installation");
+  flags.toggle("canary", &upgrade->canary, "upgrade: stop after one node");
+  flags.toggle("rollback", &upgrade->rollback,
+               "upgrade: undo the last one, or return to the older FILE");
   flags.toggle("detach", &upgrade->detach, "upgrade: return once the nodes have the package");
   flags.duration("timeout", &upgrade->limit, "upgrade: how long to wait; 0 is no limit");
 }
@@ -188,8 +200,9 @@ void add_upgrade_flags(Flags& flags, UpgradeFlags* upgrade) {
 std::optional<int> upgrade_cluster(const Flags& parsed, const std::vector<std::string>& words,
                                    const TargetOptions& options, UpgradeFlags flags) {
   const bool upgrades = words.front() == "upgrade";
-  for (const char* flag : upgrades ? std::vector{"auth", "keep", "ip", "base-port", "yes"}
-                                   : std::vector{"batch", "cancel", "detach", "timeout"}) {
+  for (const char* flag :
+       upgrades ? std::vector{"auth", "keep", "ip", "base-port", "yes"}
+                : std::vector{"batch", "cancel", "canary", "rollback", "detach", "timeout"}) {
     if (parsed.given().contains(flag)) {
       return fail("cluster", {ErrorCode::invalid_argument,
                               fmt::format("--{} does not apply to {}", flag, words.front())});
@@ -200,10 +213,12 @@ std::optional<int> upgrade_cluster(const Flags& parsed, const std::vector<std::s
   }
   flags.file = words.size() > 1 ? words.back() : "";
   summarize_as(options.output);
-  if (flags.file.empty() ? flags.batch != 0 : flags.cancel) {
+  const bool begins = !flags.file.empty() || flags.rollback;
+  if (begins ? flags.cancel : flags.batch != 0 || flags.canary) {
     return fail("cluster",
-                {ErrorCode::invalid_argument,
-                 flags.file.empty() ? "--batch needs a FILE" : "--cancel takes no FILE"});
+                {ErrorCode::invalid_argument, begins ? "--cancel takes no FILE and no --rollback"
+                                              : flags.canary ? "--canary needs a FILE"
+                                                             : "--batch needs a FILE"});
   }
   auto package = flags.file.empty() ? Bytes() : read_package(flags.file);
   Session session;

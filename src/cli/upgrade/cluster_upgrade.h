@@ -12,6 +12,8 @@ struct UpgradeFlags {
   std::string file;        // empty: follow the last upgrade
   std::int64_t batch = 0;  // 0: the master chooses
   bool cancel = false;
+  bool rollback = false;
+  bool canary = false;
   bool detach = false;
   Duration limit;
 };

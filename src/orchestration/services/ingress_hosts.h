@@ -32,6 +32,7 @@ class IngressHosts final : public ExposureRules {
   // This scheduler leads, and `names` knows it. Borrows the store.
   void lead(RecordStore& store, const StoreContent& content, ports::Lane& lane);
 
+  const routes::Registry& registry() const { return routes_; }
   json::Value issuer() const { return routes_.issuer(); }
   using Obstacles = std::function<std::vector<std::string>(const std::string& app)>;
   void also_report(Obstacles more) { more_obstacles_ = std::move(more); }

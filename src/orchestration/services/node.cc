@@ -191,6 +191,8 @@ void Node::add_routes() {
       router_, [this] { return leader_status(); }, certificates_,
       certificate_sources().secrets.read);
   hosts_.also_report(std::bind_front(certificates::problems_of_app, std::cref(certificates_)));
+  inventory_.serve(router_, [this] { return leader_status(); });
+  api_.also_report([this] { return to_json(inventory_.conditions()); });
   rebalancing_.serve(router_);
   volume_api_.serve(router_);
   operations::serve_listing(router_, [this] { return leader_status(); },
@@ -509,6 +511,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   applies_.lead(*store_, content.applies);
   projects_.lead(*store_, content.projects);
   calls_.lead();
+  event_keeper_.lead();
   releases_.start({std::bind_front(&Node::all_know, this), [this] { return master_address_; },
                    doors_.voucher()});
   definitions_.start([this] { return doors_.are_on() ? master_address_ : std::nullopt; },
@@ -603,7 +606,7 @@ void Node::submit(const core::Event& event) {
   jobs_.look();
   preemptor_.hear(event);
   if (options_.lists_volumes) {
-    inventory_.hear(event);
+    volume_inventory_.hear(event);
   }
   knows_quotas_ = knows_quotas_ || std::holds_alternative<core::SetQuotas>(event);
   const bool is_wish =

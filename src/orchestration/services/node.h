@@ -33,8 +33,10 @@
 #include "orchestration/services/call_counts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/definition_budget.h"
+#include "orchestration/services/event_keeper.h"
 #include "orchestration/services/image_puller.h"
 #include "orchestration/services/ingress_hosts.h"
+#include "orchestration/services/inventory.h"
 #include "orchestration/services/loss_api.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/patience.h"
@@ -173,13 +175,13 @@ class Node : public election::ElectionHandler {
                                     [this] { return master_address_; }};
   volume_ops::Controller volumes_{operations_, core_, volume_agents_,
                                   [this](const core::Event& event) { submit(event); }};
-  volume_ops::Inventory inventory_{lane_, core_, volume_agents_,
-                                   [this](const core::Event& event) { submit(event); }};
+  volume_ops::Inventory volume_inventory_{lane_, core_, volume_agents_,
+                                          [this](const core::Event& event) { submit(event); }};
   std::uint64_t unstored_catalog_epoch_ = 0;
   volume_ops::VolumeApi volume_api_{
       core_,
       volume_agents_,
-      inventory_,
+      volume_inventory_,
       volumes_,
       std::bind_front(&AgentSnapshots::get, &snapshots_),
       [this] { return leader_status(); },
@@ -209,6 +211,10 @@ class Node : public election::ElectionHandler {
                                         [this](const core::Event& event) { submit(event); }};
   certificates::Controller certificates_{operations_, options_.certificate_tools,
                                          certificate_sources()};
+  const Inventory inventory_{core_,      jobs_.core(), hosts_.registry(), certificates_,
+                             ensembles_, projects_,    applies_};
+  EventKeeper event_keeper_{lane_, locks_, api_.notes(),
+                            [this] { return inventory_.conditions(); }};
   std::unique_ptr<http::Server> server_;
   std::unique_ptr<election::Election> election_;
   std::unique_ptr<election::SentinelKeeper> sentinel_;

@@ -119,6 +119,8 @@ constexpr CommandInfo debugging_commands[] = {
      "synod describe web"},
     {"logs", "NAME", "print the logs of an app, task or job",
      "synod logs -f --tail 20 web\nsynod logs --previous web.1"},
+    {"get", "KIND [NAME]", "list objects of any kind, with their conditions",
+     "synod get conditions\nsynod get apps -l tier=web --watch"},
     {"events", "[NAME]", "list what has happened to apps, nodes and leaders",
      "synod events\nsynod events -f web"},
     {"exec", "TASK [--] COMMAND...", "run a command in a running task",
@@ -146,6 +148,13 @@ constexpr VerbInfo verbs_of_nodes[] = {
     {"revoke", "ID", "revoke a join token", "synod node revoke 5f0c1e2a"},
     {"set", "", "change the control plane's size and replacement delay, or the overlay's range",
      "synod node set --size 5 --replace-after 30m"},
+};
+
+constexpr VerbInfo verbs_of_alerts[] = {
+    {"status", "", "show the webhook, and what it was told", "synod alerts status"},
+    {"enable", "URL", "post conditions there as they begin and end",
+     "synod alerts enable https://hooks.example.com/synod"},
+    {"disable", "", "stop that", "synod alerts disable"},
 };
 
 constexpr VerbInfo verbs_of_backups[] = {
@@ -199,6 +208,8 @@ constexpr CommandInfo cluster_commands[] = {
      "synod cluster backup synod.backup", verbs_of_cluster},
     {"backups", "", "schedule backups of the cluster and its volumes, and restore them",
      "synod backups status", verbs_of_backups, "status"},
+    {"alerts", "", "send conditions to a webhook", "synod alerts status", verbs_of_alerts,
+     "status"},
     {"doctor", "", "check the cluster against the production checklist", "synod doctor"},
 };
 

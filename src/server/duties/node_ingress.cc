@@ -21,6 +21,7 @@
 #include "server/duties/arp_socket.h"
 #include "server/duties/ingress_units.sh.h"
 #include "server/session/session.h"
+#include "server/session/stale_mark.h"
 
 namespace synod::cli {
 namespace {
@@ -214,7 +215,7 @@ class NodeIngress final : public NodeDuty {
     json::Value all = json::Value::object(
         {{"units", node_.has_units},
          {"keepalived", is_installed("keepalived")},
-         {"serves", node_.machine.disk().exists("/run/synod-ingress/listening").value_or(false)},
+         {"serves", is_recently_touched("/run/synod-ingress/listening", node_.lane.wall())},
          {"problem", failure_.empty() ? obstacle_ : failure_}});
     json::Value networks = json::Value::array();
     for (const auto& [network, interface] : own_networks()) {

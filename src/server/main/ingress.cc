@@ -151,6 +151,12 @@ void keep_beating(ports::Lane& lane, ports::Scope& scope, ingress::Server& serve
                   const IngressFlags& given) {
   // By the agent (server/duties/node_ingress.cc).
   server.set_cut_off(is_recently_touched(given.run_dir + ".cut-off", lane.wall()));
+  // For the agent's /metrics/ingress.
+  if (const std::string file = given.run_dir + "/metrics";
+      !is_recently_touched(file, lane.wall())) {
+    std::ofstream(file + ".new") << server.metrics();
+    std::rename((file + ".new").c_str(), file.c_str());
+  }
   if (server.is_ready()) {
     const std::ofstream listening(given.run_dir + "/listening");
     if (given.ip == "0.0.0.0" || given.ip == "::") {

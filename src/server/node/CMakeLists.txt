@@ -1,4 +1,4 @@
 synod_folder(server/node LINKS synod_base synod_json synod_ports synod_machine synod_machine_crypto synod_access
   synod_http synod_zkclient synod_election synod_coordinator_config synod_rights synod_controllers_nodes synod_master_model
-  synod_controllers_upgrade synod_master_views synod_agent synod_agent_model synod_agent_io synod_server_config synod_server_session
+  synod_controllers_upgrade synod_controllers_health synod_master_views synod_agent synod_agent_model synod_agent_io synod_server_config synod_server_session
   synod_controllers_duties synod_server_duties)

@@ -12,6 +12,7 @@ namespace {
 
 constexpr char upgrade_script[] = "/usr/lib/synod/upgrade-node";
 constexpr char upgrade_directory[] = "/var/lib/synod/upgrade";
+constexpr char previous_directory[] = "/var/lib/synod/previous";
 
 std::string upgrade_path(const char* name) { return fmt::format("{}/{}", upgrade_directory, name); }
 
@@ -32,12 +33,14 @@ json::Value Installer::report() const {
   if (!has_package_ || !failure_.empty()) {
     return json::Value::object(
         {{"id", id_},
+         {"can_roll_back", true},
          {"state", has_package_ ? "failed" : "skipped"},
          {"note", has_package_ ? failure_ : "it was not installed from the Debian package"}});
   }
   const std::string line = upgrade_text("state");
   const std::size_t space = line.find(' ');
   return json::Value::object({{"id", upgrade_text("id")},
+                              {"can_roll_back", true},
                               {"state", line.substr(0, space)},
                               {"note", space == std::string::npos ? "" : line.substr(space + 1)}});
 }
@@ -56,11 +59,14 @@ void Installer::follow(const json::Value& order, const ports::HostPort& master) 
     return;
   }
   if (!upgrade_text("todo").empty()) {
-    return start_unit();
+    // As a child of the agent, the test has its restrictions. Its result also tells the script that
+    // a master has answered.
+    const bool tests = !upgrade_text("test-wanted").empty() && order["registered"].as_bool(true);
+    return tests ? run({"/bin/sh", upgrade_path("run"), "self-test"}) : start_unit();
   }
   const std::string state = upgrade_text("state");
   if (upgrade_text("id") != id_ || state.empty()) {
-    static_cast<void>(machine_.disk().remove_tree(upgrade_directory).ok());
+    clean_up();
     if (order["fetch"].as_bool() && call_ == nullptr) {
       fetch(order, master);
     }
@@ -71,8 +77,27 @@ void Installer::follow(const json::Value& order, const ports::HostPort& master) 
   }
 }
 
+// The files of an installed upgrade are kept for a rollback.
+void Installer::clean_up() {
+  ports::Disk& disk = machine_.disk();
+  if (upgrade_text("state").starts_with("upgraded") &&
+      disk.exists(upgrade_path("old.deb")).value_or(false)) {
+    static_cast<void>(disk.remove_tree(previous_directory).ok());
+    if (upgrade_text("rollback").empty()) {
+      static_cast<void>(disk.rename(upgrade_directory, previous_directory).ok());
+    }
+  }
+  static_cast<void>(disk.remove_tree(upgrade_directory).ok());
+}
+
 // After an error, the next order continues.
 void Installer::fetch(const json::Value& order, const ports::HostPort& master) {
+  if (std::ssize(fetched_) >= order["size"].as_int()) {
+    if (const Status staged = stage(order); !staged.ok()) {
+      failure_ = staged.error().message;
+    }
+    return;
+  }
   http::Request request;
   request.target = fmt::format("{}/{}/{}", upgrade::package_route, id_, fetched_.size());
   const auto take = [this, order, master](const Result<http::Response>& piece) {
@@ -81,18 +106,14 @@ void Installer::fetch(const json::Value& order, const ports::HostPort& master) {
       return;
     }
     fetched_ += piece->body;
-    if (std::ssize(fetched_) < order["size"].as_int()) {
-      fetch(order, master);
-    } else if (const Status staged = stage(order); !staged.ok()) {
-      failure_ = staged.error().message;
-    }
+    fetch(order, master);
   };
   call_ = client_.request(master, std::move(request), {.timeout = Duration::seconds(60)}, take);
 }
 
 Status Installer::stage(const json::Value& order) {
   const Bytes package = std::exchange(fetched_, {});
-  if (access::to_hex(access::sha256(package)) != order["sha256"].as_string()) {
+  if (!package.empty() && access::to_hex(access::sha256(package)) != order["sha256"].as_string()) {
     return Error{ErrorCode::io, "the package has arrived damaged"};
   }
   ports::Disk& disk = machine_.disk();
@@ -101,6 +122,10 @@ Status Installer::stage(const json::Value& order) {
   SYNOD_TRY_ASSIGN(const std::string script, read_content(upgrade_script));
   SYNOD_TRY(ports::write_file_atomically(disk, upgrade_path("run"), script));
   SYNOD_TRY(ports::write_file_atomically(disk, upgrade_path("new.deb"), package));
+  if (order["rollback"].as_bool()) {
+    SYNOD_TRY(
+        ports::write_file_atomically(disk, upgrade_path("rollback"), order["sha256"].as_string()));
+  }
   SYNOD_TRY(ports::write_file_atomically(disk, upgrade_path("id"), id_));
   return hand_over("check");
 }
@@ -113,16 +138,21 @@ Status Installer::hand_over(const char* step) {
 
 // Does nothing while the unit runs.
 void Installer::start_unit() {
-  if (is_starting_) {
+  run({"/bin/systemctl", "start", "--no-block", "synod-upgrade.service"});
+}
+
+void Installer::run(std::vector<std::string> argv) {
+  if (is_child_running_) {
     return;
   }
   ports::ProcessSpec spec;
-  spec.argv = {"/bin/systemctl", "start", "--no-block", "synod-upgrade.service"};
+  spec.argv = std::move(argv);
+  spec.env["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
   spec.directory = "/";
   if (const auto child = machine_.processes().spawn(lane_, spec); child.ok()) {
-    is_starting_ = true;
-    child_ = machine_.processes().watch(lane_, (*child)->id(),
-                                        [this](const ports::ExitStatus&) { is_starting_ = false; });
+    is_child_running_ = true;
+    child_ = machine_.processes().watch(
+        lane_, (*child)->id(), [this](const ports::ExitStatus&) { is_child_running_ = false; });
   }
 }
 

@@ -26,6 +26,8 @@ class Installer {
   Status stage(const json::Value& order);
   Status hand_over(const char* step);
   void start_unit();
+  void run(std::vector<std::string> argv);
+  void clean_up();
 
   machine::Machine& machine_;
   ports::Lane& lane_;
@@ -36,7 +38,7 @@ class Installer {
   Bytes fetched_;
   std::unique_ptr<http::Call> call_;
   std::unique_ptr<ports::ProcessWatch> child_;
-  bool is_starting_ = false;
+  bool is_child_running_ = false;
 };
 
 }  // namespace synod::cli

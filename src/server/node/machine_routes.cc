@@ -6,6 +6,7 @@
 
 #include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/config/zoo_config.h"
+#include "orchestration/controllers/health/extension.h"
 #include "orchestration/controllers/nodes/machines.h"
 #include "orchestration/controllers/nodes/node_requests.h"
 #include "orchestration/controllers/nodes/node_routes.h"
@@ -72,6 +73,9 @@ void add_node_controller(ports::Network& network, master::Options* options) {
       return std::make_shared<MachineRoutes>(host, network, *copy, controller, *ca);
     });
   });
+  options->extensions.emplace_back([&network, copy](const master::ExtensionHost& host) {
+    return health::make_extension(host, network, *copy);
+  });
 }
 
 MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& network,
@@ -91,6 +95,7 @@ MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& 
       client_(host.lane, network, {.tls = options.tls, .idle_connections_max = 0}) {
   upgrade::add_routes(host, controller, upgrade_);
   controller.other_operations.push_back(&upgrade_);
+  controller.extensions.push_back(&upgrade_);
   // Callers show a join token or a node certificate, which the handlers check.
   const access::Need open{access::Right::see, access::Where::open};
   const std::string nodes = nodes::nodes_route;

@@ -13,6 +13,7 @@
 #include "server/config/secret_file.h"
 #include "server/node/ca_record.h"
 #include "server/node/host_names.h"
+#include "server/node/ingress_metrics.h"
 #include "server/node/moved_route.h"
 #include "server/node/securing.h"
 
@@ -224,6 +225,7 @@ NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options,
                });
     return others ? others(lane, router) : nullptr;
   };
+  add_ingress_metrics(machine.disk(), options);
   follow_securing(machine, overlay, options);
   if (!node_file.empty()) {
     add_moved_route(machine.processes(), node_file, options);

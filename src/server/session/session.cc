@@ -491,6 +491,19 @@ Result<http::Response> ask_each(Session& session, const Target& target,
   return last;
 }
 
+// A master without a quorum still redirects to the last leader, whose silence explains nothing.
+Error explained_by_quorum(Session& session, const Target& target, Error error) {
+  for (const std::string& master : target.masters) {
+    if (const auto answer = session.get(master, "/synod/v1/quorum", Duration::seconds(3));
+        answer.ok()) {
+      const std::string trouble((*answer)["trouble"].as_string());
+      error.message = trouble.empty() ? error.message : trouble + ".\n " + error.message;
+      break;
+    }
+  }
+  return error;
+}
+
 Result<http::Response> ask_until_answered(Session& session, const Target& target,
                                           const http::Request& request, Attempts* attempts) {
   std::optional<Deadline> deadline = session.deadline(master_patience);
@@ -514,7 +527,7 @@ Result<http::Response> ask_until_answered(Session& session, const Target& target
       return is_own ? not_running(target, response.error().message) : response.error();
     }
     if (deadline->has_passed()) {
-      return response.error();
+      return explained_by_quorum(session, target, response.error());
     }
     if (!told && ::isatty(STDERR_FILENO) != 0) {
       told = true;

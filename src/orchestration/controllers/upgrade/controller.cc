@@ -51,21 +51,36 @@ void Controller::begin(const Upgrade& wanted, const Reply& reply) {
 }
 
 Status Controller::check_start(const Upgrade& wanted, Upgrade& upgrade) const {
-  if (upgrade.is_running()) {
-    if (upgrade.sha256 != wanted.sha256) {
+  const bool undoes = wanted.is_rollback && wanted.size == 0;
+  if (undoes && upgrade.id.empty()) {
+    return Error{ErrorCode::refused, "there has been no upgrade; name the package to return to"};
+  }
+  // A rollback replaces an upgrade that is paused. A node that still installs finishes that first.
+  if (upgrade.is_running() && (upgrade.is_rollback || !wanted.is_rollback)) {
+    if (upgrade.is_rollback != wanted.is_rollback || (!undoes && upgrade.sha256 != wanted.sha256)) {
       return Error{ErrorCode::refused,
                    "the upgrade to " + upgrade.file +
                        " is under way; to end it: synod cluster upgrade --cancel"};
     }
+    upgrade.is_canary |= wanted.is_canary;
     upgrade.batch = wanted.batch > 0 ? wanted.batch : upgrade.batch;
     return {};
   }
-  if (!view_.problem.empty()) {
+  if (!view_.problem.empty() && !wanted.is_rollback) {
     return Error{ErrorCode::refused, "an upgrade needs a healthy control plane: " + view_.problem};
   }
-  upgrade = wanted;
+  const Upgrade last = std::exchange(upgrade, wanted);
+  if (undoes) {
+    upgrade.sha256 = last.sha256;
+    upgrade.file = last.size == 0 ? last.file : "the release before " + last.file;
+  }
+  auto& known = upgrade.known_conditions.emplace();
+  for (const auto& [key, cause] : view_.conditions) {
+    known.insert(key);
+  }
   upgrade.id = fmt::format("{:016x}", host_.lane.entropy().next());
-  upgrade.step = Step::backup;
+  // The release that is undone may be unable to take a backup.
+  upgrade.step = wanted.is_rollback ? Step::distribute : Step::backup;
   upgrade.unhealthy_apps = view_.unhealthy_apps;
   if (upgrade.batch == 0) {
     upgrade.batch = std::max<std::int64_t>(1, std::ssize(view_.nodes) / 10);
@@ -83,6 +98,7 @@ void Controller::cancel(const std::string& by, const Reply& reply) {
       upgrade.step = Step::halted;
       upgrade.failure = "cancelled by " + by;
     }
+    upgrade.is_dismissed = upgrade.step == Step::halted;
     return Status();
   };
   submit({change, reply});
@@ -129,10 +145,13 @@ json::Value Controller::exchange(const std::string& host, const json::Value& rep
   }
   reports_[host] = report;
   const NodeState state = node->second.state;
+  const auto seen = view_.nodes.find(host);
   return json::Value::object(
       {{"id", stored_.id},
        {"sha256", stored_.sha256},
        {"size", stored_.size},
+       {"rollback", stored_.is_rollback},
+       {"registered", seen != view_.nodes.end() && seen->second.is_up},
        {"fetch", state == NodeState::pending && stored_.step == Step::distribute && has_package()},
        {"install", state == NodeState::installing}});
 }
@@ -145,32 +164,59 @@ bool Controller::wants_backup_at(const std::string& host) const {
 }
 
 std::vector<operations::Summary> Controller::summaries() const {
-  if (!stored_.is_running()) {
+  const bool has_halted = stored_.step == Step::halted && !stored_.is_dismissed;
+  if (!stored_.is_running() && !has_halted) {
     return {};
   }
-  return {
-      {stored_.id, "upgrade", "the cluster", "/", stored_.by, name_of(stored_.step), waits_for_}};
+  using State = operations::Summary::State;
+  return {{stored_.id, "upgrade", "the cluster", "/", stored_.by, name_of(stored_.step), waits_for_,
+           has_halted ? State::failed : State::running, stored_.failure}};
+}
+
+std::vector<master::Problem> Controller::problems() const {
+  std::vector<master::Problem> all;
+  if (stored_.step == Step::halted && !stored_.is_dismissed) {
+    all.push_back({"UpgradeHalted",
+                   fmt::format("the upgrade to {} has halted: {}", stored_.file, stored_.failure),
+                   stored_.id, "/"});
+  }
+  for (const auto& [host, node] : stored_.nodes) {
+    if (stored_.is_running() && node.state == NodeState::installing && view_.nodes.contains(host) &&
+        !view_.nodes.at(host).is_up) {
+      all.push_back(
+          {"NodeUpgrading", node.name + " is down because it is being upgraded", node.name});
+    }
+  }
+  return all;
+}
+
+void Controller::observe_conditions(const master::Moment& moment) {
+  view_.problem = moment.apps->is_known ? "" : "no app scheduler reports the health of apps";
+  for (const conditions::Condition& one : master::conditions_of(moment)) {
+    // The rollout knows which nodes it has skipped. No release causes a team's wrong route.
+    const bool is_node_down = one.code == "AgentUnresponsive" || one.code == "AgentUnreachable";
+    if (one.kind == "app") {
+      view_.unhealthy_apps.insert(one.object);
+    } else if (one.degrades && !is_node_down && (one.kind == "cluster" || one.kind == "node")) {
+      view_.conditions[one.key()] = one.cause;
+    }
+  }
 }
 
 void Controller::observe(const std::string& /*subject*/, ports::Scope& scope,
                          const Observed& done) {
-  const auto take_apps = scope.wrap([this, done](const Result<Bytes>& answer) {
+  const auto take = scope.wrap([this, done](const master::Moment& moment) {
     const nodes::NodeRound* round = nodes_.last_round();
     if (round == nullptr) {
       return done(Error{ErrorCode::unreachable, "the node controller is starting"});
     }
-    const master::AppHealth health = master::app_health_from(answer);
-    view_ = {round->view.now, {}, {}, health.trouble};
-    for (const master::AppHealth::App& app : health.apps) {
-      if (app.state != "Progressing") {
-        view_.unhealthy_apps.insert(app.id);
-      }
-    }
+    view_ = {round->view.now, {}, {}, ""};
+    observe_conditions(moment);
     observe_nodes(*round);
     done({});
   });
   using Record = operations::VersionedStore::Record;
-  store_.get(upgrade_node, scope.wrap([this, take_apps, done](const Result<Record>& record) {
+  store_.get(upgrade_node, scope.wrap([this, take, done](const Result<Record>& record) {
     auto stored = !record.ok()      ? record.error()
                   : record->version ? decode_upgrade(record->data)
                                     : Upgrade();
@@ -181,8 +227,7 @@ void Controller::observe(const std::string& /*subject*/, ports::Scope& scope,
     version_ = record->version;
     is_known_ = true;
     std::ranges::move(std::exchange(waiting_, {}), std::back_inserter(taken_));
-    stored_.is_running() || !taken_.empty() ? host_.post_to_apps("/synod/v1/health", {}, take_apps)
-                                            : done({});
+    stored_.is_running() || !taken_.empty() ? host_.assess(take) : done({});
   }));
 }
 
@@ -192,8 +237,10 @@ void Controller::observe_nodes(const nodes::NodeRound& round) {
     names_[host] = machine.name.empty() ? host : machine.name;
   }
   for (const auto& [host, node] : round.stored.records.nodes) {
-    names_.try_emplace(host, host);
-    view_.nodes[host].is_control_plane = true;
+    if (!node.is_vacated) {
+      names_.try_emplace(host, host);
+      view_.nodes[host].is_control_plane = true;
+    }
   }
   for (const auto& agent : round.picture->view->agents) {
     names_.try_emplace(agent->info->ip, agent->info->hostname);
@@ -217,6 +264,11 @@ void Controller::observe_nodes(const nodes::NodeRound& round) {
                        : node_state_named(said["state"].as_string());
       seen.note = said.is_null() ? "its release cannot upgrade itself; install the package there"
                                  : said["note"].as_string().substr(0, note_size_max);
+      if (stored_.size == 0 && seen.state == NodeState::pending &&
+          !said["can_roll_back"].as_bool()) {
+        seen.state = NodeState::upgraded;
+        seen.note = "it still has 0.7.0";
+      }
     }
   }
 }

@@ -13,7 +13,7 @@
 
 namespace synod::upgrade {
 
-class Controller final : public operations::Controller {
+class Controller final : public operations::Controller, public master::Extension {
  public:
   using Reply = nodes::Controller::Reply;
 
@@ -33,6 +33,9 @@ class Controller final : public operations::Controller {
   bool wants_backup_at(const std::string& host) const;
 
   std::vector<operations::Summary> summaries() const override;
+  std::vector<master::Problem> problems() const override;
+  std::vector<Warning> warnings() const override { return {}; }
+  std::string metrics() const override { return ""; }
 
  private:
   using Observed = std::function<void(Status)>;
@@ -45,11 +48,12 @@ class Controller final : public operations::Controller {
   void submit(Request request);
   Status check_start(const Upgrade& wanted, Upgrade& upgrade) const;
   void observe(const std::string& subject, ports::Scope& scope, const Observed& done) override;
+  void observe_conditions(const master::Moment& moment);
   void observe_nodes(const nodes::NodeRound& round);
   operations::Decision decide(const std::string& subject,
                               const operations::Progress& progress) override;
   void on_failure(const std::string& subject, const Error& error) override;
-  bool has_package() const { return !package_.empty() && std::ssize(package_) == stored_.size; }
+  bool has_package() const { return std::ssize(package_) == stored_.size; }
   http::Response document() const;
 
   const master::ExtensionHost host_;

@@ -39,17 +39,24 @@ json::Value to_json(const Upgrade& upgrade) {
   for (const std::string& app : upgrade.unhealthy_apps) {
     apps.push(app);
   }
-  return json::Value::object({{"format", 1},
-                              {"id", upgrade.id},
-                              {"file", upgrade.file},
-                              {"sha256", upgrade.sha256},
-                              {"size", upgrade.size},
-                              {"batch", upgrade.batch},
-                              {"by", upgrade.by},
-                              {"step", name_of(upgrade.step)},
-                              {"failure", upgrade.failure},
-                              {"unhealthy_apps", apps},
-                              {"nodes", nodes}});
+  const auto& known = upgrade.known_conditions;
+  return json::Value::object(
+      {{"format", 1},
+       {"id", upgrade.id},
+       {"file", upgrade.file},
+       {"sha256", upgrade.sha256},
+       {"size", upgrade.size},
+       {"batch", upgrade.batch},
+       {"by", upgrade.by},
+       {"step", name_of(upgrade.step)},
+       {"failure", upgrade.failure},
+       {"unhealthy_apps", apps},
+       {"known_conditions",
+        known ? json::Value::Array(known->begin(), known->end()) : json::Value()},
+       {"rollback", upgrade.is_rollback},
+       {"canary", upgrade.is_canary},
+       {"dismissed", upgrade.is_dismissed},
+       {"nodes", nodes}});
 }
 
 Result<Upgrade> decode_upgrade(std::string_view text) {
@@ -69,6 +76,15 @@ Result<Upgrade> decode_upgrade(std::string_view text) {
   for (const json::Value& app : stored["unhealthy_apps"].items()) {
     upgrade.unhealthy_apps.emplace(app.as_string());
   }
+  if (stored["known_conditions"].is_array()) {
+    auto& known = upgrade.known_conditions.emplace();
+    for (const json::Value& key : stored["known_conditions"].items()) {
+      known.emplace(key.as_string());
+    }
+  }
+  upgrade.is_rollback = stored["rollback"].as_bool();
+  upgrade.is_canary = stored["canary"].as_bool();
+  upgrade.is_dismissed = stored["dismissed"].as_bool();
   for (const json::Value& node : stored["nodes"].items()) {
     upgrade.nodes[std::string(node["host"].as_string())] = {
         std::string(node["name"].as_string()),

@@ -19,7 +19,8 @@ std::size_t offset_in(const http::Request& request) {
 void begin_upgrade(Controller& controller, const http::Request& request, const Reply& reply) {
   const json::Value body = json::parse(request.body).value_or({});
   for (const auto& [name, value] : body.members()) {
-    if (name != "file" && name != "sha256" && name != "size" && name != "batch") {
+    if (name != "file" && name != "sha256" && name != "size" && name != "batch" &&
+        !((name == "rollback" || name == "canary") && value.kind() == json::Value::Kind::boolean)) {
       return reply(http::error_response(400, "unknown field \"" + name + "\""));
     }
   }
@@ -29,7 +30,10 @@ void begin_upgrade(Controller& controller, const http::Request& request, const R
   wanted.size = body["size"].as_int();
   wanted.batch = body["batch"].as_int();
   wanted.by = request.pass.who().name;
-  if (wanted.file.size() > 255 || wanted.sha256.size() != 64 || wanted.size < 1 ||
+  wanted.is_rollback = body["rollback"].as_bool();
+  wanted.is_canary = body["canary"].as_bool();
+  const bool has_file = !wanted.is_rollback || wanted.size != 0 || !wanted.sha256.empty();
+  if (wanted.file.size() > 255 || (has_file && (wanted.sha256.size() != 64 || wanted.size < 1)) ||
       wanted.size > package_size_max || wanted.batch < 0) {
     return reply(
         http::error_response(400,

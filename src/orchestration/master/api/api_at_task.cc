@@ -41,7 +41,8 @@ access::Right right_at_agent(const http::Request& request) {
     return access::Right::own;
   }
   const std::string& path = request.params.at("rest");
-  const bool is_status = path == "metrics" || path == "metrics/snapshot" || path == "synod/v1/node";
+  const bool is_status = path == "metrics" || path == "metrics/snapshot" ||
+                         path == "metrics/ingress" || path == "synod/v1/node";
   return is_status && !request.in_pieces ? access::Right::see : right_needed(request);
 }
 

@@ -62,8 +62,8 @@ void ApiServer::with_newer_picture(std::function<void()> then) {
 // ---- texts that are made elsewhere
 
 Moment ApiServer::moment() {
-  return {picture_, reports_.now(), coordinators_.last(),  identity_,
-          names(),  app_health_,    extensions_.problems()};
+  return {picture_, reports_.now(), coordinators_.last(),   identity_,
+          names(),  app_health_,    extensions_.problems(), extensions_.warnings(lane_.now())};
 }
 
 void ApiServer::with_app_health(Duration age_max, std::function<void()> then) {

@@ -23,13 +23,17 @@ void ApiServer::add_extensions(const rights::Secrets::Read& read,
     why ? done(Error{ErrorCode::unreachable, why->text})
         : apps_rows_.ask(*apps_leader_, path, std::move(done), std::move(body));
   };
+  const auto assess = [this](const std::function<void(const Moment&)>& then) {
+    with_app_health(Duration::millis(250),
+                    [=, this] { with_picture([=, this] { then(moment()); }); });
+  };
   extensions_.make(
       options_, reports_,
       {lane_, router_, std::bind_front(&ApiServer::to_leader, this), read,
        std::bind_front(&rights::Api::revoke_certificates, &rights_),
        std::bind_front(&ApiServer::by_way_to_leader, this),
        [this] { return leader_status_.role == LeaderStatus::Role::leading && is_fresh(); }, look,
-       obey, post, session});
+       obey, post, session, assess});
   notice_sources_.emplace_back(std::bind_front(&Extensions::notices, &extensions_));
 }
 

@@ -6,6 +6,7 @@
 #include "orchestration/master/model/extension.h"
 #include "orchestration/master/views/documents.h"
 #include "orchestration/master/views/fence.h"
+#include "orchestration/master/views/health.h"
 #include "orchestration/master/views/overview.h"
 #include "orchestration/master/views/role_use.h"
 #include "orchestration/master/views/visible.h"
@@ -161,9 +162,9 @@ void ApiServer::tell_metrics_as_text(const http::Request& request, http::Respond
     responder.respond(http::metrics_response(out.take()));
     return;
   }
-  http::Request page = request;
-  page.path = "/metrics";
-  serve({std::move(page), std::move(responder)});
+  auto page = std::make_shared<LeaderPage>(LeaderPage{request, std::move(responder)});
+  page->request.path = "/metrics";
+  with_app_health(app_health_age_max, [this, page] { serve(std::move(*page)); });
 }
 
 void ApiServer::tell_asset(const Asset& asset, const Bytes* packed, http::Responder responder) {
@@ -268,7 +269,8 @@ std::function<std::string()> ApiServer::writer_of(const http::Request& request) 
     const Facts facts{*moment.picture, moment.self, *options, now, steps, false, api};
     http::Request asked;
     asked.query = query;
-    return document(path, asked, facts).value_or("{}");
+    return document(path, asked, facts).value_or("{}") +
+           (path == "/metrics" ? condition_metrics(moment) : "");
   };
 }
 

@@ -70,6 +70,17 @@ std::vector<Problem> Extensions::problems() const {
   return problems;
 }
 
+const std::vector<Extension::Warning>& Extensions::warnings(Instant now) {
+  if (now >= warnings_until_) {
+    warnings_until_ = now + Duration::seconds(1);
+    warnings_.clear();
+    for (const auto& extension : all_) {
+      std::ranges::move(extension->warnings(), std::back_inserter(warnings_));
+    }
+  }
+  return warnings_;
+}
+
 std::string Extensions::metrics() const {
   std::string text;
   for (const auto& extension : all_) {

@@ -23,6 +23,8 @@ class Extensions {
 
   std::vector<Notice> notices(const NoticeFacts& facts) const;
   std::vector<Problem> problems() const;
+  // Up to a second old: every page asks.
+  const std::vector<Extension::Warning>& warnings(Instant now);
   std::string metrics() const;
 
   void await(Exchange exchange, std::function<void(Answer)> done);
@@ -31,6 +33,8 @@ class Extensions {
 
  private:
   std::vector<std::shared_ptr<Extension>> all_;
+  std::vector<Extension::Warning> warnings_;
+  Instant warnings_until_;
   std::map<Exchange, std::function<void(Answer)>> awaited_;
 };
 

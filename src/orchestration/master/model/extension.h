@@ -18,6 +18,8 @@
 
 namespace synod::master {
 
+struct Moment;  // master/views/overview.h
+
 struct ExtensionHost {
   ports::Lane& lane;
   http::Router& router;
@@ -39,12 +41,16 @@ struct ExtensionHost {
   std::function<void(std::string path, Bytes body, std::function<void(Result<Bytes>)> done)>
       post_to_apps;
   operations::LeaderSession session;
+  // With all that conditions_of() needs.
+  std::function<void(std::function<void(const Moment&)>)> assess = {};
 };
 
-// Why the cluster is Degraded.
+// A condition, with a code of conditions/catalog.cc. Without a text it does not hold.
 struct Problem {
   std::string code;
   std::string text;
+  std::string object = {};
+  std::string path = {};  // whoever may see this path sees it; empty: everybody
 };
 
 class Extension {
@@ -56,7 +62,7 @@ class Extension {
   };
 
   virtual ~Extension() = default;
-  // The leading master adds these to /synod/v1/notices and /metrics.
+  // The leading master adds these to its conditions, /synod/v1/notices and /metrics.
   virtual std::vector<Warning> warnings() const = 0;
   virtual std::string metrics() const = 0;
   virtual std::vector<Problem> problems() const { return {}; }

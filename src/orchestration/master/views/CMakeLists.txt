@@ -1,3 +1,3 @@
 synod_folder(master/views LINKS synod_base synod_json synod_ports synod_access synod_http synod_zkclient synod_mesos
-  synod_resources synod_translate synod_master_core synod_master_model synod_master_protocol
+  synod_resources synod_translate synod_master_core synod_master_model synod_master_protocol synod_conditions
   TEST_LINKS synod_master synod_machine)

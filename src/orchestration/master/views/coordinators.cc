@@ -60,6 +60,7 @@ bool read_mntr(const std::string& answer, CoordinatorView& out) {
   }
   out.state = elects ? "electing" : lines["zk_server_state"];
   out.version = lines["zk_version"];
+  out.mntr = std::make_shared<const std::string>(answer);
   out.znodes = number(lines["zk_znode_count"]);
   out.connections = number(lines["zk_num_alive_connections"]);
   const bool counts = lines.count("zk_global_sessions") > 0;

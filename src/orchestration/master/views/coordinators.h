@@ -47,6 +47,7 @@ struct CoordinatorView {
   bool is_state_full = false;     // at synod.stateLimit
   // "/shop" -> "keys_bytes" -> 512; "/" has the defaults. Empty: it enforces no such quotas.
   std::map<std::string, std::map<std::string, std::uint64_t>> namespaces = {};
+  std::shared_ptr<const std::string> mntr = {};  // its whole answer
 };
 
 // Reads an answer to mntr or srvr into the view; false if it is neither.

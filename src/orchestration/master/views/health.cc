@@ -3,9 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
+#include "orchestration/conditions/catalog.h"
 #include "orchestration/master/views/overview_rows.h"
 #include "orchestration/master/views/why.h"
+#include "platform/base/text/strings.h"
+#include "platform/http/prometheus.h"
 #include "platform/json/value.h"
 #include "platform/json/writer.h"
 
@@ -15,21 +19,21 @@ namespace {
 
 constexpr std::size_t named_in_health_max = 3;
 
-class Problems {
- public:
+constexpr std::size_t conditions_in_health_max = 100;
+
+using conditions::Condition;
+using conditions::Conditions;
+
+struct Problems {
   // Nothing if the text is empty.
-  void add(const char* code, const std::string& text) {
+  void add(std::string_view code, const std::string& text, const std::string& object = "",
+           const std::string& path = "") {
     if (!text.empty()) {
-      list_.push(json::Value::object({{"code", code}, {"text", text}}));
-      text_ += (text_.empty() ? "" : "; ") + text;
+      list.push_back(conditions::make(code, text, object, path));
     }
   }
-  const json::Value& list() const { return list_; }
-  const std::string& text() const { return text_; }
 
- private:
-  json::Value list_ = json::Value::array();
-  std::string text_;
+  Conditions list;
 };
 
 std::string server_name(const Moment& moment, const std::string& address) {
@@ -82,14 +86,16 @@ std::string agents_closed(const core::View& view) {
                     : fmt::format("all {} agents are drained: nothing can start", all);
 }
 
-void check_agents(const core::View& view, Problems& problems) {
-  problems.add("AgentUnresponsive", silent_agents(view));
+void check_agents(const core::View& view, const Reports& reports, Problems& problems) {
+  for (const auto& agent : view.agents) {
+    if (is_silent(*agent)) {
+      problems.add("AgentUnresponsive", name_of(*agent) + " is unresponsive", name_of(*agent));
+    }
+  }
   problems.add("AgentsDrained", agents_closed(view));
-  if (const std::size_t lost = view.unreachable.size(); lost != 0) {
-    const std::string& name = view.unreachable.front().name;
-    problems.add("AgentUnreachable",
-                 lost != 1 ? fmt::format("{} agents are unreachable", lost)
-                           : "1 agent is unreachable" + (name.empty() ? "" : " (" + name + ")"));
+  for (const core::LostAgentRecord& lost : view.unreachable) {
+    const std::string& name = lost.name.empty() ? lost.id.value : lost.name;
+    problems.add("AgentUnreachable", name + " is unreachable", name);
   }
   if (view.agents.empty()) {
     problems.add("NoAgents", view.unreachable.empty() ? "no agent has registered"
@@ -98,7 +104,15 @@ void check_agents(const core::View& view, Problems& problems) {
   for (const auto& agent : view.agents) {
     if (!agent->accepts_tasks) {
       problems.add("AgentAcceptsNoTasks",
-                   fmt::format("{} accepts no tasks: {}", name_of(*agent), agent->why_not));
+                   fmt::format("{} accepts no tasks: {}", name_of(*agent), agent->why_not),
+                   name_of(*agent));
+    }
+    const AgentReport* report = reports.find(agent->id);
+    if (report != nullptr && report->disk_free_percent < disk_free_percent_min) {
+      problems.add("DiskLow",
+                   fmt::format("only {}% of the disk of {} is free", report->disk_free_percent,
+                               name_of(*agent)),
+                   name_of(*agent));
     }
   }
 }
@@ -121,24 +135,80 @@ std::string schedulers_away(const Picture& picture) {
          ": nothing new starts, and tasks that exit are not replaced";
 }
 
-// Returns how many are progressing.
-std::size_t check_apps(const AppHealth& health, Problems& problems) {
+void check_apps(const AppHealth& health, Problems& problems) {
   problems.add("SchedulerUnresponsive", health.trouble);
   problems.add("OverlayBroken", health.overlay_failure);
-  problems.add("PortBlocked", health.firewall_failure);
-  std::size_t progressing = 0;
-  std::size_t unhealthy = 0;
+  problems.add("PortBlocked", health.firewall_failure, "containers");
   for (const AppHealth::App& app : health.apps) {
-    if (app.state == "Progressing") {
-      ++progressing;
-    } else if (++unhealthy <= named_in_health_max) {
-      problems.add("AppUnhealthy", fmt::format("app {} is {} ({})", app.id, app.state, app.reason));
+    if (app.state != "Progressing") {
+      problems.add(app.reason == "NoPrimary" ? "NoPrimary"
+                   : app.is_down             ? "AppDown"
+                                             : "AppUnhealthy",
+                   fmt::format("app {} is {} ({})", app.id, app.state, app.reason), app.id,
+                   access::place_of_app(app.id));
     }
   }
-  if (unhealthy > named_in_health_max) {
-    problems.add("AppUnhealthy", fmt::format("{} apps in all are not healthy", unhealthy));
+  problems.list.insert(problems.list.end(), health.others.begin(), health.others.end());
+}
+
+// "certificate_expiry" has the code CertificateExpiry.
+Condition condition_of(const Extension::Warning& warning) {
+  std::string code;
+  for (const std::string_view word : text::fields(warning.id, "_")) {
+    code += text::to_upper(word.substr(0, 1)).append(word.substr(1));
   }
-  return progressing;
+  Condition condition =
+      conditions::make(code == "Backup" ? "BackupFailing" : code, warning.text, "", "/");
+  condition.degrades = false;
+  condition.advice = warning.step;
+  return condition;
+}
+
+// One line for many nodes, and a few for many other objects.
+std::vector<std::string> summary_of(const std::vector<const Condition*>& alike,
+                                    const core::View& view) {
+  const Condition& first = *alike.front();
+  if (first.code == "AgentUnresponsive") {
+    return {silent_agents(view)};
+  }
+  if (first.code == "AgentUnreachable") {
+    return {alike.size() == 1 ? fmt::format("1 agent is unreachable ({})", first.object)
+                              : fmt::format("{} agents are unreachable", alike.size())};
+  }
+  std::vector<std::string> texts;
+  for (const Condition* one : alike) {
+    if (texts.size() == named_in_health_max && first.kind != "cluster") {
+      texts.push_back(fmt::format("{} {}s in all are not healthy", alike.size(), first.kind));
+      break;
+    }
+    texts.push_back(one->cause);
+  }
+  return texts;
+}
+
+// The member `problems`, where all apps have one code.
+json::Value problems_in(const Conditions& all, const core::View& view) {
+  std::vector<std::string> codes;
+  std::map<std::string, std::vector<const Condition*>> by_code;
+  for (const Condition& one : all) {
+    if (one.degrades) {
+      const std::string code = one.kind == "app" ? "AppUnhealthy" : one.code;
+      if (!by_code.contains(code)) {
+        codes.push_back(code);
+      }
+      by_code[code].push_back(&one);
+    }
+  }
+  json::Value problems = json::Value::array();
+  for (const std::string& code : codes) {
+    const auto& alike = by_code.at(code);
+    const std::vector<std::string> texts = summary_of(alike, view);
+    for (std::size_t i = 0; i < texts.size(); ++i) {
+      problems.push(
+          json::Value::object({{"code", code}, {"text", texts[i]}, {"advice", alike[i]->advice}}));
+    }
+  }
+  return problems;
 }
 
 }  // namespace
@@ -161,7 +231,11 @@ AppHealth app_health_from(const Result<Bytes>& response) {
   health.firewall_failure = (*page)["firewall"].as_string();
   for (const json::Value& app : (*page)["apps"].items()) {
     const auto member = [&app](const char* name) { return std::string(app[name].as_string()); };
-    health.apps.push_back({member("id"), member("state"), member("reason"), member("message")});
+    health.apps.push_back({member("id"), member("state"), member("reason"), member("message"),
+                           app["down"].as_bool()});
+  }
+  for (const json::Value& one : (*page)["conditions"].items()) {
+    health.others.push_back(conditions::condition_from(one));
   }
   return health;
 }
@@ -209,7 +283,7 @@ std::vector<Server> missing_servers(const Moment& moment) {
   return missing;
 }
 
-std::string health_of(const Moment& moment) {
+Conditions conditions_of(const Moment& moment) {
   const Picture& picture = *moment.picture;
   Problems problems;
   const std::size_t servers = moment.coordinators.size();
@@ -232,21 +306,52 @@ std::string health_of(const Moment& moment) {
         fmt::format("the cluster state has not been written since {} ({})",
                     clock_text(picture.registry_trouble->since), picture.registry_trouble->why));
   }
-  check_agents(*picture.view, problems);
+  check_agents(*picture.view, *moment.reports, problems);
   problems.add("FrameworkDisconnected", schedulers_away(picture));
   for (const Server& server : missing_servers(moment)) {
     const bool is_master = server.role == Server::Role::master;
     problems.add(is_master ? "MasterDown" : "SchedulerDown",
                  fmt::format("{} {} is down", is_master ? "master" : "app scheduler",
-                             server_name(moment, server.address)));
+                             server_name(moment, server.address)),
+                 server.address);
   }
   for (const Problem& problem : moment.problems) {
-    problems.add(problem.code.c_str(), problem.text);
+    problems.add(problem.code, problem.text, problem.object, problem.path);
   }
-  const std::size_t progressing = check_apps(*moment.apps, problems);
-  const bool ok = problems.text().empty();
+  check_apps(*moment.apps, problems);
+  std::ranges::transform(moment.warnings, std::back_inserter(problems.list), condition_of);
+  return std::move(problems.list);
+}
+
+std::string condition_metrics(const Moment& moment) {
+  http::MetricsWriter out;
+  auto series = out.gauge("synod_condition", "1 for each condition that holds.");
+  std::set<std::string> written;
+  for (const Condition& one : conditions_of(moment)) {
+    if (written.insert(one.key()).second) {
+      series.add({{"code", one.code},
+                  {"severity", name_of(one.severity)},
+                  {"kind", one.kind},
+                  {"object", one.object}},
+                 1);
+    }
+  }
+  return out.take();
+}
+
+std::string health_of(const Moment& moment) {
+  const Picture& picture = *moment.picture;
+  const Conditions all = conditions_of(moment);
+  const json::Value problems = problems_in(all, *picture.view);
+  std::string trouble;
+  for (const json::Value& problem : problems.items()) {
+    trouble.append(trouble.empty() ? "" : "; ").append(problem["text"].as_string());
+  }
+  const auto progressing =
+      std::ranges::count(moment.apps->apps, "Progressing", &AppHealth::App::state);
+  const bool ok = trouble.empty();
   const char* state = !ok ? "Degraded" : progressing > 0 ? "Progressing" : "Healthy";
-  std::string text = !ok ? "Attention: " + problems.text()
+  std::string text = !ok ? "Attention: " + trouble
                      : progressing > 0
                          ? fmt::format("Progressing: {} app{} being deployed", progressing,
                                        progressing == 1 ? " is" : "s are")
@@ -258,8 +363,9 @@ std::string health_of(const Moment& moment) {
                         picture.failover->died ? "exited" : "became unresponsive");
   }
   json::Writer out;
-  out.begin_object().field("ok", ok).field("trouble", problems.text()).field("text", text);
-  out.field("state", state).key("problems").raw(json::to_string(problems.list()));
+  out.begin_object().field("ok", ok).field("trouble", trouble).field("text", text);
+  out.field("state", state).key("problems").raw(json::to_string(problems));
+  out.key("conditions").raw(json::to_string(to_json(most_urgent(all, conditions_in_health_max))));
   return out.end_object().take();
 }
 

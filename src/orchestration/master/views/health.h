@@ -20,6 +20,12 @@ std::size_t coordinators_alive(const Moment& moment);
 // Masters and app schedulers that are expected, and not in their election.
 std::vector<Server> missing_servers(const Moment& moment);
 
+// All that is wrong. Everything else that speaks of health is derived from this.
+conditions::Conditions conditions_of(const Moment& moment);
+
+// The series synod_condition.
+std::string condition_metrics(const Moment& moment);
+
 // The member `health`, as JSON.
 std::string health_of(const Moment& moment);
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "orchestration/conditions/condition.h"
 #include "orchestration/master/model/extension.h"
 #include "orchestration/master/model/identity.h"
 #include "orchestration/master/model/messages.h"
@@ -29,12 +30,14 @@ struct AppHealth {
     std::string state;  // Progressing, Degraded, Pending or Failed
     std::string reason;
     std::string message;
+    bool is_down = false;  // no instance is ready
   };
   bool is_known = false;  // not without a scheduler, or with one of release 0.4.0
   std::vector<App> apps;  // those that are neither Healthy nor Stopped
   std::string trouble;    // why the scheduler could not be asked
   std::string overlay_failure = {};
   std::string firewall_failure = {};
+  conditions::Conditions others = {};  // of jobs, routes and the scheduler's other kinds
 };
 
 // All that is shown, as it was at a moment. Nothing in it changes: any Lane may render it.
@@ -46,6 +49,7 @@ struct Moment {
   Names names;
   std::shared_ptr<const AppHealth> apps = std::make_shared<const AppHealth>();
   std::vector<Problem> problems = {};  // of extensions
+  std::vector<Extension::Warning> warnings = {};
 };
 
 std::string cluster_page(const Moment& moment, WallTime now);

@@ -212,7 +212,6 @@ std::string OverviewRows::agent(const core::AgentView& agent) const {
               " there, so teams can read each other's files: only an agent that runs as root gives "
               "them separate users";
   }
-  constexpr std::uint64_t disk_free_percent_min = 10;  // as for `doctor`
   if (report != nullptr && report->disk_free_percent < disk_free_percent_min) {
     warning += std::string(warning.empty() ? "" : "; ") + "only " +
                std::to_string(report->disk_free_percent) + "% of its disk is free";
@@ -226,6 +225,7 @@ std::string OverviewRows::agent(const core::AgentView& agent) const {
       .field("pid", report == nullptr ? std::uint64_t{0} : report->pid)
       .field("state", state_of(agent))
       .field("note", note_of(agent))
+      .field("version", report == nullptr ? "" : report->version)
       .field("warning", warning);
   out.key("attributes").begin_object();
   for (const auto& attribute : agent.info->attributes) {

@@ -114,6 +114,8 @@ void AgentReports::subscribed(core::Stream stream, const mesos::internal::AgentC
   report.has_teams = has_teams_;
   report.task_hardening = call.subscribe().task_hardening();
   report.protocol = call.versions().protocol();
+  const std::string& program = call.versions().program();
+  report.version = program.substr(program.find(' ') + 1);
   const auto& features = call.versions().features();
   report.is_outdated = std::count(features.begin(), features.end(), gated_release) == 0;
   report.ip = call.subscribe().has_ip() ? call.subscribe().ip() : peer.host;

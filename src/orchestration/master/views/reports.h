@@ -23,6 +23,8 @@ class AgentCall;
 
 namespace synod::master {
 
+inline constexpr std::uint64_t disk_free_percent_min = 10;  // as for `doctor`
+
 struct UsedBy {
   struct Then {
     std::int64_t at_ms = 0;
@@ -46,6 +48,7 @@ struct AgentReport {
   std::uint32_t protocol = 0;  // between master and agent
   bool is_outdated = false;    // operations/core/release.h
   bool is_elsewhere = false;   // on another machine than this master, as far as can be told
+  std::string version;         // "0.7.0"
   std::uint64_t pid = 0;
   std::string one_user;    // whom all its tasks run as; "": they have users of their own
   bool has_teams = false;  // whose tasks it runs: so that it matters

@@ -307,6 +307,12 @@ Moment as_seen(const access::Pass& pass, Moment moment) {
     std::erase_if(apps->apps, [&sees](const AppHealth::App& app) {
       return !sees.holds(access::place_of_app(app.id));
     });
+    const auto is_hidden = [&sees](const auto& one) {
+      return !one.path.empty() && !sees.holds(one.path);
+    };
+    std::erase_if(apps->others, is_hidden);
+    std::erase_if(moment.problems, is_hidden);
+    moment.warnings.clear();
     moment.apps = std::move(apps);
   }
   return moment;

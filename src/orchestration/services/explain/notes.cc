@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "orchestration/services/core/names.h"
+#include "platform/base/checksum.h"
 #include "platform/base/text/strings.h"
+#include "platform/http/printable.h"
 
 namespace synod::services {
 namespace {
@@ -25,47 +27,162 @@ std::string name_of_noted(const core::Note& note) {
   return note.index == 0 ? note.app : note.app + "." + std::to_string(note.index);
 }
 
+std::string subject_key(const KeptNote& kept) {
+  return kept.subject == "app" ? kept.note.app : kept.subject + ":/" + kept.note.app;
+}
+
+std::string namespace_of_note(const KeptNote& kept) {
+  const std::size_t slash = kept.note.app.find('/');
+  return slash == std::string::npos ? "" : kept.note.app.substr(0, slash);
+}
+
+std::size_t shard_of(const std::string& key) { return crc32c(0, key) % Notes::shards; }
+
 }  // namespace
 
-void Notes::add(const core::Note& note, std::int64_t at_ms) {
-  const std::uint64_t last = all_.empty() ? 0 : all_.rbegin()->first;
-  const std::uint64_t number =
-      std::max(last + 1, static_cast<std::uint64_t>(at_ms) * numbers_per_ms);
-  all_.emplace_hint(all_.end(), number, KeptNote{number, at_ms, note});
-  std::deque<std::uint64_t>& of_app = of_apps_[note.app];
-  of_app.push_back(number);
-  if (of_app.size() > notes_per_app_max) {
-    all_.erase(of_app.front());
-    of_app.pop_front();
+void Notes::add(const core::Note& note, std::int64_t at_ms) { append({0, at_ms, note}); }
+
+void Notes::reconstruct(const core::Note& note, std::int64_t at_ms) {
+  if (KeptNote kept{0, at_ms, note, "app", true}; twin_of(kept) == nullptr) {
+    append(std::move(kept));
   }
-  if (all_.size() > notes_max) {  // the oldest of all is the oldest of its app
-    const auto of_oldest = of_apps_.find(all_.begin()->second.note.app);
-    of_oldest->second.pop_front();
-    if (of_oldest->second.empty()) {
-      of_apps_.erase(of_oldest);
+}
+
+void Notes::add_about(const std::string& subject, const std::string& path, const std::string& kind,
+                      const std::string& text, std::int64_t at_ms) {
+  append({0, at_ms, {path.substr(1), 0, kind, text, "", ""}, subject});
+}
+
+const KeptNote* Notes::twin_of(const KeptNote& kept) const {
+  constexpr std::int64_t skew_ms = 1000;
+  for (const KeptNote* one : of(subject_key(kept))) {
+    if ((one->is_reconstructed || kept.is_reconstructed) && one->note.kind == kept.note.kind &&
+        one->note.task_id == kept.note.task_id &&
+        (!kept.note.task_id.empty() || std::abs(one->at_ms - kept.at_ms) < skew_ms)) {
+      return one;
     }
-    all_.erase(all_.begin());
+  }
+  return nullptr;
+}
+
+void Notes::append(KeptNote kept) {
+  const std::uint64_t last = all_.empty() ? 0 : all_.rbegin()->first;
+  kept.number = std::max(last + 1, static_cast<std::uint64_t>(kept.at_ms) * numbers_per_ms);
+  if (!kept.is_reconstructed && !kept.note.app.starts_with(core::run_prefix)) {
+    changed_.insert(shard_of(subject_key(kept)));
+  }
+  insert(kept);
+}
+
+void Notes::insert(const KeptNote& kept) {
+  if (!all_.emplace(kept.number, kept).second) {
+    return;
+  }
+  of_namespaces_[namespace_of_note(kept)].insert(kept.number);
+  std::deque<std::uint64_t>& of_app = of_apps_[subject_key(kept)];
+  of_app.insert(std::ranges::upper_bound(of_app, kept.number), kept.number);
+  if (of_app.size() > notes_per_app_max) {
+    erase(of_app.front());
+  }
+  if (all_.size() > notes_max) {
+    const auto largest = std::ranges::max_element(
+        of_namespaces_, {}, [](const auto& one) { return one.second.size(); });
+    erase(*largest->second.begin());
+  }
+}
+
+void Notes::erase(std::uint64_t number) {
+  const auto kept = all_.extract(number);
+  const auto of_app = of_apps_.find(subject_key(kept.mapped()));
+  of_app->second.erase(std::ranges::find(of_app->second, number));
+  if (of_app->second.empty()) {
+    of_apps_.erase(of_app);
+  }
+  const auto of_namespace = of_namespaces_.find(namespace_of_note(kept.mapped()));
+  of_namespace->second.erase(number);
+  if (of_namespace->second.empty()) {
+    of_namespaces_.erase(of_namespace);
   }
 }
 
 void Notes::forget(const std::string& app) {
-  const auto of_app = of_apps_.extract(app);
-  if (of_app.empty()) {
-    return;
+  for (const KeptNote* kept : of(app)) {
+    erase(kept->number);
   }
-  for (const std::uint64_t number : of_app.mapped()) {
-    all_.erase(number);
+}
+
+std::string Notes::encode(std::size_t shard) const {
+  constexpr std::size_t text_size_max = 500;
+  using Ranked = std::pair<std::size_t, const KeptNote*>;
+  const auto by_turn = [](const Ranked& one) { return std::pair(one.first, ~one.second->number); };
+  std::vector<Ranked> ranked;
+  for (const auto& [key, numbers] : of_apps_) {
+    if (shard_of(key) == shard && !key.starts_with(core::run_prefix)) {
+      for (std::size_t i = 0; i < numbers.size(); ++i) {
+        ranked.emplace_back(numbers.size() - i, &all_.at(numbers[i]));
+      }
+    }
+  }
+  std::ranges::sort(ranked, {}, by_turn);
+  std::map<std::string, std::size_t> turns;
+  for (auto& [turn, kept] : ranked) {
+    turn = turns[namespace_of_note(*kept)]++;
+  }
+  std::ranges::sort(ranked, {}, by_turn);
+  std::string text = R"({"format":1,"events":[)";
+  for (const auto& [turn, kept] : ranked) {
+    const core::Note& note = kept->note;
+    const std::string row = json::to_string(Json::Array{
+        kept->number, kept->at_ms, kept->subject, note.app, note.index, note.kind,
+        note.text.size() > text_size_max ? http::printable(note.text, text_size_max) : note.text,
+        note.task_id, note.agent_id});
+    if (text.size() + row.size() + 3 > shard_size_max) {
+      break;
+    }
+    text.append(text.back() == '[' ? "" : ",").append(row);
+  }
+  return text + "]}";
+}
+
+void Notes::merge(std::string_view encoded) {
+  constexpr std::size_t fields = 9;
+  const Json stored = json::parse(encoded).value_or({});
+  for (const Json& event : stored["events"].items()) {
+    const Json::Array& row = event.items();
+    if (stored["format"].as_int() != 1 || row.size() < fields) {
+      continue;
+    }
+    const auto text = [&row](std::size_t at) { return std::string(row[at].as_string()); };
+    const KeptNote kept{
+        row[0].as_unsigned(),
+        row[1].as_int(),
+        {text(3), static_cast<std::uint32_t>(row[4].as_int()), text(5), text(6), text(7), text(8)},
+        text(2)};
+    if (const KeptNote* twin = twin_of(kept)) {
+      erase(twin->number);
+    }
+    if (const auto taken = all_.find(kept.number);
+        taken != all_.end() && taken->second.is_reconstructed) {
+      const KeptNote moved = taken->second;
+      erase(kept.number);
+      insert(kept);
+      append(moved);
+    }
+    insert(kept);
   }
 }
 
 void Notes::forget_unless(std::size_t apps,
                           const std::function<bool(const std::string& app)>& is_there) {
-  if (of_apps_.size() <= 2 * apps + forgotten_late_max) {
+  if (of_apps_.size() <= 2 * (apps + others_) + forgotten_late_max) {
     return;
   }
   std::vector<std::string> gone;
+  others_ = 0;
   for (const auto& [app, numbers] : of_apps_) {
-    if (!is_there(app)) {
+    if (all_.at(numbers.front()).subject != "app") {
+      ++others_;
+    } else if (!is_there(app)) {
       gone.push_back(app);
     }
   }
@@ -88,7 +205,7 @@ std::string Notes::consequence_of(const KeptNote& note) const {
   if (note.note.kind != "ended") {
     return "";
   }
-  const std::deque<std::uint64_t>& of_app = of_apps_.at(note.note.app);
+  const std::deque<std::uint64_t>& of_app = of_apps_.at(subject_key(note));
   const auto next = std::upper_bound(of_app.begin(), of_app.end(), note.number);
   if (next == of_app.end()) {
     return "";
@@ -109,9 +226,9 @@ Json event_of(const KeptNote& note, const std::string& consequence) {
        {"at_ms", note.at_ms},
        {"half", "apps"},
        {"kind", note.note.kind},
-       {"text", name + ": " + note.note.text},
+       {"text", name.empty() ? note.note.text : name + ": " + note.note.text},
        {"consequence", consequence},
-       {"subject", Json::object({{"kind", "app"}, {"id", note.note.app}, {"name", name}})}});
+       {"subject", Json::object({{"kind", note.subject}, {"id", note.note.app}, {"name", name}})}});
 }
 
 Json past_events(const Notes& notes, const PastQuery& query) {

@@ -18,6 +18,38 @@ std::vector<std::string> texts_in(const json::Value& page) {
   return texts;
 }
 
+void copy_stored(const Notes& from, Notes& to) {
+  for (std::size_t shard = 0; shard < Notes::shards; ++shard) {
+    EXPECT_LE(from.encode(shard).size(), Notes::shard_size_max);
+    to.merge(from.encode(shard));
+  }
+}
+
+TEST(NotesTest, a_noisy_namespace_displaces_only_its_own_events) {
+  Notes notes;
+  for (int i = 0; i < 52'000; ++i) {
+    notes.add(note_of(i < 50 ? "pay/db" : "shop/" + std::to_string(i % 600), 1, "ended", "exit 1"),
+              i);
+  }
+  Notes next;
+  copy_stored(notes, next);
+  EXPECT_EQ(notes.all().size(), 50'000U);
+  EXPECT_EQ(next.of("pay/db").size(), 50U);
+}
+
+TEST(NotesTest, a_new_leader_repeats_nothing) {
+  const core::Note running{"web", 1, "running", "runs", "web.1.a", "S1"};
+  Notes first;
+  first.add(running, 1000);
+  first.add_about("job", "/shop/report", "ended", "exit 1", 2000);
+  Notes second;
+  second.reconstruct(running, 999);
+  copy_stored(first, second);
+  copy_stored(first, second);
+  second.reconstruct(running, 999);
+  EXPECT_EQ(past_events(second, {}), past_events(first, {}));
+}
+
 TEST(NotesTest, the_newest_come_first_and_an_end_says_what_followed) {
   Notes notes;
   notes.add(note_of("web", 1, "launched", "is launched"), 1000);

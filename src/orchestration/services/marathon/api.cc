@@ -540,6 +540,7 @@ void Api::see(const core::Effect& effect) {
     events_.tell_progress(*progress);
   } else if (const auto* erase = std::get_if<core::Erase>(&effect)) {
     failures_.erase(erase->name);
+    noted_changes_.erase(erase->name);
     const auto first = around_.heard.lower_bound({erase->name, 0});
     auto last = first;
     while (last != around_.heard.end() && last->first.first == erase->name) {
@@ -558,13 +559,16 @@ void Api::on_note(const core::Note& note) {
     if (const core::Instance* instance = core_.look_up(note.task_id).second) {
       core::Note running = note;
       running.kind = "running";
-      notes_.add(running, instance->started_ms != 0 ? instance->started_ms : lane_.wall().millis);
+      notes_.reconstruct(running,
+                         instance->started_ms != 0 ? instance->started_ms : lane_.wall().millis);
     }
     return;
   }
   const auto app = core_.apps().find(note.app);
   core::Note told = note;
-  if (note.kind == "wanted" && app != core_.apps().end()) {
+  if (note.kind == "wanted" && app != core_.apps().end() &&
+      std::exchange(noted_changes_[note.app], app->second.app.changed_ms) !=
+          app->second.app.changed_ms) {
     const core::App& wanted = app->second.app;
     if (wanted.version == 1 && wanted.changed_ms == wanted.configured_ms) {
       notes_.forget(note.app);  // a new app of an old name
@@ -572,6 +576,9 @@ void Api::on_note(const core::Note& note) {
     told.text += change_said(core_, note.app);
   }
   notes_.add(told, lane_.wall().millis);
+  if (note.kind == "ended" && note.app.starts_with(core::run_prefix) && app != core_.apps().end()) {
+    notes_.add_about("job", place_of(app->second), note.kind, note.text, lane_.wall().millis);
+  }
   notes_.forget_unless(core_.apps().size(),
                        [this](const std::string& name) { return core_.apps().contains(name); });
 }

@@ -82,6 +82,10 @@ class Api {
     other_metrics_ = std::move(write);
   }
 
+  // The conditions of other kinds than apps.
+  void also_report(std::function<json::Value()> conditions) { conditions_ = std::move(conditions); }
+  Notes& notes() { return notes_; }
+
   // Adds all routes. `carried_run` says why an app may not be changed by its name: it carries a run
   // of a job; "" if it does not.
   void serve(http::Router& router, std::function<std::string(const std::string& app)> carried_run);
@@ -323,6 +327,8 @@ class Api {
   const Pods* pods_ = nullptr;
   const ExposureRules* exposure_ = nullptr;
   Notes notes_;
+  std::function<json::Value()> conditions_ = json::Value::array;
+  std::map<std::string, std::int64_t> noted_changes_;  // by app: its changed_ms
   AppTexts texts_;
   std::uint64_t requests_ = 0;
   std::uint32_t reading_ = 0;  // changes of many apps

@@ -49,25 +49,33 @@ void Api::app_health(const http::Request& request, http::Responder responder) {
         return std::string();
       }
       const json::Value status = app_status_view(entry, around_);
+      const bool is_down = status["ready"].as_int() == 0 && core::is_service(entry.app);
       return json::to_string(json::Value::object({{"id", entry.app.name},
                                                   {"state", status["state"]},
                                                   {"reason", status["reason"]},
-                                                  {"message", status["message"]}}));
+                                                  {"message", status["message"]},
+                                                  {"down", is_down}}));
     };
     const std::string overlay = exposure_ == nullptr ? "" : exposure_->overlay_failure();
     const std::string firewall = exposure_ == nullptr ? "" : exposure_->firewall_failure();
+    json::Value::Array others = conditions_().items();
+    std::erase_if(others, [&pass](const json::Value& one) {
+      return !pass.may(access::Right::see, one["path"].as_string());
+    });
     const std::string tail =
-        "]" + (overlay.empty() ? "" : ",\"overlay\":" + json::to_string(overlay)) +
+        "]" + (others.empty() ? "" : ",\"conditions\":" + json::to_string(others)) +
+        (overlay.empty() ? "" : ",\"overlay\":" + json::to_string(overlay)) +
         (firewall.empty() ? "" : ",\"firewall\":" + json::to_string(firewall)) + "}";
     answer_in_turns({"{\"apps\":[", ",", tail, std::move(text_of)}, http::json_response(200, ""),
                     std::move(*to));
   });
 }
 
-// Notes are not stored, but why a deployment failed is.
+// The last notes of a leader may not have been stored, but why a deployment failed is.
 void Api::restore_failure_notes() {
   std::vector<std::pair<std::int64_t, core::Note>> notes;
   for (const auto& [name, entry] : core_.apps()) {
+    noted_changes_[name] = entry.app.changed_ms;
     for (const core::AppDeployment& one : entry.status.deployments) {
       const std::string version = "version " + std::to_string(one.version);
       if (one.state == core::DeploymentState::rolled_back) {
@@ -86,7 +94,7 @@ void Api::restore_failure_notes() {
   std::sort(notes.begin(), notes.end(),
             [](const auto& a, const auto& b) { return a.first < b.first; });
   for (const auto& [at_ms, note] : notes) {
-    notes_.add(note, at_ms);
+    notes_.reconstruct(note, at_ms);
   }
 }
 

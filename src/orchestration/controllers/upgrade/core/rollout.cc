@@ -54,6 +54,14 @@ std::string health_problem(const Upgrade& upgrade, const View& view) {
       return node.name + " is down";
     }
   }
+  if (upgrade.is_rollback) {
+    return "";
+  }
+  for (const auto& [key, cause] : view.conditions) {
+    if (upgrade.known_conditions && !upgrade.known_conditions->contains(key)) {
+      return cause;
+    }
+  }
   for (const std::string& app : view.unhealthy_apps) {
     if (!upgrade.unhealthy_apps.contains(app)) {
       return "the app " + app + " is not healthy";
@@ -98,7 +106,9 @@ void install(Next& next, const View& view, Timers& timers) {
   }
   const Instant since = timers.healthy_since.value_or(view.now);
   timers.healthy_since = since;
-  if (view.now - since < healthy_for) {
+  const bool is_first =
+      !upgrade.is_rollback && hosts_in(upgrade, view, NodeState::upgraded).size() == 1;
+  if (view.now - since < (is_first ? first_node_healthy_for : healthy_for)) {
     return;
   }
   if (staged.empty()) {
@@ -107,6 +117,10 @@ void install(Next& next, const View& view, Timers& timers) {
   const auto count = static_cast<std::size_t>(next.needs_voters ? 1 : upgrade.batch);
   for (std::size_t i = 0; i < std::min(count, staged.size()); ++i) {
     upgrade.nodes.at(staged[i]).state = NodeState::installing;
+  }
+  for (std::size_t i = 1; upgrade.is_canary && i < staged.size(); ++i) {
+    upgrade.nodes.at(staged[i]).state = NodeState::opted_out;
+    upgrade.nodes.at(staged[i]).note = "--canary";
   }
 }
 

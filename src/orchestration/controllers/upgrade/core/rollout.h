@@ -5,6 +5,7 @@
 //             U2 A control plane node installs alone, under the lock of the voters, and before
 //                any worker.
 //             U3 An installation begins only after the cluster has been healthy for a while.
+//                A rollback asks only that the nodes are up.
 //             U4 None begins after one has failed.
 // Purity      Functions of their arguments.
 #pragma once
@@ -20,6 +21,8 @@
 namespace synod::upgrade {
 
 inline constexpr Duration healthy_for = Duration::seconds(5);
+// After the first node: long enough for a broken ingress, port or overlay to be reported.
+inline constexpr Duration first_node_healthy_for = Duration::seconds(25);
 // Longer than the control plane needs by default to replace a lost node.
 inline constexpr Duration halts_after = Duration::seconds(1200);
 
@@ -53,7 +56,12 @@ struct Upgrade {
   Step step = Step::done;
   std::string failure;
   std::set<std::string> unhealthy_apps;  // before it began
-  std::map<std::string, Node> nodes;     // by host
+  // Keys of the other conditions that held then; nullopt if a master of 0.7.0 has stored it.
+  std::optional<std::set<std::string>> known_conditions;
+  bool is_rollback = false;           // with size 0: to what the package sha256 has replaced
+  bool is_canary = false;             // it ends after one node
+  bool is_dismissed = false;          // its halt is no longer reported
+  std::map<std::string, Node> nodes;  // by host
 
   bool is_running() const { return step < Step::done; }
   friend bool operator==(const Upgrade&, const Upgrade&) = default;
@@ -75,6 +83,7 @@ struct View {
   std::string problem;  // of the control plane
   bool has_package = false;
   bool holds_voters = false;
+  std::map<std::string, std::string> conditions = {};  // causes by key, of nodes and the cluster
 };
 
 // A new leader starts afresh, which only delays a step.

@@ -115,6 +115,24 @@ TEST(Rollout, only_an_app_that_was_healthy_before_halts_it) {
   EXPECT_EQ(cluster.actual["y"], NodeState::staged);
 }
 
+TEST(Rollout, a_new_condition_stops_it_but_not_a_rollback) {
+  Cluster cluster(1);
+  cluster.upgrade.known_conditions = std::set<std::string>{"PortBlocked "};
+  cluster.view.conditions["PortBlocked "] = "known before";
+  while (cluster.actual["y"] != NodeState::upgraded && cluster.upgrade.is_running()) {
+    cluster.run(1, false);
+  }
+  cluster.run(20, false);
+  cluster.view.conditions["OverlayBroken "] = "the overlay is broken";
+  Cluster back = cluster;
+  cluster.run(1400, false);
+  EXPECT_EQ(cluster.upgrade.failure, "after 20 minutes, the overlay is broken");
+  EXPECT_EQ(cluster.actual["z"], NodeState::staged);
+  back.upgrade.is_rollback = true;
+  back.run(300, false);
+  EXPECT_EQ(back.upgrade.step, Step::done);
+}
+
 TEST(Rollout, a_restored_record_installs_nothing) {
   Cluster cluster(1);
   cluster.upgrade.step = Step::install;

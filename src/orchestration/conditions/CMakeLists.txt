@@ -1,0 +1,1 @@
+synod_folder(conditions LINKS synod_base synod_json)

@@ -1,0 +1,95 @@
+#include "orchestration/conditions/alerts.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "orchestration/conditions/catalog.h"
+#include "platform/base/checksum.h"
+#include "platform/base/text/utc.h"
+
+namespace synod::conditions {
+namespace {
+
+constexpr std::size_t alert_cause_size_max = 400;
+
+json::Value alert_json(const Alert& alert, const WallTime* ended) {
+  using Json = json::Value;
+  const Condition& one = alert.condition;
+  return Json::object(
+      {{"status", ended == nullptr ? "firing" : "resolved"},
+       {"labels", Json::object({{"alertname", one.code},
+                                {"severity", name_of(one.severity)},
+                                {"kind", one.kind},
+                                {"object", one.object}})},
+       {"annotations", Json::object({{"summary", one.cause}, {"description", one.advice}})},
+       {"startsAt", text::utc_millis(alert.since)},
+       {"endsAt", ended == nullptr ? "0001-01-01T00:00:00Z" : text::utc_millis(*ended)},
+       {"generatorURL", ""},
+       {"fingerprint", fmt::format("{:08x}{:08x}", crc32c(0, one.code), crc32c(0, one.object))}});
+}
+
+}  // namespace
+
+Alerts Debouncer::next(const Alerts& told, const Observed& observed, Duration delay) {
+  const auto age = [&observed](const auto& before, auto& since, const std::string& key) {
+    const auto found = before.find(key);
+    return observed.now - (since[key] = found == before.end() ? observed.now : found->second);
+  };
+  const auto were_present = std::exchange(present_since_, {});
+  const auto were_absent = std::exchange(absent_since_, {});
+  Conditions due;
+  for (const Condition& one : observed.conditions) {
+    if (age(were_present, present_since_, one.key()) >= delay && one.severity != Severity::info) {
+      due.push_back(one);
+    }
+  }
+  Alerts next;
+  for (const auto& [key, alert] : told) {
+    if (present_since_.contains(key) ||
+        (!observed.has_app_scheduler && needs_app_scheduler(alert.condition)) ||
+        age(were_absent, absent_since_, key) < delay) {
+      next.emplace(key, alert);
+    }
+  }
+  // Half of the room is for those that are no longer among the most urgent, and have yet to end.
+  for (Condition& one : most_urgent(due, alerts_max / 2)) {
+    if (one.cause.size() > alert_cause_size_max) {
+      const std::size_t space = one.cause.rfind(' ', alert_cause_size_max);
+      one.cause = one.cause.substr(0, space == std::string::npos ? 0 : space) + " ...";
+    }
+    const Duration lasted = observed.now - present_since_.at(one.key());
+    if (next.size() < alerts_max || one.kind == "cluster") {
+      next.try_emplace(one.key(), Alert{one, WallTime{observed.wall.millis - lasted.millis()}});
+    }
+  }
+  return next;
+}
+
+json::Value notification(const Alerts& told, const Alerts& next, WallTime now) {
+  using Json = json::Value;
+  Json alerts = Json::array();
+  for (const auto& [key, alert] : next) {
+    if (!told.contains(key)) {
+      alerts.push(alert_json(alert, nullptr));
+    }
+  }
+  const bool fires = !alerts.items().empty();
+  for (const auto& [key, alert] : told) {
+    if (!next.contains(key)) {
+      alerts.push(alert_json(alert, &now));
+    }
+  }
+  return Json::object({{"version", "4"},
+                       {"groupKey", "synod"},
+                       {"truncatedAlerts", 0},
+                       {"status", fires ? "firing" : "resolved"},
+                       {"receiver", "synod"},
+                       {"groupLabels", Json::object()},
+                       {"commonLabels", Json::object()},
+                       {"commonAnnotations", Json::object()},
+                       {"externalURL", ""},
+                       {"alerts", std::move(alerts)}});
+}
+
+}  // namespace synod::conditions

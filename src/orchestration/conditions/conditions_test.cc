@@ -1,0 +1,82 @@
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <fstream>
+#include <random>
+#include <sstream>
+
+#include "orchestration/conditions/alerts.h"
+#include "orchestration/conditions/catalog.h"
+
+namespace synod::conditions {
+namespace {
+
+TEST(Conditions, the_manual_has_each_code_as_the_catalog_does) {
+  std::stringstream manual;
+  manual << std::ifstream("docs/conditions.md").rdbuf();
+  for (const Type& type : catalog()) {
+    const std::string row = fmt::format("| `{}` | {} | {} | {} |", type.code, type.kind,
+                                        name_of(type.severity), type.degrades ? "yes" : "no");
+    EXPECT_NE(manual.str().find(row), std::string::npos) << row;
+    const Condition one = make(type.code, "cause", "web", "/web");
+    EXPECT_EQ(condition_from(to_json(one)), one);
+  }
+}
+
+TEST(Conditions, one_namespace_does_not_hide_another) {
+  Conditions all = {make("DiskLow", "", "h1")};
+  for (int i = 0; i < 500; ++i) {
+    all.push_back(make("AppDown", "", fmt::format("shop/{}", i), fmt::format("/shop/{}", i)));
+  }
+  all.push_back(make("AppDown", "", "pay/db", "/pay/db"));
+  EXPECT_EQ(most_urgent(all, 2), (Conditions{all[1], all.back()}));
+}
+
+TEST(Selectors, agree_with_a_model) {
+  for (unsigned seed = 0; seed < 500; ++seed) {
+    std::mt19937 random(seed);
+    json::Value labels = json::Value::object();
+    std::string selector;
+    bool expected = true;
+    for (const std::string key : {"a", "b.c/d"}) {
+      const auto value = random() % 3;  // 0: no such label
+      if (value != 0) {
+        labels.set(key, std::to_string(value));
+      }
+      const std::vector<std::pair<std::string, bool>> terms = {{key, value != 0},
+                                                               {"!" + key, value == 0},
+                                                               {key + "=1", value == 1},
+                                                               {key + " == 1", value == 1},
+                                                               {key + "!=1", value != 1}};
+      const auto& [text, holds] = terms[random() % terms.size()];
+      selector += (selector.empty() ? "" : ",") + text;
+      expected &= holds;
+    }
+    EXPECT_TRUE(is_selector(selector)) << selector;
+    EXPECT_EQ(selects(selector, labels), expected) << selector;
+  }
+  EXPECT_TRUE(is_selector("") && selects("", {}));
+  for (const char* wrong : {"=a", "!", "!=", "a in (b)", "!a=b"}) {
+    EXPECT_FALSE(is_selector(wrong)) << wrong;
+  }
+}
+
+TEST(Alerts, ignore_flapping_and_do_not_end_unobserved) {
+  Debouncer debouncer;
+  Alerts told;
+  const Conditions down = {make("AppDown", "", "web", "/web")};
+  const auto at = [&](int second, const Conditions& conditions, bool has_scheduler = true) {
+    told =
+        debouncer.next(told, {conditions, has_scheduler, Instant() + Duration::seconds(second), {}},
+                       Duration::seconds(30));
+    return !told.empty();
+  };
+  EXPECT_FALSE(at(0, down) || at(20, {}) || at(25, down) || at(54, down));
+  EXPECT_TRUE(at(55, down) && at(60, {}) && at(80, down));
+  EXPECT_TRUE(at(100, {}, false) && at(900, {}, false) && at(901, {}));
+  EXPECT_FALSE(at(931, {}));
+}
+
+}  // namespace
+}  // namespace synod::conditions

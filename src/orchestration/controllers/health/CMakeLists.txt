@@ -1,0 +1,2 @@
+synod_folder(controllers/health LINKS synod_base synod_json synod_ports synod_access synod_http synod_election
+  synod_rights synod_operations synod_conditions synod_controllers_nodes synod_master_model synod_master_views)

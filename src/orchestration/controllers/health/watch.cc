@@ -1,0 +1,105 @@
+#include "orchestration/controllers/health/watch.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+namespace synod::health {
+namespace {
+
+constexpr Duration watch_interval = Duration::seconds(3);
+// Longer than a restart takes, or a new leader needs to hear from the nodes.
+constexpr int rounds_until_reported = 4;
+
+}  // namespace
+
+Watch::Watch(const master::ExtensionHost& host, ports::Network& network, Sources& sources)
+    : host_(host), sources_(sources), prober_(host.lane, network) {
+  host_.lane.after(watch_interval, scope_.wrap([this] { tick(); }));
+}
+
+void Watch::tick() {
+  host_.lane.after(watch_interval, scope_.wrap([this] { tick(); }));
+  if (!host_.is_leading()) {
+    return;
+  }
+  sources_.of_master("/synod/v1/ingress", scope_.wrap([this](const Result<json::Value>& status) {
+    if (status.ok()) {
+      check_ingress(*status);
+    }
+  }));
+  host_.look(scope_.wrap(
+      [this](const std::shared_ptr<const master::Picture>& picture) { check_volumes(picture); }));
+}
+
+void Watch::check_ingress(const json::Value& status) {
+  std::set<std::string> serving;
+  for (const json::Value& node : status["nodes"].items()) {
+    if (node["state"].as_string() != "up") {
+      continue;
+    }
+    const std::string name(node["name"].as_string());
+    serving.insert(name);
+    for (const std::uint16_t port : std::initializer_list<std::uint16_t>{80, 443}) {
+      prober_.probe(
+          {{std::string(node["host"].as_string()), port}},
+          [this, key = std::pair(name, port)](const auto& results) {
+            if (results.front() == nodes::Probed::connected) {
+              lost_probes_[key] = 0;
+            } else if (results.front() == nodes::Probed::refused) {
+              lost_probes_.erase(key);  // it may listen elsewhere now
+            } else if (results.front() == nodes::Probed::lost && lost_probes_.contains(key)) {
+              ++lost_probes_[key];
+            }
+          });
+    }
+  }
+  for (auto& [key, lost] : lost_probes_) {
+    lost = serving.contains(key.first) ? lost : 0;
+  }
+  ingresses_ = status["nodes"].items().size();
+  rounds_without_ingress_ = ingresses_ != 0 && serving.empty() ? rounds_without_ingress_ + 1 : 0;
+}
+
+void Watch::check_volumes(const std::shared_ptr<const master::Picture>& picture) {
+  if (picture == nullptr || picture->view->unreachable.empty()) {
+    return of_volumes_.clear();
+  }
+  std::set<std::string, std::less<>> lost;
+  for (const auto& agent : picture->view->unreachable) {
+    lost.insert(agent.id.value);
+  }
+  sources_.of_scheduler(
+      "/synod/v1/volumes", scope_.wrap([this, lost](const Result<json::Value>& listed) {
+        if (!listed.ok()) {
+          return;
+        }
+        of_volumes_.clear();
+        for (const VolumeHome& one : volume_homes(*listed)) {
+          if (lost.contains(one.agent_id)) {
+            of_volumes_.push_back({"VolumeUnavailable",
+                                   fmt::format("the volumes of {} are on {}, which is unreachable",
+                                               one.instance, one.node),
+                                   one.instance, "/" + one.app});
+          }
+        }
+      }));
+}
+
+std::vector<master::Problem> Watch::problems() const {
+  std::vector<master::Problem> all = of_volumes_;
+  if (rounds_without_ingress_ >= rounds_until_reported) {
+    all.push_back({"IngressDown", fmt::format("0 of {} ingresses serve", ingresses_)});
+  }
+  for (const auto& [key, lost] : lost_probes_) {
+    if (lost >= rounds_until_reported) {
+      all.push_back({"IngressBlocked",
+                     fmt::format("TCP port {} of {} (ingress) is blocked", key.second, key.first),
+                     key.first});
+    }
+  }
+  return all;
+}
+
+}  // namespace synod::health

@@ -1,0 +1,37 @@
+// The objects that the app scheduler stores, each with its references and conditions.
+//
+// Format   docs/conditions.md.
+// Threads  Confined to its Lane.
+// Memory   Borrows all of its sources.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "orchestration/conditions/condition.h"
+#include "orchestration/controllers/apply/controller.h"
+#include "orchestration/controllers/certificates/controller.h"
+#include "orchestration/controllers/ensembles/ensemble_controller.h"
+#include "orchestration/controllers/projects/controller.h"
+#include "orchestration/controllers/routes/registry.h"
+#include "orchestration/operations/leader_route.h"
+#include "orchestration/services/jobs/core.h"
+
+namespace synod::services {
+
+struct Inventory {
+  const core::Core& apps;
+  const jobs::Core& jobs;
+  const routes::Registry& routes;
+  const certificates::Controller& certificates;
+  const EnsembleController& ensembles;
+  const projects::ProjectController& projects;
+  const applies::ApplyController& applies;
+
+  // Except those of apps, which the master derives from their status.
+  conditions::Conditions conditions() const;
+  // For the master, which adds its own kinds and judges who may see what.
+  void serve(http::Router& router, const operations::FindLeader& leader) const;
+};
+
+}  // namespace synod::services
