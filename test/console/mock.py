@@ -264,6 +264,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
             removal = {'id': 'a3', 'kind': 'node removal', 'target': 'a3', 'by': 'ann', 'step': 'cordon'}
             removal['state'] = 'running'
             return 200, {'operations': [{**removal, 'waits_for': 'waiting for the volume move of db'}]}
+        if path == '/synod/v1/objects/route':
+            missing = {'code': 'RouteBackendMissing', 'severity': 'critical', 'kind': 'route', 'advice': 'Deploy it.',
+                       'cause': 'the route shop/site sends requests to shop/old, which does not exist'}
+            return 200, {'objects': [{'name': 'shop/site', 'path': '/shop/site', 'state': 'Degraded', 'labels': {},
+                                      'summary': 'shop.example.com', 'references': ['app/shop/old'],
+                                      'conditions': [missing]}]}
         if path == '/synod/v1/ensembles':
             return 200, {'ensembles': []}
         if path.endswith('/files/browse'):

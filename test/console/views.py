@@ -36,6 +36,7 @@ VIEWS = [
     ('job', '#/jobs/ledger-export', 'its task ended with status 3'),
     ('paused', '#/jobs/month-end', 'until the new tax rates are in'),
     ('history', '#/history', '5 tasks were started elsewhere within 1.4 s'),
+    ('objects', '#/objects/route', 'which does not exist'),
     ('you', '#/you', 'read definitions and logs'),
     ('log-in', '#/terminal/BCDF-GHJK', 'Is this your terminal?'),
 ]

@@ -18,6 +18,7 @@ import { EnsembleView } from './views/ensemble';
 import { Found } from './views/found';
 import { History } from './views/history';
 import { JobView, Jobs } from './views/jobs';
+import { Objects } from './views/objects';
 import { Overview } from './views/overview';
 import { ProjectView } from './views/project';
 import { goBack, OwnTerminal, SignIn } from './views/sign_in';
@@ -52,6 +53,8 @@ function View({ store, place }: { store: Store; place: Place }) {
       return <NewApp />;
     case 'volumes':
       return <Volumes store={store} />;
+    case 'objects':
+      return <Objects key={place.kind} kind={place.kind} />;
     case 'you':
       return <You store={store} />;
     case 'deployment':

@@ -6,6 +6,7 @@ export type Place =
   | { view: 'app' | 'change' | 'deployment' | 'agent' | 'job' | 'terminal' | 'project' | 'ensemble'; id: string }
   // `id`: the app in the middle; '' if nobody has picked one.
   | { view: 'addresses'; id: string }
+  | { view: 'objects'; kind: string }
   | { view: 'new' | 'you' | 'volumes' }
   | { view: 'task'; framework: string; id: string }
   | { view: 'agents' | 'jobs' }
@@ -32,6 +33,7 @@ export const to = {
   new: '#/new',
   you: '#/you',
   volumes: '#/volumes',
+  objects: (kind: string) => `#/objects/${kind}`,
   deployment: (name: string) => `#/deployments/${encode(name)}`,
   task: (framework: string, id: string) => `#/tasks/${encodeURIComponent(framework)}/${encodeURIComponent(id)}`,
   agent: (id: string) => `#/agents/${encodeURIComponent(id)}`,
@@ -81,6 +83,8 @@ export function placeOf(hash: string): Place {
     case 'you':
     case 'volumes':
       return { view: first };
+    case 'objects':
+      return { view: 'objects', kind: rest || 'condition' };
     case 'deployments':
       return rest ? { view: 'deployment', id: rest } : overview;
     case 'terminal':
@@ -116,6 +120,7 @@ export function tabOf(place: Place): Tab {
     case 'change':
     case 'new':
     case 'you':
+    case 'objects':
     case 'volumes':
     case 'deployment':
     case 'task':
@@ -138,7 +143,12 @@ export function linkTo(link: Link): string {
       // Its framework may be left out: the view looks for it.
       return to.task('', link.id);
     case 'job':
-      return to.job(link.id);
+      return to.job(link.id.replace(/\//g, '.'));
+    case 'route':
+    case 'certificate':
+    case 'ensemble':
+    case 'operation':
+      return to.objects(link.kind);
     case 'znode':
       return to.znode(link.id);
     case 'coordinator':

@@ -343,7 +343,16 @@ export interface Happening {
   consequence?: string;
 }
 
+export interface Condition {
+  code: string;
+  severity: 'critical' | 'warning' | 'info';
+  kind: string;
+  cause: string;
+  advice: string;
+}
+
 export interface Health {
+  conditions?: Condition[];
   ok: boolean;
   trouble: string;
   text: string;

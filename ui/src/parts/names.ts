@@ -21,7 +21,9 @@ export function namesIn(text: string, links: Link[]): { parts: (string | Link)[]
   for (const link of [...links].sort((a, b) => b.name.length - a.name.length)) {
     const piece = parts.findIndex((part) => typeof part === 'string' && findWhole(part, link.name) >= 0);
     if (piece < 0) {
-      rest.push(link);
+      if (!(link.kind === 'agent' && findWhole(text, link.name) >= 0)) {
+        rest.push(link);
+      }
       continue;
     }
     const sentence = parts[piece] as string;

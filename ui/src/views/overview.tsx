@@ -7,6 +7,7 @@ import { Agent, App, Framework, Job, Task } from '../data/shapes';
 import { appOf, lives, Store } from '../data/store';
 import { trialWord } from '../data/trial';
 import { Bar, Because, countsOf, Hand, Instances, Name, Share, Way } from '../parts/marks';
+import { Conditions } from '../parts/conditions';
 import { Lately } from '../parts/lately';
 import { Operations } from '../parts/operations';
 import { Ranked } from '../parts/order';
@@ -424,6 +425,7 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
         </div>
         <div>
           {shown && shown !== '/' && <OfFolder key={shown} store={store} folder={shown} />}
+          {store.facts.health?.conditions && <Conditions all={store.facts.health.conditions} />}
           <Operations />
           <Room agents={agents} />
           <Lately events={store.events()} now={store.now()} />

@@ -1,0 +1,110 @@
+// The objects of any kind with their conditions, as `synod get` lists them.
+import { Fragment, h } from 'preact';
+import { act } from '../data/ask';
+import { Condition } from '../data/shapes';
+import { ConditionLine } from '../parts/conditions';
+import { Act, Hand, Waiting } from '../parts/marks';
+import { useAsked } from '../parts/page';
+import { plain, Table } from '../parts/table';
+import { to } from '../route';
+import { capital } from '../words';
+
+interface Listed {
+  name: string;
+  path: string;
+  state: string;
+  summary: string;
+  labels: Record<string, string>;
+  references: string[];
+  conditions: Condition[];
+}
+
+const kinds = 'condition node app job project route certificate ensemble volume backup operation'.split(' ');
+
+// '' for those that only their own command or page can end.
+function cancelPath({ name, state, labels }: Listed): string {
+  const id = encodeURIComponent(name);
+  const paths: Record<string, string> = {
+    apply: `applies/${id}`,
+    volume: `volume-operations/${id}`,
+    drain: `drains/${id}`,
+  };
+  const path = paths[labels.kind.split(' ')[0]];
+  return path && state === 'running' ? `/synod/v1/${path}` : '';
+}
+
+function Details({ kind, one }: { kind: string; one: Listed }) {
+  const cancel = kind === 'operation' && cancelPath(one);
+  return (
+    <div class="wraps">
+      {kind !== 'condition' && one.summary}
+      {one.conditions.map((condition) => (
+        <ConditionLine key={condition.code} condition={condition} />
+      ))}
+      {one.references.map((reference) => {
+        const [other, name] = reference.split(/\/(.*)/);
+        return (
+          <Fragment key={reference}>
+            {' '}
+            <a class="link" href={other === 'app' ? to.app(name) : to.objects(other)}>
+              {name}
+            </a>
+          </Fragment>
+        );
+      })}{' '}
+      {cancel && (
+        <Act
+          small
+          label="Cancel"
+          right={one.labels.kind === 'drain' ? 'change_cluster' : 'change_apps'}
+          at={one.path}
+          text="Ends the operation"
+          question={() => ({
+            title: `Cancel the ${one.labels.kind}`,
+            text: capital(one.summary),
+            go: 'Cancel it',
+            danger: true,
+            run: () => act('DELETE', cancel).then(() => ({ text: 'Cancelled' })),
+          })}
+        />
+      )}
+    </div>
+  );
+}
+
+export function Objects({ kind }: { kind: string }) {
+  const { value, trouble } = useAsked<{ objects: Listed[] }>(`/synod/v1/objects/${encodeURIComponent(kind)}`, 0, 3000);
+  return (
+    <Fragment>
+      <div class="title">
+        <h1>{capital(kind)}s</h1>
+      </div>
+      <div class="stack">
+        <nav aria-label="Kinds" class="kinds">
+          {kinds.map((one) => (
+            <a key={one} class="link" href={to.objects(one)} aria-current={one === kind ? 'page' : undefined}>
+              {capital(one)}s
+            </a>
+          ))}
+        </nav>
+        {!value && <Waiting trouble={trouble} what={`${kind}s`} />}
+        {value?.objects.length === 0 && <p class="soft">There are none.</p>}
+        {value && value.objects.length > 0 && (
+          <Table
+            label={`${capital(kind)}s`}
+            class="keys"
+            rows={plain(value.objects, (one) => `${one.name} ${one.path} ${one.summary}`)}
+            stamp={(one) => JSON.stringify(one)}
+            columns={[{ head: 'Name', width: '30%' }, { head: 'State', width: '110px' }, { head: 'Details' }]}
+            cells={(one) => [
+              <span class="wraps">{one.name}</span>,
+              <span class={one.conditions.length > 0 ? 'trouble' : ''}>{one.state}</span>,
+              <Details kind={kind} one={one} />,
+            ]}
+          />
+        )}
+        <Hand>{`synod get ${kind}s`}</Hand>
+      </div>
+    </Fragment>
+  );
+}
