@@ -6,7 +6,7 @@ import random
 import sys
 
 from cluster import Failed
-from machines import batch, faults, manual, sandbox, session
+from machines import batch, faults, manual, prometheus, sandbox, session
 from machines.days import plan, scripted, verdict
 from machines.days.commands import COMMANDS
 from machines.rig import MACHINES_MAX
@@ -83,6 +83,8 @@ def parse():
 
 
 def main(options):
+    if options.verb == 'days' and not prometheus.download():
+        print('without Prometheus, alerts are not judged')
     if options.verb in ('days', 'manual'):
         tests = day_tests(options) if options.verb == 'days' else {
             name: functools.partial(manual.test, name) for name in manual.PAGES

@@ -2,12 +2,13 @@
 import concurrent.futures
 import functools
 import math
+import os
 import re
 import signal
 import time
 
 from cluster import Failed
-from machines import faults
+from machines import faults, prometheus
 from machines.checks import demand, eventually
 from machines.clients import Client, ZooKeeper, fetch
 from machines.days import availability, judges, plan, workloads
@@ -90,6 +91,7 @@ class Day:
     def set_up(self):
         self.rig.up(control=4, flags='--replace-after 30s')
         self.super_user = self.rig[1].read('/etc/synod/joined.super').strip()
+        self.prometheus = prometheus.Prometheus(self.rig, 10) if os.path.exists(prometheus.PROGRAM) else None
         self.heartbeats.listen()
         self.zookeeper = ZooKeeper(self.rig)
         workloads.deploy(self.rig)
@@ -99,7 +101,10 @@ class Day:
                         for service in PREFIXES for node in self.rig.nodes}
         self.clients['zookeeper', None] = Client(self.zookeeper.put, 0.5)
         eventually(lambda: judges.clients_work(self, 0))
-        self.watcher = Client(lambda _: judges.status_tells_the_truth(self))
+        self.watchers = [Client(lambda _: judges.status_tells_the_truth(self))]
+        if self.prometheus:
+            eventually(lambda: demand(self.prometheus.query('master_elected == 1'), 'no master is scraped'), 120)
+            self.watchers.append(Client(lambda _: judges.somebody_is_told(self)))
 
     def roles(self):
         status, names = self.rig.ask('status'), {node.address: str(node) for node in self.rig.nodes}
@@ -178,7 +183,7 @@ class Day:
                 finally:
                     judges.nothing_ran_twice(self, begin)
             self.round = steps
-            for client in (self.watcher, *self.clients.values()):
+            for client in (*self.watchers, *self.clients.values()):
                 demand(client.is_alive(), 'test: a client has crashed')
                 client.done.set()
             workloads.remove(self.rig)

@@ -8,18 +8,33 @@ from machines.checks import demand
 from machines.days import workloads
 
 OUTAGE_SECONDS = 30
+# These say nothing of an outage, or go on firing long after one.
+UNRELATED_ALERTS = {'SynodNodeLossNotSurvived', 'SynodAppOnOneNode', 'SynodCapacityLow', 'SynodFrequentElections',
+                    'SynodAppRestartingOften', 'SynodDeploymentRolledBack', 'SynodJobFailed', 'SynodBackupOld',
+                    'SynodCertificateExpiring', 'SynodCertificateNotRenewed', 'ApplyFailed'}
+
+
+def outages(day):
+    return {client for (service, node), client in day.clients.items()
+            if service not in day.may_be_down and node not in day.leaving
+            and (client.failing_since or time.monotonic()) < time.monotonic() - OUTAGE_SECONDS}
+
+
+def somebody_is_told(day):
+    if before := outages(day):
+        time.sleep(12)  # as below
+        alerts = day.prometheus.alerts(OUTAGE_SECONDS) - UNRELATED_ALERTS
+        day.note(f'alerts: {sorted(alerts)}')
+        for client in set() if alerts else before & outages(day):
+            day.report('alert', f'none, though for {OUTAGE_SECONDS} s {client.errors[-1]}')
 
 
 def status_tells_the_truth(day):
-    def outages():
-        return {client for (service, node), client in day.clients.items()
-                if service not in day.may_be_down and node not in day.leaving
-                and (client.failing_since or time.monotonic()) < time.monotonic() - OUTAGE_SECONDS}
-    if before := outages():
+    if before := outages(day):
         with contextlib.suppress(Failed):  # no answer is no lie
             if day.rig.ask('status')['health']['state'] == 'Healthy':
                 time.sleep(12)  # two timeouts of a client: if the outage has just ended, it notices
-                for client in before & outages():
+                for client in before & outages(day):
                     day.report('status', f'Healthy, though for {OUTAGE_SECONDS} s {client.errors[-1]}')
         time.sleep(2)
 
