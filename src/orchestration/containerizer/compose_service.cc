@@ -98,7 +98,7 @@ std::string require_data(const Options& options, const Request& request, Contain
       mount.may_create = false;
       const std::string why =
           "the volume " + name +
-          " is missing on this node. Restore it, or start empty with `synod volume rm`";
+          " is missing on this node. Restore or move it, or start empty with `synod volume rm`";
       lines += fmt::format("[ -d {} ] || [ -e {} ] || refuse {}\n", source, removed, quoted(why));
       lines += container.volumes_namespace.empty()
                    ? fmt::format("[ -d {0} ] || mkdir -p -m 755 -- {0}\n", source)

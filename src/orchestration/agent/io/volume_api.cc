@@ -240,6 +240,8 @@ void VolumeApi::remove(const http::Request& request, http::Responder responder) 
     if (const std::string group = query_value(request, "group"); !group.empty()) {
       run((std::string(remove_owned_script) + note_removal_script).c_str(), {volume, group},
           std::move(responder), owned_removal_document);
+    } else if (query_value(request, "known") == "true") {  // to the scheduler's catalog
+      run(remove_script, {volume}, std::move(responder));
     } else {
       run((std::string(remove_script) + note_removal_script).c_str(), {volume},
           std::move(responder));

@@ -214,7 +214,8 @@ void Actions::record(const Operation& operation) {
 }
 
 void Actions::clean(const Part& part, const Agents::Answered& done) {
-  agents_.ask(part.from_agent, "DELETE", "?volume=" + http::percent_encode(part.left_path), {},
+  agents_.ask(part.from_agent, "DELETE",
+              "?known=true&volume=" + http::percent_encode(part.left_path), {},
               [this, part, done](const Result<Bytes>& removed) {
                 if (removed.ok() && part.is_in_catalog()) {
                   change_catalog({volumes::Marked{{part.from_agent, part.name}, std::nullopt}});

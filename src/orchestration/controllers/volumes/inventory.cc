@@ -182,8 +182,9 @@ void Inventory::repeat_deletions(const Facts& facts) {
         !deleting_.insert(key).second) {
       continue;
     }
-    agents_.ask(key.node, "DELETE", "?volume=" + http::percent_encode(app_volume_of(volume).path),
-                {}, [this, which = key](const Result<Bytes>& removed) {
+    agents_.ask(key.node, "DELETE",
+                "?known=true&volume=" + http::percent_encode(app_volume_of(volume).path), {},
+                [this, which = key](const Result<Bytes>& removed) {
                   deleting_.erase(which);
                   const volumes::Volume* now = core_.volumes().find(which);
                   if (removed.ok() && now != nullptr && now->state == volumes::State::deleting) {

@@ -26,6 +26,24 @@ bool constraints_allow(const Core& core, const App& app, const volumes::Node& no
          placement::meets(app.constraints, node.attributes, core.matches());
 }
 
+// Nobody watches a run, so it waits for its job's data rather than succeed without.
+bool has_job_data_on(const Core& core, const App& app, const std::string& node) {
+  return app.name.starts_with(run_prefix) &&
+         std::ranges::any_of(app.claims, [&](const volumes::Claim& claim) {
+           const volumes::Volume* volume = core.volumes().find({node, claim.name});
+           return volume != nullptr && volume->owner == user_of(app, 1).owner;
+         });
+}
+
+// For the same reason it fails if what it reads has moved away from its own volumes.
+bool is_input_of_run(const Core& core, const App& app, const volumes::Claim& claim) {
+  return app.name.starts_with(run_prefix) && !claim.writes && app.keeps == Keeps::volumes &&
+         std::ranges::any_of(core.volumes().named(claim.name), [&](const volumes::Volume* one) {
+           return volumes::must_exist(core.volumes(), one->key()) &&
+                  volumes::is_visible(*one, user_of(app, 1).place);
+         });
+}
+
 bool has_sibling_on(const Core::Entry& entry, std::uint32_t index, const std::string& node) {
   return std::ranges::any_of(entry.instances, [&](const auto& one) {
     return place_of(one.first) != place_of(index) && entry.places.contains(place_of(one.first)) &&
@@ -153,7 +171,7 @@ const volumes::Volume* bound_volume(const Core& core, const App& app, std::uint3
   const bool has_siblings = app.instances > 1;
   const bool spreads = has_siblings && limits_instances_per_node(app);
   const auto allows = [&](const volumes::Node& node) {
-    return constraints_allow(core, app, node) &&
+    return (constraints_allow(core, app, node) || has_job_data_on(core, app, node.id)) &&
            !(spreads && entry != nullptr && has_sibling_on(*entry, index, node.id));
   };
   const std::vector<volumes::Claim> claims = recorded_claims(app);
@@ -222,7 +240,8 @@ std::vector<std::string> existing_data(const Core& core, const Core::Entry& entr
         claim.kind == volumes::Kind::directory || claim.kind == volumes::Kind::host_path;
     if (is_path ? needs_existing_path(core, entry, instance, claim.name)
                 : claim.kind == volumes::Kind::named &&
-                      volumes::must_exist(core.volumes(), {instance.agent_id, claim.name})) {
+                      (volumes::must_exist(core.volumes(), {instance.agent_id, claim.name}) ||
+                       is_input_of_run(core, entry.app, claim))) {
       names.push_back(claim.name);
     }
   }
