@@ -149,6 +149,8 @@ def one_command_moves_a_project(rig):
     before = rig[3].shell('pgrep -fx "sleep 9999"')
     compose(rig[3], 'up -d')
     demand(rig[3].shell('pgrep -fx "sleep 9999"') == before, '`up` has restarted the moved project')
+    rig.laptop.attempt('synod rollback site/web')
+    holds(rig, 'site/web', 'three', '/media/f')
 
 
 def no_link_is_followed(rig):

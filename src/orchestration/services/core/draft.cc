@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/words.h"
 
 namespace synod::services::core {
@@ -111,6 +112,11 @@ void Draft::judge_app(std::size_t index) {
   const bool exists = now != core_.apps_.end() && !now->second.removed;
   if (app.global) {
     app.instances = exists ? now->second.app.instances : 0;
+  }
+  // A pin says where the service's data is now, which no earlier version knows.
+  if ((change_.is_rollback || change_.reverts || !change_.undoes.empty()) && exists &&
+      app.labels.contains(pin_label) && now->second.app.labels.contains(pin_label)) {
+    app = with_pin(app, now->second.app.labels.at(pin_label));
   }
   if (const auto wrong = validate(app)) {
     refuse(*wrong);
