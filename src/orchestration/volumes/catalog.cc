@@ -249,8 +249,14 @@ void Catalog::on(const Placed& placed) {
   volume.id = there == nullptr ? "" : there->id;
   volume.state = State::current;
   note_operation(volume.key());
+  std::erase_if(volume.users, [&](const auto& user) { return placed.staying.contains(user); });
   put(volume);
-  if (source != nullptr) {
+  if (source != nullptr && !placed.staying.empty()) {
+    Volume kept = *source;
+    kept.users = placed.staying;
+    kept.state = State::current;
+    put(std::move(kept));
+  } else if (source != nullptr) {
     on(Marked{source->key(), placed.left_as});
   }
 }

@@ -100,5 +100,15 @@ TEST_F(VolumeCatalog, the_stored_changes_add_up_to_the_catalog_in_any_history) {
   }
 }
 
+TEST_F(VolumeCatalog, a_replica_keeps_its_volume_when_its_sibling_is_restored_elsewhere) {
+  catalog_.use(user_, claims_, node_, State::current);
+  catalog_.give_up({"shop/db.2", "/shop/db", {}}, claims_, "S1");
+  catalog_.apply(Placed{{.name = "data", .node = {"S0", "h0"}, .users = {"shop/db.2"}},
+                        "S1",
+                        State::set_aside,
+                        {user_.name}});
+  EXPECT_EQ(bound(), "S1");
+}
+
 }  // namespace
 }  // namespace synod::volumes

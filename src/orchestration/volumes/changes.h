@@ -29,6 +29,7 @@ struct Placed {
   Volume volume;
   std::string from = {};
   State left_as = State::set_aside;
+  std::set<std::string> staying = {};  // users that keep the former one
 };
 struct Marked {
   Key key;

@@ -30,6 +30,26 @@ Status check_agent(const Facts& facts, const std::string& id, bool gets_instance
   return {};
 }
 
+// Those whose home is still the former agent, after all instances of the operation are placed.
+std::set<std::string> staying_with(const core::Core& core, const volumes::Volume* former,
+                                   const Part& part) {
+  std::set<std::string> users;
+  if (former == nullptr || part.former_agent == part.to_agent) {
+    return users;
+  }
+  for (const std::string& user : former->users) {
+    const auto entry = core.apps().find(volumes::app_of(user));
+    const auto stays = [&](const auto& one) {
+      return one.second.home == part.former_agent &&
+             core::user_of(entry->second.app, one.first).name == user;
+    };
+    if (entry != core.apps().end() && std::ranges::any_of(entry->second.instances, stays)) {
+      users.insert(user);
+    }
+  }
+  return users;
+}
+
 volumes::Volume result_of(const core::Core& core, const Operation& operation, const Part& part) {
   volumes::Volume volume{
       .kind = volume_kind_named(part.kind).value_or(volumes::Kind::named),
@@ -202,7 +222,9 @@ void Actions::record(const Operation& operation) {
     if (operation.kind != Kind::remove) {
       changes.emplace_back(
           volumes::Placed{result_of(core_, operation, part), part.former_agent,
-                          operation.kind == Kind::move ? State::deleting : State::set_aside});
+                          operation.kind == Kind::move ? State::deleting : State::set_aside,
+                          operation.kind == Kind::move ? std::set<std::string>()
+                                                       : staying_with(core_, former, part)});
     } else if (former != nullptr && volumes::is_visible(*former, operation.place)) {
       changes.emplace_back(volumes::Marked{former->key(), State::set_aside});
     }
