@@ -70,7 +70,9 @@ void Catalog::use(const User& user, Claims claims, const Node& node, State evide
     }
     volume.state = volume.is_live() ? std::max(volume.state, evidence) : evidence;
     volume.expires_ms = 0;
-    if (claim.writes) {
+    if (claim.writes && evidence == State::creating && volume.name_space.empty()) {
+      volume.users.insert(user.name);  // it becomes the owner only if it runs
+    } else if (claim.writes) {
       add_writer(user, &volume);
     }
     put(volume);
@@ -97,10 +99,10 @@ void Catalog::leave_other_copies(const std::string& user, const Volume& used) {
 void Catalog::withdraw(const User& user, Claims claims, const std::string& node) {
   for (const Claim& claim : claims) {
     if (const Volume* known = find({node, claim.name});
-        known != nullptr && known->state == State::creating) {
+        known != nullptr && (known->state == State::creating || known->name_space.empty())) {
       Volume volume = *known;
       volume.users.erase(user.name);
-      volume.users.empty() ? erase(volume.key()) : put(volume);
+      volume.users.empty() && volume.state == State::creating ? erase(volume.key()) : put(volume);
     }
   }
 }

@@ -110,5 +110,12 @@ TEST_F(VolumeCatalog, a_replica_keeps_its_volume_when_its_sibling_is_restored_el
   EXPECT_EQ(bound(), "S1");
 }
 
+TEST_F(VolumeCatalog, a_launch_that_fails_takes_no_volume_over) {
+  list(node_, true);
+  catalog_.use({"pay/db.1", "/pay/db", {}}, claims_, node_, State::creating);
+  catalog_.withdraw({"pay/db.1", "/pay/db", {}}, claims_, "S1");
+  EXPECT_EQ(bound(), "S1");
+}
+
 }  // namespace
 }  // namespace synod::volumes
