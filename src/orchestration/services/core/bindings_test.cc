@@ -161,6 +161,13 @@ TEST_F(VolumeBindings, a_run_does_not_succeed_without_its_data) {
   EXPECT_THAT(launches_[run.name].back().existing, testing::ElementsAre("dumps", "data"));
 }
 
+TEST_F(VolumeBindings, the_loss_of_a_volume_that_is_only_read_needs_consent) {
+  change(volumes::Placed{{.name = "data", .node = {"a2", "a2"}}});
+  EXPECT_FALSE(volumes_at_risk(core_, "a2").at(0).has_owner);
+  start(reader("web"));
+  EXPECT_TRUE(volumes_at_risk(core_, "a2").at(0).has_owner);
+}
+
 // Two writers and a reader for each of two volumes, against a model of the disks.
 class VolumeHistory : public VolumeBindings {
  public:

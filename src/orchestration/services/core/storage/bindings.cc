@@ -285,8 +285,15 @@ std::vector<std::string> volume_warnings(const Core& core, const App& app) {
 }
 
 std::vector<volumes::AtRisk> volumes_at_risk(const Core& core, const std::string& agent_id) {
-  return volumes::at_risk(core.volumes(), agent_id,
-                          [&core](const volumes::Volume& one) { return is_in_use(core, one); });
+  std::set<std::string> read;
+  for (const auto& [name, entry] : core.apps()) {
+    for (std::size_t i = 0; entry.reads_volume_on == agent_id && i < entry.app.claims.size(); ++i) {
+      read.insert(entry.app.claims[i].name);
+    }
+  }
+  return volumes::at_risk(core.volumes(), agent_id, [&](const volumes::Volume& one) {
+    return read.contains(one.name) || is_in_use(core, one);
+  });
 }
 
 std::vector<volumes::Change> expected_volumes(const App& app, const volumes::Node& node) {
