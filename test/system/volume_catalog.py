@@ -153,6 +153,22 @@ def one_command_moves_a_project(rig):
     holds(rig, 'site/web', 'three', '/media/f')
 
 
+def nested_and_former_directories_do_no_harm(rig):
+    def up(*more):
+        mounts = ['./code:/code:ro', './code/up:/data', *more]
+        rig[1].write('/srv/nest/compose.yaml', json.dumps({'services': {'a': {**BOX, 'volumes': mounts}}}))
+        eventually(lambda: rig[1].shell('cd /srv/nest; mkdir -p code; synod compose up -d'))
+    rig.synod('acl limit /nest root=yes host_paths=/srv/nest')
+    up('./old:/old')
+    up()
+    rig[1].shell('rm -r /srv/nest/old')
+    write(rig, 'nest/a', 'one')
+    rig.synod('volume backup nest nest.tar')
+    write(rig, 'nest/a', 'two')
+    rig.synod('volume restore nest nest.tar --yes')
+    holds(rig, 'nest/a', 'one')
+
+
 def no_link_is_followed(rig):
     rig[1].write('/srv/linked/compose.yaml', json.dumps({'services': {'a': {**BOX, 'volumes': ['./own/a/b:/data']}}}))
     rig.synod('acl limit /shop host_paths=/srv/linked/own:own')
@@ -193,7 +209,7 @@ def test(rig, check):
     for part in (an_app_and_its_reader_find_an_imported_volume, all_users_of_a_volume_stop_and_move_together,
                  a_volume_that_has_vanished_is_not_created_again, a_job_keeps_its_volume,
                  a_project_is_backed_up_with_its_directories, one_command_moves_a_project, no_link_is_followed,
-                 one_command_restores_a_project_whose_node_is_lost):
+                 nested_and_former_directories_do_no_harm, one_command_restores_a_project_whose_node_is_lost):
         check(part.__name__.replace('_', ' '), part, rig)
 
 

@@ -102,18 +102,19 @@ class Planner {
     std::ranges::stable_sort(set_.volumes, {}, [](const AppVolume& one) {
       return one.is(directory) ? one.path : "";  // parents first
     });
-    std::vector<std::string> parents;
+    std::vector<AppVolume> parents;
     for (const AppVolume& volume : set_.volumes) {
-      if (std::ranges::any_of(parents,
-                              [&](const auto& one) { return core::is_within(volume.path, one); })) {
-        writes_ |= volume.writes;
+      // A restore may leave a read-only parent as it is.
+      if (std::ranges::any_of(parents, [&](const AppVolume& one) {
+            return core::is_within(volume.path, one.path) && (one.writes || !volume.writes);
+          })) {
         continue;
       }
       SYNOD_TRY_ASSIGN(const bool is_taken, takes(volume));
       if (is_taken) {
         SYNOD_TRY(add_users_of(volume));
         SYNOD_TRY(add_part(volume));
-        parents.push_back(volume.path);
+        parents.push_back(volume);
         writes_ |= volume.writes || !volume.is(directory);
       }
     }

@@ -59,7 +59,7 @@ Target target_of(std::string name, std::string place, const volumes::Catalog::Fo
   for (const volumes::Volume* volume : recorded) {
     const AppVolume one = app_volume_of(*volume);
     const bool is_left_behind =
-        one.is(volumes::Kind::anonymous) && apps.contains(volumes::app_of(one.mounted_by));
+        !one.is(volumes::Kind::named) && apps.contains(volumes::app_of(one.mounted_by));
     if ((volume->is_live() || volume->state == volumes::State::lost) && !is_left_behind) {
       VolumeSet& set = by_agent[volume->node.id];
       set.agent_id = volume->node.id;
