@@ -91,6 +91,8 @@ def a_volume_that_has_vanished_is_not_created_again(rig):
     rig.laptop.attempt('synod start shop/worker --timeout 2s')
     eventually(lambda: has(rig.laptop.attempt('synod explain shop/worker').stdout, 'orders is missing'))
     has(rig.synod('volume ls'), 'missing')
+    as_ann(rig, 'volume rm orders --agent h3 --yes')
+    inside(rig, 'shop/worker', '[ ! -e /data/f ]')
     as_ann(rig, 'volume restore shop/worker idle.tar --yes')
     holds(rig, 'shop/worker', 'one')
     as_ann(rig, 'delete shop/worker')

@@ -96,7 +96,12 @@ Status remove_by_name(Session& session, const Target& target, const VolumeFlags&
       continue;
     }
     const std::string instance(row["instance"].as_string());
-    if (!instance.empty()) {
+    if (row["state"].as_string() == "missing" && flags.yes) {
+      SYNOD_TRY(remove_stored_volume(session, target, agent_id, "volumes/" + name));
+      fmt::print(" the missing volume {} on {} will be created empty\n", name, flags.agent);
+      return {};
+    }
+    if (!instance.empty() && row["state"].as_string() != "missing") {
       return Error{ErrorCode::busy,
                    fmt::format("{0} belongs to {1}: synod volume rm {1}", name, instance)};
     }

@@ -230,10 +230,15 @@ void VolumeApi::remove_listed(const http::Request& request, const Facts& facts, 
   if (is_dry && !no) {
     return to->respond(answer(200, json::Value::object()));
   }
-  if (no || !instance.empty()) {
+  if (no || (!instance.empty() && row["state"].as_string() != "missing")) {
     return to->respond(
         failure_response(no ? Error{ErrorCode::permission_denied, no->text}
                             : Error{ErrorCode::busy, path + " belongs to " + instance}));
+  }
+  if (row["state"].as_string() == "missing" && !row["id"].is_null() && group.empty() &&
+      request.pass.may(access::Right::change, place_of(*core_.volumes().find(key)))) {
+    inventory_.mark(key, std::nullopt);  // its agent would refuse while a task tries to start
+    return controller_.when_stored([to] { to->respond(answer(200, json::Value::object())); });
   }
   if (only_marks) {
     // Its agent has not confirmed whose it is, so a team only gives it up.
