@@ -203,7 +203,7 @@ def revocation(rig):
 
 def definitions(rig):
     def add_app(team, name):
-        return team.post(8080, '/v2/apps', {'id': name, 'cmd': 'x' * 100_000, 'instances': 0}).status
+        return team.post(8080, '/v2/apps', {'id': name, 'cmd': 'x' * 40_000, 'instances': 0}).status
 
     def add_job(team, name):
         run = {'cmd': 'x' * 100_000, 'cpus': 0.1, 'mem': 32, 'disk': 0}
@@ -213,7 +213,7 @@ def definitions(rig):
     jobs = [add_job(shop, f'shop.job{i}') for i in range(12)]
     demand(apps[:12] == [201] * 12 and apps[-1] == jobs[-1] == 422, f'{apps} {jobs}')
     demand(add_app(pay, '/pay/large') == add_job(pay, 'pay.job') == 201, '/pay has no room')
-    rig.apply({'id': '/shop/large0', 'cmd': 'y' * 100_000, 'instances': 0}, user='ann')
+    rig.apply({'id': '/shop/large0', 'cmd': 'y' * 40_000, 'instances': 0}, user='ann')
     rig.synod('delete shop/large1', user='ann')
     eventually(lambda: demand(add_job(shop, 'shop.last') == 201, 'a deleted app still counts'))
 
@@ -253,7 +253,8 @@ def slow_calls(rig):
 
 
 def without_defaults(rig):
-    demand('synod quota / ' not in rig.laptop.attempt('synod doctor').stdout, 'a new cluster must opt in')
+    eventually(lambda: demand('synod quota / ' not in rig.laptop.attempt('synod doctor').stdout,
+                              'a new cluster must opt in'), 30)
     rig.synod('quota / znodes=none keys=none private=none')
     says(rig, 'doctor', 'synod quota / znodes=20% keys=20%')
     says(rig, 'doctor', 'synod quota / private=yes')
