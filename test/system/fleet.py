@@ -39,7 +39,7 @@ class Fleet(Nodes):
         self.environment = {
             n: {**os.environ, 'XDG_CONFIG_HOME': f'{self.directory}/home{n}', 'SYNOD_DIR': self.folder(n)}
             for n in self.numbers}
-        self.token = ''
+        self.token = self.worker_token = ''
 
     @contextlib.contextmanager
     def running(self) -> Iterator['Fleet']:
@@ -48,12 +48,15 @@ class Fleet(Nodes):
             printed = self.join(1, '--first', first, '--secure')
             self.token = expect('the administrator', printed, r'(?<!\S)synod_\S+')[0]
             tokens = [expect('a join token', printed, rf'synod-{kind}-\S+')[0] for kind in ('worker', 'control')]
+            self.worker_token = tokens[0]
             with ThreadPoolExecutor(3) as pool:
                 list(pool.map(lambda n: self.join(n, first, '--token', tokens[n in CONTROL_PLANE]), self.numbers[1:]))
             self.await_control_plane(1, CONTROL_PLANE)
             self.await_health('Healthy')
             yield self
         finally:
+            with ThreadPoolExecutor(8) as pool:
+                list(pool.map(lambda n: self.ask(n, 'down'), reversed(self.numbers)))
             for number in self.numbers:
                 self.power_off(number)
             shutil.rmtree(self.directory, ignore_errors=True)

@@ -31,7 +31,8 @@ def sees_a_blocked_port(fleet: Fleet) -> None:
 
 def follows_a_coordinator(fleet: Fleet) -> None:
     def serving() -> int:
-        return sum(one['state'] in ('leader', 'follower') for one in fleet.document(1, 'status').get('coordinators', []))
+        servers = fleet.document(1, 'status').get('coordinators', [])
+        return sum(one['state'] in ('leader', 'follower') for one in servers)
     pid = fleet.pid(3, 'coordinator')
     os.kill(pid, signal.SIGSTOP)
     wait_for('a coordinator that hangs', lambda: serving() == 2, 90, 0.5)
