@@ -3,6 +3,7 @@ import argparse
 import os
 import signal
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import wait_for
 from dataplane_clients import demand
@@ -11,6 +12,14 @@ from joining import SKIPPED
 from namespaces import Unavailable, enter
 
 IDLE_SECONDS = 20
+
+
+def counts_a_command(fleet: Fleet) -> bool:
+    with ThreadPoolExecutor(1) as pool:
+        counted = pool.submit(fleet.handshakes, 3)
+        while not counted.done():
+            fleet.ask(1, 'status')
+    return counted.result()[1, 5050] + counted.result()[1, 2181] > 0
 
 
 def is_quiet(fleet: Fleet) -> None:
@@ -37,7 +46,6 @@ def follows_a_coordinator(fleet: Fleet) -> None:
     os.kill(pid, signal.SIGSTOP)
     wait_for('a coordinator that hangs', lambda: serving() == 2, 90, 0.5)
     os.kill(pid, signal.SIGKILL)
-    demand(fleet.handshakes(5).total() > 0, 'the handshakes after a restart were not counted')
     wait_for('its successor', lambda: serving() == 3, 90, 0.5)
     print(' a coordinator that hangs and restarts is followed', flush=True)
 
@@ -54,6 +62,7 @@ def main() -> int:
     with Fleet(options.synod, 6).running() as fleet:
         sees_a_blocked_port(fleet)  # first: the joins and first backups are over after it
         is_quiet(fleet)
+        wait_for('the handshakes of a command to be counted', lambda: counts_a_command(fleet), 60)
         follows_a_coordinator(fleet)
     return 0
 
