@@ -70,6 +70,24 @@ def down_outlives_its_client_and_its_leader(d):
     wait_for('the end of its record', lambda: records(d, 'gone') == [])
 
 
+def a_waiting_up_undoes_no_later_command(d: Day) -> None:
+    script = 'trap "touch /here/asked" TERM; touch /here/ready; until [ -e /here/go ]; do sleep 0.2; done'
+    c = project(d, 'later', {'old': running(script, volumes=['.:/here'], stop_grace_period='1h'), 'a': BOX})
+    here = pathlib.Path(c.directory)
+    c('up', '-d')
+    wait_for('the orphan', (here / 'ready').exists)
+    c = project(d, 'later', {'a': BOX})
+    with subprocess.Popen([*c.command, 'up', '-d', '--remove-orphans'], cwd=here, env=c.env) as up:
+        try:
+            wait_for('the orphan to be stopped', (here / 'asked').exists)
+            d.synod('scale', 'later/a', '0')
+        finally:
+            (here / 'go').touch()
+    app = json.loads(fetch(f'http://{d.c.addresses("services")[0]}/v2/apps/later/a'))['app']
+    expect('the exit code of up, and the instances', (up.returncode, app['instances']), (1, 0))
+    c('down')
+
+
 def ctrl_c_cancels_down(d):
     compose, let_stop = interrupted_down(d, 'undo', signal.SIGINT)
     expect('operations', 'compose down' in fetch(f'http://{d.c.addresses("services")[0]}/synod/v1/operations'), False)
@@ -347,6 +365,7 @@ def main():
                 print(f'skipped: {why_not}')
                 return SKIPPED
             run_checks(options, Day(cluster, hub), a_renamed_secret_goes_with_its_project, ctrl_c_cancels_down,
+                       a_waiting_up_undoes_no_later_command,
                        down_outlives_its_client_and_its_leader, the_first_packet_is_filtered,
                        containers_that_start_together_are_filtered, a_saved_firewall_does_not_bring_back_old_filters,
                        stop_and_restart_outlive_their_client, restart_does_not_wait_for_a_sick_dependency,

@@ -594,6 +594,7 @@ void Node::submit(const core::Event& event) {
       core_.is_between() ? std::optional(between_since_.value_or(lane_.now())) : std::nullopt;
   if (const auto* change = std::get_if<core::Deploy>(&event)) {
     applies_.on_change(*change, effects);
+    projects_.on_change(*change);
   }
   store_->gather([&] {
     for (const core::Effect& effect : effects) {

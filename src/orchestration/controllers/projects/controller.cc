@@ -279,6 +279,27 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
   return {};
 }
 
+void ProjectController::on_change(const services::core::Deploy& change) {
+  const auto is_changed = [&change](const Json& app) {
+    const std::string_view name = app["id"].as_string().substr(1);
+    return std::ranges::count(change.removed, name) != 0 ||
+           std::ranges::count(change.apps, name, &services::core::App::name) != 0;
+  };
+  for (const auto& [id, entry] : operations_) {
+    const Operation& own = entry.operation;
+    // Between a project's own commands, is_superseded() has decided.
+    const auto is_acting = [&own](const auto& other) {
+      const Operation& its = other.second.operation;
+      return its.request.project == own.request.project && !its.steps.empty() &&
+             its.steps.front().kind != Step::Kind::await_deletion;
+    };
+    if (std::ranges::any_of(own.request.deploy, is_changed) &&
+        std::ranges::none_of(operations_, is_acting)) {
+      cancel(id, "superseded by a later command of " + change.by);
+    }
+  }
+}
+
 void ProjectController::cancel(const std::string& id, const std::string& why,
                                std::function<void()> stored) {
   Entry& entry = operations_.at(id);

@@ -44,6 +44,8 @@ class ProjectController final : public operations::Controller {
   // `stored` is called once it is durable. An id that is known starts nothing.
   Status begin(const std::string& id, Request request, const http::Request& from,
                std::function<void()> stored);
+  // An `up` that still waits for its orphans must not undo this change of a service.
+  void on_change(const services::core::Deploy& change);
   void cancel(const std::string& id, const std::string& why, std::function<void()> stored = {});
 
   operations::Decision decide(const std::string& id, const operations::Progress& progress) override;
