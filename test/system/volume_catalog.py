@@ -188,6 +188,7 @@ def one_command_restores_a_project_whose_node_is_lost(rig):
     faults.power_cut(rig, 'h3')
     eventually(lambda: has(rig.laptop.attempt('synod explain site/app').stdout, 'restore site '), 120)
     has(rig.synod('volume rm orders --agent h3 --yes'), 'when it is back')
+    eventually(lambda: has(rig.laptop.attempt('synod get conditions').stdout, 'VolumeDeleting'))
     rig.synod('drain h2 --keep')
     rig.synod('volume restore site site.tar --yes')
     holds(rig, 'site/app', 'one', SITE_FILES)

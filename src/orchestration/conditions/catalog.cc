@@ -54,6 +54,7 @@ constexpr Type types[] = {
     {"CertificateRenewal", "certificate", warning, false, ""},
     {"CertificateClock", "certificate", warning, false, ""},
     {"EnsembleUnhealthy", "ensemble", warning, false, "See: synod ensemble show {}"},
+    {"VolumeDeleting", "volume", warning, false, "Start that node, or remove it."},
     {"VolumeUnavailable", "volume", warning, false,
      "Start that node, or restore the volume on another one."},
     {"BackupFailing", "backup", warning, false, "See: synod backups status"},

@@ -185,6 +185,15 @@ conditions::Conditions Inventory::conditions() const {
       std::ranges::move(object.conditions, std::back_inserter(all));
     }
   }
+  for (const auto& [key, volume] : apps.volumes().all()) {
+    if (volume.state == volumes::State::deleting && !apps.volumes().is_reachable(key.node)) {
+      all.push_back(conditions::make(
+          "VolumeDeleting",
+          fmt::format("the volume {} is not deleted yet, because {} is unreachable", key.name,
+                      volume.node.name),
+          volume.id, "/"));
+    }
+  }
   for (const operations::Summary& one : applies.summaries()) {
     if (one.state == operations::Summary::State::failed && is_unresolved(*this, one.id)) {
       all.push_back(conditions::make(
