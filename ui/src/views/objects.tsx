@@ -92,7 +92,7 @@ export function Objects({ kind }: { kind: string }) {
         {value && value.objects.length > 0 && (
           <Table
             label={`${capital(kind)}s`}
-            class="keys"
+            class="objects"
             rows={plain(value.objects, (one) => `${one.name} ${one.path} ${one.summary}`)}
             stamp={(one) => JSON.stringify(one)}
             columns={[{ head: 'Name', width: '30%' }, { head: 'State', width: '110px' }, { head: 'Details' }]}
