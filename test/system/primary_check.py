@@ -54,6 +54,8 @@ def play(cluster):
     app = server_app('/shop/db', 3, stableIdentity=True, labels={'discovery.drain': '0s'},
                      primaryCheck={'protocol': 'COMMAND', 'command': f'test -e {folder}/primary.$SYNOD_INSTANCE'})
     app['cmd'] = f'echo $SYNOD_INSTANCE >>{folder}/starts; {app["cmd"]}'
+    app['labels']['primary.handover-command'] = f'echo handover$SYNOD_INSTANCE >>{folder}/starts; sleep 1000'
+    app['taskKillGracePeriodSeconds'] = 4
 
     def status_has(reason):
         wait_for(reason, lambda: reason in cluster.run('status', '-o', 'json', check=False).stdout, interval=0.3)
@@ -90,9 +92,11 @@ def play(cluster):
         leads_to(1)
         expect('a reset by a failover of the leaders', is_reset(kept), False)
     (folder / 'primary.2').unlink()
+    wait_for('one primary', lambda: 'MultiplePrimaries' not in cluster.run(
+        'status', '-o', 'json', check=False).stdout, interval=0.3)
     expect('the starts', len((folder / 'starts').read_text().split()), 3)
     cluster.run('apply', app_file(folder, {**app, 'env': {'VERSION': '2'}}))
-    expect('the order of the update', (folder / 'starts').read_text().split()[3:], ['2', '3', '1'])
+    expect('the order of the update', (folder / 'starts').read_text().split()[3:], ['2', '3', 'handover1', '1'])
     leads_to(1)
     (folder / 'primary.1').unlink()
     wait_for('no traffic without a primary', lambda: not served_by(primary))

@@ -69,8 +69,8 @@ bool must_stay_primary(const Core::Entry& entry, const Instance& instance,
     return &one.second != &instance && Core::is_good(entry, one.second) &&
            one.second.eviction == Eviction::none;
   });
-  return !others_are_updated ||
-         (entry.places.size() > 1 && Core::is_good(entry, instance) && !has_successor);
+  // Its own health does not count: under overload that check fails first.
+  return !others_are_updated || (entry.places.size() > 1 && !has_successor);
 }
 
 std::optional<Cause> primary_problem(const Core::Entry& entry) {
