@@ -31,7 +31,7 @@ Routed route_to_primary(const Core::Entry& entry, const Routed& current);
 
 // In the order in which they are updated.
 std::vector<std::uint32_t> places_with_primary_last(const Core::Entry& entry);
-// An update takes the primary last, and a healthy one only while a healthy replica can follow it.
+// An update takes the primary last, and only while a healthy replica can follow it.
 bool must_stay_primary(const Core::Entry& entry, const Instance& instance, bool others_are_updated);
 
 // nullopt if the app has no primary check, or exactly one instance passes it.
