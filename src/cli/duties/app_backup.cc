@@ -157,12 +157,25 @@ class AppBackup {
     return {};
   }
 
+  // Its restore command may still be reading the dump that the backup command would replace.
+  Status check_started(const std::vector<std::string>& numbers) {
+    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name_));
+    for (const json::Value& task : state["tasks"].items()) {
+      if (std::ranges::count(numbers, number_of(task)) != 0 &&
+          task["phase"].as_string() != "running") {
+        return Error{ErrorCode::busy, "an instance is starting, and may be loading its dump"};
+      }
+    }
+    return {};
+  }
+
   Status save_copy(const std::string& instance, const std::string& tag) {
     if (finished_.contains(tag)) {
       return {};
     }
     const std::string_view command = app_["labels"][services::backup_command_label].as_string();
     const std::vector<std::string> users = running(instance);
+    SYNOD_TRY(command.empty() || users.empty() ? Status() : check_started(users));
     for (const std::string& number : command.empty() ? std::vector<std::string>() : users) {
       SYNOD_TRY(run_in(number, command, services::backup_command_label,
                        std::max(timeout_, command_time_max)));
