@@ -19,9 +19,13 @@ done
 [ $# != 0 ] || exit 0
 # The command may empty the volume. It must still run again if it fails.
 trap : TERM
-/bin/sh -ec "$command" || {
+mark() { for file; do [ -e "$file" ] || : >"$file"; done; }
+/bin/sh -ec "$command" &
+wait $! || {
   status=$?
-  for file; do [ -e "$file" ] || : >"$file"; done
+  mark "$@" # now, because SIGKILL may follow
+  wait
+  mark "$@"
   exit "$status"
 }
 # Neither may a power cut lose the loaded data, nor bring the marker back after later writes.
