@@ -45,6 +45,7 @@ def all_come_back(rig, wanted, words, user):
     rig.synod('zk set /shop/pair/a later; synod zk set -c /shop/pair/b later; synod keys set /shop/pair/b later')
     print(rig.synod(f'backups restore {words} --yes', user=user, timeout=400))
     demand(contents(rig) == wanted, f'{contents(rig)} is not {wanted}')
+    rig.synod('zk create -s /shop/pair/q/i-')  # its sequence continues
 
 
 def teams_see_only_their_own(rig):
@@ -112,6 +113,8 @@ def test(rig, check):
     everywhere(rig, 'head -c 100000 /dev/urandom >file')
     inside(rig, 'shop/large', 'head -c 150000000 /dev/urandom >blob; echo stopped >last')
     rig.synod('zk set -c /shop/pair/a first; synod keys set /shop/pair/a first')
+    rig.synod('zk set -c /shop/pair/q x; for _ in 0 1; do synod zk create -s /shop/pair/q/i-; done; '
+              'synod zk delete /shop/pair/q/i-0000000000')
     wanted = contents(rig)
     inside(rig, 'shop/large', 'echo running >last')
     check("the server's reason is shown", fails, rig, f'enable {access.replace("/home", "/root")}', 'permission denied')

@@ -79,6 +79,7 @@ class Znodes {
         client.create(path, text::from_base64(node["data"].as_string()).value_or(""),
                       zkclient::CreateMode::persistent, done, acl);
       }));
+      SYNOD_TRY(advance_sequence(path, node["sequence"].as_int(), meanwhile));
     }
     return {};
   }
@@ -95,6 +96,25 @@ class Znodes {
   Result<T> call(const std::string& path, const std::function<void(zkclient::Done<T>)>& request) {
     SYNOD_TRY(tickets_.renew_if_due());
     return ask<T>(connection_, path, state_timeout, request);
+  }
+
+  // Only creations raise the counter from which sequential children get their names.
+  Status advance_sequence(const std::string& path, std::int64_t count,
+                          const std::function<void()>& meanwhile) {
+    constexpr std::size_t parts_max = 500;
+    const std::string child = path + "/.synod-sequence";
+    while (count > 0) {
+      meanwhile();
+      std::vector<zkwire::MultiPart> parts;
+      for (; count > 0 && parts.size() < parts_max; --count) {
+        parts.push_back(
+            zkclient::create_part(child, "", zkclient::CreateMode::persistent, zkwire::open_acl()));
+        parts.push_back(zkclient::remove_part(child, -1));
+      }
+      SYNOD_TRY(call<std::vector<zkwire::MultiResult>>(
+          path, [&](const auto& done) { connection_.client().multi(parts, done); }));
+    }
+    return {};
   }
 
   Status read_one(const std::string& path, json::Value* nodes, std::vector<std::string>* paths) {
@@ -124,9 +144,17 @@ class Znodes {
     for (const std::string& name : children.names) {
       paths->push_back(fmt::format("{}/{}", path, name));
     }
+    const auto is_numbered = [](const std::string& name) {
+      return name.size() >= 10 &&
+             name.find_first_not_of("0123456789", name.size() - 10) == std::string::npos;
+    };
+    const std::int64_t created = (children.stat.cversion + std::ssize(children.names)) / 2;
     return add_within_limit(
         json::Value::object(
-            {{"path", path}, {"data", text::to_base64(data.data)}, {"acl", entries}}),
+            {{"path", path},
+             {"sequence", std::ranges::any_of(children.names, is_numbered) ? created : 0},
+             {"data", text::to_base64(data.data)},
+             {"acl", entries}}),
         nodes, &size_);
   }
 
