@@ -82,6 +82,13 @@ Status Controller::check_start(const Upgrade& wanted, Upgrade& upgrade) const {
   // The release that is undone may be unable to take a backup.
   upgrade.step = wanted.is_rollback ? Step::distribute : Step::backup;
   upgrade.unhealthy_apps = view_.unhealthy_apps;
+  // What the first attempt has broken must stop this one too, until `--cancel` accepts it.
+  if (!wanted.is_rollback && !last.is_rollback && last.sha256 == wanted.sha256 &&
+      !last.is_dismissed && last.known_conditions &&
+      (last.step == Step::halted || last.is_canary)) {
+    upgrade.known_conditions = last.known_conditions;
+    upgrade.unhealthy_apps = last.unhealthy_apps;
+  }
   if (upgrade.batch == 0) {
     upgrade.batch = std::max<std::int64_t>(1, std::ssize(view_.nodes) / 10);
   }
