@@ -19,7 +19,7 @@ def container(name: str, **docker: Any) -> dict[str, Any]:
 
 
 CHECKED = {'healthChecks': [{'protocol': 'COMMAND', 'command': {'value': 'true'}}]}  # which makes it a service
-RESTARTED = {'db': {'container': apps.DATABASE['container'], 'cmd': f'setsid sleep 7777 & {UNTIL_TOLD}1'},
+RESTARTED = {'db': {'container': apps.DATABASE['container'], 'cmd': f'setsid env -i sleep 7777 & {UNTIL_TOLD}1'},
              'web': container('web'), 'init': container('init', parameters=[{'key': 'init', 'value': 'true'}]),
              'leased': {'unreachableStrategy': {'stopAfterSeconds': 45}}}
 LEFT = {'done': {'restart': {'policy': 'on-failure'}, 'cmd': f'{UNTIL_TOLD}0', **CHECKED},

@@ -460,6 +460,14 @@ bool Node::kill_leftovers() {
       static_cast<void>(processes_.signal(process.id, ports::signal_kill));
     }
   }
+  // A daemon may have left its process group and overwritten its environment.
+  for (const std::int64_t pid :
+       options_.cgroup_members ? options_.cgroup_members() : std::vector<std::int64_t>()) {
+    if (const auto id = processes_.find(pid); id.ok() && processes_.alive(*id)) {
+      has_any = true;
+      static_cast<void>(processes_.signal(*id, ports::signal_kill));
+    }
+  }
   return has_any;
 }
 

@@ -56,6 +56,8 @@ struct Options {
   // Of the group's executor: whichever of its tasks comes first leads them in.
   std::vector<ports::MappedPort> shared_ports;
   ports::RedirectPorts redirect_ports;  // unset: they are all relayed
+  // The pids in the task's cgroup; none if it has no cgroup.
+  std::function<std::vector<std::int64_t>()> cgroup_members;
   // Of a network that the tasks of a group share; empty: there is none.
   std::string network_file;
   std::string network_directory;

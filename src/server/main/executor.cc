@@ -2,6 +2,8 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <filesystem>
+#include <fstream>
 
 #include <cerrno>
 #include <csignal>
@@ -126,6 +128,25 @@ void keep_published_ports_behind_firewall(executor::Options& options) {
   }
 }
 
+// The sandbox and the cgroup are both named after the container's id.
+std::vector<std::int64_t> others_in_cgroup(const std::string& sandbox) {
+  constexpr std::size_t id_size_min = 32;
+  const std::string id = sandbox.substr(sandbox.rfind('/') + 1);
+  std::vector<std::int64_t> pids;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it("/proc", error), end;
+       id.size() >= id_size_min && !error && it != end; it.increment(error)) {
+    const std::int64_t pid = std::strtoll(it->path().filename().c_str(), nullptr, 10);
+    std::string groups;
+    std::getline(std::ifstream(it->path() / "cgroup"), groups, '\0');
+    if (pid > 1 && pid != ::getpid() && pid != ::getppid() &&
+        groups.find(id) != std::string::npos) {
+      pids.push_back(pid);
+    }
+  }
+  return pids;
+}
+
 }  // namespace
 
 int executor_main(const std::vector<std::string>& arguments) {
@@ -166,6 +187,8 @@ int executor_main(const std::vector<std::string>& arguments) {
   if (!options->image.bundle.empty()) {
     // A runtime leaves the container's first process to us, and we hear how it ends.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
+  } else {
+    options->cgroup_members = std::bind_front(others_in_cgroup, options->sandbox);
   }
   machine::Machine machine({});
   std::optional<DockerSocket> docker;
