@@ -273,6 +273,15 @@ class Run {
         ask(scheduler_port, "DELETE", "/v2/queue/" + operation.app + "/delay?exited=true");
       }
     }
+    await([this] { return unfinished() + wrong_counts(); });
+    // A later command wins over an apply, which tells its user so.
+    const json::Value applies = ask(scheduler_port, "GET", "/synod/v1/applies");
+    if ((commands_.contains(Command::scale) || commands_.contains(Command::stop)) &&
+        std::ranges::any_of(applies["applies"].items(), [](const json::Value& one) {
+          return one["state"].as_string() == "superseded";
+        })) {
+      begin(Command::apply, "");
+    }
     await([this] { return unfinished() + wrong_counts() + outdated(); });
     cluster_.shorten_replacement();
     await([this] { return misplaced_voter(); });
