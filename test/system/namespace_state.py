@@ -226,14 +226,19 @@ def etcd_port(rig):
                  'systemctl restart synod-coordinator')
     rig.wait_until_healthy()
     shop, _ = teams(rig)
-    demand((said := shop.put('/shop/a', 1)) is None, f'a task: {said}')
+    rig.synod('acl grant ann change /service')
+    says(rig, 'status', 'exposes the keys')
+    demand('revision' in gets('nobody', 'kv/put', {'key': encoded('/service/a')}), 'a grant has closed its keys')
+    for name in {'/shop', '/pay', '/service', *re.findall(r' (/[a-z0-9-]+)', rig.synod('acl ls; synod quota'))}:
+        rig.synod(f'quota {name} private=yes')
+    eventually(lambda: demand((said := shop.put('/shop/a', 1)) is None, f'a task: {said}'))
     one, everything = {'key': encoded('/shop/a')}, {'key': encoded('/'), 'range_end': encoded('0')}
     for call in (('kv/range', one), ('kv/deleterange', everything), ('watch', {'create_request': everything}),
                  ('election/leader', {'name': ''}), ('maintenance/snapshot', {}), ('auth/enable', {})):
         demand('private namespace' in (said := gets('nobody', *call)), f'{call}: {said[:200]}')
     demand('revision' in gets('nobody', 'kv/put', {'key': encoded('/shopping/a')}), 'other keys are closed too')
     demand('kvs' in gets('root', 'kv/range', one), 'root cannot read it')
-    demand('synod.etcd.port' not in rig.synod('status'), 'a needless warning')
+    eventually(lambda: demand('synod.etcd.port' not in rig.synod('status'), 'a needless warning'))
     rig.synod('quota /shop private=no')
     for command in 'status', 'doctor':
         says(rig, command, 'exposes the keys')

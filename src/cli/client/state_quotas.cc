@@ -32,10 +32,11 @@ std::vector<NearQuota> near_state_quotas(const json::Value& quotas) {
     }
   }
   for (const json::Value& host : quotas["open_etcd_ports"].items()) {
-    found.push_back({fmt::format("synod.etcd.port of {} exposes the keys of namespaces that are "
-                                 "not private, and their tasks are denied there",
-                                 host.as_string()),
-                     "enable etcd's authentication, or run synod quota / private=yes"});
+    found.push_back(
+        {fmt::format("synod.etcd.port of {} exposes the keys of namespaces that are "
+                     "not private by a setting of their own, and their tasks are denied there",
+                     host.as_string()),
+         "enable etcd's authentication, or run synod quota /NAMESPACE private=yes for each"});
   }
   return found;
 }

@@ -142,9 +142,9 @@ bool NamespaceQuotas::is_private(std::string_view name) const {
          !is_reserved_znode(name, rights_);
 }
 
-// Kubernetes keeps its keys in /registry, which is also a likely name of a namespace.
+// Never by the default: a client of etcd's port may have used that prefix before the namespace.
 bool NamespaceQuotas::has_private_keys(std::string_view name) const {
-  return is_private(name) && name != "/registry";
+  return is_private(name) && namespaces_.find(name)->second.is_private == true;
 }
 
 bool NamespaceQuotas::reaches_private_keys(const keyspace::KeyRange& keys) const {
