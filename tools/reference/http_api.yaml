@@ -165,6 +165,8 @@ groups:
       id: string The app's path without the first slash, such as `shop/web`. Its slashes are not encoded.
       version: string A version, which is a time such as `2026-12-21T07:00:00.000Z`.
       task: string A task's ID.
+      directory: string The directory of a project's file. Its bind mounts below that are backed up.
+      leaveData: boolean `true` gives up the directories of a project's services that are not deployed.
       id.filter: string Only apps whose ID contains this text.
       cmd: string Only apps whose command contains this text.
       label: string A label selector, such as `tier==web,zone in (a,b)`.
