@@ -27,7 +27,8 @@ def everywhere(rig, script):
 
 def contents(rig):
     return (everywhere(rig, 'for f in $(ls -A); do stat -c "%a %u" $f; md5sum $f; done'),
-            rig.synod('zk ls /shop/pair; synod zk get /shop/pair/a; synod keys ls /shop; synod keys get /shop/pair/a'))
+            [rig.synod(f'{words} 2>/dev/null')  # a slow connection is remarked on
+             for words in ('zk ls /shop/pair', 'zk get /shop/pair/a', 'keys ls /shop', 'keys get /shop/pair/a')])
 
 
 def fails(rig, words, reason, user='root'):
