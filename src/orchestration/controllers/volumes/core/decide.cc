@@ -370,15 +370,16 @@ Operation failed(Operation operation, const Error& error, std::int64_t wall_ms) 
       operation.kind == Kind::move && std::ranges::any_of(operation.parts, awaits_commit);
   operation.is_half_done = (operation.step == Step::committing && !is_intact) ||
                            (operation.step == Step::cleaning && operation.kind == Kind::remove);
-  operation.failure =
-      operation.step == Step::resuming ? with_context("the app stays stopped until " + start, error)
-      : operation.is_half_done         ? with_context("only part of the work was done" +
-                                                          (operation.stops || !operation.others.empty()
-                                                               ? ", so the app stays stopped until " + start
-                                                               : "") +
-                                                          ". Repeat the command",
-                                                      error)
-                                       : error;
+  const bool stays_stopped = operation.stops || !operation.others.empty();
+  if (operation.step == Step::resuming) {
+    operation.failure = with_context("the app stays stopped until " + start, error);
+  } else if (operation.is_half_done) {
+    const std::string effect = stays_stopped ? ", so the app stays stopped until " + start : "";
+    operation.failure =
+        with_context("only part of the work was done" + effect + ". Repeat the command", error);
+  } else {
+    operation.failure = error;
+  }
   // Who has stopped the app during an upload wants it stopped.
   operation.stops = operation.stops && operation.step != Step::uploading;
   operation.step = operation.step == Step::resuming ? Step::done : Step::resuming;
