@@ -124,6 +124,12 @@ bool hear_init_step(Instance& instance, const Update& event) {
   return true;
 }
 
+// A task that was asked to end has been in its phase only since then.
+Duration lifetime_of(const Instance& instance, const Update& end, bool asked) {
+  const bool is_timed = asked && instance.started_ms != 0 && end.at_ms > instance.started_ms;
+  return is_timed ? Duration::millis(end.at_ms - instance.started_ms) : end.now - instance.since;
+}
+
 }  // namespace
 
 void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now) {
@@ -612,10 +618,7 @@ void Core::hear_readiness(Entry& entry, Instance& instance, std::uint32_t status
 
 void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects& effects) {
   const bool asked = settle_preemption(entry.app, event, &instance);
-  // One that was asked to end has been in this phase only since then.
-  const bool is_timed = asked && instance.started_ms != 0 && event.at_ms > instance.started_ms;
-  const Duration lived =
-      is_timed ? Duration::millis(event.at_ms - instance.started_ms) : event.now - instance.since;
+  const Duration lived = lifetime_of(instance, event, asked);
   // Each attempt to complete counts, however long it took.
   const bool recovered = instance.phase == Phase::running && !entry.app.completes &&
                          lived >= recovers_after(entry.app, instance.failures);
