@@ -9,6 +9,17 @@
 #include "orchestration/services/marathon/api.h"
 
 namespace synod::services {
+namespace {
+
+json::Value health_row(const core::App& app, const json::Value& status) {
+  return json::Value::object({{"id", app.name},
+                              {"state", status["state"]},
+                              {"reason", status["reason"]},
+                              {"message", status["message"]},
+                              {"down", status["ready"].as_int() == 0 && core::is_service(app)}});
+}
+
+}  // namespace
 
 void Api::deployment_status(const http::Request& request, http::Responder responder) {
   const auto id = request.params.find("id");
@@ -48,13 +59,7 @@ void Api::app_health(const http::Request& request, http::Responder responder) {
           entry.app.name.starts_with(core::run_prefix) || !reach.sees(entry)) {
         return std::string();
       }
-      const json::Value status = app_status_view(entry, around_);
-      const bool is_down = status["ready"].as_int() == 0 && core::is_service(entry.app);
-      return json::to_string(json::Value::object({{"id", entry.app.name},
-                                                  {"state", status["state"]},
-                                                  {"reason", status["reason"]},
-                                                  {"message", status["message"]},
-                                                  {"down", is_down}}));
+      return json::to_string(health_row(entry.app, app_status_view(entry, around_)));
     };
     const std::string overlay = exposure_ == nullptr ? "" : exposure_->overlay_failure();
     const std::string firewall = exposure_ == nullptr ? "" : exposure_->firewall_failure();
