@@ -86,6 +86,7 @@ std::vector<RelocationForecast> forecast_relocations(const core::Core& core,
                                                      const core::Core::Entry& entry,
                                                      const std::vector<Relocation>& relocations) {
   std::vector<GroupRelocation> groups;
+  groups.reserve(relocations.size());
   for (const Relocation& one : relocations) {
     groups.push_back({{{entry.app.name, one.index}}, one.agent_id});
   }
