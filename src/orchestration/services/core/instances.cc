@@ -626,9 +626,8 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   // it in the same way, and that is one.
   const bool by_others = event.state == TaskState::killed && instance.healthy != false;
   instance.losses += instance.phase == Phase::launching && !asked ? 1 : 0;
-  instance.last = instance.is_late || !instance.preempted_by.empty()
-                      ? instance.last
-                      : end_in_words(event, instance);
+  const bool has_reason = instance.is_late || !instance.preempted_by.empty();
+  instance.last = has_reason ? instance.last : end_in_words(event, instance);
   effects.push_back(Note{entry.app.name, place_of(instance.index), asked ? "killed" : "ended",
                          "after " + lived_in_words(lived) + ": " + instance.last, instance.task_id,
                          instance.agent_id});
