@@ -28,7 +28,7 @@ class VolumeScript final : public ports::StreamHandler {
       case 1:
         finish(arguments_[0].find('/') == std::string::npos ? list() : disk_.remove_tree(path(0)));
         break;
-      case 2: slowly([this] { return download(); }); break;
+      case 5: slowly([this] { return download(); }); break;
       default:
         listener.commits(path(0).substr(path(0).find('-') + 1));
         slowly([this] { return commit(); });
