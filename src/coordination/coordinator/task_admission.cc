@@ -219,7 +219,7 @@ std::optional<TaskAdmission::Protocol> TaskAdmission::identify(std::string_view 
     arrival.keep(etcd_connections_.add(name, 1));
   }
   arrival.become(login);
-  if (login.issued_to != access::Authentication()) {
+  if (login.issued_to) {
     arrival.require([this, alive = std::weak_ptr(alive_), login] {
       return !alive.expired() && is_valid(login);
     });

@@ -90,9 +90,10 @@ void Api::issue_ticket(const http::Request& request, http::Responder responder) 
   if (key.empty()) {
     return responder.respond(http::error_response(503, "The cluster's key is not known yet"));
   }
-  // It ends with the caller's credential.
-  access::Who bearer{.task_of = *place + "/:" + request.pass.who().name,
-                     .authentication = request.pass.who().authentication};
+  // It ends with the caller's credential, or with the grant that allows it.
+  access::Who bearer = request.pass.who();
+  bearer.task_of = *place + "/:" + (bearer.task_of.empty() ? bearer.name : bearer.task_of);
+  bearer.owns_all |= book()->state != access::State::on || request.pass.is_to_all();
   std::int64_t until_ms = now_ms() + access::ticket_life_ms;
   if (const std::int64_t expiry = access::expiry_of(*book(), bearer.authentication); expiry != 0) {
     until_ms = std::min(until_ms, expiry);

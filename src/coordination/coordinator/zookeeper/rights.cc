@@ -3,6 +3,7 @@
 #include "platform/access/digest.h"
 #include "platform/access/identity.h"
 #include "platform/access/namespace_state.h"
+#include "platform/access/pass.h"
 #include "platform/access/records.h"
 #include "platform/access/seal.h"
 #include "platform/access/token.h"
@@ -52,6 +53,28 @@ bool is_revoked_in(const znode::Tree& tree, const std::string& rights,
   return access::is_revoked(book, shown);
 }
 
+// Whether a master would still issue it. Its `task_of` is "PLACE/:NAME", or "PLACE/:/APP".
+bool is_valid_ticket(const znode::Tree& tree, const std::string& rights, access::Who who,
+                     WallTime now) {
+  const std::size_t end = who.task_of.find("/:", 1);
+  if (end == std::string::npos || is_revoked_in(tree, rights, who.authentication)) {
+    return false;
+  }
+  const bool is_for_all = who.task_of.starts_with(access::all_namespaces);
+  const std::string place = is_for_all ? "/" : who.task_of.substr(0, end);
+  who.task_of.erase(0, who.task_of[end + 2] == '/' ? end + 2 : std::string::npos);
+  const auto book = std::make_shared<access::Book>();
+  book->state = access::State::on;
+  read_record(tree, rights, "names/" + who.name, book.get());
+  read_record(tree, rights, "places/" + access::node_of_place("/"), book.get());
+  read_record(tree, rights, "places/" + access::node_of_place(place), book.get());
+  if (book->names.contains(who.name)) {
+    who = access::with_current_groups(*book, std::move(who));
+  }
+  return access::Pass(std::move(who), book, now.millis)
+      .may(is_for_all ? access::Right::own : access::Right::change, place);
+}
+
 }  // namespace
 
 std::vector<zkwire::Id> ids_of_task(std::string place) {
@@ -73,9 +96,8 @@ RightsLogin rights_login(const znode::Tree& tree, const std::string& rights, std
   if (!access::looks_like_identity(token) && !book.key.empty()) {
     const auto ticket =
         access::unsealed(token, now.millis, access::hmac_sha256(book.key, access::ticket_purpose));
-    return ticket && !is_revoked_in(tree, rights, ticket->authentication)
-               ? RightsLogin{"", ticket->task_of, ticket->authentication.until_ms,
-                             ticket->authentication}
+    return ticket && is_valid_ticket(tree, rights, *ticket, now)
+               ? RightsLogin{"", ticket->task_of, ticket->authentication.until_ms, ticket}
                : RightsLogin();
   }
   const auto identity = access::identity_in(token, now.millis, book.key);
@@ -90,7 +112,8 @@ std::optional<std::vector<zkwire::Id>> rights_identities(const znode::Tree& tree
                                                          const RightsLogin& login, WallTime now) {
   const std::string& hash = login.token_hash;
   if (hash.empty()) {
-    return login.until_ms > now.millis && !is_revoked_in(tree, rights, login.issued_to)
+    return login.until_ms > now.millis &&
+                   (!login.issued_to || is_valid_ticket(tree, rights, *login.issued_to, now))
                ? std::optional(ids_of_task(login.task_of))
                : std::nullopt;
   }

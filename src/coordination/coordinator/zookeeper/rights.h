@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "coordination/znode/tree.h"
-#include "platform/access/authentication.h"
+#include "platform/access/rights.h"
 #include "platform/base/instant.h"
 
 namespace synod::coordinator {
@@ -23,8 +23,8 @@ namespace synod::coordinator {
 struct RightsLogin {
   std::string token_hash = {};  // "" of a task
   std::string task_of = {};
-  std::int64_t until_ms = 0;              // of a task's identity
-  access::Authentication issued_to = {};  // of a ticket: the credential that asked for it
+  std::int64_t until_ms = 0;                  // of a task's identity
+  std::optional<access::Who> issued_to = {};  // of a ticket
 
   friend bool operator==(const RightsLogin&, const RightsLogin&) = default;
 };
