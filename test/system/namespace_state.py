@@ -11,6 +11,7 @@ import socket
 import ssl
 import struct
 import sys
+import time
 
 from greedy import CREATE, create_body, text
 from machines import sandbox
@@ -198,12 +199,18 @@ def revocation(rig):
     rig.synod('user rm sam')
     demand(is_closed(stream), 'an open connection stays')
     demand(is_closed(sam.connect('etcd')), 'the ticket is still accepted')
+    rig.synod('user add tom; synod acl grant tom change /shop')
+    tom = Team(rig, 'tom', '/shop')
+    stream = tom.connect('etcd')
+    demand(tom.put('/shop/a', 1) is None, 'the ticket does not work')
+    rig.synod('acl revoke tom /shop')
+    demand(is_closed(stream) and is_closed(tom.connect('etcd')), 'the ticket outlives its grant')
     demand(session.pipeline(EXISTS, [text('/shop') + bytes(1)]) == [0], "another user's connection has ended")
 
 
 def definitions(rig):
-    def add_app(team, name):
-        return team.post(8080, '/v2/apps', {'id': name, 'cmd': 'x' * 40_000, 'instances': 0}).status
+    def add_app(team, name, size=40_000):
+        return team.post(8080, '/v2/apps', {'id': name, 'cmd': 'x' * size, 'instances': 0}).status
 
     def add_job(team, name):
         run = {'cmd': 'x' * 100_000, 'cpus': 0.1, 'mem': 32, 'disk': 0}
@@ -214,6 +221,12 @@ def definitions(rig):
     demand(apps[:12] == [201] * 12 and apps[-1] == jobs[-1] == 422, f'{apps} {jobs}')
     demand(add_app(pay, '/pay/large') == add_job(pay, 'pay.job') == 201, '/pay has no room')
     rig.apply({'id': '/shop/large0', 'cmd': 'y' * 40_000, 'instances': 0}, user='ann')
+    for version in range(24):
+        rig.apply({'id': '/shop/large2', 'cmd': f'{version:02}' * 20_000, 'instances': 0}, user='ann')
+    rig.apply({'id': '/shop/large2', 'cmd': 'true', 'instances': 0}, user='ann')
+    deadline = time.monotonic() + 8  # what was admitted counts for 5 s anyway
+    while time.monotonic() < deadline:
+        demand(add_app(shop, '/shop/medium', 20_000) == 422, 'the history of an app that shrank does not count')
     rig.synod('delete shop/large1', user='ann')
     eventually(lambda: demand(add_job(shop, 'shop.last') == 201, 'a deleted app still counts'))
 

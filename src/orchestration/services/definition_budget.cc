@@ -111,23 +111,24 @@ void DefinitionBudget::recount(const std::string& top, Account& account) const {
       add(id, one);
     }
   }
-  const auto add_stored = [&](const std::string& id, const auto& definition) {
+  const auto add_stored = [&](const std::string& id, const auto& definition,
+                              std::uint64_t at_least) {
     const auto known = before.charges.find(id);
     if (known != before.charges.end() && !known->second.admitted_at && known->second.bytes != 0) {
       add(id, known->second);
     } else if (!account.charges.contains(id)) {
-      add(id, {charge_of(definition), std::nullopt});
+      add(id, {std::max(charge_of(definition), at_least), std::nullopt});
     }
   };
   const std::string of_apps = top.substr(1) + "/";
   for (auto it = apps_.apps().lower_bound(of_apps);
        it != apps_.apps().end() && it->first.starts_with(of_apps); ++it) {
-    add_stored("/" + it->first, it->second.app);
+    add_stored("/" + it->first, it->second.app, history_.stored_size(it->first));
   }
   const std::string of_jobs = top.substr(1) + ".";
   for (auto it = jobs_.jobs().lower_bound(of_jobs);
        it != jobs_.jobs().end() && it->first.starts_with(of_jobs); ++it) {
-    add_stored(it->first, it->second.job);
+    add_stored(it->first, it->second.job, 0);
   }
 }
 

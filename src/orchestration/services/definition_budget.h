@@ -13,6 +13,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/jobs/core.h"
+#include "orchestration/services/records/history.h"
 #include "platform/access/pass.h"
 #include "platform/access/seal.h"
 #include "platform/http/client.h"
@@ -28,8 +29,12 @@ class DefinitionBudget {
   using Master = std::function<std::optional<ports::HostPort>()>;
 
   DefinitionBudget(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
-                   const core::Core& apps, const jobs::Core& jobs)
-      : lane_(lane), client_(lane, network, {.tls = tls}), apps_(apps), jobs_(jobs) {}
+                   const core::Core& apps, const History& history, const jobs::Core& jobs)
+      : lane_(lane),
+        client_(lane, network, {.tls = tls}),
+        apps_(apps),
+        history_(history),
+        jobs_(jobs) {}
 
   void start(Master master, access::Voucher vouch);
 
@@ -56,6 +61,7 @@ class DefinitionBudget {
   ports::Lane& lane_;
   http::Client client_;
   const core::Core& apps_;
+  const History& history_;
   const jobs::Core& jobs_;
   Master master_;
   access::Voucher vouch_;

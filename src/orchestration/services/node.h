@@ -197,7 +197,7 @@ class Node : public election::ElectionHandler {
   IngressHosts hosts_{core_, names_, port_failures_, [this] { return leader_status(); }};
   CallCounts calls_;
   operations::ReleaseWatch releases_{lane_, network_, options_.tls};
-  DefinitionBudget definitions_{lane_, network_, options_.tls, core_, jobs_.core()};
+  DefinitionBudget definitions_{lane_, network_, options_.tls, core_, history_, jobs_.core()};
   Patience patience_;
   std::string store_trouble_;
   rights::Doors doors_;

@@ -32,6 +32,9 @@ class History : public core::Past {
   std::vector<std::string> forget_the_oldest();
   // What the app's record is to hold.
   Bytes text_of(const std::string& app);
+  std::size_t stored_size(const std::string& app) const {
+    return apps_.contains(app) ? apps_.at(app).text.size() : 0;
+  }
 
   std::vector<std::string> apps_in(const std::string& group) const override;
   std::vector<std::int64_t> times(const std::string& app) const override;
