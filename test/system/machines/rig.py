@@ -11,6 +11,7 @@ from compose_rig import image_of
 from image_registry import Registry
 from machines import firewall
 from machines.checks import demand, eventually
+from machines.guest import Guest
 from machines.machine import Machine
 from machines.router import CLIENTS, LAPTOP, Router
 
@@ -48,11 +49,12 @@ class Rig:
 
     # ---- machines
 
-    def boot(self, number, install=True):
+    def boot(self, number, install=True, own_kernel=False):
         """A new machine. The package's file is in root's home."""
         self.router.add(number)
-        machine = Machine(number, self.software.base, self.directory, self.router,
-                          'laptop' if number == LAPTOP else None)
+        where = number, self.software.base, self.directory, self.router
+        machine = (Guest(*where, self.software.kernel) if own_kernel
+                   else Machine(*where, 'laptop' if number == LAPTOP else None))
         self.machines[number] = machine
         machine.give_clock(self.software.clock)
         machine.write('/etc/hosts', machine.read('/etc/hosts') + ''.join(
@@ -115,6 +117,15 @@ class Rig:
         self.wait_until_healthy()
         for user, team in TEAMS.items():
             self.add_team(user, team)
+
+    def add_guests(self, count):
+        """Workers with a kernel of their own. The test names a kernel to sandbox.main()."""
+        def add(number):
+            guest = self.boot(number, own_kernel=True)
+            self.join(guest, 'worker')
+            guest.shell('sync')
+            return guest
+        return at_once(add, range(len(self.nodes) + 1, len(self.nodes) + 1 + count))
 
     def note_tokens(self, printed):
         for kind, pattern in {'control': r'synod-control-\S+', 'worker': r'synod-worker-\S+',

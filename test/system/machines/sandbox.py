@@ -10,6 +10,7 @@ import traceback
 
 from cluster import Failed
 from machines.checks import Checks
+from machines.guest import Kernel
 from machines.rig import Rig
 from machines.software import Software
 from namespaces import Unavailable, enter, run
@@ -99,10 +100,13 @@ def with_software(options, does):
         return SKIPPED
 
 
-def main(test, upgrades=False):
-    """For a script with one test."""
+def main(test, upgrades=False, kernel=None):
+    """For a script with one test. `kernel`: 'packaged' or 'built', if it has guests."""
+    def prepare_and_play(software):
+        software.kernel = kernel and Kernel.prepare(os.path.dirname(software.base), kernel == 'built')
+        return play(software, test)
     parser = argparse.ArgumentParser(description=sys.modules['__main__'].__doc__)
     Software.add_flags(parser)
     if upgrades:
         parser.add_argument('--old', metavar='DEB', help='upgrade from this package, or from the `last` release')
-    return with_software(parser.parse_args(), lambda software: play(software, test))
+    return with_software(parser.parse_args(), prepare_and_play)

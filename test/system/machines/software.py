@@ -90,6 +90,7 @@ class Software:
     package: str
     clock: str  # clock.c, compiled
     old_package: str | None  # to upgrade from
+    kernel: object = None  # of guests
 
     @staticmethod
     def add_flags(parser):
