@@ -33,6 +33,9 @@ pivot_root . mnt
 exec /bin/sh -c 'umount -l /mnt; exec /sbin/init'
 """
 UNIT = '[Service]\nUser=root\nExecStart=/usr/bin/python3 -S /etc/guest_commands.py\n'
+# Its processes are the host's, and would go on with the host's kernel if their own one ended alone.
+CONFINED = ('unshare', '--pid', '--mount-proc', '--kill-child', 'sh', '-ec', 'mount -o remount,bind,ro /; exec "$@"',
+            'sh')
 
 
 @dataclasses.dataclass
@@ -102,9 +105,12 @@ class Guest(Machine):
             self.has_started = True
         self.switch.ip(self.switch.name(self.number), 'address flush dev lan', 'tuntap add tap mode tap',
                        'link add wire up type bridge', 'link set lan master wire', 'link set tap master wire up')
+        cpus = sorted(os.sched_getaffinity(0))  # each system call is a switch of processes, which is quicker on one CPU
         with open(f'{self.bundle}/log', 'a') as log:
             self.process = subprocess.Popen(
-                [*self.switch.on(self.number), self.kernel.program, 'mem=1500M', 'rootfstype=hostfs', 'ro',
+                ['nsenter', f'--net=/run/netns/{self.switch.name(self.number)}',
+                 'taskset', '-c', str(cpus[self.number % len(cpus)]), *CONFINED,
+                 self.kernel.program, 'mem=1500M', 'rootfstype=hostfs', 'ro',
                  f'init={self.bundle}/init', f'ubd0={self.disk.image}', f'uml_dir={self.bundle}', 'con=null',
                  'con0=null,fd:1', 'vec0:transport=tap,ifname=tap,gro=1', 'systemd.show_status=0'],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
@@ -112,7 +118,7 @@ class Guest(Machine):
 
     def end(self):
         if self.process is not None:
-            self.send([-self.process.pid], signal.SIGKILL)
+            self.send(self.pids(), signal.SIGKILL)
             self.process.wait(timeout=60)
             self.process = None
 
@@ -123,9 +129,11 @@ class Guest(Machine):
         wait_for(f'{self} is off', lambda: not self.is_on(), 180, 0.2)
         self.end()
 
-    def stall(self):
-        self.stalled = {self.process.pid}
-        self.send(self.stalled, signal.SIGSTOP)
+    def pids(self):
+        """Only the kernel's."""
+        if not self.is_on():
+            return []
+        return list(map(int, pathlib.Path('/proc/{0}/task/{0}/children'.format(self.process.pid)).read_text().split()))
 
     def run(self, *command, timeout=120, text=''):
         """255 if it does not answer, as with ssh."""
