@@ -1,0 +1,1 @@
+synod_folder(replication LINKS synod_base synod_json synod_replication_core)

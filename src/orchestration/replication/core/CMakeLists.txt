@@ -1,0 +1,1 @@
+synod_folder(replication/core LINKS synod_base)

@@ -1,0 +1,246 @@
+#include "orchestration/replication/core/leader.h"
+
+#include <algorithm>
+
+namespace synod::replication {
+namespace {
+
+constexpr int zxid_epoch_shift = 24;
+constexpr std::int64_t zxid_epochs_skipped = 256;
+constexpr Duration connect_patience = Duration::seconds(10);
+// The machine works, and its agent may only be restarting.
+constexpr Duration connected_failover_after = Duration::seconds(60);
+constexpr Duration stage_patience = Duration::seconds(120);
+
+bool is_up_to_date(const std::optional<Copy>& copy) {
+  return copy && copy->device.disk == Disk::up_to_date;
+}
+
+bool has_link(const std::optional<Copy>& copy, Link link) {
+  return copy && copy->device.link == link;
+}
+
+bool is_working(const std::optional<Copy>& copy) {
+  return copy && copy->device.is_primary && !copy->device.is_frozen;
+}
+
+// A restarted primary cannot tell that by itself.
+bool is_primary_ahead(const Observation& seen) {
+  return seen.primary && seen.primary->device.disk == Disk::consistent && seen.standby &&
+         is_behind(seen.standby->device.disk);
+}
+
+void finish_fencing(Resource& record, const Observation& seen, Bug bug) {
+  const bool stays = record.survivor == Survivor::primary;
+  const std::optional<Copy>& survivor = stays ? seen.primary : seen.standby;
+  const bool is_ahead = stays && is_primary_ahead(seen);
+  const bool is_proven =
+      has_link(survivor, Link::standalone) &&
+      (is_up_to_date(survivor) || (is_ahead && has_link(seen.standby, Link::standalone)));
+  if (is_proven || bug == Bug::survivor_not_checked) {
+    record = forced_onto(record, stays ? record.primary.id : record.standby.id);
+  } else if (survivor ? !is_up_to_date(survivor) && !is_ahead && seen.unchanged >= failover_after
+                      : (stays ? seen.primary_silent : seen.standby_silent) >= failover_after) {
+    record.survivor = Survivor::none;
+  }
+}
+
+bool can_take_over(const Resource& record, const Observation& seen, Bug bug) {
+  return (record.sync == Sync::current || bug == Bug::promotes_while_syncing) &&
+         is_up_to_date(seen.standby) && record.names(Content::to_import).empty() &&
+         record.stage != Stage::exporting;
+}
+
+// It works through the standby's disk, so its tasks can still stop in order.
+bool is_diskless(const Observation& seen) {
+  return is_working(seen.primary) && seen.primary->device.disk == Disk::failed &&
+         has_link(seen.primary, Link::connected);
+}
+
+bool has_primary_ended(const Resource& record, const Observation& seen) {
+  if (!seen.primary) {
+    return seen.primary_silent >=
+           (has_link(seen.standby, Link::connected) ? connected_failover_after : failover_after);
+  }
+  return (!is_up_to_date(seen.primary) && !is_diskless(seen)) ||
+         (record.stage == Stage::releasing && !seen.primary->device.is_primary);
+}
+
+bool must_work_alone(const Resource& record, const Observation& seen) {
+  if (!seen.primary || (!is_up_to_date(seen.primary) && !is_primary_ahead(seen))) {
+    return false;
+  }
+  const Device& device = seen.primary->device;
+  const bool is_current = record.sync == Sync::current;
+  if (device.link == Link::connected) {
+    // Blocks that a verification has found to differ are copied at the next connection.
+    return device.peer_disk == Disk::failed ||
+           (is_current && device.peer_disk == Disk::up_to_date && device.out_of_sync_kib > 0);
+  }
+  return device.is_frozen || is_current ||
+         (!device.is_primary && seen.unchanged >= connect_patience);
+}
+
+void decide_copies(Resource& record, const Observation& seen, Bug bug) {
+  const bool leads = is_working(seen.primary) && is_up_to_date(seen.primary);
+  const bool rebuilds =
+      leads && seen.spare && seen.standby_useless >= rebuild_after && bug != Bug::never_rebuilds;
+  if (record.survivor != Survivor::none) {
+    finish_fencing(record, seen, bug);
+  } else if (record.sync == Sync::stale) {
+    if (rebuilds && seen.spare) {
+      record.former.insert(record.standby.id);
+      record.standby = *seen.spare;
+      record.standby.copy = record.epoch + 1;
+      record.former.erase(record.standby.id);
+    } else if (leads && has_link(seen.primary, Link::standalone) && seen.standby &&
+               has_link(seen.standby, Link::standalone) && is_behind(seen.standby->device.disk) &&
+               !seen.standby->device.is_primary &&
+               seen.standby->setup.copy == record.standby.copy) {
+      record.sync = Sync::syncing;
+    }
+  } else if (can_take_over(record, seen, bug) && has_primary_ended(record, seen)) {
+    record.survivor = Survivor::standby;
+  } else if (rebuilds || must_work_alone(record, seen)) {
+    record.survivor = Survivor::primary;
+  } else if (seen.primary && seen.standby) {
+    const bool are_equal = has_link(seen.primary, Link::connected) && is_up_to_date(seen.standby) &&
+                           seen.primary->device.peer_disk == Disk::up_to_date &&
+                           (is_up_to_date(seen.primary) || is_diskless(seen));
+    record.sync = are_equal ? Sync::current : Sync::syncing;
+  }
+}
+
+void follow_files(Resource& record, const Files& files, const Observation& seen) {
+  std::erase_if(record.volumes, [&](const auto& one) {
+    return one.second == Content::ready && files.removed.contains(one.first) &&
+           !seen.used.contains(one.first);
+  });
+  for (auto& [name, content] : record.volumes) {
+    content = files.volumes.contains(name)                                ? Content::ready
+              : content == Content::ready && files.removed.contains(name) ? Content::to_create
+                                                                          : content;
+  }
+  const std::int64_t needed = files.used_mib + files.import_mib;
+  const std::int64_t wanted = needed * 2 > record.size_mib ? needed * 3 : 0;
+  const std::int64_t size =
+      std::min({std::max(wanted, seen.size_mib_wanted), seen.size_mib_allowed, size_mib_max});
+  if (size >= record.size_mib + size_mib_min && record.sync == Sync::current &&
+      files.size_mib >= record.size_mib) {
+    record.size_mib = size;
+  }
+  if (record.volumes.empty() || (record.stage == Stage::exporting && files.is_exported)) {
+    record.stage = Stage::deleting;
+  } else if (record.stage == Stage::importing &&
+             (record.names(Content::to_import).empty() || files.has_failed_copy)) {
+    record.stage = Stage::serving;
+  }
+}
+
+// What it has to do next, for which its users must stop; else `serving`.
+Stage due_stage(const Resource& record, const Files& files, const Observation& seen) {
+  if (record.is_ending && std::ranges::includes(files.volumes, record.names(Content::ready))) {
+    return Stage::exporting;
+  }
+  if (!record.names(Content::to_import).empty()) {
+    const bool fits =
+        files.import_mib > 0 && (files.used_mib + files.import_mib) * 10 <= files.size_mib * 9;
+    return fits && seen.may_import && record.sync == Sync::current ? Stage::importing
+                                                                   : Stage::serving;
+  }
+  return (seen.wants_switch || is_diskless(seen)) && can_take_over(record, seen, Bug::none)
+             ? Stage::releasing
+             : Stage::serving;
+}
+
+}  // namespace
+
+Decision decide(const Resource& record, const Observation& seen, Bug bug) {
+  Decision decision{record};
+  Resource& next = decision.next;
+  const bool is_mounted =
+      seen.primary && is_working(seen.primary) && seen.primary->files.is_mounted;
+  if (record.stage == Stage::creating) {
+    const bool is_made = is_mounted && is_standby_useful(record, seen);
+    next.stage = record.is_ending                   ? Stage::deleting
+                 : is_made                          ? Stage::serving
+                 : seen.unchanged >= stage_patience ? Stage::deleting
+                                                    : Stage::creating;
+    return decision;
+  }
+  if (record.stage == Stage::deleting) {
+    return decision;
+  }
+  decide_copies(next, seen, bug);
+  if (next.stage == Stage::releasing && next.survivor == Survivor::none &&
+      (next.sync != Sync::current || seen.standby_silent >= failover_after ||
+       seen.unchanged >= stage_patience)) {
+    next.stage = Stage::serving;
+  }
+  Stage due = next.stage;
+  if (next == record && record.survivor == Survivor::none && seen.primary && is_mounted) {
+    follow_files(next, seen.primary->files, seen);
+    if (next == record && record.stage == Stage::serving) {
+      due = due_stage(record, seen.primary->files, seen);
+      next.stage = seen.has_users ? next.stage : due;
+    }
+  }
+  decision.stops_users = due != Stage::serving || record.stage != Stage::serving;
+  return decision;
+}
+
+bool is_standby_useful(const Resource& record, const Observation& seen) {
+  return seen.standby && has_link(seen.standby, Link::connected) &&
+         seen.standby->device.disk > Disk::failed && seen.standby->setup.links == record.names();
+}
+
+bool is_available(const Resource& record, const Observation& seen, const std::string& volume) {
+  if (record.volumes.at(volume) == Content::to_import) {
+    return record.stage <= Stage::serving && !(seen.primary && seen.primary->files.is_copying);
+  }
+  return record.volumes.at(volume) == Content::ready && record.stage == Stage::serving &&
+         seen.primary && is_working(seen.primary) && seen.primary->setup.is_open &&
+         seen.primary->files.volumes.contains(volume);
+}
+
+Resource forced_onto(Resource record, const std::string& node) {
+  if (record.standby.id == node) {
+    std::swap(record.primary, record.standby);
+  }
+  record.sync = Sync::stale;
+  record.survivor = Survivor::none;
+  record.stage = record.stage == Stage::releasing ? Stage::serving : record.stage;
+  return record;
+}
+
+std::int64_t next_epoch(const Resource& record, std::int64_t zxid_epoch) {
+  return std::max(record.epoch + 1, zxid_epoch << zxid_epoch_shift);
+}
+
+bool may_be_restored(const Resource& record, std::int64_t zxid_epoch) {
+  return zxid_epoch - (record.epoch >> zxid_epoch_shift) >= zxid_epochs_skipped;
+}
+
+bool needs_new_epoch(const Resource& record, std::int64_t zxid_epoch) {
+  return may_be_restored(record, zxid_epoch + zxid_epochs_skipped / 2);
+}
+
+bool confirm(Resource* record, const StoredRecords& by_node) {
+  bool is_complete = true;
+  for (const std::string& node : {record->primary.id, record->standby.id}) {
+    const auto stored = by_node.find(node);
+    if (stored != by_node.end() && stored->second.epoch > record->epoch &&
+        stored->second.name_space == record->name_space) {
+      *record = stored->second;
+      return false;
+    }
+    // A member that has deleted its copy was replaced, by a record that others have.
+    const bool may_be_new = record->stage == Stage::creating || record->stage == Stage::deleting ||
+                            (record->sync == Sync::stale && node == record->standby.id);
+    is_complete &= stored != by_node.end() && stored->second.epoch <= record->epoch &&
+                   (stored->second.epoch != 0 || may_be_new);
+  }
+  return is_complete;
+}
+
+}  // namespace synod::replication

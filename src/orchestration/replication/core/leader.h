@@ -1,0 +1,62 @@
+// The leader's decisions about one resource. Each is stored before any node hears of it.
+//
+// Invariants  R1 a copy works alone only after it has disconnected, and was up to date afterwards.
+//             R2 a stale copy marks itself as outdated before it connects again.
+//             R3 only reports of the record's own epoch count.
+// Purity      Functions of their arguments. Times decide when something happens, never whether it
+//             is safe.
+#pragma once
+
+#include <optional>
+
+#include "orchestration/replication/core/resource.h"
+#include "platform/base/instant.h"
+
+namespace synod::replication {
+
+inline constexpr Duration failover_after = Duration::seconds(5);
+inline constexpr Duration rebuild_after = Duration::seconds(90);
+
+struct Observation {
+  std::optional<Copy> primary = {};  // a recent report of the record's epoch
+  std::optional<Copy> standby = {};
+  // Without such a report, while the other node could be reached.
+  Duration primary_silent = {};
+  Duration standby_silent = {};
+  Duration unchanged = {};
+  Duration standby_useless = {};  // since is_standby_useful(), or since it was added
+  std::optional<Member> spare = {};
+  std::set<std::string> used = {};  // volumes that some app names
+  bool has_users = false;           // tasks, or a volume operation
+  bool wants_switch = false;
+  bool may_import = true;
+  std::int64_t size_mib_wanted = 0;
+  std::int64_t size_mib_allowed = 0;  // by the quota and the nodes' free space
+};
+
+struct Decision {
+  Resource next;  // the same if nothing changes; else it needs next_epoch()
+  bool stops_users = false;
+};
+
+Decision decide(const Resource& record, const Observation& seen, Bug bug = Bug::none);
+
+bool is_standby_useful(const Resource& record, const Observation& seen);
+// Whether a task can start on this volume.
+bool is_available(const Resource& record, const Observation& seen, const std::string& volume);
+// With a user's consent to lose the writes that only the other copy has.
+Resource forced_onto(Resource record, const std::string& node);
+
+// A recovery or restore of the cluster skips 256 zxid epochs, and may bring back an old record.
+// A record's epoch has the zxid epoch in its upper part, so that this shows.
+std::int64_t next_epoch(const Resource& record, std::int64_t zxid_epoch);
+bool may_be_restored(const Resource& record, std::int64_t zxid_epoch);
+// Before ordinary elections add up to that gap.
+bool needs_new_epoch(const Resource& record, std::int64_t zxid_epoch);
+
+// What a node has stored; an epoch of 0: nothing.
+using StoredRecords = std::map<std::string, Resource>;
+// Of a record in doubt: it becomes the newest that its members have. True once both have agreed.
+bool confirm(Resource* record, const StoredRecords& by_node);
+
+}  // namespace synod::replication

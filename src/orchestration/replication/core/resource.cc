@@ -1,0 +1,25 @@
+#include "orchestration/replication/core/resource.h"
+
+namespace synod::replication {
+
+std::set<std::string> Resource::names() const {
+  std::set<std::string> all;
+  for (const auto& [name, content] : volumes) {
+    all.insert(name);
+  }
+  return all;
+}
+
+std::set<std::string> Resource::names(Content content) const {
+  std::set<std::string> some = names();
+  std::erase_if(some, [&](const std::string& name) { return volumes.at(name) != content; });
+  return some;
+}
+
+std::set<std::string> Resource::nodes() const {
+  std::set<std::string> all = former;
+  all.insert({primary.id, standby.id});
+  return all;
+}
+
+}  // namespace synod::replication

@@ -1,0 +1,123 @@
+// A DRBD resource with two copies: one file system that holds named volumes which share a node.
+//
+// Source  docs/formats/volumes.md.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+namespace synod::replication {
+
+// A resource's number is its TCP port and its device's minor number.
+inline constexpr std::int64_t first_number = 17000;
+inline constexpr std::int64_t numbers = 1000;
+inline constexpr std::int64_t size_mib_min = 64;
+inline constexpr std::int64_t size_mib_max = 1 << 20;  // the metadata file is made for this
+
+struct Member {
+  std::string id = {};  // the agent's
+  std::string name = {};
+  std::string host = {};
+  std::int64_t copy = 0;  // the epoch at which it was added; a node discards any other copy
+
+  friend bool operator==(const Member&, const Member&) = default;
+};
+
+enum class Stage : std::uint8_t { creating, serving, importing, releasing, exporting, deleting };
+
+// Of the standby.
+enum class Sync : std::uint8_t {
+  current,  // it may take over
+  syncing,  // the copies connect; the primary freezes if it loses an up-to-date peer
+  stale,    // the primary works alone
+};
+
+// The copy that is asked to disconnect, and to prove that it is up to date.
+enum class Survivor : std::uint8_t { none, primary, standby };
+
+enum class Content : std::uint8_t { to_create, to_import, ready };
+
+struct Resource {
+  std::string id = {};
+  std::int64_t number = 0;
+  std::string secret = {};
+  std::string name_space = {};
+  std::int64_t epoch = 0;  // rises with every change
+  Stage stage = Stage::creating;
+  Sync sync = Sync::syncing;
+  Survivor survivor = Survivor::none;
+  Member primary = {};
+  Member standby = {};
+  std::set<std::string> former = {};  // nodes that still have to delete a copy
+  std::map<std::string, Content> volumes = {};
+  std::int64_t size_mib = 0;
+  bool is_ending = false;  // its volumes are to become local ones
+
+  std::set<std::string> names() const;
+  std::set<std::string> names(Content content) const;
+  std::set<std::string> nodes() const;  // former ones too
+  friend bool operator==(const Resource&, const Resource&) = default;
+};
+
+enum class Link : std::uint8_t { down, standalone, connecting, connected };
+// `consistent`: it may lack writes, as far as DRBD can tell after a restart.
+enum class Disk : std::uint8_t { unknown, failed, inconsistent, outdated, consistent, up_to_date };
+
+inline bool is_behind(Disk disk) { return disk == Disk::inconsistent || disk == Disk::outdated; }
+
+// What the kernel says.
+struct Device {
+  Link link = Link::down;
+  Disk disk = Disk::unknown;
+  Disk peer_disk = Disk::unknown;
+  bool is_primary = false;
+  bool is_frozen = false;
+  std::int64_t out_of_sync_kib = 0;
+
+  friend bool operator==(const Device&, const Device&) = default;
+};
+
+// What the node has set up. Reading and changing it never waits for the replicated device.
+struct Setup {
+  std::int64_t epoch = 0;  // durable; no step of an earlier one runs any more
+  std::int64_t copy = 0;
+  std::int64_t size_mib = 0;
+  bool is_attached = false;
+  bool is_open = false;  // tasks can reach the volumes
+  bool is_paused = false;
+  std::set<std::string> links = {};  // the names that are reserved on this node
+};
+
+struct Files {
+  bool is_mounted = false;
+  bool is_copying = false;
+  bool has_failed_copy = false;  // in this epoch
+  bool is_exported = false;
+  bool is_verify_due = false;
+  std::int64_t size_mib = 0;
+  std::int64_t used_mib = 0;
+  std::int64_t import_mib = 0;  // 0: not measured
+  std::set<std::string> volumes = {};
+  std::set<std::string> removed = {};  // by a user
+};
+
+struct Copy {
+  Device device = {};
+  Setup setup = {};
+  Files files = {};
+  std::string error = {};  // of a step that keeps failing
+};
+
+// Faults that the simulation must find.
+enum class Bug : std::uint8_t {
+  none,
+  promotes_while_syncing,
+  resumes_before_eviction,
+  survivor_not_checked,
+  restored_record_trusted,
+  never_rebuilds,
+};
+
+}  // namespace synod::replication
