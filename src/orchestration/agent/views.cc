@@ -7,6 +7,7 @@
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node.h"
 #include "orchestration/agent/os/file_systems.h"
+#include "orchestration/agent/replicas/replica_api.h"
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/paths.h"
@@ -266,6 +267,10 @@ void Views::add_volume_routes() {
     return std::ranges::any_of(node_.core_->tasks(),
                                [&](const auto& task) { return holds_volume(task.second, id); });
   };
+  replicas_ = std::make_shared<ReplicaApi>(node_.ports_.lane, node_.ports_.processes,
+                                           node_.ports_.disk, node_.ports_.network, host,
+                                           [this] { return node_.advertised_.host; });
+  replicas_->serve(router_);
   volumes_ =
       std::make_shared<VolumeApi>(node_.ports_.lane, node_.ports_.processes, std::move(host));
   volumes_->serve(router_);

@@ -16,6 +16,7 @@ namespace synod::agent {
 
 class Node;
 class PullApi;
+class ReplicaApi;
 class VolumeApi;
 
 class Views {
@@ -69,6 +70,7 @@ class Views {
   http::Audit audit_;
   http::Router router_;
   std::shared_ptr<VolumeApi> volumes_;
+  std::shared_ptr<ReplicaApi> replicas_;
   std::shared_ptr<PullApi> pulls_;
   std::shared_ptr<void> also_served_;  // Options::also_serves
 };

@@ -28,6 +28,8 @@ move_in() {
 # $1 `kept` or `temporary`, $2 the volume, $3 the path in the image, $4 who gets the files, if not
 # as in the image. $5 is set in a user namespace, whose users keep their files.
 fill() {
+  # A replicated volume is a link to another file system.
+  [ ! -L "$2" ] || set -- "$1" "$(realpath -m -- "$2")" "$3" "$4" "$5"
   exec 8<"$2" && flock 8
   in_image "$3"
   lifetime=$1 stage=${2%/*}/.new-${2##*/}

@@ -26,6 +26,10 @@ record_owners() {
 
 # Afterwards $1 has the old volume.
 swap_with() {
+  if [ -L "$volume" ] && is_replicated "$volume"; then
+    exchange_replicated "$1" "$volume" "$synod"
+    return
+  fi
   identity=$(stat -c %i -- "$volume")
   "$synod" exchange-paths "$1" "$volume" 2>/dev/null || true
   # Not by its status: it may have been killed after the exchange.

@@ -11,7 +11,7 @@ for volume in volumes/* persistent/*/*; do
   [ -d "$volume" ] || continue
   usage='' user=''
   if [ "$1" != false ]; then
-    usage=$(du -sxB1 --time=ctime --time-style=+%s%3N -- "$volume" 2>/dev/null | cut -f1,2)
+    usage=$(du -sxDB1 --time=ctime --time-style=+%s%3N -- "$volume" 2>/dev/null | cut -f1,2)
     user=$(stat -L -c %u:%g -- "$volume" 2>/dev/null)
   fi
   printf '%s\0%s\0' "$volume" "$usage"

@@ -7,6 +7,7 @@
 #include "orchestration/agent/io/commit_volume.sh.h"
 #include "orchestration/agent/io/host_directory.sh.h"
 #include "orchestration/agent/io/list_volumes.sh.h"
+#include "orchestration/agent/io/replicated_volume.sh.h"
 #include "orchestration/agent/io/volume_owners.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "orchestration/containerizer/userns/id_map.h"
@@ -79,6 +80,7 @@ sync -f -- "$1"
 )sh";
 
 constexpr char remove_script[] = R"sh(
+remove_if_replicated "$1"
 rm -rf --one-file-system -- "$1" &&
   rm -f -- "meta/volume_namespaces/${1#volumes/}" "meta/volume_owners/${1#volumes/}" \
     "meta/volume_projects/${1#volumes/}"
@@ -177,7 +179,7 @@ Result<std::unique_ptr<PipedProgram>> VolumeApi::start(const char* script,
                                                        const std::vector<std::string>& arguments,
                                                        PipedProgram::Direction direction) {
   ports::ProcessSpec spec;
-  spec.argv = {"/bin/sh", "-c", script, "volume"};
+  spec.argv = {"/bin/sh", "-c", std::string(replicated_volume_sh) + script, "volume"};
   spec.argv.insert(spec.argv.end(), arguments.begin(), arguments.end());
   spec.env = host_.environment;
   spec.directory = host_.work_dir;

@@ -23,6 +23,7 @@ std::optional<http::Response> refuse_agents_audit(const http::Request& request) 
 }
 
 constexpr char images_in_use_path[] = "synod/v1/images-in-use";
+constexpr char replicas_path[] = "synod/v1/replicas";
 
 // Without TLS whoever reaches the app scheduler runs any task, so its machine may handle volumes
 // and images.
@@ -32,7 +33,7 @@ bool is_scheduler_at_volumes(const http::Request& request,
   return scheduler && scheduler->host == request.peer.address.host && !request.by_tls &&
          !request.user && !http::caller_of(request).is_browser &&
          (path == "synod/v1/volumes" || path == images_in_use_path || path == "synod/v1/pulls" ||
-          path.starts_with("synod/v1/volumes/transfers"));
+          path.starts_with("synod/v1/volumes/transfers") || path == replicas_path);
 }
 
 }  // namespace
@@ -244,8 +245,10 @@ void ApiServer::describe_routes() {
   router_.describe(
       "*", std::string(agent_proxy_path) + "{agent}/{rest...}", [](const http::Request& request) {
         // It goes to each agent, after changes of apps that are in the audit log already.
-        return request.params.at("rest") == images_in_use_path ? http::read_only(request)
-                                                               : relayed_action(request);
+        const std::string& path = request.params.at("rest");
+        return path == images_in_use_path || (path == replicas_path && request.pass.who().owns_all)
+                   ? http::read_only(request)
+                   : relayed_action(request);
       });
   for (const char* path :
        {"/teardown", "/reserve", "/unreserve", "/create-volumes", "/destroy-volumes"}) {

@@ -1,0 +1,26 @@
+#!/bin/sh
+# A replicated volume is a link into its DRBD device (agent/replicas), which must stay.
+
+is_replicated() { [ -L "$1" ] && case $(readlink -- "$1") in /run/drbd-synod/*) ;; *) false ;; esac }
+
+# Ends the script if $1 is one. The empty directory tells the app scheduler that this was intended.
+remove_if_replicated() {
+  is_replicated "$1" || return 0
+  data=$(realpath -qe -- "$1") || exit 0
+  removed=${data%/*/*}/removed/${data##*/}
+  mv -T -- "$data" "$removed" && find "$removed" -xdev -mindepth 1 -delete && sync -f -- "$removed"
+  exit
+}
+
+# Exchanges the content of the directory $1 and the volume $2. $3 is this program.
+exchange_replicated() {
+  data=$(realpath -e -- "$2")
+  staged=${data%/*}/.restore
+  rm -rf -- "$staged"
+  cp -aT -- "$1" "$staged" || { rm -rf -- "$staged" && exit 1; }
+  rm -rf --one-file-system -- "$1"
+  cp -aT -- "$data" "$1"
+  sync -f -- "$staged" "$1"
+  "$3" exchange-paths "$staged" "$data"
+  rm -rf -- "$staged"
+}

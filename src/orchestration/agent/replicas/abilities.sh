@@ -1,0 +1,15 @@
+#!/bin/sh
+# Prints why this node cannot hold a replicated volume, or nothing.
+lacks() {
+  echo "$1"
+  exit 0
+}
+
+[ "$(id -u)" = 0 ] || lacks 'its agent does not run as root'
+for need in drbdsetup:drbd-utils drbdmeta:drbd-utils mkfs.ext4:e2fsprogs resize2fs:e2fsprogs losetup:mount; do
+  command -v "${need%:*}" >/dev/null || lacks "it lacks ${need%:*}: install the package ${need#*:}"
+done
+[ -e /proc/drbd ] || modprobe drbd || lacks 'its kernel has no module drbd: install the package linux-image-generic'
+[ -e /sys/module/loop ] || modprobe loop || lacks 'its kernel has no module loop'
+read -r _ version _ </proc/drbd
+[ "${version%.*}" = 8.4 ] || lacks "its module drbd has version $version; 8.4, which is part of Linux, is needed"

@@ -1,0 +1,213 @@
+#!/bin/sh
+# Runs the step $1 of replication/core/member.h in the work directory, and prints the copy's Setup.
+# Every step can be repeated, and none touches the replicated file system.
+set -eu
+: "${ID:?}" "${NUMBER:?}" "${EPOCH:?}" "${COPY:?}" "${SIZE:?}" "${SELF:?}" "${PEER:?}" "${VOLUMES?}" "${SPACE:?}"
+home=replicas/$ID run=/run/drbd-synod/$ID resource=synod-$ID
+
+fail() {
+  echo "$1" >&2
+  exit 1
+}
+
+# Sets `value` to the first line of the file $1, or to $2.
+load() {
+  value=
+  [ ! -e "$1" ] || read -r value <"$1" || true
+  value=${value:-$2}
+}
+
+# In place and padded, so that it also works on a full disk.
+store() { printf "%-${3:-20}s\n" "$2" 1<>"$home/$1"; }
+
+step_record() {
+  store record.json "${RECORD:?}" 4000
+  store epoch "$EPOCH"
+  sync -- "$home/record.json" "$home/epoch"
+}
+
+take_down() {
+  if [ -e "$run/defined" ]; then
+    step_disconnect
+    drbdsetup down "$resource"
+    rm -f -- "$run/attached" "$run/defined"
+  fi
+  for file in data meta; do
+    [ ! -e "$home/$file" ] || losetup -n -O NAME -j "$home/$file" | xargs -r losetup -d
+  done
+}
+
+step_create() {
+  take_down
+  rm -f -- "$home/copy" "$home/size" "$home/data" "$home/meta"
+  step_extend
+  fallocate -l 36M -- "$home/meta"
+  drbdmeta --force "$NUMBER" v08 "$PWD/$home/meta" flex-external create-md
+  store copy "$COPY"
+  sync -- "$home"/* "$home" replicas .
+}
+
+step_extend() {
+  fallocate -l "${SIZE}M" -- "$home/data"
+  losetup -n -O NAME -j "$home/data" | xargs -r losetup -c
+  sync -- "$home/data"
+  store size "$SIZE"
+}
+
+loop_for() {
+  losetup --find --show --nooverlap --sector-size 4096 --direct-io=on -- "$1" ||
+    losetup --find --show --nooverlap --sector-size 4096 -- "$1"
+}
+
+# The kernel calls drbdadm for each handler, which fails without a configuration; only the handlers
+# of this one are used. fence-peer decides nothing, so the device stays frozen until the step `resume`.
+register_handlers() {
+  cat >"$run/drbd.conf" <<END
+global { usage-count no; }
+resource $resource {
+  device minor $NUMBER; disk /dev/null; meta-disk internal;
+  handlers { fence-peer "exit 1"; }
+  on "$(uname -n)" { address 127.0.0.1:$NUMBER; }
+  on synod-peer { address 127.0.0.2:$NUMBER; }
+}
+END
+  mkdir -p /run/drbd
+  ln -sfT -- "$run/drbd.conf" "/run/drbd/drbd-minor-$NUMBER.conf"
+  ln -sfT -- "$run/drbd.conf" "/run/drbd/drbd-resource-$resource.conf"
+}
+
+step_attach() {
+  take_down
+  : >"$run/defined"
+  drbdsetup new-resource "$resource"
+  drbdsetup new-minor "$resource" "$NUMBER" 0
+  register_handlers
+  data=$(loop_for "$home/data")
+  meta=$(losetup --find --show --nooverlap -- "$home/meta")
+  drbdmeta "$NUMBER" v08 "$meta" flex-external apply-al
+  drbdsetup attach "$NUMBER" "$data" "$meta" flexible --fencing=resource-and-stonith --on-io-error=detach \
+    --c-max-rate=100M --c-min-rate=10M --c-fill-target=1M --discard-zeroes-if-aligned=no
+  : >"$run/attached"
+}
+
+is_own_link() { [ "$(readlink -- "volumes/$1")" = "$run/live/$1" ]; }
+
+# A link leads nowhere unless this copy is open, so no task can start on an empty directory.
+step_link() {
+  (umask 066 && mkdir -p volumes meta/volume_namespaces)
+  load "$run/links" ''
+  former=$value
+  rm -f -- "$run/links"
+  for name in $former; do
+    case " $VOLUMES " in *" $name "*) ;; *) unlink_volume "$name" ;; esac
+  done
+  for name in $VOLUMES; do
+    case " ${IMPORTS-} " in *" $name "*) continue ;; esac
+    if ! is_own_link "$name"; then
+      ln -sT -- "$run/live/$name" "volumes/$name" || fail "the node has another volume named $name"
+      rm -f -- "meta/volume_namespaces/$name" "meta/volume_owners/$name"
+    fi
+    load "meta/volume_namespaces/$name" /
+    [ "$value" != / ] || [ "$SPACE" = / ] || echo "$SPACE" >"meta/volume_namespaces/$name"
+  done
+  echo "$VOLUMES" >"$run/links"
+}
+
+unlink_volume() {
+  ! is_own_link "$1" || rm -f -- "volumes/$1" "meta/volume_namespaces/$1" "meta/volume_owners/$1"
+}
+
+endpoint() { case $1 in *:*) echo "ipv6:[$1]:$NUMBER" ;; *) echo "ipv4:$1:$NUMBER" ;; esac }
+
+# A peer that answers pings but completes no write is dropped after ko-count times timeout: 12 s.
+step_connect() {
+  own=$(endpoint "$SELF") other=$(endpoint "$PEER")
+  echo "$own $other" >"$run/connection"
+  drbdsetup connect "$resource" "$own" "$other" --protocol=C --ping-int=1 --ping-timeout=20 --connect-int=3 \
+    --timeout=60 --ko-count=2 --max-buffers=8000 --verify-alg=sha256 --cram-hmac-alg=sha256 \
+    --shared-secret="${SECRET:?}" "$@"
+}
+step_connect_discarding() { step_connect --discard-my-data; }
+
+# Without --force, DRBD would mark the secondary as outdated, and let the primary continue.
+step_disconnect() {
+  load "$run/connection" ''
+  [ -z "$value" ] || drbdsetup disconnect "${value% *}" "${value#* }" --force || true
+}
+
+step_outdate() { drbdsetup outdate "$NUMBER"; }
+step_skip_first_sync() { drbdsetup new-current-uuid "$NUMBER" --clear-bitmap; }
+step_promote() { drbdsetup primary "$NUMBER"; }
+step_force_promote() { drbdsetup primary "$NUMBER" --force; }
+step_resume() { drbdsetup resume-io "$NUMBER"; }
+step_demote() { drbdsetup secondary "$NUMBER"; }
+
+step_open() {
+  : >"$run/open"
+  ln -sfT mount/volumes "$run/live"
+}
+
+# Signals every process in a container that has one of the volumes, also those forked meanwhile.
+signal_users() {
+  signalled=' ' found=yes
+  while [ -n "$found" ]; do
+    found=
+    tables=$(grep -lsE "^[0-9]+ [0-9]+ 147:$NUMBER /volumes/" /proc/[0-9]*/mountinfo) || true
+    for table in $tables; do
+      pid=${table#/proc/} && pid=${pid%/*}
+      case $signalled in *" $pid "*) continue ;; esac
+      # An administrator's bind mount shows in all processes of the host.
+      # shellcheck disable=SC3013 # dash and bash have -ef
+      [ "/proc/$pid/root" -ef / ] || { kill "-$1" "$pid" 2>/dev/null && found=yes; } || true
+      signalled="$signalled$pid "
+    done
+  done
+}
+
+step_pause() {
+  : >"$run/paused"
+  signal_users STOP
+}
+
+step_unpause() {
+  signal_users CONT
+  rm -- "$run/paused"
+}
+
+step_evict() {
+  rm -f -- "$run/live"
+  signal_users KILL
+  rm -f -- "$run/open" "$run/paused"
+}
+
+step_remove() {
+  take_down
+  [ ! -d volumes ] || find volumes -maxdepth 1 -lname "$run/*" -printf '%f\n' |
+    while read -r name; do unlink_volume "$name"; done
+  rm -f -- "$home/copy" "$home/data"
+  rm -rf --one-file-system -- "$home" "$run"
+}
+
+flag() { if [ -e "$run/$1" ]; then printf '"%s":true,' "$1"; fi; }
+
+print_setup() {
+  printf '{'
+  flag attached && flag open && flag paused
+  for pair in epoch:epoch copy:copy disk_mib:size; do
+    load "$home/${pair#*:}" 0
+    printf '"%s":%s,' "${pair%:*}" "$value"
+  done
+  list=
+  load "$run/links" ''
+  for name in $value; do list="$list,\"$name\""; done
+  printf '"links":[%s]}' "${list#,}"
+}
+
+umask 066
+[ -d "$run" ] && [ -d "$home" ] || mkdir -p -- "$run" "$home"
+# A step of the previous agent may still run.
+exec 9>"$run/device.lock"
+flock 9
+load "$home/epoch" 0
+[ "$value" -gt "$EPOCH" ] || "step_$1" >&2
+print_setup

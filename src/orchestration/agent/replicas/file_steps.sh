@@ -1,0 +1,146 @@
+#!/bin/sh
+# Runs the step $1 of replication/core/member.h in the work directory, and prints the copy's Files.
+# Every step can be repeated. It blocks while the device is frozen.
+set -eu
+: "${ID:?}" "${NUMBER:?}" "${VOLUMES?}" "${IMPORTS?}" "${CREATES?}" "${SIZE:?}"
+home=replicas/$ID run=/run/drbd-synod/$ID device=/dev/drbd$NUMBER
+top=$run/mount
+
+fail() {
+  echo "$1" >&2
+  exit 1
+}
+
+is_mounted() { grep -qF " 147:$NUMBER / $top " /proc/self/mountinfo; }
+is_own_link() { [ "$(readlink -- "volumes/$1")" = "$run/live/$1" ]; }
+
+step_inspect() { :; }
+
+step_format() {
+  if [ ! -e "$home/formatted" ]; then
+    # Both copies are zeros. The layout is that of a large file system, because it will grow.
+    mkfs.ext4 -qF -m0 -T default -b 4096 -i 8192 -E nodiscard,lazy_journal_init=1 "$device"
+    : >"$home/formatted"
+    sync -- "$home"
+  fi
+  step_mount
+}
+
+# By _netdev, a shutdown flushes it while the network is still up.
+step_mount() {
+  mkdir -p -- "$top"
+  is_mounted || mount -t ext4 -o noatime,nodev,noinit_itable,errors=remount-ro,_netdev "$device" "$top"
+  if [ ! -e "$top/verified" ]; then
+    mkdir -p -- "$top/volumes" "$top/removed"
+    echo "$SIZE" >"$top/size"
+    sync -f -- "$top"
+    : >"$top/verified"
+  fi
+}
+
+# Removing the mount point also ends the mount's copies in other mount namespaces.
+step_unmount() {
+  if is_mounted && ! umount -- "$top"; then
+    find /proc/[0-9]*/cwd /proc/[0-9]*/fd -maxdepth 1 -lname "$top*" 2>/dev/null | cut -d/ -f3 | xargs -r kill -KILL
+    umount -- "$top"
+  fi
+  [ ! -e "$top" ] || rmdir -- "$top"
+}
+
+step_make_volumes() {
+  is_mounted
+  for name in $CREATES; do
+    rm -rf --one-file-system -- "$top/removed/$name"
+    [ -d "$top/volumes/$name" ] || mkdir -m 755 -- "$top/volumes/$name"
+  done
+  sync -f -- "$top"
+}
+
+digest_of() { (cd "$1" && find . -type f -exec cksum {} + -o -printf '%y %p %l\n' | LC_ALL=C sort | cksum); }
+
+copy_and_verify() {
+  rm -rf --one-file-system -- "$2"
+  cp -aT -- "$1/" "$2" || { rm -rf --one-file-system -- "$2" && exit 1; }
+  sync -f -- "$2"
+  [ "$(digest_of "$1")" = "$(digest_of "$2")" ] || fail "the copy of ${1##*/} differs from the original"
+}
+
+# The original stays, under a name that no task can mount.
+step_import_volumes() {
+  is_mounted
+  for name in $IMPORTS; do
+    ! is_own_link "$name" || continue
+    aside=$name@set-aside-$ID
+    if [ -d "volumes/$name" ]; then
+      rm -rf --one-file-system -- "$top/removed/$name"
+      copy_and_verify "volumes/$name" "$top/volumes/$name"
+      [ ! -e "meta/volume_namespaces/$name" ] || cp -- "meta/volume_namespaces/$name" "meta/volume_namespaces/$aside"
+      mv -T -- "volumes/$name" "volumes/$aside"
+    fi
+    [ -d "volumes/$aside" ] || fail "the volume $name is missing on this node"
+    ln -sT -- "$run/live/$name" "volumes/$name"
+    sync volumes
+  done
+}
+
+step_export_volumes() {
+  is_mounted
+  for name in $VOLUMES; do
+    if [ -d "$top/volumes/$name" ] && { is_own_link "$name" || [ ! -e "volumes/$name" ]; }; then
+      copy_and_verify "$top/volumes/$name" "volumes/.export-$ID"
+      rm -f -- "volumes/$name"
+      mv -T -- "volumes/.export-$ID" "volumes/$name"
+    fi
+  done
+  sync -f volumes
+  : >"$run/exported"
+}
+
+step_grow() {
+  is_mounted
+  drbdsetup resize "$NUMBER" --assume-clean
+  read -r sectors <"/sys/block/drbd$NUMBER/size"
+  [ $((sectors / 2048)) -ge "$SIZE" ] || fail "the other copy has not grown to $SIZE MiB"
+  resize2fs "$device"
+  echo "$SIZE" 1<>"$top/size"
+}
+
+step_verify() {
+  drbdsetup verify "$NUMBER"
+  touch -- "$top/verified"
+}
+
+print_usage() {
+  usage=$(stat -f -c '%a*%S/1048576' -- "$top")
+  read -r size <"$top/size" || return
+  # shellcheck disable=SC2004 # an expression
+  printf ',"size_mib":%s,"used_mib":%s' "$size" $((size - $usage))
+  total=1
+  for name in $IMPORTS; do
+    usage=$(du -sm -- "volumes/$name" 2>/dev/null | cut -f1)
+    total=$((total + ${usage:-0}))
+  done
+  [ -z "$IMPORTS" ] || printf ',"import_mib":%s' "$total"
+  [ -z "$(find "$top/verified" -mtime +30)" ] || printf ',"verify_due":true'
+}
+
+print_files() {
+  present='' removed=''
+  for name in $VOLUMES; do
+    if [ -d "$top/volumes/$name" ]; then
+      ! is_own_link "$name" || present="$present,\"$name\""
+    elif [ -e "$top/removed/$name" ]; then
+      removed="$removed,\"$name\""
+    fi
+  done
+  printf '{"mounted":true,"volumes":[%s],"removed":[%s]' "${present#,}" "${removed#,}"
+  [ ! -e "$run/exported" ] || printf ',"exported":true'
+  print_usage || true
+  printf '}'
+}
+
+umask 066
+exec 9>"$run/files.lock"
+flock 9
+"step_$1" >&2
+if is_mounted; then print_files; else printf '{}'; fi
