@@ -125,6 +125,7 @@ set(SYNOD_PURE_FOLDERS
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
   orchestration/services/jobs orchestration/controllers/ensembles/core network/names/core network/names/dns
   network/names/xds network/routing coordination/keyspace orchestration/services/placement orchestration/volumes
+  orchestration/replication/core
   orchestration/services/forecast orchestration/controllers/nodes/core orchestration/operations/core
   orchestration/controllers/volumes/core orchestration/controllers/upgrade/core orchestration/controllers/duties/core)
 set(SYNOD_FOLDERS
@@ -136,6 +137,7 @@ set(SYNOD_FOLDERS
   platform/http platform/grpc orchestration/mesosclient orchestration/containerizer coordination/election
   orchestration/operations/core orchestration/operations orchestration/controllers/volumes/core
   orchestration/conditions
+  orchestration/replication/core orchestration/replication orchestration/controllers/replication
   orchestration/rights orchestration/master/core orchestration/controllers/nodes/core
   orchestration/services/placement orchestration/volumes
   orchestration/agent/core orchestration/services/core orchestration/services/jobs orchestration/controllers/ensembles/core

@@ -2,7 +2,7 @@
 # once for an operator's request or waits for other programs.
 set(SYNOD_COLD_TARGETS
   "cli|cli_.*" "server_.*" "controllers_.*" "operations|operations_.*" compose dockerapi jvm
-  "containerizer|containerizer_.*" "agent_(fetcher|images|members|secrets)"
+  "containerizer|containerizer_.*" "agent_(fetcher|images|members|replicas|secrets)" replication
   "services_(apply|metronome)" master_zkbrowser coordinator_config ${SYNOD_UNOPTIMIZED})
 list(JOIN SYNOD_COLD_TARGETS "|" SYNOD_COLD_TARGETS)
 set(SYNOD_COLD_TARGETS "^synod_(${SYNOD_COLD_TARGETS})$")

@@ -545,6 +545,11 @@ groups:
         at: {scheduler: change}
         does: Delete a volume that no instance has
         query: [agent_id, volume, group, dryRun, forget]
+      GET /synod/v1/stored-volumes/replicated: {at: {scheduler: see}, does: List replicated volumes, query: [target]}
+      POST /synod/v1/stored-volumes/replicated:
+        at: {scheduler: change}
+        does: Begin or end the replication of volumes, or promote a copy
+        body: {target!: string, replicate: boolean, promote: string, lose_data: boolean}
       GET /synod/v1/volume-operations: {at: {scheduler: see}, does: List running and recent volume operations}
       POST /synod/v1/volume-operations:
         at: {scheduler: change}
@@ -588,6 +593,9 @@ groups:
       GET /synod/v1/pulls:
         {internal: true, at: {agent: read /}, does: Show the progress or the digest of a pull,
          note: With the same permission.}
+      POST /synod/v1/replicas:
+        {internal: true, at: {agent: read /}, does: Exchange the records and states of replicated volumes,
+         note: It needs `own` on `/`.}
       PUT /synod/v1/images-in-use:
         {internal: true, at: {agent: read /}, does: Name the images that garbage collection must leave,
          note: It needs `own` on `/`.}

@@ -48,6 +48,10 @@ bool names_restore_command(const json::Value& labels) {
   return has_value(labels["backup.restore-command"]);
 }
 
+bool names_replicas(const json::Value& labels) {
+  return labels["storage.replicas"].as_string() == "2";
+}
+
 struct GatedFeature {
   UsedFeature feature;
   std::string_view path;   // empty: wherever apps and jobs are defined
@@ -60,6 +64,9 @@ constexpr GatedFeature gated_features[] = {
     {{"backup.restore-command", "0.8.0"}, "", "labels", names_restore_command},
     {{"minAvailable", "0.7.0"}, "", "minAvailable"},
     {{"primaryCheck", "0.7.0"}, "", "primaryCheck"},
+    {{"storage.replicas", "0.8.0"}, "", "labels", names_replicas},
+    {{"replicated volumes", "0.8.0"}, "/synod/v1/stored-volumes/replicated", "replicate"},
+    {{"replaceAfterSeconds", "0.8.0"}, "", "replaceAfterSeconds"},
     {{"replaceLostAfterSeconds", "0.7.0"}, "", "replaceLostAfterSeconds"},
     {{"requeueOnEviction", "0.7.0"}, "", "requeueOnEviction"},
     {{"a job's stopAfterSeconds", "0.7.0"}, "", "run.stopAfterSeconds"},

@@ -179,7 +179,7 @@ constexpr InventoryKind inventory_kinds[] = {
 }  // namespace
 
 conditions::Conditions Inventory::conditions() const {
-  conditions::Conditions all;
+  conditions::Conditions all = replicas::conditions_of(replicated);
   for (const InventoryKind& kind : inventory_kinds) {
     for (Object& object : kind.has_conditions ? kind.list(*this) : Objects()) {
       std::ranges::move(object.conditions, std::back_inserter(all));

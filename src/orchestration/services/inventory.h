@@ -13,6 +13,7 @@
 #include "orchestration/controllers/certificates/controller.h"
 #include "orchestration/controllers/ensembles/ensemble_controller.h"
 #include "orchestration/controllers/projects/controller.h"
+#include "orchestration/controllers/replication/api.h"
 #include "orchestration/controllers/routes/registry.h"
 #include "orchestration/operations/leader_route.h"
 #include "orchestration/services/jobs/core.h"
@@ -27,6 +28,7 @@ struct Inventory {
   const EnsembleController& ensembles;
   const projects::ProjectController& projects;
   const applies::ApplyController& applies;
+  const replicas::Controller& replicated;
 
   // Except those of apps, which the master derives from their status.
   conditions::Conditions conditions() const;

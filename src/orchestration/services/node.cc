@@ -131,6 +131,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   names_.vouch_by(doors_.voucher());
   calls_.vouch_by(doors_.voucher());
   volume_agents_.vouch_by(doors_.voucher());
+  node_links_.vouch_by(doors_.voucher());
   add_routes();
   const auto why_no = [this](const core::App& app, const std::string& place) {
     return why_no_secrets(doors_.book().get(), app, place);
@@ -139,8 +140,10 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   api_.show_pods_by(pods_);
   api_.check_exposure_by(hosts_);
   job_api_.look_for_secrets_by(why_no);
-  api_.admit_by(
-      [this](const auto& pass, const auto& app) { return definitions_.admit(pass, app); });
+  api_.admit_by([this](const auto& pass, const auto& app) {
+    const std::string why = replicas_.why_not(app);
+    return why.empty() ? definitions_.admit(pass, app) : why;
+  });
   job_api_.admit_by(
       [this](const auto& pass, const auto& job) { return definitions_.admit(pass, job); });
 }
@@ -194,6 +197,8 @@ void Node::add_routes() {
   inventory_.serve(router_, [this] { return leader_status(); });
   api_.also_report([this] { return to_json(inventory_.conditions()); });
   rebalancing_.serve(router_);
+  replicas::serve(
+      router_, [this] { return leader_status(); }, replicas_);
   volume_api_.serve(router_);
   operations::serve_listing(router_, [this] { return leader_status(); },
                             {&volumes_, &ensembles_, &applies_, &projects_});
@@ -233,6 +238,7 @@ Status Node::start() {
   api_.also_export([this](http::MetricsWriter& out) {
     write_job_metrics(jobs_.core(), out);
     losses_.write_metrics(out);
+    replicas::write_metrics(replicas_, out);
   });
   http::ServerOptions server;
   server.tls = http::tls_for_members(options_.tls);
@@ -508,6 +514,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
       *store_, content.rebalances,
       options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);
   volumes_.lead(*store_, content.volume_operations);
+  replicas_.lead(*store_, content.replicated);
   applies_.lead(*store_, content.applies);
   projects_.lead(*store_, content.projects);
   calls_.lead();
@@ -588,7 +595,8 @@ void Node::submit(const core::Event& event) {
   api_.hear(event);
   names_.hear(event);
   ensembles_.hear(event);
-  const auto narrowed = ensembles_.without_members_ports(event);
+  auto narrowed = ensembles_.without_members_ports(event);
+  replicas_.hear(event, &narrowed);
   core_.step(narrowed ? *narrowed : event, effects);
   between_since_ =
       core_.is_between() ? std::optional(between_since_.value_or(lane_.now())) : std::nullopt;
@@ -630,6 +638,7 @@ void Node::perform(const core::Effect& effect) {
   api_.see(effect);
   names_.see(effect);
   images_.see(effect);
+  replicas_.see(effect);
   if (const auto* store = std::get_if<core::Store>(&effect)) {
     store_->store(*store);
   } else if (const auto* volume = std::get_if<core::StoreVolume>(&effect)) {

@@ -187,6 +187,16 @@ class Node : public election::ElectionHandler {
       [this] { return leader_status(); },
       std::bind_front(&Node::all_know, this),
       std::bind_front(&projects::ProjectController::has_path, &projects_)};
+  replicas::NodeLinks node_links_{lane_, network_, options_.tls,
+                                  [this] { return master_address_; }};
+  replicas::Controller replicas_{
+      lane_,
+      core_,
+      node_links_,
+      {std::bind_front(&AgentSnapshots::get, &snapshots_),
+       [this](const core::Event& event) { submit(event); },
+       [this] { return leader_status().leads; },
+       [this] { return election_->client().last_zxid().value() >> 32; }}};
   JobKeeper jobs_;
   JobApi job_api_;
   EnsembleController ensembles_{operations_, network_, core_, ensemble_callbacks()};
@@ -212,7 +222,7 @@ class Node : public election::ElectionHandler {
   certificates::Controller certificates_{operations_, options_.certificate_tools,
                                          certificate_sources()};
   const Inventory inventory_{core_,      jobs_.core(), hosts_.registry(), certificates_,
-                             ensembles_, projects_,    applies_};
+                             ensembles_, projects_,    applies_,          replicas_};
   EventKeeper event_keeper_{lane_, locks_, api_.notes(),
                             [this] { return inventory_.conditions(); }};
   std::unique_ptr<http::Server> server_;

@@ -59,6 +59,7 @@ class Catalog {
   bool is_full(const std::string& name_space) const;
   // Where no task may mount that name now.
   std::set<std::string> locked_nodes(const std::string& name) const;
+  const Replicated& replicated() const { return replicated_; }
   std::uint64_t revision() const { return revision_; }
   bool has(PlantedBug bug) const { return planted_ == bug; }
 
@@ -76,6 +77,7 @@ class Catalog {
   void on(const BackedUp& backup);
   void on(const Locked& locked);
   void on(const OwnerDeleted& deleted);
+  void on(const Replicated& all) { replicated_ = all; }
   void adopt(Volume found, const Node& node);
   void take_over_former_ids(const Listed& listed);
   void leave_other_copies(const std::string& user, const Volume& used);
@@ -89,6 +91,7 @@ class Catalog {
   std::set<std::string> absent_;               // nodes with volumes that cannot be reached
   std::map<std::string, Node> described_;
   std::map<std::string, std::set<Key>> locks_;
+  Replicated replicated_;
   std::deque<std::pair<std::uint64_t, Key>> recent_;  // changes that a listing may have missed
   std::map<std::string, std::optional<Volume>> changes_;
   std::string token_;

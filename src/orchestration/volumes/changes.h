@@ -47,8 +47,18 @@ struct Locked {
 struct OwnerDeleted {
   Owner owner;
 };
+// Where the users of a replicated volume run.
+struct Replication {
+  Node primary;
+  Node standby;  // empty unless it can take over
+  bool is_available = false;
 
-using Change =
-    std::variant<NodesSeen, Listed, Expected, Placed, Marked, BackedUp, Locked, OwnerDeleted>;
+  friend bool operator==(const Replication&, const Replication&) = default;
+};
+// All of them, by namespace and name. Not stored: controllers/replication has the records.
+using Replicated = std::map<std::pair<std::string, std::string>, Replication>;
+
+using Change = std::variant<NodesSeen, Listed, Expected, Placed, Marked, BackedUp, Locked,
+                            OwnerDeleted, Replicated>;
 
 }  // namespace synod::volumes

@@ -5,6 +5,7 @@
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/replicated.h"
 
 namespace synod::services::core {
 
@@ -70,6 +71,12 @@ Node required_agent(const Core& core, const Core::Entry& entry, const Instance& 
   if (entry.app.global) {
     const auto node = entry.nodes.find(instance.index);
     return node == entry.nodes.end() ? Node{"-", "-"} : node->second;  // it is about to be erased
+  }
+  if (awaits_replicas(core, Core::definition(entry, instance.index))) {
+    return {"-", "the node of its replicated volumes, which are not ready (see `synod status`)"};
+  }
+  if (const auto* copies = replication_of(core, Core::definition(entry, instance.index))) {
+    return {copies->primary.id, copies->primary.name};
   }
   if (entry.move && entry.move->version == entry.app.version &&
       instance.index == entry.move->place + next_place) {

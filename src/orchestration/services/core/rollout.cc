@@ -206,6 +206,7 @@ bool runs_the_same(App a, const App& b) {
   a.forgotten_after = b.forgotten_after;
   a.stops_after_written = b.stops_after_written;
   a.replaces_lost_after = b.replaces_lost_after;
+  a.replaces_silent_after = b.replaces_silent_after;
   return a == b;
 }
 

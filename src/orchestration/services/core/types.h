@@ -178,6 +178,8 @@ struct App {
   bool writes_network_volume = false;           // as its container says
   // An instance whose agent is lost for so long starts elsewhere with empty volumes; 0: never.
   Duration replaces_lost_after;
+  // Its tasks count as lost once their node is silent for so long, and other nodes confirm that.
+  Duration replaces_silent_after;
   bool forbids_overlap = false;  // of a run: it is not over while its task may run on a lost agent
   // While a change is rolled out, in thousandths of `instances`: so many serve at least, and so
   // many more may run meanwhile.

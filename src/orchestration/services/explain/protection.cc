@@ -1,11 +1,25 @@
 #include "orchestration/services/explain/protection.h"
 
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/replicated.h"
 #include "orchestration/services/core/words.h"
 
 namespace synod::services {
 
+namespace {
+
+json::Value replicated_protection() {
+  return json::Value::object(
+      {{"kind", "replicated_volume"},
+       {"text", "its volumes get a second copy on another node, over an unencrypted connection"}});
+}
+
+}  // namespace
+
 json::Value protection_of(const core::App& app) {
+  if (core::asks_for_replicas(app)) {
+    return replicated_protection();
+  }
   const auto by = [](const char* kind, const std::string& text) {
     return json::Value::object({{"kind", kind}, {"text", text}});
   };
@@ -41,6 +55,10 @@ json::Value stateful_apps(const core::Core& core, const SeesApp& sees) {
   json::Value rows = json::Value::array();
   for (const auto& [name, entry] : core.apps()) {
     json::Value row = entry.removed ? json::Value() : protection_of(entry.app);
+    if (const auto* copies = core::replication_of(core, entry.app);
+        copies != nullptr && !row.is_null()) {
+      row = replicated_protection();
+    }
     if (!row.is_null() && sees(name)) {
       rows.push(row.set("app", name));
     }

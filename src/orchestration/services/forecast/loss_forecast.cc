@@ -6,6 +6,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/replicated.h"
 
 namespace synod::services::forecast {
 namespace {
@@ -269,6 +270,11 @@ std::optional<LossForecast::Verdict> LossForecast::without_placement(
                ? std::nullopt
                : std::optional(Verdict{Fate::bound, "its ensemble has no quorum to replace it"});
   }
+  if (core::replication_of(core_, app) != nullptr) {
+    return required.empty() || lost().contains(required)
+               ? std::optional(Verdict{Fate::bound, "no current copy of its volumes would remain"})
+               : std::nullopt;
+  }
   if (app.keeps == core::Keeps::volumes && !instance.home.empty() &&
       !is_replaced_empty(entry, lost())) {
     return Verdict{Fate::bound, "its volumes are on " + instance.agent_name};
@@ -292,6 +298,9 @@ std::optional<LossForecast::Verdict> LossForecast::without_placement(
 // Colocated apps leave an agent together once all of them are lost or preempted, unless one of
 // them has volumes there.
 std::string LossForecast::required_agent(const Entry& entry, const core::Instance& instance) const {
+  if (const auto* copies = core::replication_of(core_, entry.app)) {
+    return (lost().contains(copies->primary.id) ? copies->standby : copies->primary).id;
+  }
   std::string agent = core::required_agent(core_, entry, instance).agent_id;
   if (agent.empty() || core::bound_volume(core_, entry, instance) != nullptr ||
       (!lost().contains(agent) && !entry.app.colocated)) {

@@ -5,6 +5,7 @@
 
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/replicated.h"
 #include "orchestration/services/spec/pods.h"
 #include "platform/base/checksum.h"
 #include "platform/http/members.h"
@@ -109,7 +110,9 @@ void ImageKeeper::review(const std::string& app) {
     }
     if (!needs.images.empty()) {
       needs.created = entry.app.layer.substr(0, entry.app.layer.find('-'));
-      needs.agents = agents_that_keep(entry);
+      const bool may_move =
+          core::asks_for_replicas(entry.app) || core::replication_of(core_, entry.app) != nullptr;
+      needs.agents = may_move ? std::set<std::string>{""} : agents_that_keep(entry);
     }
   }
   const Needs before = std::exchange(needs_[app], needs);

@@ -4,6 +4,7 @@
 
 #include "orchestration/services/core/eviction/drain.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/replicated.h"
 #include "orchestration/services/explain/forecast_view.h"
 #include "orchestration/services/explain/loss_view.h"
 #include "orchestration/services/forecast/volume_forecast.h"
@@ -37,7 +38,7 @@ json::Value staying_rows(const core::Core& core, const std::string& agent) {
   json::Value rows = json::Value::array();
   for (const auto& [name, entry] : core.apps()) {
     const std::string why = entry.tasks_on.contains(agent) ? why_it_stays(entry, agent) : "";
-    if (!why.empty()) {
+    if (!why.empty() && core::replication_of(core, entry.app) == nullptr) {
       rows.push(json::Value::object({{"app", name}, {"why", why}}));
     }
   }

@@ -333,6 +333,8 @@ Status RecordStore::take_other(const std::string& node, const Bytes& data) {
   } else if (node.starts_with(volume_prefix)) {
     SYNOD_TRY_ASSIGN(volumes::Volume volume, volume_from_json(data));
     content_.volumes.push_back(std::move(volume));
+  } else if (node.starts_with("@replicated:")) {
+    content_.replicated.push_back(data);
   } else if (node == catalog_node) {
     content_.catalog_epoch = json::parse(data).value_or({})["epoch"].as_unsigned();
   } else if (node == volumes_node) {

@@ -55,6 +55,7 @@ struct StoreContent {
   std::map<std::string, std::string> host_owners;  // by host: a folder or an app
   std::optional<bool> rebalances;                  // by itself
   std::vector<volumes::Volume> volumes;
+  std::vector<Bytes> replicated;          // resources: text to this folder
   std::uint64_t catalog_epoch = 0;        // of the last leader that kept these up to date
   Bytes volume_operations;                // text to this folder
   std::map<std::string, Bytes> projects;  // by znode: text to this folder

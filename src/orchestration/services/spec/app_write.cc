@@ -64,6 +64,9 @@ Json unreachable_of(const core::App& app) {
   if (app.replaces_lost_after != Duration()) {
     strategy.set("replaceLostAfterSeconds", app.replaces_lost_after.seconds());
   }
+  if (app.replaces_silent_after != Duration()) {
+    strategy.set("replaceAfterSeconds", app.replaces_silent_after.seconds());
+  }
   return strategy;
 }
 

@@ -80,6 +80,7 @@ constexpr FieldRule app_field_rules[] = {
     {"upgradeStrategy", object},
     {"unreachableStrategy/inactiveAfterSeconds", whole_number},
     {"unreachableStrategy/expungeAfterSeconds", whole_number},
+    {"unreachableStrategy/replaceAfterSeconds", whole_number},
     {"unreachableStrategy/stopAfterSeconds", whole_number},
     {"unreachableStrategy/replaceLostAfterSeconds", whole_number},
     {"primaryCheck", object},
@@ -241,7 +242,8 @@ void check_app_types(const json::Value& app, Faults* faults) {
     check_field(
         strategy,
         {"", object,
-         " inactiveAfterSeconds expungeAfterSeconds stopAfterSeconds replaceLostAfterSeconds "},
+         " inactiveAfterSeconds expungeAfterSeconds stopAfterSeconds replaceLostAfterSeconds "
+         "replaceAfterSeconds "},
         "/unreachableStrategy", faults);
   }
 }

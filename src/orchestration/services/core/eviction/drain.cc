@@ -5,6 +5,7 @@
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/storage/replicated.h"
 
 namespace synod::services::core {
 namespace {
@@ -54,6 +55,14 @@ std::vector<std::uint32_t> evictable_on(const Core& core, const Core::Entry& ent
 std::vector<DrainWait> guarded_apps_on(const Core& core, const std::string& agent_id) {
   std::vector<DrainWait> waits;
   for (const auto& [name, entry] : core.apps()) {
+    if (const volumes::Replication* copies = replication_of(core, entry.app);
+        copies != nullptr && copies->primary.id == agent_id && !entry.places.empty()) {
+      const bool is_alone = copies->standby.id.empty();
+      waits.push_back({name,
+                       is_alone ? "this node has the only current copy of the volumes of " + name
+                                : name + " switches over to " + copies->standby.name,
+                       is_alone});
+    }
     if (!is_guarded_on(entry, agent_id)) {
       continue;
     }

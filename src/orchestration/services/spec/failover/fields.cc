@@ -4,6 +4,7 @@ namespace synod::services {
 namespace {
 
 constexpr char replace_lost_path[] = "/unreachableStrategy/replaceLostAfterSeconds";
+constexpr char replace_silent_path[] = "/unreachableStrategy/replaceAfterSeconds";
 
 }  // namespace
 
@@ -15,6 +16,12 @@ void read_failover(const json::Value& strategy, core::App* app, Faults* faults) 
   } else {
     app->stops_after_written =
         lease.is_number() ? std::optional(Duration::seconds(seconds)) : std::nullopt;
+  }
+  const std::int64_t silent_for = strategy["replaceAfterSeconds"].as_int();
+  if (silent_for != 0 && (silent_for < 5 || silent_for > 3600)) {
+    faults->push_back({replace_silent_path, "must be from 5 to 3600"});
+  } else {
+    app->replaces_silent_after = Duration::seconds(silent_for);
   }
   constexpr std::int64_t week = 604'800;
   const std::int64_t lost_for = strategy["replaceLostAfterSeconds"].as_int();
@@ -35,6 +42,12 @@ Duration lease_length(const core::App& app) {
 void check_failover(const core::App& app, Faults* faults) {
   if (!app.primary_check.empty() && !app.canary.empty()) {
     faults->push_back({"/upgradeStrategy/canary", "cannot be combined with primaryCheck"});
+  }
+  if (app.replaces_silent_after != Duration() &&
+      (core::may_have_home(app) || app.global || app.replaced_after != Duration())) {
+    faults->push_back({replace_silent_path,
+                       "is for stateless apps: it cannot be combined with volumes, a stable "
+                       "identity, the mode global, stopAfterSeconds or inactiveAfterSeconds"});
   }
   if (app.replaces_lost_after == Duration()) {
     return;

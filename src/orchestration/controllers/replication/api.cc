@@ -1,0 +1,203 @@
+#include "orchestration/controllers/replication/api.h"
+
+#include <algorithm>
+
+#include "orchestration/services/core/storage/bindings.h"
+
+namespace synod::services::replicas {
+namespace {
+
+using replication::Resource;
+using replication::Stage;
+
+constexpr char replicated_route[] = "/synod/v1/stored-volumes/replicated";
+
+Error rejected(std::string why) { return {ErrorCode::invalid_argument, std::move(why)}; }
+
+bool is_part_of(const core::App& app, const std::string& target) {
+  return access::is_within("/" + app.name, access::place_of_app(target));
+}
+
+// `target`: an app, a project, a volume or an id; empty: all.
+std::vector<const Tracked*> visible_resources(const Controller& controller,
+                                              const access::Pass& pass, const std::string& target) {
+  std::vector<const Tracked*> found;
+  for (const auto& [id, one] : controller.all()) {
+    const auto is_named = [&](const core::Core::Entry* user) {
+      return is_part_of(user->app, target);
+    };
+    if (pass.may(access::Right::see, one.record.name_space) &&
+        (target.empty() || target == id || one.record.volumes.contains(target) ||
+         std::ranges::any_of(controller.users_of(one.record), is_named))) {
+      found.push_back(&one);
+    }
+  }
+  return found;
+}
+
+// The volumes of a namespace are shared by all of its apps.
+Status check_right(const access::Pass& pass, const std::string& name_space) {
+  const auto no = pass.judge(access::Right::change, name_space);
+  return no ? Status(Error{ErrorCode::permission_denied, no->text}) : Status();
+}
+
+// The next record to store; nullopt: all is as requested.
+using Next = Result<std::optional<Resource>>;
+
+Next replicate(Controller& controller, const access::Pass& pass, const std::string& target) {
+  std::optional<Resource> next;
+  bool has_volumes = false;
+  for (const auto& [name, entry] : controller.core().apps()) {
+    if (!core::is_shown(entry) || !is_part_of(entry.app, target) ||
+        !pass.may(access::Right::see, "/" + name) ||
+        (entry.app.keeps != core::Keeps::volumes && core::named_volumes_of(entry.app).empty())) {
+      continue;
+    }
+    has_volumes = true;
+    SYNOD_TRY(check_right(pass, core::volume_namespace_of(entry.app)));
+    if (const std::string why = core::why_not_replicable(entry.app); !why.empty()) {
+      return with_context(name + " cannot have replicated volumes", rejected(why));
+    }
+    SYNOD_TRY_ASSIGN(const Resource record, controller.plan(entry.app));
+    if (record.id.empty() || record != controller.all().at(record.id).record) {
+      next = record;
+    }
+  }
+  return has_volumes ? Next(next) : rejected("no app in " + target + " has a named volume");
+}
+
+Next end_replication(const Controller& controller, const Tracked& one, bool loses_data) {
+  Resource record = one.record;
+  for (const core::Core::Entry* user : controller.users_of(record)) {
+    if (!user->removed && core::asks_for_replicas(user->app)) {
+      return rejected(user->app.name +
+                      " asks for replication: first deploy it without the label storage.replicas");
+    }
+  }
+  const auto& primary = one.seen.primary;
+  const NodeReport* node = controller.links().report(record.primary.id);
+  if (controller.now() - one.available_at > Duration::seconds(20) &&
+      record.stage != Stage::creating) {
+    record.stage = Stage::deleting;
+    return loses_data ? Next(std::optional(record))
+                      : rejected("no copy is available. To delete both copies, pass --lose-data");
+  }
+  if (record.is_ending) {
+    return std::optional<Resource>();
+  }
+  if (one.is_in_doubt || !primary || node == nullptr) {
+    return Error{ErrorCode::busy, "its nodes have not reported yet"};
+  }
+  record.is_ending = true;
+  return node->free_mib < primary->files.used_mib
+             ? rejected(record.primary.name + " has no disk space for a local copy")
+             : Next(std::optional(record));
+}
+
+Next promote(Controller& controller, const Tracked& one, const std::string& agent,
+             bool loses_data) {
+  const Resource& record = one.record;
+  if (agent != record.primary.id && agent != record.standby.id) {
+    return rejected("the copies are on " + record.primary.name + " and " + record.standby.name);
+  }
+  const bool is_down =
+      one.is_in_doubt || controller.now() - one.available_at > Duration::seconds(20);
+  const bool is_complete = record.stage != Stage::creating && record.stage != Stage::exporting &&
+                           record.names(replication::Content::to_import).empty();
+  if (agent == record.primary.id &&
+      (!is_down || (record.sync == replication::Sync::stale && !one.is_in_doubt))) {
+    return std::optional<Resource>();
+  }
+  if (!is_down && record.sync == replication::Sync::current && is_complete) {
+    controller.switch_over(record.id);
+    return std::optional<Resource>();
+  }
+  const NodeReport* node = controller.links().report(agent);
+  if (!is_down || node == nullptr || !node->copies.contains(record.id) ||
+      (!is_complete && agent != record.primary.id) ||
+      (!one.is_in_doubt && node->copies.at(record.id).device.disk < replication::Disk::outdated)) {
+    return rejected("that copy cannot take over now; see `synod volume ls`");
+  }
+  return loses_data ? Next(std::optional(forced_onto(record, agent)))
+                    : rejected(
+                          "the other copy may have later writes, which would be lost for good. To "
+                          "accept that, pass --lose-data");
+}
+
+Next next_change(Controller& controller, const access::Pass& pass, const json::Value& asked) {
+  const std::string target(asked["target"].as_string());
+  const std::string agent(asked["promote"].as_string());
+  const bool loses_data = asked["lose_data"].as_bool();
+  if (target.empty() ||
+      (asked["replicate"].kind() == json::Value::Kind::boolean) == !agent.empty()) {
+    return rejected("the body needs target, and either replicate or promote");
+  }
+  if (asked["replicate"].as_bool()) {
+    return replicate(controller, pass, target);
+  }
+  const std::vector<const Tracked*> found = visible_resources(controller, pass, target);
+  if (found.empty() || std::ranges::any_of(found, [&](const Tracked* one) {
+        return one->record.name_space != found.front()->record.name_space;
+      })) {
+    return rejected(target + (found.empty() ? " has no replicated volume"
+                                            : " is in several namespaces; name an app"));
+  }
+  SYNOD_TRY(check_right(pass, found.front()->record.name_space));
+  for (const Tracked* one : found) {
+    if (one->record.stage == Stage::deleting) {
+      continue;
+    }
+    Next next = one->storing    ? Error{ErrorCode::busy, "its replicated volumes are being changed"}
+                : agent.empty() ? end_replication(controller, *one, loses_data)
+                                : promote(controller, *one, agent, loses_data);
+    if (!next.ok() || next->has_value()) {
+      return next;
+    }
+  }
+  return std::optional<Resource>();
+}
+
+http::Response listing_of(const Controller& controller, const access::Pass& pass,
+                          const std::string& target) {
+  json::Value rows = json::Value::array();
+  for (const Tracked* one : visible_resources(controller, pass, target)) {
+    rows.push(row_of(controller, *one));
+  }
+  return http::json_response(
+      200, json::to_string(json::Value::object({{"replicated", std::move(rows)}})));
+}
+
+void change_resources(Controller& controller, const access::Pass& pass, const json::Value& asked,
+                      const std::shared_ptr<http::Responder>& to) {
+  const Next next = next_change(controller, pass, asked);
+  if (!next.ok()) {
+    const ErrorCode code = next.error().code;
+    return to->respond(http::error_response(code == ErrorCode::busy                ? 409
+                                            : code == ErrorCode::permission_denied ? 403
+                                                                                   : 422,
+                                            next.error().message));
+  }
+  if (const std::optional<Resource>& record = *next) {
+    return controller.store(
+        *record, [&controller, pass, asked, to] { change_resources(controller, pass, asked, to); });
+  }
+  to->respond(listing_of(controller, pass, std::string(asked["target"].as_string())));
+}
+
+}  // namespace
+
+void serve(http::Router& router, const operations::FindLeader& leader, Controller& controller) {
+  router.add(
+      "GET", replicated_route, {access::Right::see, access::Where::behind},
+      operations::leader_route(leader, [&controller](http::Request request, http::Responder to) {
+        to.respond(listing_of(controller, request.pass, request.query["target"]));
+      }));
+  router.add("POST", replicated_route, {access::Right::change, access::Where::behind},
+             operations::leader_route(leader, [&controller](const http::Request& request,
+                                                            http::Responder to) {
+               change_resources(controller, request.pass, json::parse(request.body).value_or({}),
+                                std::make_shared<http::Responder>(std::move(to)));
+             }));
+}
+
+}  // namespace synod::services::replicas

@@ -1,0 +1,22 @@
+// What users see of replicated volumes, and what they ask of them.
+//
+// Source  docs/replicated-volumes.md.
+#pragma once
+
+#include "orchestration/conditions/condition.h"
+#include "orchestration/controllers/replication/controller.h"
+#include "orchestration/operations/leader_route.h"
+#include "platform/http/prometheus.h"
+
+namespace synod::services::replicas {
+
+// views.cc
+conditions::Conditions conditions_of(const Controller& controller);
+std::vector<conditions::Object> objects_of(const Controller& controller);
+json::Value row_of(const Controller& controller, const Tracked& one);
+void write_metrics(const Controller& controller, http::MetricsWriter& out);
+
+// api.cc
+void serve(http::Router& router, const operations::FindLeader& leader, Controller& controller);
+
+}  // namespace synod::services::replicas

@@ -1,0 +1,467 @@
+#include "orchestration/controllers/replication/controller.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "orchestration/services/core/images/digests.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::services::replicas {
+namespace {
+
+using replication::Resource;
+using replication::Stage;
+
+constexpr Duration round_interval = Duration::millis(200);
+constexpr Duration absent_node_patience = Duration::seconds(86'400);
+
+std::string znode_of(const Resource& record) { return "@replicated:" + record.id; }
+
+bool needs_controller(const core::App& app) {
+  return core::asks_for_replicas(app) || app.replaces_silent_after != Duration();
+}
+
+std::string why_not_created(const Tracked& one) {
+  const Resource& record = one.record;
+  for (const auto& [copy, member] :
+       {std::pair(one.seen.primary, record.primary), {one.seen.standby, record.standby}}) {
+    if (!copy || !copy->error.empty()) {
+      return member.name + ": " + (copy ? copy->error : "it does not answer");
+    }
+  }
+  return fmt::format("{} and {} do not reach each other at TCP port {}", record.primary.name,
+                     record.standby.name, record.number);
+}
+
+}  // namespace
+
+void Controller::lead(operations::Store& store, const std::vector<Bytes>& records) {
+  store_ = &store;
+  for (const Bytes& text : records) {
+    if (const auto record = replication::resource_from(json::parse(text).value_or({}));
+        record.ok()) {
+      all_.emplace(record->id, Tracked{*record, now()});
+    } else {
+      lane_.log().error("replicas", "a record is ignored: {}", record.error().message);
+    }
+  }
+  Events events;
+  publish(&events);  // before the first offer
+  std::ranges::for_each(events, callbacks_.submit);
+  if (!all_.empty() || std::ranges::any_of(core_.apps(), [](const auto& one) {
+        return needs_controller(one.second.app);
+      })) {
+    wake();
+  }
+}
+
+void Controller::see(const core::Effect& effect) {
+  if (const auto* stored = std::get_if<core::Store>(&effect);
+      stored != nullptr && needs_controller(stored->record.app)) {
+    wake();
+  }
+}
+
+void Controller::hear(const core::Event& event, std::optional<core::Event>* narrowed) {
+  if (!is_awake_) {
+    return;
+  }
+  if (const auto* leave = std::get_if<core::Leave>(&event)) {
+    leaving_until_[leave->agent_id] = now() + Duration::seconds(60);
+  }
+  const auto is_lost = [this](const core::Offer& one) { return silent_.is_lost(one.agent_id); };
+  if (const auto* offers = std::get_if<core::Offers>(&event);
+      offers != nullptr && std::ranges::any_of(offers->offers, is_lost)) {
+    for (core::Offer& offer :
+         std::get<core::Offers>(narrowed->emplace(narrowed->value_or(event))).offers) {
+      offer.scalars = is_lost(offer) ? resources::Quantities() : offer.scalars;
+    }
+  }
+}
+
+std::string Controller::why_not(const core::App& app) const {
+  const auto label = app.labels.find(core::replicas_label);
+  const bool asks = label != app.labels.end() && label->second != "1";
+  if (!asks && core::replication_of(core_, app) == nullptr) {
+    return "";
+  }
+  const std::set<std::string> names = core::named_volumes_of(app);
+  const auto holds_one = [&](const auto& one) {
+    const Resource& record = one.second.record;
+    return record.stage != Stage::deleting && record.name_space == core::volume_namespace_of(app) &&
+           std::ranges::any_of(names,
+                               [&](const auto& name) { return record.volumes.contains(name); });
+  };
+  const std::string unfit = core::why_not_replicable(app);
+  const std::string why = asks && label->second != "2" ? "the label storage.replicas must be 1 or 2"
+                          : size_mib_of(app) < 0
+                              ? "the label storage.size must be a number of MiB from 64 to 1048576"
+                          : !unfit.empty() ? unfit
+                          : names.empty()  ? "it has no named volume"
+                          : std::ranges::count_if(all_, holds_one) > 1
+                              ? "it mounts volumes that are replicated separately"
+                              : "";
+  return why.empty() ? "" : app.name + " cannot have replicated volumes: " + why;
+}
+
+Users Controller::users_of(const Resource& record) const {
+  return index_.of(core_, record.name_space, record.names());
+}
+
+Planner Controller::planner() const {
+  Planner made{core_, index_, links_, is_surveyed_ ? nodes_.get() : nullptr, {}, failures_};
+  for (const auto& [id, one] : all_) {
+    made.records.push_back(one.storing ? &*one.storing : &one.record);
+  }
+  return made;
+}
+
+void Controller::need_survey() {
+  surveys_since_ = now() < surveys_until_ ? surveys_since_ : now();
+  surveys_until_ = now() + Duration::seconds(5);
+  wake();
+}
+
+Result<Resource> Controller::plan(const core::App& app) {
+  scan_apps();
+  Result<Resource> record = planner().resource_for(app);
+  if (!record.ok()) {
+    need_survey();
+  } else if (const auto known = all_.find(record->id); known != all_.end()) {
+    const Tracked& one = known->second;
+    if (one.storing || one.is_in_doubt || one.record.is_ending) {
+      return Error{ErrorCode::busy, "its replicated volumes are being changed"};
+    }
+  }
+  return record;
+}
+
+void Controller::store(Resource record, const Done& done) {
+  if (record.id.empty()) {
+    record.id = fmt::format("{:012x}", lane_.entropy().next() >> 16U);
+    record.secret = to_string(lane_.entropy().uuid());
+  }
+  record.epoch = next_epoch(record, callbacks_.zxid_epoch());
+  all_.try_emplace(record.id, Tracked{record, now()}).first->second.storing = record;
+  store_->put({znode_of(record), json::to_string(to_json(record))},
+              scope_.wrap([this, record, done](const Status&) {
+                Tracked& one = all_.at(record.id);
+                lane_.log().info("replicas", "{} ({}), epoch {}: {} on {}, {} on {}{}", record.id,
+                                 fmt::join(record.names(), ", "), record.epoch,
+                                 to_string(record.stage), record.primary.name,
+                                 to_string(record.sync), record.standby.name,
+                                 record.survivor == replication::Survivor::none ? "" : "; fencing");
+                if (record.standby != one.record.standby) {
+                  one.useful_at = now();
+                  one.switches_until = {};
+                }
+                one.record = record;
+                one.changed_at = now();
+                one.storing.reset();
+                one.is_in_doubt = false;
+                one.seen = {};
+                scanned_revision_ = UINT64_MAX;
+                if (done) {
+                  done();
+                }
+              }));
+  wake();
+}
+
+void Controller::switch_over(const std::string& id) {
+  all_.at(id).switches_until = now() + Duration::seconds(600);
+}
+
+void Controller::wake() {
+  if (!std::exchange(is_awake_, true)) {
+    lane_.after(round_interval, scope_.wrap([this] { round(); }));
+  }
+}
+
+void Controller::round() {
+  is_awake_ = false;
+  if (!callbacks_.leads()) {
+    links_.poll({});  // nobody is silent because of our own pause
+    return wake();
+  }
+  if (now() >= scans_at_ || all_.empty()) {
+    scans_at_ = now() + Duration::seconds(1);
+    scan_apps();
+    enlist_apps();
+  }
+  Polls polls;
+  survey(&polls);
+  Events events;
+  std::set<std::string> stopped;
+  for (auto& [id, one] : all_) {
+    observe(one);
+    if (!one.storing) {
+      one.is_in_doubt ? resolve_doubt(one) : advance(one);
+    }
+    const bool is_changing = now() - one.changed_at < Duration::seconds(10);
+    for (const std::string& agent : one.record.nodes()) {
+      polls[agent].at_least_every(is_changing ? round_interval : Duration::seconds(1));
+      if (!one.storing && !one.is_in_doubt) {
+        polls[agent].records.push_back(&one.record);
+      }
+    }
+    if (one.record.stage != Stage::deleting && !one.is_in_doubt) {
+      const Users users = users_of(one.record);
+      follow_primary(core_, one.record, users, now(), &events);
+      for (std::size_t i = 0; one.stops_users && i < users.size(); ++i) {
+        stopped.insert(users[i]->app.name);
+      }
+    }
+  }
+  Users impatient;
+  for (const std::string& name : impatient_) {
+    if (const auto found = core_.apps().find(name); found != core_.apps().end()) {
+      impatient.push_back(&found->second);
+    }
+  }
+  silent_.review(impatient, nodes_.get(), now(), &polls, &events);
+  publish(&events);
+  suspend_users(core_, stopped, now(), &events);
+  links_.poll(polls);
+  std::ranges::for_each(events, callbacks_.submit);
+  if (!polls.empty() || !wanting_.empty() || !impatient_.empty() || now() < surveys_until_) {
+    wake();
+  }
+}
+
+void Controller::scan_apps() {
+  if (std::exchange(scanned_revision_, core_.revision()) == core_.revision()) {
+    return;
+  }
+  index_ = UserIndex(core_);
+  wanting_.clear();
+  impatient_.clear();
+  for (const auto& [name, entry] : core_.apps()) {
+    if (core::asks_for_replicas(entry.app) || core::replication_of(core_, entry.app) != nullptr) {
+      wanting_.insert(name);
+    }
+    if (entry.app.replaces_silent_after != Duration()) {
+      impatient_.insert(name);
+    }
+  }
+}
+
+void Controller::enlist_apps() {
+  unreplicated_.clear();
+  for (const std::string& name : std::set(wanting_)) {
+    const auto found = core_.apps().find(name);
+    if (found == core_.apps().end() || found->second.removed) {
+      continue;
+    }
+    const core::App& app = found->second.app;
+    if (std::ranges::all_of(core::named_volumes_of(app),
+                            [&](const std::string& volume) {
+                              return core_.volumes().replicated().contains(
+                                  {core::volume_namespace_of(app), volume});
+                            }) ||
+        (!core::asks_for_replicas(app) && core::replication_of(core_, app) == nullptr)) {
+      continue;
+    }
+    const Result<Resource> record = plan(app);
+    if (!record.ok() && record.error().code != ErrorCode::busy) {
+      unreplicated_[name] = record.error().message;
+    } else if (record.ok() && (record->id.empty() || *record != all_.at(record->id).record)) {
+      store(*record);
+    }
+  }
+}
+
+void Controller::survey(Polls* polls) {
+  const bool is_needed = now() < surveys_until_;
+  if (now() - nodes_asked_at_ >=
+      Duration::seconds(
+          std::exchange(needs_recent_nodes_, false) || is_needed || nodes_ == nullptr ? 2 : 20)) {
+    nodes_asked_at_ = now();
+    callbacks_.snapshots(forecast::Freshness::current,
+                         scope_.wrap([this](const forecast::SnapshotPtr& snapshot) {
+                           nodes_ = snapshot == nullptr ? nodes_ : snapshot;
+                         }));
+  }
+  is_surveyed_ =
+      is_needed && nodes_ != nullptr && surveys_since_ - nodes_->asked_at < Duration::seconds(4);
+  const bool is_early = now() - surveys_since_ < Duration::seconds(10);
+  for (std::size_t i = 0; is_needed && nodes_ != nullptr && i < nodes_->nodes.size(); ++i) {
+    const std::string& agent = nodes_->nodes[i].id;
+    const NodeReport* report = links_.report(agent);
+    const bool is_awaited = is_early && (report == nullptr || !report->inability);
+    is_surveyed_ &= !is_awaited;
+    (*polls)[agent].is_survey = true;
+    (*polls)[agent].at_least_every(is_awaited ? Duration::millis(500) : Duration::seconds(10));
+    if (report != nullptr) {
+      adopt_from(agent, *report);
+    }
+  }
+}
+
+// After a restore of the cluster, only its nodes may know a resource.
+void Controller::adopt_from(const std::string& agent, const NodeReport& report) {
+  for (const auto& [id, found] : report.records) {
+    const Resource& record = found;
+    const bool is_taken = std::ranges::any_of(record.names(), [&](const std::string& name) {
+      return core_.volumes().replicated().contains({record.name_space, name});
+    });
+    if (!is_taken && record.stage != Stage::deleting &&
+        (record.primary.id == agent || record.standby.id == agent)) {
+      all_.try_emplace(id, Tracked{record, now(), {}, true});
+    }
+  }
+}
+
+void Controller::observe(Tracked& one) {
+  const Resource& record = one.record;
+  replication::Observation& seen = one.seen = {};
+  one.is_in_doubt |= may_be_restored(record, callbacks_.zxid_epoch());
+  std::int64_t free_mib = INT32_MAX;
+  for (const bool is_primary : {true, false}) {
+    const std::string& agent = (is_primary ? record.primary : record.standby).id;
+    Instant& reported_at = one.reported_at.try_emplace(agent, now()).first->second;
+    const NodeReport* report = links_.report(agent);
+    free_mib = std::min(free_mib, report == nullptr ? 0 : report->free_mib);
+    if (report != nullptr && report->copies.contains(record.id)) {
+      const auto other = report->records.find(record.id);
+      one.is_in_doubt |= other != report->records.end() && other->second.epoch > record.epoch;
+      if (const replication::Copy& copy = report->copies.at(record.id);
+          copy.setup.epoch == record.epoch) {
+        (is_primary ? seen.primary : seen.standby) = copy;
+        reported_at = report->asked_at;
+      }
+    }
+    (is_primary ? seen.primary_silent : seen.standby_silent) =
+        std::min(now() - reported_at,
+                 links_.answering_for((is_primary ? record.standby : record.primary).id));
+  }
+  seen.unchanged = now() - one.changed_at;
+  one.useful_at = is_standby_useful(record, seen) ? now() : one.useful_at;
+  seen.standby_useless = std::min(now() - one.useful_at, links_.answering_for(record.primary.id));
+  if (seen.primary && seen.primary->setup.is_open && !seen.primary->device.is_frozen) {
+    one.available_at = now();
+  }
+  seen.may_import = now() >= one.imports_at;
+  seen.size_mib_allowed = std::min(record.size_mib + free_mib, planner().size_mib_allowed(record));
+  one.no_spare.clear();
+  const bool has_just_returned = links_.report(record.standby.id) != nullptr &&
+                                 links_.answering_for(record.standby.id) < Duration::seconds(60);
+  if (record.stage != Stage::deleting && seen.standby_useless >= replication::rebuild_after &&
+      !has_just_returned) {
+    need_survey();
+    const auto spare = planner().choose_node(record);
+    seen.spare = spare.ok() ? std::optional(*spare) : std::nullopt;
+    one.no_spare = spare.ok() ? "" : spare.error().message;
+  }
+  observe_users(one);
+}
+
+void Controller::observe_users(Tracked& one) {
+  const Resource& record = one.record;
+  replication::Observation& seen = one.seen;
+  bool is_waiting = false;
+  for (const core::Core::Entry* entry : users_of(record)) {
+    seen.has_users |= !entry->tasks_on.empty();
+    is_waiting |= !entry->waiting.empty() || one.stops_users;
+    if (!entry->removed) {
+      seen.used.merge(core::named_volumes_of(entry->app));
+      seen.size_mib_wanted = std::max(seen.size_mib_wanted, size_mib_of(entry->app));
+    }
+    if (!entry->app.image.name.empty() && !entry->tasks_on.empty()) {
+      links_.prefetch(record.standby.id,
+                      "image=" + http::percent_encode(core::reference_of(entry->app.image)));
+    }
+  }
+  for (const std::string& name : record.names()) {
+    seen.has_users |= core_.volumes().locked_nodes(name).contains(record.primary.id);
+  }
+  const auto is = [&](const replication::Member& member, placement::Availability wanted) {
+    return nodes_ != nullptr && nodes_->asked_at > one.changed_at &&
+           now() - nodes_->asked_at < Duration::seconds(5) &&
+           std::ranges::any_of(nodes_->nodes, [&](const placement::Node& node) {
+             return node.id == member.id && node.availability == wanted;
+           });
+  };
+  std::erase_if(leaving_until_, [this](const auto& node) { return node.second < now(); });
+  const bool may_leave = is_waiting || leaving_until_.contains(record.primary.id);
+  needs_recent_nodes_ |= may_leave;
+  seen.wants_switch = now() < one.switches_until ||
+                      (may_leave && is(record.primary, placement::Availability::drained) &&
+                       is(record.standby, placement::Availability::active));
+}
+
+bool Controller::has_no_copy(const Tracked& one, const std::string& agent) const {
+  const NodeReport* report = links_.report(agent);
+  return report != nullptr
+             ? report->asked_at > one.changed_at && !report->copies.contains(one.record.id)
+             : links_.silent_for(agent) > absent_node_patience;
+}
+
+void Controller::advance(Tracked& one) {
+  const Resource& record = one.record;
+  const auto is_clean = [&](const std::string& agent) { return has_no_copy(one, agent); };
+  if (record.stage == Stage::deleting) {
+    // A command that waits for it can still read why it has failed.
+    if (std::ranges::all_of(record.nodes(), is_clean) &&
+        (one.failure.empty() || one.seen.unchanged > Duration::seconds(60))) {
+      one.storing = record;
+      store_->put({znode_of(record), std::nullopt},
+                  scope_.wrap([this, id = record.id](const Status&) { all_.erase(id); }));
+    }
+    return;
+  }
+  auto [next, stops_users] = decide(record, one.seen);
+  one.stops_users = stops_users || (one.stops_users && next != record);
+  std::erase_if(next.former, is_clean);
+  if (record.stage == Stage::creating && next.stage == Stage::deleting && !record.is_ending) {
+    one.failure = why_not_created(one);
+    failures_[record.primary.id] += 1;
+    failures_[record.standby.id] += 2;
+  } else if (record.stage == Stage::importing && next.stage == Stage::serving && one.seen.primary) {
+    const bool has_failed = one.seen.primary->files.has_failed_copy;
+    one.failure = has_failed ? one.seen.primary->error : "";
+    one.imports_at = now() + Duration::seconds(has_failed ? 3600 : 0);
+  }
+  if (next != record || needs_new_epoch(record, callbacks_.zxid_epoch())) {
+    store(next);
+  }
+}
+
+void Controller::resolve_doubt(Tracked& one) {
+  replication::StoredRecords stored;
+  const std::string& id = one.record.id;
+  for (const std::string& agent : one.record.nodes()) {
+    const NodeReport* report = links_.report(agent);
+    if (report != nullptr && (report->records.contains(id) || !report->copies.contains(id))) {
+      stored[agent] = report->records.contains(id) ? report->records.at(id) : Resource();
+    }
+  }
+  if (confirm(&one.record, stored)) {
+    store(one.record);
+  }
+}
+
+void Controller::publish(Events* events) const {
+  volumes::Replicated all;
+  for (const auto& [id, one] : all_) {
+    const Resource& record = one.record;
+    if (record.stage == Stage::deleting) {
+      continue;
+    }
+    const bool can_take_over = record.sync == replication::Sync::current && !one.is_in_doubt &&
+                               record.names(replication::Content::to_import).empty();
+    for (const std::string& name : record.names()) {
+      all[{record.name_space, name}] = {
+          {record.primary.id, record.primary.name},
+          can_take_over ? volumes::Node{record.standby.id, record.standby.name} : volumes::Node(),
+          !one.stops_users && is_available(record, one.seen, name)};
+    }
+  }
+  if (all != core_.volumes().replicated()) {
+    events->insert(events->begin(), core::ChangeVolumes{now(), {std::move(all)}});
+  }
+}
+
+}  // namespace synod::services::replicas

@@ -1,0 +1,107 @@
+// Keeps the records of replicated volumes. It takes no lock, because a failover must wait for no
+// operation. It sleeps while no app needs it.
+//
+// Source   docs/decisions/3860-replicated-volumes.md.
+// Threads  Confined to the leading app scheduler's Lane.
+#pragma once
+
+#include "orchestration/controllers/replication/planning.h"
+#include "orchestration/controllers/replication/silent_nodes.h"
+#include "orchestration/operations/store.h"
+#include "orchestration/replication/core/leader.h"
+#include "platform/ports/scope.h"
+
+namespace synod::services::replicas {
+
+struct Tracked {
+  replication::Resource record;
+  Instant changed_at;
+  std::optional<replication::Resource> storing = {};  // no node gets an order meanwhile
+  bool is_in_doubt = false;                           // likewise
+  bool stops_users = false;
+  replication::Observation seen = {};
+  std::map<std::string, Instant> reported_at = {};  // by node, with the epoch of that time
+  Instant useful_at = changed_at;
+  Instant available_at = changed_at;
+  Instant switches_until = {};
+  Instant imports_at = {};
+  std::string failure = {};   // of its creation or import
+  std::string no_spare = {};  // why not
+};
+
+class Controller {
+ public:
+  struct Callbacks {
+    forecast::SnapshotSource snapshots;
+    std::function<void(const core::Event&)> submit;
+    std::function<bool()> leads;
+    std::function<std::int64_t()> zxid_epoch;
+  };
+  using Done = std::function<void()>;
+
+  Controller(ports::Lane& lane, const core::Core& core, NodeLinks& links, Callbacks callbacks)
+      : lane_(lane), core_(core), links_(links), callbacks_(std::move(callbacks)) {}
+
+  void lead(operations::Store& store, const std::vector<Bytes>& records);
+  void see(const core::Effect& effect);
+  // `narrowed`: what the core gets instead, if it is set.
+  void hear(const core::Event& event, std::optional<core::Event>* narrowed);
+  // Why this definition is rejected; empty if it is not.
+  std::string why_not(const core::App& app) const;
+
+  // The record that replicates the app's volumes. Error `busy`: ask again.
+  Result<replication::Resource> plan(const core::App& app);
+  // Precondition: it is not being stored. This ends any doubt about it.
+  void store(replication::Resource record, const Done& done = nullptr);
+  void switch_over(const std::string& id);
+
+  const core::Core& core() const { return core_; }
+  const NodeLinks& links() const { return links_; }
+  Instant now() const { return lane_.now(); }
+  const std::map<std::string, Tracked>& all() const { return all_; }
+  const std::map<std::string, std::string>& unreplicated() const { return unreplicated_; }
+  Users users_of(const replication::Resource& record) const;
+
+ private:
+  void wake();
+  void round();
+  void scan_apps();
+  void enlist_apps();
+  void survey(Polls* polls);
+  void adopt_from(const std::string& agent, const NodeReport& report);
+  void observe(Tracked& one);
+  void observe_users(Tracked& one);
+  void advance(Tracked& one);
+  void resolve_doubt(Tracked& one);
+  bool has_no_copy(const Tracked& one, const std::string& agent) const;
+  void publish(Events* events) const;
+  Planner planner() const;
+  void need_survey();
+
+  ports::Lane& lane_;
+  const core::Core& core_;
+  NodeLinks& links_;
+  const Callbacks callbacks_;
+  operations::Store* store_ = nullptr;
+  std::map<std::string, Tracked> all_;
+  SilentNodes silent_{links_};
+  // As of the last scan.
+  std::uint64_t scanned_revision_ = UINT64_MAX;
+  UserIndex index_;
+  std::set<std::string> wanting_;
+  std::set<std::string> impatient_;
+  std::map<std::string, std::string> unreplicated_;  // by app: why
+  std::map<std::string, Instant> leaving_until_;     // by node
+  std::map<std::string, int> failures_;
+  forecast::SnapshotPtr nodes_;
+  Instant nodes_asked_at_;
+  Instant surveys_since_;
+  Instant surveys_until_;
+  Instant scans_at_;
+  bool needs_recent_nodes_ = false;
+  bool is_surveyed_ = false;
+  bool is_awake_ = false;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::services::replicas

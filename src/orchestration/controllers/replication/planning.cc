@@ -1,0 +1,264 @@
+#include "orchestration/controllers/replication/planning.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/placement/filters.h"
+
+namespace synod::services::replicas {
+namespace {
+
+using replication::Content;
+using replication::Resource;
+using replication::Stage;
+
+constexpr std::int64_t default_size_mib = 1024;
+constexpr std::ptrdiff_t resources_per_namespace_max = 100;
+constexpr std::size_t volumes_per_resource_max = 64;
+
+Error impossible(std::string why) { return {ErrorCode::invalid_argument, std::move(why)}; }
+
+std::set<std::string> volumes_of(const Users& users) {
+  std::set<std::string> names;
+  for (const core::Core::Entry* entry : users) {
+    names.merge(core::named_volumes_of(entry->app));
+  }
+  return names;
+}
+
+bool has_room(const placement::Node& node, const Users& users) {
+  std::int64_t cpus = 0;
+  std::int64_t mem = 0;
+  for (const core::Core::Entry* entry : users) {
+    cpus += entry->app.cpus_milli * entry->app.instances;
+    mem += entry->app.mem_milli * entry->app.instances;
+  }
+  return node.available({}, "cpus") >= cpus && node.available({}, "mem") >= mem;
+}
+
+}  // namespace
+
+std::int64_t size_mib_of(const core::App& app) {
+  const auto label = app.labels.find(core::replica_size_label);
+  if (label == app.labels.end()) {
+    return 0;
+  }
+  std::int64_t size = 0;
+  const char* end = label->second.data() + label->second.size();
+  const bool is_number = std::from_chars(label->second.data(), end, size).ptr == end;
+  return is_number && size >= replication::size_mib_min && size <= replication::size_mib_max ? size
+                                                                                             : -1;
+}
+
+Result<Resource> Planner::resource_for(const core::App& app) const {
+  const std::string name_space = core::volume_namespace_of(app);
+  std::set<std::string> names = core::named_volumes_of(app);
+  Users group;
+  for (std::size_t known = 0; std::exchange(known, names.size()) != names.size();) {
+    group = users.of(core, name_space, names);
+    std::erase_if(group, [](const core::Core::Entry* one) { return one->removed; });
+    names.merge(volumes_of(group));
+  }
+  SYNOD_TRY_ASSIGN(const Resource* existing, existing_for(app, names));
+  Resource record = existing != nullptr ? *existing : Resource{.name_space = name_space};
+  SYNOD_TRY_ASSIGN(const std::string data_node, add_volumes(group, &record));
+  if (existing != nullptr) {
+    return record;
+  }
+  // A later service may mount the volumes of several others, so a project has one resource.
+  if (const Resource* shared = of_project(app)) {
+    if (Resource joined = *shared; add_volumes(group, &joined).ok()) {
+      return joined;
+    }
+  }
+  for (const core::Core::Entry* entry : group) {
+    record.size_mib = std::max(record.size_mib, size_mib_of(entry->app));
+  }
+  SYNOD_TRY(place(&record, data_node));
+  return record;
+}
+
+Result<const Resource*> Planner::existing_for(const core::App& app,
+                                              const std::set<std::string>& names) const {
+  const Resource* found = nullptr;
+  for (const Resource* record : records) {
+    if (record->name_space == core::volume_namespace_of(app) && record->stage != Stage::deleting &&
+        std::ranges::any_of(names,
+                            [record](const auto& one) { return record->volumes.contains(one); }) &&
+        std::exchange(found, record) != nullptr) {
+      return impossible("it mounts volumes that are replicated separately");
+    }
+  }
+  return found;
+}
+
+const Resource* Planner::of_project(const core::App& app) const {
+  const volumes::Owner owner = core::user_of(app, 1).owner;
+  const auto found = std::ranges::find_if(records, [&](const Resource* record) {
+    return owner.kind == volumes::Owner::Kind::project && record->stage != Stage::deleting &&
+           !record->is_ending &&
+           std::ranges::any_of(users.of(core, record->name_space, record->names()),
+                               [&](const core::Core::Entry* one) {
+                                 return core::user_of(one->app, 1).owner == owner &&
+                                        one->app.constraints == app.constraints;
+                               });
+  });
+  return found == records.end() ? nullptr : *found;
+}
+
+// The node that has their data, if there is any.
+Result<std::string> Planner::add_volumes(const Users& group, Resource* record) const {
+  std::set<std::string> data_nodes = {record->primary.id};
+  for (const core::Core::Entry* entry : group) {
+    if (const std::string why = core::why_not_replicable(entry->app); !why.empty()) {
+      return impossible(entry->app.name + " could not fail over, because " + why);
+    }
+    const std::string place = core::user_of(entry->app, 1).place;
+    for (const std::string& name : core::named_volumes_of(entry->app)) {
+      if (!record->volumes.try_emplace(name, Content::to_create).second) {
+        continue;
+      }
+      if (!replication::is_plain_name(name) || record->volumes.size() > volumes_per_resource_max) {
+        return impossible(
+            "at most 64 volumes are replicated together, with plain names of up to 200 characters");
+      }
+      for (const volumes::Volume* local : core.volumes().named(name)) {
+        if (!volumes::is_visible(*local, place) ||
+            (!local->is_live() && local->state != volumes::State::lost)) {
+          continue;
+        }
+        if (local->name_space.empty() || local->state == volumes::State::creating) {
+          return impossible("no task has run with the volume " + name + " on " + local->node.name +
+                            " yet");
+        }
+        record->volumes[name] = Content::to_import;
+        data_nodes.insert(local->node.id);
+      }
+    }
+  }
+  data_nodes.erase("");
+  if (data_nodes.size() > 1) {
+    return impossible("its volumes have data on several nodes; see `synod volume ls`");
+  }
+  return data_nodes.empty() ? std::string() : *data_nodes.begin();
+}
+
+Status Planner::place(Resource* record, const std::string& data_node) const {
+  const std::int64_t allowed = size_mib_allowed(*record);
+  if (record->size_mib == 0) {
+    record->size_mib = std::clamp(allowed, replication::size_mib_min, default_size_mib);
+  }
+  if (record->size_mib > allowed) {
+    return impossible(fmt::format("two copies of {} MiB exceed the disk quota of {}",
+                                  record->size_mib, record->name_space));
+  }
+  record->number = replication::first_number;
+  while (std::ranges::count(records, record->number, &Resource::number) != 0) {
+    ++record->number;
+  }
+  if (record->number >= replication::first_number + replication::numbers ||
+      std::ranges::count(records, record->name_space, &Resource::name_space) >=
+          resources_per_namespace_max) {
+    return impossible(
+        "a namespace has at most 100 groups of replicated volumes, and a cluster 1,000");
+  }
+  SYNOD_TRY_ASSIGN(record->primary, choose_node(*record, data_node));
+  SYNOD_TRY_ASSIGN(record->standby, choose_node(*record));
+  return {};
+}
+
+std::int64_t Planner::size_mib_allowed(const Resource& record) const {
+  constexpr std::size_t disk_index = 2;
+  const auto folder = core.quotas().folders().find(record.name_space.substr(1));
+  if (folder == core.quotas().folders().end() || !folder->second.limits.contains("disk")) {
+    return replication::size_mib_max;
+  }
+  std::int64_t left = (folder->second.limits.at("disk") - folder->second.wanted[disk_index]) / 1000;
+  for (const Resource* other : records) {
+    const bool counts = other->name_space == record.name_space && other->id != record.id &&
+                        other->stage != Stage::deleting;
+    left -= counts ? 2 * other->size_mib : 0;
+  }
+  return left / 2;
+}
+
+std::string Planner::why_unfit(const Resource& record, const placement::Node& node) const {
+  const NodeReport* report = links.report(node.id);
+  if (report == nullptr || report->inability != "") {
+    return report == nullptr ? "it does not answer"
+                             : report->inability.value_or("it is being checked");
+  }
+  if (node.availability != placement::Availability::active ||
+      report->address == record.primary.host) {
+    return report->address == record.primary.host ? "it is on the primary's machine"
+                                                  : "it takes no tasks";
+  }
+  std::int64_t free_mib = report->free_mib;
+  for (const Resource* other : records) {  // that it has yet to allocate
+    const auto copy = report->copies.find(other->id);
+    if (other->stage != Stage::deleting && other->id != record.id &&
+        (other->primary.id == node.id || other->standby.id == node.id)) {
+      free_mib -=
+          other->size_mib - (copy == report->copies.end() ? 0 : copy->second.setup.size_mib);
+    }
+  }
+  if (free_mib < record.size_mib) {
+    return fmt::format("its disk has no {} MiB to spare", record.size_mib);
+  }
+  for (const auto& [name, content] : record.volumes) {
+    if (core.volumes().find({node.id, name}) != nullptr &&
+        (content != Content::to_import || !record.primary.id.empty())) {
+      return "it has another volume named " + name;
+    }
+  }
+  for (const core::Core::Entry* entry : users.of(core, record.name_space, record.names())) {
+    if (!placement::meets(entry->app.constraints, *node.attributes, core.matches())) {
+      return "the constraints of " + entry->app.name + " exclude it";
+    }
+  }
+  return "";
+}
+
+Result<replication::Member> Planner::choose_node(const Resource& record,
+                                                 const std::string& only) const {
+  if (nodes == nullptr) {
+    return Error{ErrorCode::busy, "the nodes are being checked"};
+  }
+  const auto primary = std::ranges::find(nodes->nodes, record.primary.id, &placement::Node::id);
+  const Users group = users.of(core, record.name_space, record.names());
+  std::map<std::tuple<bool, bool, int, bool, std::ptrdiff_t>, const placement::Node*> ranked;
+  std::vector<std::string> reasons;
+  for (const placement::Node& node : nodes->nodes) {
+    if (node.id == record.primary.id || (!only.empty() && node.id != only)) {
+      continue;
+    }
+    if (const std::string why = why_unfit(record, node); !why.empty()) {
+      reasons.push_back(node.name + ": " + why);
+      continue;
+    }
+    ranked.try_emplace({node.id == record.standby.id, !has_room(node, group),
+                        failures.contains(node.id) ? failures.at(node.id) : 0,
+                        primary != nodes->nodes.end() && primary->zone() == node.zone(),
+                        std::ranges::count_if(
+                            records,
+                            [&](const Resource* one) {
+                              return (record.primary.id.empty() ? one->primary : one->standby).id ==
+                                     node.id;
+                            })},
+                       &node);
+  }
+  if (ranked.empty()) {
+    reasons.resize(
+        std::clamp<std::size_t>(reasons.size(), 1, 5),
+        only.empty() ? "there is no other node" : "the node with its data is not connected");
+    return impossible(fmt::format("no node can hold a copy ({})", fmt::join(reasons, "; ")));
+  }
+  const placement::Node& best = *ranked.begin()->second;
+  return replication::Member{best.id, best.name, links.report(best.id)->address, 1};
+}
+
+}  // namespace synod::services::replicas

@@ -1,0 +1,41 @@
+// Which volumes form a resource, and which nodes get its copies.
+//
+// Purity  Functions of the view.
+#pragma once
+
+#include "orchestration/controllers/replication/node_links.h"
+#include "orchestration/controllers/replication/users.h"
+#include "orchestration/services/forecast/snapshot.h"
+
+namespace synod::services::replicas {
+
+// The label's value; 0 if there is none, and -1 if it is wrong.
+std::int64_t size_mib_of(const core::App& app);
+
+struct Planner {
+  const core::Core& core;
+  const UserIndex& users;
+  const NodeLinks& links;
+  const forecast::Snapshot* nodes;  // nullptr: they are not surveyed yet
+  std::vector<const replication::Resource*> records;
+  const std::map<std::string, int>& failures;  // by node: copies that did not work there
+
+  // The resource with the volumes of the app, and of all that share one with it. A new one has no
+  // id. Error `busy`: it needs `nodes`.
+  Result<replication::Resource> resource_for(const core::App& app) const;
+  // For a standby; or for the primary, if the record has none.
+  Result<replication::Member> choose_node(const replication::Resource& record,
+                                          const std::string& only = "") const;
+  // By the namespace's quota.
+  std::int64_t size_mib_allowed(const replication::Resource& record) const;
+
+ private:
+  Result<const replication::Resource*> existing_for(const core::App& app,
+                                                    const std::set<std::string>& names) const;
+  const replication::Resource* of_project(const core::App& app) const;
+  Result<std::string> add_volumes(const Users& group, replication::Resource* record) const;
+  Status place(replication::Resource* record, const std::string& data_node) const;
+  std::string why_unfit(const replication::Resource& record, const placement::Node& node) const;
+};
+
+}  // namespace synod::services::replicas

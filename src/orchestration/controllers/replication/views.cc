@@ -1,0 +1,167 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "orchestration/conditions/catalog.h"
+#include "orchestration/controllers/replication/api.h"
+
+namespace synod::services::replicas {
+namespace {
+
+using replication::Resource;
+using replication::Stage;
+using replication::Sync;
+
+struct Summary {
+  std::string state;
+  std::string message = {};
+  bool is_wrong = false;
+};
+
+std::int64_t synced_percent(const Tracked& one) {
+  const auto& primary = one.seen.primary;
+  const std::int64_t left = primary ? primary->device.out_of_sync_kib / 1024 : one.record.size_mib;
+  return one.record.sync == Sync::current
+             ? 100
+             : std::clamp<std::int64_t>(100 - left * 100 / one.record.size_mib, 0, 99);
+}
+
+std::string copy_in_words(const replication::Member& member,
+                          const std::optional<replication::Copy>& copy) {
+  return !copy ? member.name + " does not answer"
+         : !copy->error.empty()
+             ? "on " + member.name + " " + copy->error
+             : fmt::format("the disk on {} is {}", member.name, to_string(copy->device.disk));
+}
+
+Summary redundancy_of(const Tracked& one) {
+  const Resource& record = one.record;
+  const auto& [primary, standby] = std::tie(one.seen.primary, one.seen.standby);
+  const bool is_useful = is_standby_useful(record, one.seen);
+  if (record.sync == Sync::syncing && is_useful) {
+    return {"Syncing",
+            fmt::format("the copy on {} is {}% in sync", record.standby.name, synced_percent(one)),
+            true};
+  }
+  if (record.sync != Sync::current || one.seen.standby_useless > Duration::seconds(10)) {
+    const bool is_blocked = standby && standby->device.link == replication::Link::connecting;
+    return {"Degraded",
+            (is_blocked ? fmt::format("{} does not reach {} at TCP port {}", record.primary.name,
+                                      record.standby.name, record.number)
+                        : copy_in_words(record.standby, standby)) +
+                (one.no_spare.empty() ? "" : "; " + one.no_spare),
+            true};
+  }
+  if (primary && !primary->error.empty()) {
+    return {"Degraded", copy_in_words(record.primary, primary), true};
+  }
+  if (primary && (primary->files.used_mib + primary->files.import_mib) * 10 >
+                     std::max(one.seen.size_mib_allowed, record.size_mib) * 9) {
+    return {"Full", "the disk quota or the free space of a node keeps it from growing", true};
+  }
+  return {record.names(replication::Content::ready) == record.names() ? "Healthy" : "Converting"};
+}
+
+Summary summary_of(const Tracked& one, Instant now) {
+  const Resource& record = one.record;
+  const std::string copies = copy_in_words(record.primary, one.seen.primary) + ", and " +
+                             copy_in_words(record.standby, one.seen.standby);
+  if (!one.failure.empty() && !record.is_ending) {
+    return {"Failed", one.failure, true};
+  }
+  if (record.stage == Stage::deleting) {
+    return {"Deleting"};
+  }
+  if (one.is_in_doubt) {
+    return {"Unavailable",
+            fmt::format("the cluster was restored, so both {} and {} must report",
+                        record.primary.name, record.standby.name),
+            true};
+  }
+  if (record.stage == Stage::creating ||
+      (one.available_at < one.changed_at && record.names(replication::Content::ready).empty())) {
+    return {"Creating"};
+  }
+  if (now - one.available_at > Duration::seconds(20)) {
+    return {"Unavailable", copies, true};
+  }
+  if (record.stage == Stage::releasing || record.survivor != replication::Survivor::none) {
+    return {"Switching"};
+  }
+  return redundancy_of(one);
+}
+
+std::string volume_names(const Resource& record) {
+  return fmt::to_string(fmt::join(record.names(), ", "));
+}
+
+}  // namespace
+
+std::vector<conditions::Object> objects_of(const Controller& controller) {
+  std::vector<conditions::Object> all;
+  for (const auto& [id, one] : controller.all()) {
+    const Resource& record = one.record;
+    const Summary summary = summary_of(one, controller.now());
+    conditions::Object object{id, record.name_space, summary.state,
+                              fmt::format("{} on {} and {}", volume_names(record),
+                                          record.primary.name, record.standby.name)};
+    if (summary.is_wrong) {
+      object.conditions.push_back(conditions::make(
+          summary.state == "Unavailable" ? "ReplicaUnavailable" : "ReplicaDegraded",
+          "the replicated volume " + volume_names(record) + ": " + summary.message, id,
+          record.name_space));
+    }
+    all.push_back(std::move(object));
+  }
+  return all;
+}
+
+conditions::Conditions conditions_of(const Controller& controller) {
+  conditions::Conditions all;
+  for (const conditions::Object& object : objects_of(controller)) {
+    all.insert(all.end(), object.conditions.begin(), object.conditions.end());
+  }
+  for (const auto& [app, why] : controller.unreplicated()) {
+    all.push_back(conditions::make(
+        "VolumeNotReplicated", fmt::format("the volumes of {} are not replicated: {}", app, why),
+        app, "/" + app));
+  }
+  return all;
+}
+
+void write_metrics(const Controller& controller, http::MetricsWriter& out) {
+  if (controller.all().empty()) {
+    return;
+  }
+  auto synced = out.gauge("synod_replica_synced_percent", "How much of a standby copy is current.");
+  for (const auto& [id, one] : controller.all()) {
+    synced.add({{"namespace", one.record.name_space}, {"replica", id}}, synced_percent(one));
+  }
+}
+
+json::Value row_of(const Controller& controller, const Tracked& one) {
+  const Resource& record = one.record;
+  const Summary summary = summary_of(one, controller.now());
+  std::set<std::string> apps;
+  for (const core::Core::Entry* entry : controller.users_of(record)) {
+    apps.insert(entry->app.name);
+  }
+  return json::Value::object(
+      {{"id", record.id},
+       {"namespace", record.name_space},
+       {"volumes", replication::list_of(record.names())},
+       {"apps", replication::list_of(apps)},
+       {"primary", record.primary.name},
+       {"standby", record.standby.name},
+       {"primary_id", record.primary.id},
+       {"port", record.number},
+       {"size_mib", record.size_mib},
+       {"used_mib",
+        one.seen.primary ? json::Value(one.seen.primary->files.used_mib) : json::Value()},
+       {"mounted", one.seen.primary && one.seen.primary->setup.is_open},
+       {"deleted", record.stage == Stage::deleting},
+       {"synced_percent", synced_percent(one)},
+       {"state", summary.state},
+       {"message", summary.message}});
+}
+
+}  // namespace synod::services::replicas

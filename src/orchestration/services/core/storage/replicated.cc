@@ -1,0 +1,77 @@
+#include "orchestration/services/core/storage/replicated.h"
+
+#include <algorithm>
+
+#include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/storage/bindings.h"
+
+namespace synod::services::core {
+
+bool asks_for_replicas(const App& app) {
+  return !app.claims.empty() && app.labels.contains(replicas_label) &&
+         app.labels.at(replicas_label) == "2";
+}
+
+std::string volume_namespace_of(const App& app) {
+  return volumes::namespace_of(user_of(app, 1).place);
+}
+
+std::set<std::string> named_volumes_of(const App& app) {
+  std::set<std::string> names;
+  for (const volumes::Claim& claim : app.claims) {
+    if (claim.kind == volumes::Kind::named) {
+      names.insert(claim.name);
+    }
+  }
+  return names;
+}
+
+volumes::Catalog::Found live_copies(const Core& core, const App& app, const std::string& name) {
+  volumes::Catalog::Found copies = core.volumes().named(name);
+  std::erase_if(copies, [&](const volumes::Volume* one) {
+    return !one->is_live() || !volumes::is_visible(*one, user_of(app, 1).place);
+  });
+  return copies;
+}
+
+std::string why_not_replicable(const App& app) {
+  return app.global             ? "it is global"
+         : !app.volumes.empty() ? "it has persistent volumes; only named volumes are replicated"
+         : writes_to(app, volumes::Kind::anonymous) ? "it has an anonymous volume; give that a name"
+         : writes_to(app, volumes::Kind::directory) ? "it writes to a directory of its node"
+         : app.labels.contains(pin_label) && !app.labels.contains(one_off_label)
+             ? "it is pinned to its node; deploy it with --portable"
+         : needs_own_agent(app) && app.instances > 1 ? "each of its instances has its own volumes"
+                                                     : "";
+}
+
+const volumes::Replication* replication_of(const Core& core, const App& app) {
+  const volumes::Replicated& all = core.volumes().replicated();
+  for (std::size_t i = 0; !all.empty() && i < app.claims.size(); ++i) {
+    const auto found = all.find({volume_namespace_of(app), app.claims[i].name});
+    if (found != all.end() && app.claims[i].kind == volumes::Kind::named) {
+      return &found->second;
+    }
+  }
+  return nullptr;
+}
+
+bool awaits_replicas(const Core& core, const App& app) {
+  const volumes::Replication* first = replication_of(core, app);
+  if (first == nullptr && !asks_for_replicas(app)) {
+    return false;
+  }
+  const std::set<std::string> names = named_volumes_of(app);
+  if (first == nullptr) {  // one that has data runs on until it can be converted
+    return !names.empty() && std::ranges::all_of(names, [&](const std::string& name) {
+      return live_copies(core, app, name).empty();
+    });
+  }
+  return std::ranges::any_of(names, [&](const std::string& name) {
+    const auto found = core.volumes().replicated().find({volume_namespace_of(app), name});
+    return found == core.volumes().replicated().end() || !found->second.is_available ||
+           found->second.primary != first->primary;
+  });
+}
+
+}  // namespace synod::services::core

@@ -1,0 +1,26 @@
+// Apps with replicated volumes run where the primary copy is.
+//
+// Source  docs/replicated-volumes.md.
+#pragma once
+
+#include "orchestration/services/core/core.h"
+
+namespace synod::services::core {
+
+inline constexpr char replicas_label[] = "storage.replicas";
+inline constexpr char replica_size_label[] = "storage.size";  // MiB
+
+bool asks_for_replicas(const App& app);
+std::string volume_namespace_of(const App& app);
+std::set<std::string> named_volumes_of(const App& app);
+// Those with data, in the app's namespace.
+volumes::Catalog::Found live_copies(const Core& core, const App& app, const std::string& name);
+// Why it could not follow its named volumes to another node; empty if it can.
+std::string why_not_replicable(const App& app);
+
+// nullptr if none of its volumes is replicated.
+const volumes::Replication* replication_of(const Core& core, const App& app);
+// Its volumes are not ready for a task.
+bool awaits_replicas(const Core& core, const App& app);
+
+}  // namespace synod::services::core
