@@ -9,6 +9,7 @@
 #include "cli/client/named.h"
 #include "cli/client/waiting.h"
 #include "cli/data/volume_copy.h"
+#include "cli/data/volume_replicas.h"
 #include "cli/data/volume_reservations.h"
 #include "cli/nodes/drain.h"
 #include "platform/http/printable.h"
@@ -25,6 +26,8 @@ struct VolumeFlags {
   std::string agent;
   std::string owner;
   bool live = false;
+  bool off = false;
+  bool lose_data = false;
   bool yes = false;
   bool force = false;
   bool host_paths = false;
@@ -49,9 +52,11 @@ Status list_volumes(Session& session, const Target& target, const VolumeFlags& f
     }
   }
   const json::Value rows = with_directories(listed);
+  SYNOD_TRY_ASSIGN(const json::Value replicated, list_replicated(session, target, only));
   if (flags.target.output == "json") {
     std::printf("%s\n", json::to_pretty_string(
                             json::Value::object({{"volumes", listed["volumes"]},
+                                                 {"replicated", replicated},
                                                  {"directories", listed["directories"].items()}}))
                             .c_str());
     return {};
@@ -76,6 +81,7 @@ Status list_volumes(Session& session, const Target& target, const VolumeFlags& f
                                                              : age_in_words(age) + " ago"});
   }
   std::fputs(rows.items().empty() ? " there are no volumes\n" : table(lines).c_str(), stdout);
+  print_replicated(replicated);
   return {};
 }
 
@@ -155,6 +161,14 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
   if (verb == "ls") {
     return list_volumes(session, target, flags, words.size() > 1 ? plain_name(words[1]) : "");
   }
+  if (verb == "replicate" || verb == "promote") {
+    json::Value change =
+        json::Value::object({{"target", plain_name(words[1])}, {"lose_data", flags.lose_data}});
+    SYNOD_TRY_ASSIGN(const std::string agent,
+                     verb == "promote" ? agent_id_of(session, target, words[2]) : std::string());
+    change.set(verb, agent.empty() ? json::Value(!flags.off) : json::Value(agent));
+    return change_replication(session, target, change, flags.limit);
+  }
   if (verb == "rm" && !flags.agent.empty()) {
     return remove_by_name(session, target, flags, words[1]);
   }
@@ -203,18 +217,24 @@ int volume_main(const std::vector<std::string>& arguments) {
                "backup, move: also copy bind mounts outside the project's directory");
   flags.toggle("force", &given.force, "stop instances even below the app's minAvailable");
   flags.toggle("yes", &given.yes, "restore, import, move, rm: replace or delete existing data");
+  flags.toggle("off", &given.off, "replicate: make the volumes local ones again");
+  flags.toggle("lose-data", &given.lose_data,
+               "promote, replicate --off: proceed although no current copy is available");
   add_timeout_flag(flags, &given.limit);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   const std::string& verb = words.front();
+  const bool copies_data = verb != "ls" && verb != "replicate" && verb != "promote";
   for (const auto& [flag, applies] :
        {std::pair{"live", verb == "backup"},
         {"agent", verb == "restore" || verb == "rm" || verb == "import"},
         {"host-paths", verb == "backup" || verb == "move"},
         {"for", verb == "import"},
-        {"force", verb != "ls"},
-        {"yes", verb != "ls" && verb != "backup"},
+        {"off", verb == "replicate"},
+        {"lose-data", verb == "promote" || given.off},
+        {"force", copies_data},
+        {"yes", copies_data && verb != "backup"},
         {"output", verb != "backup" || words.back() != "-"}}) {
     if (!applies && flags.given().contains(flag)) {
       return fail("volume", {ErrorCode::invalid_argument,

@@ -1,0 +1,16 @@
+// `synod volume replicate` and `promote`, and the copies in `synod volume ls`.
+#pragma once
+
+#include "cli/data/volume_client.h"
+
+namespace synod::cli {
+
+// None from a server of an earlier release.
+Result<json::Value> list_replicated(Session& session, const Target& target,
+                                    const std::string& only);
+void print_replicated(const json::Value& rows);
+// Submits the request, and waits for its effect. A `limit` of zero is for ever.
+Status change_replication(Session& session, const Target& target, const json::Value& request,
+                          Duration limit);
+
+}  // namespace synod::cli
