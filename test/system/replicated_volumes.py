@@ -1,0 +1,160 @@
+#!/usr/bin/python3
+"""Replicated volumes of a team, on three workers with the real DRBD. CHECKS=a,b in the environment picks some."""
+import os
+import re
+import sys
+
+from machines import faults, sandbox
+from machines.checks import demand, eventually
+from machines.ledger import Ledger
+
+LABELS = {'storage.replicas': '2', 'storage.size': '128'}
+FAILOVER_SECONDS = 15
+
+
+def shows(machine, pattern):
+    def look():
+        status = machine.read('/proc/drbd')
+        demand(re.search(pattern, status), f'{machine} does not show {pattern}: {status}')
+    eventually(look, 90)
+
+
+def without_drbd(rig, db):
+    rig.apply(db.app(labels=LABELS, instances=0), user='ann')
+    eventually(lambda: demand('drbd-utils' in (said := rig.synod('get conditions', user='ann')), said))
+
+
+def creation(rig, db):
+    rig.synod(f'drain --keep {rig[1].address}')
+    rig.add_guests(3)
+    rig.synod('scale shop/db 1', user='ann', timeout=300)
+    db.writes(db.copies()[0])
+    demand(rig.ask('volume ls')['replicated'][0]['id'] not in rig.laptop.attempt('synod volume ls', 'pia').stdout,
+           'another team sees it')
+    rig.synod('volume replicate db --off', user='pia', code=1)
+
+
+def power_cut(rig, db):
+    primary, standby = db.copies()
+    primary.lose_power()
+    seconds = db.writes(standby)
+    print(f'            no write for {seconds:.1f} s')
+    primary.power_on()
+    db.copies()
+    demand(seconds <= FAILOVER_SECONDS, 'the failover was too slow')
+
+
+def partition(rig, db):
+    """The client still reaches the former primary, which must acknowledge nothing more."""
+    primary, standby = db.copies()
+    faults.cut(rig, str(primary))
+    print(f'            no write for {db.writes(standby):.1f} s')
+    shows(primary, r'ro:Primary/Unknown ds:UpToDate/DUnknown C s')
+    rig.router.repair()
+    db.writes(db.copies()[0])
+
+
+def agent_restart(rig, db):
+    primary, starts = db.copies()[0], db.starts
+    primary.shell('systemctl stop synod-agent')
+    db.writes(primary, 5)
+    primary.shell('systemctl start synod-agent')
+    eventually(lambda: demand('replicas' in primary.shell(
+        'journalctl _PID=$(systemctl show -P MainPID synod-agent)'), 'the agent has no order'))
+    demand(db.copies()[0] is primary and db.starts == starts, 'the task was replaced')
+
+
+def drain(rig, db):
+    primary, standby = db.copies()
+    rig.synod(f'drain {primary.address}', timeout=200)
+    db.writes(standby)
+    rig.synod(f'drain --off {primary.address}')
+    db.copies()
+    rig.synod(f'volume promote shop/db {primary.address}', timeout=200)
+    db.writes(primary)
+
+
+def failed_disk(rig, db):
+    primary, standby = db.copies()
+    primary.shell('drbdsetup detach 17000 --force')
+    db.writes(standby)
+    db.copies()
+
+
+def growth(rig, db):
+    primary = db.copies()[0]
+    folder = '/var/lib/synod/agent/volumes/db/'
+    primary.shell(f'fallocate -l 70M {folder}large')
+    eventually(lambda: demand(int(primary.shell(f'df -m --output=size {folder}').split()[1]) > 200, 'it stays small'))
+    primary.shell(f'rm {folder}large')
+    db.writes(primary)
+
+
+def backup(rig, db):
+    primary, kept = db.copies()[0], dict(db.acknowledged)
+    rig.synod('volume backup shop/db db.tar; synod stop shop/db', user='ann', timeout=300)
+    primary.shell('rm /var/lib/synod/agent/volumes/db/log')
+    db.acknowledged = kept
+    rig.synod('volume restore shop/db db.tar --yes; synod start shop/db', user='ann', timeout=300)
+    db.writes(primary)
+    primary.shell('test -L /var/lib/synod/agent/volumes/db')
+
+
+def both_lose_power(rig, db):
+    primary, standby = db.copies()
+    faults.power_cut(rig, f'{primary},{standby}')
+    standby.power_on()
+    shows(standby, 'cs:StandAlone ro:Secondary/Unknown ds:Consistent/')
+    eventually(lambda: demand('ReplicaUnavailable' in rig.synod('get conditions'), 'there is no condition'))
+    demand('--lose-data' in rig.synod(f'volume promote shop/db {standby.address}', code=1), 'it names no risk')
+    primary.power_on()
+    db.writes(db.copies()[0])
+
+
+def lost_standby(rig, db):
+    (primary, standby), starts = db.copies(), db.starts
+    standby.lose_power()
+    db.copies('Degraded')
+    db.writes(primary, 20)
+    spare = db.copies(within=300)[1]
+    demand(spare is not standby and db.starts == starts, 'the task was replaced, or the copy was not')
+    standby.power_on()
+    eventually(lambda: standby.shell('test -z "$(ls /var/lib/synod/agent/replicas)"'), 120)
+    rig.synod(f'volume promote shop/db {spare.address}', timeout=200)
+    db.writes(spare)
+
+
+def conversion(rig, db):
+    primary = db.copies()[0]
+    rig.apply(db.app(labels={}), user='ann')
+    rig.synod('volume replicate shop/db --off', user='ann', timeout=300)
+    db.writes(primary)
+    eventually(lambda: demand(not rig.ask('volume ls')['replicated'], 'its copies stay'))
+    rig.synod('volume replicate shop/db', user='ann', timeout=300)
+    standby = db.copies()[1]
+    rig.synod(f'volume promote shop/db {standby.address}', timeout=200)
+    db.writes(standby)
+
+
+def removal(rig, db):
+    primary = db.copies()[0]
+    rig.synod(f'delete shop/db; synod volume rm db --agent {primary.address} --yes')
+    eventually(lambda: demand(not rig.ask('volume ls')['replicated'], 'its record stays'))
+    for guest in rig.nodes[1:]:
+        demand(not (left := guest.shell('losetup; find /var/lib/synod/agent -path "*/replicas/*"')), left)
+
+
+CHECKS = (power_cut, partition, agent_restart, drain, failed_disk, growth, backup, both_lose_power, lost_standby,
+          conversion, removal)
+
+
+def test(rig, check):
+    rig.up(control=1)
+    db = Ledger(rig, '/shop/db')
+    chosen = [one for one in CHECKS if one.__name__ in os.environ.get('CHECKS', one.__name__).split(',')]
+    for one in without_drbd, creation, *chosen:
+        check(one.__name__.replace('_', ' '), one, rig, db)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test, kernel='packaged'))
