@@ -120,6 +120,7 @@ endif()
 # The folders, floor by floor (docs/internals/design.md, section 2).
 set(SYNOD_PURE_FOLDERS
   orchestration/controllers/apply/core
+  orchestration/content
   orchestration/controllers/projects/core orchestration/services/view
   platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
@@ -133,6 +134,7 @@ set(SYNOD_FOLDERS
   platform/machine platform/access coordination/znode coordination/zkdata coordination/mirror coordination/storage
   coordination/keyspace coordination/etcdwire
   orchestration/translate orchestration/allocator coordination/zkclient
+  orchestration/content
   platform/http platform/grpc orchestration/mesosclient orchestration/containerizer coordination/election
   orchestration/operations/core orchestration/operations orchestration/controllers/volumes/core
   orchestration/conditions
@@ -150,6 +152,7 @@ set(SYNOD_FOLDERS
   orchestration/controllers/certificates/core orchestration/controllers/certificates
   orchestration/controllers/apply
   orchestration/controllers/projects/core orchestration/controllers/projects
+  orchestration/controllers/content
   orchestration/controllers/upgrade/core orchestration/controllers/upgrade orchestration/controllers/health
   orchestration/controllers/duties/core orchestration/controllers/duties
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services

@@ -2,8 +2,10 @@ add_subdirectory(images)
 add_subdirectory(seccomp)
 
 synod_folder(containerizer LINKS synod_containerizer_images synod_containerizer_seccomp synod_resources synod_translate synod_access synod_json
-  synod_mesos synod_ports synod_base)
+  synod_content synod_mesos synod_ports synod_base)
 target_sources(synod_containerizer PRIVATE userns/setup.cc shares/mounting.cc shares/share.cc)
 include("${PROJECT_SOURCE_DIR}/cmake/shell_scripts.cmake")
 synod_shell_scripts(synod_containerizer host_firewall.sh fill_volume.sh mount_share.sh keep_layer.sh lend_tar.sh apparmor.sh outer_network.sh
   forward_probe.sh share_network.sh unmapped_owners.sh hand_over.sh)
+target_sources(synod_containerizer PRIVATE content/mounting.cc)
+synod_shell_scripts(synod_containerizer content_sum.sh read_object.sh unpack_content.sh)

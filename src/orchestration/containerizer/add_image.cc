@@ -5,6 +5,7 @@
 #include "orchestration/containerizer/apparmor.sh.h"
 #include "orchestration/containerizer/compose_service.h"
 #include "orchestration/containerizer/confinement.h"
+#include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/images/health_check.h"
 #include "orchestration/containerizer/images/passwd_entry.h"
 #include "orchestration/containerizer/network.h"
@@ -69,7 +70,7 @@ void make_sources(const Container& container, const std::string& bundle, bool ha
   }
   for (std::size_t i = 0; i < container.mounts.size(); ++i) {
     const Mount& mount = container.mounts[i];
-    if (mount.file || mount.is_anonymous) {
+    if (mount.file || mount.is_anonymous || mount.tree) {
       continue;
     }
     if (mount.image) {
@@ -420,6 +421,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   const std::string required = require_data(options, request, container);
   SYNOD_TRY(add_setup(options, request, image, volumes, directory, plan));
   hide_cluster_directory(options.work_dir, &container);
+  locate_content(options.work_dir, container);
   add_passwd_entry(image, around, plan);
   add_docker_socket(request, volumes, directory, plan);
   add_service_name(request, volumes, directory, plan);

@@ -57,7 +57,7 @@ std::string allowed_directory(const std::vector<std::string>& entries, const std
 }
 
 bool is_of_host(const Mount& mount) {
-  return !mount.is_named && !mount.image && mount.source.starts_with('/');
+  return !mount.is_named && !mount.image && !mount.tree && mount.source.starts_with('/');
 }
 
 void confine_host_paths(const access::Walls& walls, Container* container) {
@@ -92,7 +92,7 @@ void hide_cluster_directory(const std::string& work_dir, Container* container) {
   }
   for (const Mount& mount : container->mounts) {
     const auto rest = path_below(mount.source, directory);
-    if (!mount.source.starts_with('/') || !mount.target.starts_with('/') || !rest ||
+    if (mount.tree || !mount.source.starts_with('/') || !mount.target.starts_with('/') || !rest ||
         rest->empty()) {
       continue;
     }

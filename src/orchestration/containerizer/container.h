@@ -14,6 +14,7 @@
 #include "orchestration/containerizer/images/reference.h"
 #include "orchestration/containerizer/shares/share.h"
 #include "orchestration/containerizer/userns/id_map.h"
+#include "orchestration/content/object.h"
 #include "platform/base/result.h"
 
 namespace mesos::v1 {
@@ -26,11 +27,21 @@ struct TaskSetup;
 
 namespace synod::containerizer {
 
+// An object of the content store that a container needs beside its image.
+struct ContentNeed {
+  content::Reference object;
+  std::string volume = {};  // that is filled from it; empty: it is mounted
+  std::string sum = {};     // the fingerprint of its files, with a volume
+
+  friend bool operator==(const ContentNeed&, const ContentNeed&) = default;
+};
+
 struct ImageWish {
   ImageReference image;
   bool force_pull = false;
   std::string credentials;       // a docker config.json of the framework's; empty: the agent's
   std::string confined_to = {};  // the directory that an image in a file must not leave
+  std::vector<ContentNeed> objects = {};
 
   friend bool operator==(const ImageWish&, const ImageWish&) = default;
 };
@@ -63,6 +74,8 @@ struct Mount {
   bool may_create = true;  // a missing source; not where the limits only allow reading
   std::vector<std::string> lower_sources = {};  // of an image: its layers below `source`
   bool is_owned = false;  // a host path that is handed over to the users of the container
+  std::optional<content::Reference> tree = std::nullopt;  // whose unpacked files are the source
+  std::string subpath = {};  // the part of the volume or tree that is mounted
 
   friend bool operator==(const Mount&, const Mount&) = default;
 };

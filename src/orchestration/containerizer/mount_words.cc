@@ -103,6 +103,41 @@ Status add_share(const std::map<std::string, std::string>& driver_options, const
   return {};
 }
 
+// `fields`: volume-subpath, volume-seed and volume-seed-sum, as far as they are given.
+Status add_with_content(std::map<std::string, std::string> fields, const std::string& type,
+                        Mount mount, const std::string& value, Container& container) {
+  const bool is_tree = type == "content";
+  const auto subpath = path_below("", fields["volume-subpath"]);
+  const std::string& seed = fields["volume-seed"];
+  const std::string& sum = fields["volume-seed-sum"];
+  const auto object = content::parse_reference(is_tree ? mount.source : seed);
+  if (!subpath || !mount.target.starts_with('/') || mount.source.starts_with('/') ||
+      (!is_tree && type != "volume")) {
+    return wrong_parameter("mount", value,
+                           "a named volume, a subpath inside it, and an absolute target");
+  }
+  if (seed.empty() != sum.empty() ||
+      sum.find_first_not_of("0123456789abcdef-") != std::string::npos ||
+      (is_tree ? !object || !seed.empty() : !object && !seed.empty())) {
+    return wrong_parameter(
+        "mount", value, "an object of the content store, and with volume-seed its volume-seed-sum");
+  }
+  mount.subpath = *subpath;
+  mount.is_filled = mount.is_filled && subpath->empty() && !object;
+  if (object) {
+    container.objects.push_back({*object, is_tree ? "" : mount.source, sum});
+  }
+  if (!is_tree) {
+    return add_volume(std::move(mount), "mount", value, container);
+  }
+  mount.tree = object;
+  mount.source = "/";  // until the plan knows where it is unpacked
+  mount.read_only = true;
+  mount.may_create = false;
+  container.mounts.push_back(std::move(mount));
+  return {};
+}
+
 }  // namespace
 
 Status read_volume(const std::string& value, Container& container) {
@@ -134,6 +169,7 @@ Status read_mount(const std::string& value, Container& container) {
   Mount mount;
   MemoryMount memory;
   std::map<std::string, std::string> driver_options;
+  std::map<std::string, std::string> content_fields;
   for (const std::string& part : mount_fields(value)) {
     const std::size_t equals = std::min(part.find('='), part.size());
     const std::string name = part.substr(0, equals);
@@ -149,6 +185,8 @@ Status read_mount(const std::string& value, Container& container) {
     } else if (name == "volume-nocopy") {
       SYNOD_TRY_ASSIGN(const bool stays_empty, switch_of(said, value));
       mount.is_filled = !stays_empty;
+    } else if (name == "volume-subpath" || name == "volume-seed" || name == "volume-seed-sum") {
+      content_fields[name] = said;
     } else if (name == "tmpfs-size" || name == "tmpfs-mode") {
       memory.options.push_back(name.substr(6) + "=" + said);
     } else if (const std::size_t end = said.find('=');
@@ -159,6 +197,10 @@ Status read_mount(const std::string& value, Container& container) {
       return Error{ErrorCode::unsupported, "\"" + part + "\" of the docker parameter mount=" +
                                                value + " is not supported by this agent"};
     }
+  }
+  if (type == "content" || !content_fields.empty()) {
+    const bool is_local = driver_options.empty() && memory.options.empty();
+    return add_with_content(content_fields, is_local ? type : "", mount, value, container);
   }
   if (!driver_options.empty()) {
     return add_share(driver_options, mount, type == "volume" && memory.options.empty(), container);

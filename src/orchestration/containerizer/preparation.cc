@@ -4,6 +4,7 @@
 
 #include "orchestration/containerizer/bundle.h"
 #include "orchestration/containerizer/confinement.h"
+#include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/fill_volume.sh.h"
 #include "orchestration/containerizer/hand_over.sh.h"
 #include "orchestration/containerizer/paths.h"
@@ -213,9 +214,11 @@ std::string confined_sources(const Container& container, const PreparationPlace&
       continue;
     }
     const std::string source =
-        mount.source.starts_with('/') ? mount.source : place.sandbox + "/" + mount.source;
+        (mount.source.starts_with('/') ? mount.source : place.sandbox + "/" + mount.source) +
+        (mount.subpath.empty() ? "" : "/" + mount.subpath);
     // As docker does, and Mesos does not, for a path of the machine that is not there.
-    const bool creates = mount.may_create && (!mount.is_host_path || container.is_docker);
+    const bool creates =
+        mount.is_named || (mount.may_create && (!mount.is_host_path || container.is_docker));
     lines += "must";
     for (const std::string& word : bind_arguments(
              place.program,
@@ -255,7 +258,8 @@ std::string preparation(const Container& container, const PreparationPlace& plac
                device_mark(place.container_id, i, "") + "\n";
   }
   std::string text = owned_volumes(container, place) + filled_volumes(container, place) +
-                     persistent_volumes(container) + mounted_shares(container, place.program);
+                     unpacked_content(container, place.work_dir) + persistent_volumes(container) +
+                     mounted_shares(container, place.program);
   text.insert(0, text.empty() ? "" : in_image_script);
   const std::string files = own_files(container);
   const std::string sources = confined_sources(container, place);

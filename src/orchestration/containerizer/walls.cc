@@ -57,8 +57,19 @@ std::optional<std::string> share_beyond(const Walls& walls, const Share& share) 
                       "host_paths+=" + share.host_path() + (share.read_only ? ":ro" : ""));
 }
 
+// Knowing a digest gives no access, and no limit does.
+std::optional<std::string> object_beyond(const Walls& walls, const content::Reference& object) {
+  return object.name_space == content::namespace_of(walls.place)
+             ? std::nullopt
+             : std::optional(object.text() + " belongs to another namespace than " +
+                             access::top_of(walls.place));
+}
+
 // The agent reads it with its own rights.
 std::optional<std::string> image_beyond(const Walls& walls, const ImageReference& image) {
+  if (const auto object = content::parse_reference(image.name)) {
+    return object_beyond(walls, *object);
+  }
   return image.file.empty() || access::covers(walls.host_paths, image.file, true)
              ? std::nullopt
              : std::optional(beyond_walls(walls,
@@ -178,6 +189,9 @@ std::optional<std::string> why_beyond(const Walls& walls, const std::string& use
   why = why ? why : privilege_beyond(walls, *container);
   why = why || !hardening ? why : hardening_beyond(walls, *container);
   why = why ? why : image_beyond(walls, container->image);
+  for (const ContentNeed& need : container->objects) {
+    why = why ? why : object_beyond(walls, need.object);
+  }
   for (const PortMapping& port : container->ports) {
     why = why ? why : port_beyond(walls, port);
   }

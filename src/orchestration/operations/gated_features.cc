@@ -33,6 +33,23 @@ bool mounts_network_volume(const json::Value& parameters) {
   });
 }
 
+bool mounts_content(const json::Value& parameters) {
+  return std::ranges::any_of(parameters.items(), [](const json::Value& one) {
+    const std::string_view value = one["value"].as_string();
+    return one["key"].as_string() == "mount" &&
+           (value.find("=store.synod/") != std::string_view::npos ||
+            value.find("volume-subpath=") != std::string_view::npos);
+  });
+}
+
+bool is_stored_image(const json::Value& image) {
+  return image.as_string().starts_with("store.synod/");
+}
+
+bool pulls_with_login(const json::Value& container) {
+  return container["type"].as_string() != "MESOS" && has_value(container["docker"]["pullConfig"]);
+}
+
 bool has_compose_parameter(const json::Value& parameters) {
   return std::ranges::any_of(parameters.items(), [](const json::Value& one) {
     const std::string_view key = one["key"].as_string();
@@ -58,6 +75,9 @@ struct GatedFeature {
 // A field, parameter or route that a release adds needs a line, unless older servers can ignore it.
 constexpr GatedFeature gated_features[] = {
     {{"backup.restore-command", "0.8.0"}, "", "labels", names_restore_command},
+    {{"a mount of uploaded files or of a subpath", "0.8.0"}, "", "parameters", mounts_content},
+    {{"an uploaded image", "0.8.0"}, "", "image", is_stored_image},
+    {{"a registry login", "0.8.0"}, "", "container", pulls_with_login},
     {{"minAvailable", "0.7.0"}, "", "minAvailable"},
     {{"primaryCheck", "0.7.0"}, "", "primaryCheck"},
     {{"replaceLostAfterSeconds", "0.7.0"}, "", "replaceLostAfterSeconds"},

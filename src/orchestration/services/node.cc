@@ -5,6 +5,7 @@
 #include "coordination/election/address.h"
 #include "orchestration/controllers/apply/routes.h"
 #include "orchestration/controllers/certificates/api.h"
+#include "orchestration/controllers/content/routes.h"
 #include "orchestration/controllers/projects/routes.h"
 #include "orchestration/controllers/projects/secret_removal.h"
 #include "orchestration/operations/listing.h"
@@ -12,6 +13,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/known_secrets.h"
 #include "orchestration/services/marathon/author.h"
+#include "orchestration/services/metronome/job_json.h"
 #include "orchestration/services/metronome/job_metrics.h"
 #include "orchestration/services/volumes.h"
 #include "platform/http/members.h"
@@ -175,6 +177,20 @@ certificates::Controller::Sources Node::certificate_sources() {
        read}};
 }
 
+content::Keeper::Sources Node::content_sources() {
+  const auto named_by_jobs = [this] {
+    std::set<content::Reference> objects;
+    for (const auto& [id, entry] : jobs_.core().jobs()) {
+      objects.merge(content::references_in(json::to_string(job_to_json(entry.job)),
+                                           content::namespace_of(access::place_of_job(id))));
+    }
+    return objects;
+  };
+  return {std::bind_front(&AgentSnapshots::get, &snapshots_),
+          [this] { return leads_ && !silent_ ? master_address_ : std::nullopt; }, doors_.voucher(),
+          std::bind_front(&History::text_of, &history_), named_by_jobs};
+}
+
 void Node::add_routes() {
   api_.serve(router_, [this](const std::string& app) { return job_api_.carried_run(app); });
   job_api_.serve(router_);
@@ -211,6 +227,10 @@ void Node::add_routes() {
       router_, [this] { return leader_status(); }, applies_, lane_, store_trouble_);
   projects::serve_projects(
       router_, [this] { return leader_status(); }, projects_, lane_, store_trouble_);
+  content::serve_content(
+      router_, [this] { return leader_status(); }, content_, core_.volumes(),
+      static_cast<std::uint64_t>(std::clamp<std::int64_t>(options_.content_quota_mib, 0, INT32_MAX))
+          << 20);
   projects::serve_secret_removal(apply_router_, core_, jobs_.core(), rights_);
 }
 
@@ -517,6 +537,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   definitions_.start([this] { return doors_.are_on() ? master_address_ : std::nullopt; },
                      doors_.voucher());
   images_.lead();
+  content_.lead(options_.lists_volumes && unreadable.empty());
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
                                      election::private_acl_for(options_.zk)});
   names_.tell_others([this] { return zkclient::member_servers(options_.zk); },
@@ -630,6 +651,7 @@ void Node::perform(const core::Effect& effect) {
   api_.see(effect);
   names_.see(effect);
   images_.see(effect);
+  content_.see(effect);
   if (const auto* store = std::get_if<core::Store>(&effect)) {
     store_->store(*store);
   } else if (const auto* volume = std::get_if<core::StoreVolume>(&effect)) {

@@ -21,6 +21,7 @@
 #include "coordination/election/sentinel.h"
 #include "orchestration/controllers/apply/controller.h"
 #include "orchestration/controllers/certificates/controller.h"
+#include "orchestration/controllers/content/keeper.h"
 #include "orchestration/controllers/ensembles/ensemble_api.h"
 #include "orchestration/controllers/projects/controller.h"
 #include "orchestration/controllers/volumes/api.h"
@@ -86,6 +87,7 @@ struct NodeOptions {
   // Where these are tried; none: its own.
   ports::Lane* passwords = nullptr;
   bool new_clusters_rebalance = false;
+  std::int64_t content_quota_mib = 20 << 10;  // of each namespace
   bool lists_volumes = false;  // of the agents, without being asked; simulated ones run no shell
   PlantedTaskBug planted = PlantedTaskBug::none;
   PlantedBug planted_in_operations = PlantedBug::none;
@@ -124,6 +126,7 @@ class Node : public election::ElectionHandler {
   void serve_apply_step(http::Request request, http::Responder responder);
   EnsembleController::Callbacks ensemble_callbacks();
   certificates::Controller::Sources certificate_sources();
+  content::Keeper::Sources content_sources();
   void loaded(const election::Leadership& leadership, StoreContent content);
   void lead(const election::Leadership& leadership, StoreContent content);
   void detect_master();
@@ -243,6 +246,7 @@ class Node : public election::ElectionHandler {
       {std::bind_front(&AgentSnapshots::get, &snapshots_),
        [this](const core::Event& event) { submit(event); },
        [this] { return leads_ && !silent_ ? master_address_ : std::nullopt; }, doors_.voucher()}};
+  content::Keeper content_{lane_, network_, options_.tls, core_, content_sources()};
   std::size_t learnt_ = 0;  // records, of the leader before
   ports::TimerId timer_;
   ports::Turns turns_;

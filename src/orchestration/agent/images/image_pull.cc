@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "orchestration/agent/images/join_chunks.sh.h"
 #include "orchestration/agent/images/layers.h"
 #include "orchestration/agent/images/without_policy.sh.h"
 #include "orchestration/containerizer/confinement.h"
+#include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/images/manifest.h"
 #include "platform/access/digest.h"
 #include "platform/ports/submit.h"
@@ -43,7 +45,9 @@ ImagePull::ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Sto
       source.replace(source.find(confined_file_), confined_file_.size(), mounted_file);
     }
   }
-  if (!is_remote()) {
+  if (const auto stored = content::parse_reference(wish_.reference.name)) {
+    join_chunks(*stored);
+  } else if (!is_remote()) {
     identify();
   } else if (wish_.credentials.empty() || !wish_.credentials_file.empty()) {
     find_credentials();
@@ -147,6 +151,21 @@ void ImagePull::begin() {
         ? finish(Pulled{digest, ""})
         : begin();
   });
+}
+
+void ImagePull::join_chunks(const content::Reference& object) {
+  run({"/bin/sh", "-c", containerizer::object_reader_script() + join_chunks_sh, "join",
+       "../content/" + object.name_space, object.digest},
+      [this](const ProgramEnd& end) {
+        containerizer::ImageReference& image = wish_.reference;
+        digest_ = image.name;
+        image.file = "stored.tar";
+        image.sources = {"docker-archive:stored.tar"};
+        if (!end.output.empty()) {
+          image.sources.emplace_back("oci-archive:stored.tar");
+        }
+        end.well() ? copy(0) : fail(last_words(end.errors));
+      });
 }
 
 // A file that was written anew is another image.

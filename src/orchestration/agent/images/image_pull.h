@@ -30,6 +30,7 @@
 #include "orchestration/containerizer/images/credentials.h"
 #include "orchestration/containerizer/images/reference.h"
 #include "orchestration/containerizer/images/registry.h"
+#include "orchestration/content/object.h"
 
 namespace synod::agent {
 
@@ -79,6 +80,7 @@ class ImagePull {
   void keep_credentials(const std::string& file);
   void begin();
   void identify();
+  void join_chunks(const content::Reference& object);
   void download();
   void recover(const containerizer::PullFailure& failure);
   void use(const Manifest& manifest, const std::optional<containerizer::PullFailure>& failure);

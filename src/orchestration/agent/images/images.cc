@@ -133,7 +133,11 @@ Images::Images(const LauncherPorts& ports, ImagesOptions options, Removal& remov
     : ports_(ports),
       options_(std::move(options)),
       removal_(removal),
-      layer_remover_(ports, options_.directory, options_.environment) {}
+      layer_remover_(ports, options_.directory, options_.environment),
+      content_(ports,
+               {options_.directory.substr(0, options_.directory.rfind('/')), options_.environment,
+                options_.stall_timeout},
+               removal) {}
 
 Images::~Images() = default;
 
@@ -279,13 +283,30 @@ void Images::answer(const containerizer::ImageWish& wish, const std::string& con
     }));
     return;
   }
-  const std::string name = indexed_name(wish);
+  std::vector<containerizer::ContentNeed> needs = wish.objects;
+  if (const auto stored = content::parse_reference(wish.image.name);
+      stored && id_of(indexed_name(wish)) == nullptr) {
+    needs.push_back({*stored});
+  }
+  Asked asked{wish, container, std::move(done)};
+  if (needs.empty()) {
+    return find_or_pull(std::move(asked));
+  }
+  content_.await(container, std::move(needs), [this, asked](const Status& arrived) {
+    arrived.ok() ? find_or_pull(asked) : asked.done(arrived.error());
+  });
+}
+
+void Images::find_or_pull(Asked asked) {
+  const containerizer::ImageReference& image = asked.wish.image;
+  const std::string name = indexed_name(asked.wish);
   const std::string* id = id_of(name);
   // Whether a file is still the same is found out like a pull.
-  if (id != nullptr && !wish.force_pull && wish.image.file.empty()) {
-    hand_over({wish, container, std::move(done)}, *id);
+  if (id != nullptr && image.file.empty() &&
+      (!asked.wish.force_pull || image.host == content::store_host)) {
+    hand_over(std::move(asked), *id);
   } else {
-    pull({wish, container, std::move(done)}, name);
+    pull(std::move(asked), name);
   }
 }
 
@@ -298,7 +319,8 @@ const std::string* Images::id_of(const std::string& name) const {
   return nullptr;
 }
 
-std::string Images::digest_of(const std::string& name) const {
+std::string Images::digest_of(const containerizer::ImageWish& wish) const {
+  const std::string name = indexed_name(wish);
   const std::string* id = id_of(name);
   if (id == nullptr) {
     return "";
@@ -388,9 +410,10 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
   }
   // A task that names the digest then needs no registry.
   if (const containerizer::ImageWish& wish = over->asked.front().wish;
-      wish.image.file.empty() && wish.credentials.empty() && name.find('@') == std::string::npos) {
+      wish.image.file.empty() && name.find('@') == std::string::npos) {
     image.names.insert(name + "@" + result->digest);
-    image.names.insert(name.substr(0, name.rfind(':')) + "@" + result->digest);
+    image.names.insert(name.substr(0, name.rfind(':')) + "@" + result->digest +
+                       name.substr(wish.image.name.size()));
   }
   for (const Asked& asked : over->asked) {
     containers_[asked.container].insert(id);  // M1
@@ -463,7 +486,7 @@ bool Images::cancel(const std::string& container) {
     }
     return true;
   }
-  return false;
+  return content_.cancel(container);
 }
 
 std::string Images::progress(const std::string& container) const {
@@ -475,7 +498,7 @@ std::string Images::progress(const std::string& container) const {
       return pull->pull->progress();
     }
   }
-  return "";
+  return content_.is_awaited_by(container) ? "waiting for its files from the content store" : "";
 }
 
 void Images::release(const std::string& container) {

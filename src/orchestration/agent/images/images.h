@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "orchestration/agent/images/content_store.h"
 #include "orchestration/agent/images/image_pull.h"
 #include "orchestration/agent/images/layer_remover.h"
 #include "orchestration/agent/os/launcher_ports.h"
@@ -71,7 +72,7 @@ class Images {
   std::string progress(const std::string& container) const;
   // The digest that a registry had for this name at its last pull. Empty: it is not known, as for
   // an image that release 0.5.0 pulled.
-  std::string digest_of(const std::string& name) const;
+  std::string digest_of(const containerizer::ImageWish& wish) const;
   // The container is gone: what it changed is removed. Nothing if it had no image.
   void release(const std::string& container);
   // Those that nobody uses go one by one from now on, but for these: as tasks name them.
@@ -86,6 +87,7 @@ class Images {
   void keep(InUse in_use, const std::function<void(const Status&)>& done);
   // Makes room: called as often as space is measured.
   void on_space(const ports::Space& space);
+  ContentStore& content() { return content_; }
   // Called with the duration of each successful pull.
   void on_pulled(std::function<void(Duration)> handler) { on_pulled_ = std::move(handler); }
 
@@ -112,6 +114,7 @@ class Images {
   void run_trial();
   void decide(const std::string& why_not);
   void answer(const containerizer::ImageWish& wish, const std::string& container, Done done);
+  void find_or_pull(Asked asked);
   void pull(Asked asked, const std::string& name);
   void pulled(const std::string& key, const std::string& name, const Result<Pulled>& result);
   void refuse(const std::vector<Asked>& asked, const Error& why);
@@ -129,6 +132,7 @@ class Images {
   ImagesOptions options_;
   Removal& removal_;
   LayerRemover layer_remover_;
+  ContentStore content_;
   std::string why_not_;
   bool decided_ = false;
   bool is_open_ = false;                        // the store was read, so a trial can run

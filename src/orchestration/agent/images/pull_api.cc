@@ -29,6 +29,14 @@ void PullApi::serve(http::Router& router) {
                                        : report(pull_parameter(request, "id")));
                });
   }
+  for (const char* method : {"GET", "PUT", "DELETE"}) {
+    router.add(method, "/synod/v1/content", {access::Right::read, access::Where::root},
+               [this](http::Request request, http::Responder responder) {
+                 const auto why = host_.refusal(request);
+                 why ? responder.respond(http::text_response(403, *why))
+                     : host_.images().content().handle(std::move(request), std::move(responder));
+               });
+  }
   router.add("PUT", "/synod/v1/images-in-use", {access::Right::read, access::Where::root},
              [this](const http::Request& request, http::Responder responder) {
                keep(request, std::move(responder));
@@ -74,7 +82,7 @@ http::Response PullApi::begin(const http::Request& request) {
     return http::text_response(400, image.error().message);
   }
   // A file would be read without the limits of the caller's namespace.
-  if (!image->file.empty()) {
+  if (!image->file.empty() || image->host == content::store_host) {
     return http::text_response(400, "Only images of a registry can be pulled");
   }
   if (pulls_.size() >= pulls_max) {
@@ -92,23 +100,23 @@ http::Response PullApi::begin(const http::Request& request) {
     }
   }
   const bool refreshes = pull_parameter(request, "refresh") == "true";
+  const containerizer::ImageWish wish{*image, refreshes, request.body};
   // To ask for the digest of a known tag does not keep its image from being collected.
-  const bool only_asks = !refreshes && !host_.images().digest_of(image->name).empty();
-  host_.images().provide({*image, refreshes, ""}, id,
-                         scope_.wrap([this, id, only_asks, name = image->name](
-                                         const Result<Images::Provided>& provided) {
-                           const auto pull = pulls_.find(id);
-                           if (pull == pulls_.end()) {
-                             host_.images().release(id);
-                           } else if (provided.ok()) {
-                             pull->second.digest = host_.images().digest_of(name);
-                             if (only_asks) {
-                               host_.images().release(id);
-                             }
-                           } else {
-                             pull->second.digest = provided.error();
-                           }
-                         }));
+  const bool only_asks = !refreshes && !host_.images().digest_of(wish).empty();
+  host_.images().provide(
+      wish, id, scope_.wrap([this, id, only_asks, wish](const Result<Images::Provided>& provided) {
+        const auto pull = pulls_.find(id);
+        if (pull == pulls_.end()) {
+          host_.images().release(id);
+        } else if (provided.ok()) {
+          pull->second.digest = host_.images().digest_of(wish);
+          if (only_asks) {
+            host_.images().release(id);
+          }
+        } else {
+          pull->second.digest = provided.error();
+        }
+      }));
   return report(id);
 }
 

@@ -1,5 +1,6 @@
 // /synod/v1/pulls of an agent: an image is pulled before a task needs it, and its tag resolved.
 // /synod/v1/images-in-use: what garbage collection must leave.
+// /synod/v1/content: see content_store.h.
 //
 // Source   docs/formats/agent-http.md.
 // Threads  Confined to the main Lane.

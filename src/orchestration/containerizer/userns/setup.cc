@@ -168,7 +168,8 @@ std::string share_directories(const std::string& share, const User& user,
     const Mount& mount = container.mounts[i];
     if (mount.is_named || mount.is_anonymous) {
       volumes += " " + quoted(mount.source);
-    } else if (!mount.confined_to.empty() && !mount.is_host_path && !mount.is_persistent) {
+    } else if (!mount.confined_to.empty() && !mount.is_host_path && !mount.is_persistent &&
+               !mount.tree) {
       sandboxes += " " + pinned_source(".", i);
     }
   }

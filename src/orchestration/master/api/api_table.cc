@@ -32,7 +32,7 @@ bool is_scheduler_at_volumes(const http::Request& request,
   return scheduler && scheduler->host == request.peer.address.host && !request.by_tls &&
          !request.user && !http::caller_of(request).is_browser &&
          (path == "synod/v1/volumes" || path == images_in_use_path || path == "synod/v1/pulls" ||
-          path.starts_with("synod/v1/volumes/transfers"));
+          path == "synod/v1/content" || path.starts_with("synod/v1/volumes/transfers"));
 }
 
 }  // namespace

@@ -60,8 +60,6 @@ void read_pull_config(const Json& container, AppSecrets* secrets, Faults* faults
   }
   if (secrets->pull_config.empty() || config.members().size() != 1) {
     faults->push_back({"/container/docker/pullConfig", R"(must be like {"secret":"registry"})"});
-  } else if (container["type"].as_string() != "MESOS") {
-    faults->push_back({"/container/docker/pullConfig", "needs the type MESOS"});
   }
 }
 
@@ -241,11 +239,13 @@ void fill_secrets(const core::App& app, v1::TaskInfo* task) {
     *variable->mutable_secret() = reference_to(source_of(secret));
   }
   if (!secrets.pull_config.empty()) {
-    *task->mutable_container()
-         ->mutable_mesos()
-         ->mutable_image()
-         ->mutable_docker()
-         ->mutable_config() = reference_to(source_of(secrets.pull_config));
+    // DockerInfo has no field for it, so agents look here for both types.
+    v1::Image& image = *task->mutable_container()->mutable_mesos()->mutable_image();
+    if (task->container().has_docker()) {
+      image.set_type(v1::Image::DOCKER);
+      image.mutable_docker()->set_name(task->container().docker().image());
+    }
+    *image.mutable_docker()->mutable_config() = reference_to(source_of(secrets.pull_config));
   }
   for (const SecretFile& file : secrets.files) {
     if (!task->has_container()) {

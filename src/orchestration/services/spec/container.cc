@@ -272,7 +272,7 @@ core::Image image_of(const core::App& app) {
   const Json docker = json::parse(app.container).value_or({})["docker"];
   const std::string name(docker["image"].as_string());
   const auto reference = containerizer::parse_reference(name);
-  if (!reference.ok() || !reference->file.empty()) {
+  if (!reference.ok() || !reference->file.empty() || reference->host == content::store_host) {
     return {};
   }
   const bool is_pinned = name.find('@') == std::string::npos && !docker["forcePullImage"].as_bool();

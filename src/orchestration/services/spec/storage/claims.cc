@@ -44,7 +44,9 @@ std::vector<volumes::Claim> claims_of(const core::App& app) {
                                                      container));
   }
   for (const containerizer::Mount& mount : container.mounts) {
-    add(mount.is_named ? Kind::named : Kind::host_path, mount.source, !mount.read_only);
+    if (!mount.tree) {
+      add(mount.is_named ? Kind::named : Kind::host_path, mount.source, !mount.read_only);
+    }
   }
   for (const containerizer::Mount& mount : container.anonymous_volumes) {
     if (is_service) {  // those of other apps end with their container

@@ -1,0 +1,166 @@
+#include "orchestration/agent/images/content_files.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "platform/access/digest.h"
+
+namespace synod::agent {
+namespace {
+
+constexpr std::size_t stored_file_size_max = 8 << 20;
+constexpr Duration upload_lifetime = Duration::seconds(3600);
+
+// So that a quota also bounds the number of files.
+std::uint64_t charge_for(std::uint64_t size) { return std::max<std::uint64_t>(size, 16 << 10); }
+
+std::uint64_t size_of_file(ports::Disk& disk, const std::string& path) {
+  const auto file = disk.open(path, ports::OpenMode::read);
+  return file.ok() ? (*file)->size().value_or(0) : 0;
+}
+
+}  // namespace
+
+std::string ContentFiles::index_path(const content::Reference& object) const {
+  return directory_ + "/" + object.name_space + "/objects/" + object.digest;
+}
+
+std::string ContentFiles::chunk_path(const std::string& name_space,
+                                     const std::string& digest) const {
+  return directory_ + "/" + name_space + "/chunks/" + digest;
+}
+
+std::vector<content::Reference> ContentFiles::list() const {
+  std::vector<content::Reference> objects;
+  for (const std::string& name_space : disk_.list(directory_).value_or({})) {
+    for (const std::string& name : disk_.list(index_path({name_space, ""})).value_or({})) {
+      if (content::is_digest(name)) {
+        objects.push_back({name_space, name});
+      }
+    }
+  }
+  return objects;
+}
+
+bool ContentFiles::has(const content::Reference& object) const {
+  return disk_.exists(index_path(object)).value_or(false);
+}
+
+Status ContentFiles::check_room(const std::string& name_space, std::uint64_t bytes,
+                                std::uint64_t quota) {
+  if (!used_.contains(name_space)) {
+    SYNOD_TRY(disk_.make_directories(directory_));
+    SYNOD_TRY(disk_.make_own_directory(directory_, ports::Disk::Passage::closed));
+    std::uint64_t used = 0;
+    for (const std::string& folder : {index_path({name_space, ""}), chunk_path(name_space, "")}) {
+      SYNOD_TRY(disk_.make_directories(folder.substr(0, folder.size() - 1)));
+      for (const std::string& name : disk_.list(folder).value_or({})) {
+        used += charge_for(size_of_file(disk_, folder + name));
+      }
+    }
+    used_[name_space] = used;
+  }
+  if (used_[name_space] + bytes > quota) {
+    return Error{ErrorCode::too_large,
+                 fmt::format("/{} has {} MiB in the content store, and {} MiB more would exceed "
+                             "its quota of {} MiB (the app schedulers' --content_quota_mib)",
+                             name_space, used_[name_space] >> 20, (bytes >> 20) + 1, quota >> 20)};
+  }
+  SYNOD_TRY_ASSIGN(const ports::Space space, disk_.space(directory_));
+  const std::uint64_t reserve = std::min<std::uint64_t>(space.total_bytes / 10, 1ULL << 30);
+  return space.available_bytes >= bytes + reserve
+             ? Status()
+             : Error{ErrorCode::full,
+                     fmt::format("its disk has no room for {} MiB", (bytes >> 20) + 1)};
+}
+
+Result<std::set<std::string>> ContentFiles::put_index(const content::Reference& object,
+                                                      ByteView text, std::uint64_t quota,
+                                                      Instant now) {
+  SYNOD_TRY_ASSIGN(const content::Index index, content::parse_index(text));
+  if (access::to_hex(access::sha256(text)) != object.digest) {
+    return Error{ErrorCode::malformed, "the index has another digest"};
+  }
+  std::set<std::string> missing;
+  std::uint64_t bytes = charge_for(text.size());
+  for (const content::Chunk& chunk : index) {
+    const std::string path = chunk_path(object.name_space, chunk.digest);
+    if (size_of_file(disk_, path) == chunk.size) {
+      uploading_[path] = now;
+    } else if (missing.insert(chunk.digest).second) {
+      bytes += charge_for(chunk.size);
+    }
+  }
+  if (missing.empty() && has(object)) {
+    return missing;
+  }
+  SYNOD_TRY(check_room(object.name_space, bytes, quota));
+  if (missing.empty()) {
+    SYNOD_TRY(ports::write_file_atomically(disk_, index_path(object), text));
+    used_[object.name_space] += bytes;
+  }
+  return missing;
+}
+
+Status ContentFiles::put_chunk(const std::string& name_space, ByteView data, std::uint64_t quota,
+                               Instant now) {
+  if (data.empty() || data.size() > content::chunk_size_max) {
+    return Error{ErrorCode::malformed, "a chunk has between 1 byte and 2 MiB"};
+  }
+  const std::string path = chunk_path(name_space, access::to_hex(access::sha256(data)));
+  if (size_of_file(disk_, path) != data.size()) {
+    SYNOD_TRY(check_room(name_space, charge_for(data.size()), quota));
+    SYNOD_TRY(ports::write_file_atomically(disk_, path, data));
+    used_[name_space] += charge_for(data.size());
+  }
+  uploading_[path] = now;
+  return {};
+}
+
+Result<Bytes> ContentFiles::read_verified(const std::string& path) {
+  SYNOD_TRY_ASSIGN(Bytes data, ports::read_file(disk_, path, stored_file_size_max));
+  if (path.ends_with(access::to_hex(access::sha256(data)))) {
+    return data;
+  }
+  SYNOD_TRY(disk_.remove(path));
+  return Error{ErrorCode::not_found, path + " was damaged"};
+}
+
+Result<Bytes> ContentFiles::read(const content::Reference& object, const std::string& chunk) {
+  auto data =
+      read_verified(chunk.empty() ? index_path(object) : chunk_path(object.name_space, chunk));
+  if (!data.ok() && data.error().code == ErrorCode::not_found) {
+    SYNOD_TRY(remove(object));
+  }
+  return data;
+}
+
+Status ContentFiles::remove(const content::Reference& object) {
+  SYNOD_TRY(has(object) ? disk_.remove(index_path(object)) : Status());
+  return disk_.sync_directory(index_path({object.name_space, ""}));  // S1
+}
+
+void ContentFiles::sweep(Instant now) {
+  std::erase_if(uploading_, [now](const auto& one) { return now - one.second >= upload_lifetime; });
+  used_.clear();
+  for (const std::string& name_space : disk_.list(directory_).value_or({})) {
+    const auto objects = disk_.list(index_path({name_space, ""}));
+    bool is_known = objects.ok();
+    std::set<std::string> kept;
+    for (const std::string& name : objects.value_or({})) {
+      const auto text = read_verified(index_path({name_space, name}));
+      is_known = is_known && text.ok();
+      for (const content::Chunk& chunk : content::parse_index(text.value_or("")).value_or({})) {
+        kept.insert(chunk.digest);
+      }
+    }
+    for (const std::string& name : disk_.list(chunk_path(name_space, "")).value_or({})) {
+      if (is_known && !kept.contains(name) && !uploading_.contains(chunk_path(name_space, name))) {
+        static_cast<void>(disk_.remove(chunk_path(name_space, name)));  // or at the next sweep
+      }
+    }
+  }
+}
+
+}  // namespace synod::agent

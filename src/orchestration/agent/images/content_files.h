@@ -1,0 +1,50 @@
+// This node's part of the content store, on disk.
+//
+// Invariants  S1 an object's index is written only after all its chunks are durable.
+//             S2 a chunk is stored and served only if it has its digest.
+// Errors      too_large: the namespace's quota; full: the disk.
+// Format      docs/formats/content.md.
+// Threads     Confined to the journal Lane.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "orchestration/content/object.h"
+#include "platform/base/instant.h"
+#include "platform/ports/disk.h"
+
+namespace synod::agent {
+
+class ContentFiles {
+ public:
+  ContentFiles(ports::Disk& disk, std::string directory)
+      : disk_(disk), directory_(std::move(directory)) {}
+
+  std::vector<content::Reference> list() const;
+  bool has(const content::Reference& object) const;
+  // Returns the chunks that are missing. If there are none, the object is stored.
+  Result<std::set<std::string>> put_index(const content::Reference& object, ByteView text,
+                                          std::uint64_t quota, Instant now);
+  Status put_chunk(const std::string& name_space, ByteView data, std::uint64_t quota, Instant now);
+  // Without `chunk`, its index. An object that proves damaged is dropped.
+  Result<Bytes> read(const content::Reference& object, const std::string& chunk);
+  // Its chunks go at the next sweep.
+  Status remove(const content::Reference& object);
+  // Removes the chunks that no object has and no upload has lately asked for.
+  void sweep(Instant now);
+
+ private:
+  std::string index_path(const content::Reference& object) const;
+  std::string chunk_path(const std::string& name_space, const std::string& digest) const;
+  Result<Bytes> read_verified(const std::string& path);
+  Status check_room(const std::string& name_space, std::uint64_t bytes, std::uint64_t quota);
+
+  ports::Disk& disk_;
+  const std::string directory_;
+  std::map<std::string, std::uint64_t> used_;  // bytes by namespace, once they are counted
+  std::map<std::string, Instant> uploading_;   // chunks by path
+};
+
+}  // namespace synod::agent

@@ -1,0 +1,194 @@
+#include "orchestration/agent/images/content_store.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "orchestration/containerizer/content/mounting.h"
+#include "orchestration/containerizer/paths.h"
+#include "platform/ports/submit.h"
+
+namespace synod::agent {
+namespace {
+
+constexpr Duration content_look_interval = Duration::millis(100);
+constexpr Duration content_sweep_delay = Duration::seconds(600);
+constexpr std::size_t seed_checks_max = 8;
+
+http::Response content_response(Result<Bytes> result) {
+  if (result.ok()) {
+    return {200, {{"Content-Type", "application/octet-stream"}}, *std::move(result)};
+  }
+  const ErrorCode code = result.error().code;
+  return http::text_response(code == ErrorCode::too_large   ? 413
+                             : code == ErrorCode::full      ? 507
+                             : code == ErrorCode::malformed ? 400
+                                                            : 500,
+                             result.error().message);
+}
+
+Result<Bytes> serve_content(ContentFiles& files, const std::string& method,
+                            std::map<std::string, std::string> query, ByteView body, Instant now) {
+  if (method == "GET" && query.empty()) {
+    Bytes lines;
+    for (const content::Reference& one : files.list()) {
+      lines += one.text() + "\n";
+    }
+    return lines;
+  }
+  const auto object = content::parse_reference(query["object"]);
+  const std::string& chunk = query["chunk"];
+  if (!object || (!chunk.empty() && !content::is_digest(chunk))) {
+    return Error{ErrorCode::malformed, "the object or the chunk is not valid"};
+  }
+  if (method != "PUT" && method != "DELETE") {
+    return files.read(*object, chunk);
+  }
+  std::uint64_t quota = UINT64_MAX;
+  const std::string& limit = query["quota"];
+  std::from_chars(limit.data(), limit.data() + limit.size(), quota);
+  if (method == "PUT" && chunk.empty()) {
+    SYNOD_TRY_ASSIGN(const auto missing, files.put_index(*object, body, quota, now));
+    return fmt::format("{}", fmt::join(missing, "\n"));
+  }
+  SYNOD_TRY(method == "PUT" ? files.put_chunk(object->name_space, body, quota, now)
+                            : files.remove(*object));
+  return Bytes();
+}
+
+// A database must start without the files that it was once filled from.
+bool is_filled_already(ports::Disk& disk, const std::string& work_dir,
+                       const containerizer::ContentNeed& need) {
+  if (need.volume.empty()) {
+    return false;
+  }
+  auto entries = disk.list(containerizer::volume_directory(work_dir, need.volume)).value_or({});
+  std::erase(entries, "lost+found");
+  const auto record =
+      ports::read_file(disk, containerizer::seed_record(work_dir, need.volume), 4096);
+  return !entries.empty() && (!record.ok() || record->starts_with(need.sum));
+}
+
+}  // namespace
+
+ContentStore::ContentStore(const LauncherPorts& ports, Options options, Removal& removal)
+    : ports_(ports),
+      options_(std::move(options)),
+      removal_(removal),
+      files_(std::make_shared<ContentFiles>(ports.disk,
+                                            containerizer::content_directory(options_.work_dir))) {}
+
+void ContentStore::handle(http::Request request, http::Responder responder) {
+  const bool writes = request.method == "PUT";
+  const Reply reply =
+      scope_.wrap([this, writes, to = std::make_shared<http::Responder>(std::move(responder))](
+                      Result<Bytes> result) {
+        if (writes) {
+          arrived_at_ = result.ok() ? ports_.lane.now() : arrived_at_;
+          trouble_ =
+              !result.ok() && result.error().code == ErrorCode::full ? "its disk is full" : "";
+        }
+        to->respond(content_response(std::move(result)));
+      });
+  std::map<std::string, std::string> query(request.query.begin(), request.query.end());
+  if (query.contains("volume")) {
+    return tell_of_seed(query["volume"], reply);
+  }
+  if (const auto object =
+          request.method == "DELETE" ? content::parse_reference(query["object"]) : std::nullopt) {
+    removal_.remove({containerizer::content_directory(options_.work_dir) + "/" +
+                     object->name_space + "/trees/" + object->digest});
+  }
+  if (!std::exchange(will_sweep_, true)) {
+    sweep_later();
+  }
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [files = files_, method = request.method, query, body = std::move(request.body),
+       now = ports_.lane.now()] { return serve_content(*files, method, query, body, now); },
+      reply);
+}
+
+void ContentStore::sweep_later() {
+  ports_.lane.after(content_sweep_delay, scope_.wrap([this] {
+    ports_.journal_lane.post([files = files_, now = ports_.lane.now()] { files->sweep(now); });
+    sweep_later();
+  }));
+}
+
+void ContentStore::tell_of_seed(const std::string& volume, const Reply& reply) {
+  containerizer::Mount mount;
+  mount.source = volume;
+  mount.is_named = true;
+  if (!containerizer::check_name(mount).ok()) {
+    return reply(Error{ErrorCode::malformed, "the name of the volume is not valid"});
+  }
+  if (checks_.size() >= seed_checks_max || !checks_.try_emplace(volume).second) {
+    return reply(Error{ErrorCode::busy, "other volumes are being compared"});
+  }
+  ports::ProcessSpec spec;
+  spec.argv = {"timeout",
+               "100",
+               "/bin/sh",
+               "-c",
+               containerizer::seed_state_script(),
+               "seed",
+               containerizer::volume_directory(options_.work_dir, volume),
+               containerizer::seed_record(options_.work_dir, volume)};
+  spec.env = options_.environment;
+  spec.directory = containerizer::program_directory(options_.work_dir, "seeds/" + volume);
+  const auto ended = [this, volume, reply](const ProgramEnd& end) {
+    const auto over = checks_.extract(volume);
+    reply(end.well() ? Result<Bytes>(end.output)
+                     : Error{ErrorCode::io, "the volume could not be compared"});
+  };
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = spec.directory] {
+        static_cast<void>(disk->make_passing_directories(directory));  // or the program fails
+      },
+      scope_.wrap([this, volume, spec, ended] {
+        checks_[volume] = std::make_unique<Program>(ports_, spec, ended);
+      }));
+}
+
+void ContentStore::await(const std::string& container,
+                         std::vector<containerizer::ContentNeed> needs, Done done) {
+  waits_[container] = {std::move(needs), std::move(done), ports_.lane.now()};
+  look(container);
+}
+
+void ContentStore::look(const std::string& container) {
+  if (!waits_.contains(container)) {
+    return;
+  }
+  const auto first_missing = [files = files_, disk = &ports_.disk, work_dir = options_.work_dir,
+                              needs = waits_.at(container).needs] {
+    const auto missing = std::ranges::find_if(needs, [&](const auto& need) {
+      return !files->has(need.object) && !is_filled_already(*disk, work_dir, need);
+    });
+    return missing == needs.end() ? "" : missing->object.text();
+  };
+  const auto decide = [this, container](const std::string& missing) {
+    const auto wait = waits_.find(container);
+    if (wait == waits_.end()) {
+      return;
+    }
+    if (missing.empty()) {
+      waits_.extract(wait).mapped().done({});
+    } else if (ports_.lane.now() - std::max(arrived_at_, wait->second.since) <
+               options_.stall_timeout) {
+      ports_.lane.after(content_look_interval, scope_.wrap([this, container] { look(container); }));
+    } else {
+      waits_.extract(wait).mapped().done(
+          Error{ErrorCode::not_found,
+                missing + " has not reached this node: " +
+                    (trouble_.empty() ? "if its nodes are lost, deploy it again" : trouble_)});
+    }
+  };
+  ports::submit(ports_.lane, ports_.journal_lane, first_missing, scope_.wrap(decide));
+}
+
+}  // namespace synod::agent

@@ -1,0 +1,65 @@
+// This node's part of the content store: the requests of the app scheduler, which fills it, and the
+// containers that wait for it.
+//
+// Source   docs/formats/content.md.
+// Threads  Confined to the main Lane, its files to the journal Lane.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "orchestration/agent/images/content_files.h"
+#include "orchestration/agent/os/removal.h"
+#include "orchestration/containerizer/container.h"
+#include "platform/http/server.h"
+
+namespace synod::agent {
+
+class ContentStore {
+ public:
+  struct Options {
+    std::string work_dir;
+    std::map<std::string, std::string> environment;
+    Duration stall_timeout;
+  };
+  using Done = std::function<void(const Status&)>;
+
+  ContentStore(const LauncherPorts& ports, Options options, Removal& removal);
+
+  // /synod/v1/content. Precondition: the caller may handle all content.
+  void handle(http::Request request, http::Responder responder);
+
+  // Until the objects are here. Fails once nothing has arrived for the stall timeout.
+  void await(const std::string& container, std::vector<containerizer::ContentNeed> needs,
+             Done done);
+  bool is_awaited_by(const std::string& container) const { return waits_.contains(container); }
+  bool cancel(const std::string& container) { return waits_.erase(container) != 0; }
+
+ private:
+  struct Wait {
+    std::vector<containerizer::ContentNeed> needs;
+    Done done;
+    Instant since;
+  };
+  using Reply = std::function<void(Result<Bytes>)>;
+
+  void look(const std::string& container);
+  void tell_of_seed(const std::string& volume, const Reply& reply);
+  void sweep_later();
+
+  LauncherPorts ports_;
+  const Options options_;
+  Removal& removal_;
+  const std::shared_ptr<ContentFiles> files_;               // shared with work on the journal Lane
+  std::map<std::string, Wait> waits_;                       // by container
+  std::map<std::string, std::unique_ptr<Program>> checks_;  // by volume
+  Instant arrived_at_;
+  std::string trouble_;  // why the last write failed
+  bool will_sweep_ = false;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::agent

@@ -1,0 +1,82 @@
+# shellcheck shell=sh
+# Unpacks objects of the content store. Part of a container's `prepare` (content/mounting.cc).
+# `store` is the namespace's directory, `owner` who gets the files, if not as in the archive, and
+# owners below the ID `kept_apart` stay different users of the container.
+
+# $1 the object, $2 a new directory whose parent only root can enter. GNU tar keeps one archive
+# inside an empty directory: it drops / and .. from names, and makes such links last.
+unpack() {
+  verify_object "${store:?}" "$1" && mkdir -m 755 -- "$2" && print_object "$store" "$1" |
+    tar --extract --file=- --numeric-owner --preserve-permissions --directory="$2" ${3:+"$3"} &&
+    find "$2" \( -type b -o -type c \) -delete || return
+  if [ -n "${owner?}" ]; then
+    find "$2" -type f -perm /6000 -exec chmod ug-s -- {} + &&
+      shift_owners "$2" "${owner%:*}" "${owner#*:}" "${kept_apart:?}" || return
+  fi
+  sync -f -- "$2"
+}
+
+# $1 the object, $2 where containers share it, read-only.
+provide_tree() {
+  (umask 077 && mkdir -p -- "${2%/*}") || refuse "$2 cannot be made"
+  exec 8<"${2%/*}" && flock 8
+  if [ ! -d "$2" ]; then
+    rm -rf -- "$2.new"
+    why=$(unpack "$1" "$2.new" --touch 2>&1 && mv -T -- "$2.new" "$2" 2>&1) ||
+      { rm -rf -- "$2.new"; refuse "the files sha256:$1 cannot be unpacked: $why"; }
+  fi
+  exec 8<&-
+}
+
+move_entries() {
+  find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found -exec mv --backup=numbered -t "$2" -- {} +
+}
+
+record_seed() {
+  mkdir -p -- "${record%/*}" && echo "$1 $identity" >"$record@new" && sync -- "$record@new" &&
+    mv -T -- "$record@new" "$record" && sync -- "${record%/*}"
+}
+
+# The volume stays the same directory, because others may have it mounted. Its old files are
+# compared again once they are out of their reach.
+stage_seed() {
+  mkdir -m 700 -- "$stage" && echo "$2" >"$stage/sum" && unpack "$1" "$stage/files" || return
+  [ -z "$owner" ] || chmod o= -- "$stage/files" || return
+  mkdir -- "$old" && move_entries "$volume" "$old" || return
+  ! is_unchanged "$old" || { mv -T -- "$stage/files" "$ready" && sync -- "$stage"; }
+}
+
+# Completes or undoes what stage_seed has begun, also after a crash.
+settle_seed() {
+  if [ -d "$ready" ]; then
+    move_entries "$ready" "$volume" && chown --reference="$ready" -- "$volume" &&
+      chmod --reference="$ready" -- "$volume" && sync -f -- "$volume" &&
+      record_seed "$(cat "$stage/sum")" && rm -rf -- "$old" && rm -rf -- "$ready" || return
+  elif [ -d "$old" ]; then
+    move_entries "$old" "$volume" && sync -f -- "$volume" || return
+  fi
+  rm -rf -- "$stage"
+}
+
+apply_seed() {
+  settle_seed || return
+  read_seed "$volume" "$record"
+  if [ "${seeded_sum?}" = "$2" ]; then
+    return 0
+  elif is_unchanged "$volume"; then
+    stage_seed "$1" "$2" || { settle_seed; return 1; }
+    settle_seed
+  elif [ -z "$seeded_sum" ] || has_sum "$volume" "$2"; then
+    record_seed "$2"
+  fi
+}
+
+# Fills the volume $3 from the object $1, whose fingerprint is $2, unless a container has changed
+# anything in it. $4 is its record.
+seed() {
+  volume=$3 record=$4 stage=${3%/*}/.seed-${3##*/} identity=$(identity_of "$3")
+  ready=$stage/ready-$identity old=$stage/old-$identity
+  exec 8<"$volume" && flock 8
+  why=$(apply_seed "$1" "$2" 2>&1) || refuse "the volume ${volume##*/} cannot be filled: $why"
+  exec 8<&-
+}

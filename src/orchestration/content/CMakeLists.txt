@@ -1,0 +1,1 @@
+synod_folder(content LINKS synod_base)

@@ -1,0 +1,2 @@
+synod_folder(controllers/content LINKS synod_base synod_json synod_ports synod_access synod_http synod_content
+  synod_operations synod_services_core synod_services_forecast synod_services_marathon)

@@ -1,0 +1,304 @@
+#include "orchestration/controllers/content/keeper.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "platform/base/text/strings.h"
+#include "platform/http/members.h"
+
+namespace synod::content {
+namespace {
+
+constexpr Duration tick_interval = Duration::seconds(10);
+constexpr Duration listing_interval = Duration::seconds(600);
+constexpr Duration listing_timeout = Duration::seconds(5);
+constexpr Duration listing_retry = Duration::seconds(2);
+constexpr Duration full_retry = Duration::seconds(30);
+constexpr Duration collect_interval = Duration::seconds(60);
+constexpr std::size_t listings_max = 32;
+constexpr std::size_t repairs_max = 2;
+constexpr std::size_t copies_max = 6;  // with those that tasks wait for
+
+std::string query_for(const Reference& object, const std::string& chunk) {
+  return "?object=" + http::percent_encode(object.text()) + "&chunk=" + chunk;
+}
+
+Result<Bytes> body_or_error(Result<http::Response> response) {
+  if (!response.ok()) {
+    return Error{ErrorCode::unreachable, response.error().message};
+  }
+  if (response->status == 200) {
+    return std::move(response->body);
+  }
+  return Error{response->status == 413   ? ErrorCode::too_large
+               : response->status == 507 ? ErrorCode::full
+               : response->status == 400 ? ErrorCode::malformed
+                                         : ErrorCode::unreachable,
+               std::string(text::trim(response->body))};
+}
+
+}  // namespace
+
+struct Keeper::Transfer {
+  Copy copy;
+  std::vector<std::string> missing = {};  // chunks
+};
+
+Keeper::Keeper(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
+               const services::core::Core& core, Sources sources)
+    : lane_(lane),
+      client_(lane, network, {.tls = tls}),
+      core_(core),
+      sources_(std::move(sources)),
+      users_(core, sources_.history_of) {}
+
+void Keeper::lead(bool collects) {
+  collects_ = collects;
+  for (const auto& [name, entry] : core_.apps()) {
+    if (users_.note_change(name)) {
+      wake();
+    }
+  }
+  if (collects) {  // there may be objects that no app names now
+    lane_.after(listing_interval, scope_.wrap([this] { wake(); }));
+  }
+}
+
+void Keeper::see(const services::core::Effect& effect) {
+  if (const auto* erase = std::get_if<services::core::Erase>(&effect)) {
+    users_.note_change(erase->name);
+  } else if (const auto* store = std::get_if<services::core::Store>(&effect);
+             store != nullptr && users_.note_change(store->record.app.name)) {
+    wake();
+  }
+}
+
+void Keeper::wake() {
+  if (!std::exchange(is_ticking_, true)) {
+    lane_.after(Duration(), scope_.wrap([this] { tick(); }));
+  }
+  if (!std::exchange(will_act_, true)) {
+    lane_.after(Duration::millis(10), scope_.wrap([this] {
+      will_act_ = false;
+      act();
+    }));
+  }
+}
+
+void Keeper::tick() {
+  refresh([this] {
+    lane_.after(tick_interval, scope_.wrap([this] {
+      is_ticking_ = !users_.needs().empty() || std::ranges::any_of(nodes_, [](const auto& one) {
+        return !one.second.objects.empty();
+      });
+      if (is_ticking_) {
+        tick();
+      }
+    }));
+  });
+}
+
+void Keeper::refresh(std::function<void()> then) {
+  sources_.snapshots(
+      services::forecast::Freshness::current,
+      scope_.wrap([this, then = std::move(then)](const services::forecast::SnapshotPtr& snapshot) {
+        if (snapshot != nullptr) {
+          take(*snapshot);
+        }
+        waiting_.push_back(then);
+        wake();
+      }));
+}
+
+void Keeper::take(const services::forecast::Snapshot& snapshot) {
+  using services::placement::Availability;
+  Nodes before = std::exchange(nodes_, {});
+  for (const services::placement::Node& one : snapshot.nodes) {
+    if (one.availability == Availability::disconnected) {
+      continue;
+    }
+    Node& node = nodes_[one.id] = std::move(before[one.id]);
+    node.machine = one.host;
+    node.zone = one.zone();
+    node.is_drained = one.availability == Availability::drained;
+    Listing& listing = listings_[one.id];
+    if (const auto at = snapshot.registered_at.find(one.id);
+        at != snapshot.registered_at.end() && at->second != listing.registered_at) {
+      listing = {at->second, lane_.now(), listing.is_running};
+    }
+  }
+  std::erase_if(listings_, [this](const auto& one) { return !nodes_.contains(one.first); });
+}
+
+void Keeper::list(const std::string& agent) {
+  listings_[agent].is_running = true;
+  listings_[agent].due_at = lane_.now() + listing_interval;
+  const auto listed = [this, agent](const Result<Bytes>& lines) {
+    wake();
+    if (!nodes_.contains(agent)) {
+      return;
+    }
+    Listing& listing = listings_[agent];
+    Node& node = nodes_[agent];
+    listing.is_running = false;
+    listing.has_failed = !lines.ok();
+    node.answers = lines.ok();
+    if (!lines.ok()) {
+      listing.due_at = lane_.now() + listing_retry;
+      return;
+    }
+    node.objects.clear();
+    node.full_for.clear();
+    for (const std::string_view line : text::fields(*lines, "\n")) {
+      if (const auto object = parse_reference(line)) {
+        node.objects.insert(*object);
+      }
+    }
+  };
+  ask(agent, "GET", "", {}, listed, listing_timeout);
+}
+
+void Keeper::act() {
+  bool lacks_agent = false;
+  for (const std::string& agent : users_.review()) {
+    if (nodes_.contains(agent)) {
+      listings_[agent].due_at = lane_.now();  // it may have dropped a damaged object
+    } else {
+      lacks_agent = true;
+    }
+  }
+  if (lacks_agent) {
+    refresh([] {});
+  }
+  bool is_listed = true;
+  for (auto& [agent, listing] : listings_) {
+    if (listing.due_at <= lane_.now() && !listing.is_running && calls_.size() < listings_max) {
+      list(agent);
+    }
+    is_listed = is_listed && (listing.has_failed || nodes_[agent].answers);
+  }
+  if (is_listed) {
+    for (const auto& then : std::exchange(waiting_, {})) {
+      then();
+    }
+  }
+  const bool collects_now = is_listed && users_.is_current() && lane_.now() >= collect_at_;
+  named_by_jobs_ = collects_now ? sources_.named_by_jobs() : named_by_jobs_;
+  Needs needs = users_.needs();
+  for (const Reference& object : named_by_jobs_) {
+    needs[object];
+  }
+  for (const Copy& copy : missing_copies(needs, nodes_)) {
+    const std::size_t most = copy.is_awaited ? copies_max : is_listed ? repairs_max : 0;
+    if (copying_.size() < most && copying_.emplace(copy.object, copy.to).second) {
+      continue_copy(std::make_shared<Transfer>(Transfer{copy}));
+    }
+  }
+  if (collects_now) {
+    collect(needs);
+  } else if (!users_.is_current() || !is_listed) {
+    wake();
+  }
+}
+
+void Keeper::collect(const Needs& needs) {
+  collect_at_ = lane_.now() + collect_interval;
+  for (const Reference& object : expired_objects(needs, nodes_, lane_.now(), &unused_since_)) {
+    for (auto& [agent, node] : nodes_) {
+      if (collects_ && node.answers && calls_.size() < listings_max &&
+          node.objects.erase(object) != 0) {
+        ask(agent, "DELETE", query_for(object, ""), {},
+            [](const auto&) {});  // or it is listed again
+      }
+    }
+  }
+}
+
+// The index, then each chunk that is missing, then the index again.
+void Keeper::continue_copy(const std::shared_ptr<Transfer>& transfer) {
+  const Copy& copy = transfer->copy;
+  const std::string chunk = transfer->missing.empty() ? "" : transfer->missing.back();
+  const auto end = [this, copy] {
+    copying_.erase({copy.object, copy.to});
+    wake();
+  };
+  const auto written = [this, transfer, chunk, end](const Result<Bytes>& answer) {
+    if (!answer.ok() || (chunk.empty() && answer->empty())) {
+      return end();
+    }
+    if (chunk.empty()) {
+      transfer->missing = text::to_strings(text::fields(*answer, "\n"));
+    } else {
+      transfer->missing.pop_back();
+    }
+    continue_copy(transfer);
+  };
+  ask(copy.from, "GET", query_for(copy.object, chunk), {},
+      [this, copy, chunk, end, written](Result<Bytes> data) {
+        if (!data.ok()) {
+          note_failure(copy.from, copy.object, data.error());
+          return end();
+        }
+        put(copy.to, copy.object, chunk, *std::move(data), UINT64_MAX, written);
+      });
+}
+
+void Keeper::note_failure(const std::string& agent, const Reference& object, const Error& error) {
+  lane_.log().warning("services", "{} on the agent {}: {}", object.text(), agent, error.message);
+  if (!nodes_.contains(agent)) {
+    return;
+  }
+  Listing& listing = listings_[agent];
+  if (error.code == ErrorCode::full) {
+    nodes_[agent].full_for.insert(object.name_space);
+    listing.due_at = lane_.now() + full_retry;
+  } else {
+    nodes_[agent].answers = false;
+    listing.has_failed = true;
+    listing.due_at = lane_.now() + listing_retry;
+  }
+}
+
+void Keeper::put(const std::string& agent, const Reference& object, const std::string& chunk,
+                 Bytes body, std::uint64_t quota, const Answered& answered) {
+  unused_since_.erase(object);
+  ask(agent, "PUT", fmt::format("{}&quota={}", query_for(object, chunk), quota), std::move(body),
+      [this, agent, object, chunk, quota, answered](const Result<Bytes>& answer) {
+        if (answer.ok()) {
+          if (chunk.empty() && answer->empty() && nodes_.contains(agent)) {
+            nodes_[agent].objects.insert(object);
+            wake();
+          }
+        } else if (quota == UINT64_MAX || !is_senders_fault(answer.error())) {
+          note_failure(agent, object, answer.error());
+        }
+        answered(answer);
+      });
+}
+
+void Keeper::ask(const std::string& agent, const char* method, const std::string& query, Bytes body,
+                 const Answered& answered, Duration timeout) {
+  const auto master = sources_.master();
+  if (!master) {
+    lane_.after(Duration(), scope_.wrap([answered] {
+      answered(Error{ErrorCode::unreachable, "no master is the leader at the moment"});
+    }));
+    return;
+  }
+  http::Request request;
+  request.method = method;
+  request.target = "/synod/v1/agents/" + agent + "/synod/v1/content" + query;
+  request.headers.set("Content-Type", "application/octet-stream");
+  request.body = std::move(body);
+  http::sign(&request.headers, sources_.vouch, access::of_the_cluster());
+  const std::uint64_t number = ++calls_made_;
+  calls_[number] = client_.request(*master, std::move(request), {.timeout = timeout},
+                                   [this, number, answered](Result<http::Response> response) {
+                                     const auto call = calls_.extract(number);
+                                     answered(body_or_error(std::move(response)));
+                                   });
+}
+
+}  // namespace synod::content

@@ -1,0 +1,148 @@
+#include "orchestration/controllers/content/routes.h"
+
+#include "orchestration/services/marathon/answers.h"
+#include "orchestration/services/marathon/reach.h"
+#include "platform/access/rights.h"
+#include "platform/base/text/strings.h"
+
+namespace synod::content {
+namespace {
+
+using services::query_of;
+using services::refusal;
+using Answers = std::vector<Result<Bytes>>;
+
+// Each holds a few copies of its chunk.
+constexpr int uploads_max = 8;
+constexpr int uploads_of_namespace_max = 3;
+constexpr Duration seed_check_timeout = Duration::seconds(110);
+
+// Calls `done` with the answers once it has been called `count` times.
+Keeper::Answered gather(std::size_t count, const std::function<void(const Answers&)>& done) {
+  return [count, done, answers = std::make_shared<Answers>()](Result<Bytes> answer) {
+    answers->push_back(std::move(answer));
+    if (answers->size() == count) {
+      done(*answers);
+    }
+  };
+}
+
+http::Response upload_response(const Answers& answers) {
+  std::set<std::string> missing;
+  for (const Result<Bytes>& answer : answers) {
+    if (!answer.ok()) {
+      return is_senders_fault(answer.error())
+                 ? refusal(answer.error().code == ErrorCode::too_large ? 413 : 400,
+                           answer.error().message)
+                 : refusal(409, "An agent could not store it: " + answer.error().message);
+    }
+    for (const std::string_view chunk : text::fields(*answer, "\n")) {
+      missing.emplace(chunk);
+    }
+  }
+  return services::answer(
+      200, json::Value::object({{"missing", json::Value::Array(missing.begin(), missing.end())},
+                                {"copies", static_cast<std::uint64_t>(answers.size())}}));
+}
+
+http::Response seed_response(const Answers& answers) {
+  std::string state = answers.empty() ? "new" : "unchanged";
+  std::string sum;
+  for (const Result<Bytes>& answer : answers) {
+    const auto words = text::to_strings(text::fields(answer.value_or("unknown"), "\n"));
+    state = state == "unchanged" && !words.empty() ? words[0] : state;
+    sum = words.size() > 1 ? words[1] : sum;
+  }
+  return services::answer(200, json::Value::object({{"state", state}, {"sum", sum}}));
+}
+
+class ContentRoutes {
+ public:
+  ContentRoutes(Keeper& keeper, const volumes::Catalog& catalog, std::uint64_t quota)
+      : keeper_(keeper), catalog_(catalog), quota_(quota) {}
+
+  void upload(const std::string& group, http::Request request, http::Responder responder) {
+    const Reference object{namespace_of(group), request.params["digest"]};
+    const std::string chunk = request.params["chunk"];
+    if (!parse_reference(object.text()) || (!chunk.empty() && !is_digest(chunk))) {
+      return responder.respond(refusal(400, "The group or a digest is not valid"));
+    }
+    if (uploads_.size() >= uploads_max ||
+        uploads_.count(object.name_space) >= uploads_of_namespace_max) {
+      return responder.respond(refusal(429, "Too many uploads are under way"));
+    }
+    const auto respond =
+        [this, slot = uploads_.insert(object.name_space),
+         to = std::make_shared<http::Responder>(std::move(responder))](http::Response response) {
+          uploads_.erase(slot);
+          to->respond(std::move(response));
+        };
+    const auto send = [this, object, chunk, respond, body = std::move(request.body)] {
+      const std::vector<std::string> homes = homes_of(object, keeper_.nodes());
+      if (homes.empty()) {
+        return respond(refusal(409,
+                               "No agent can store it: each is unreachable, drained, short of disk "
+                               "space, or older than 0.8.0"));
+      }
+      const auto answered =
+          gather(homes.size(), [respond](const Answers& all) { respond(upload_response(all)); });
+      for (const std::string& agent : homes) {
+        keeper_.put(agent, object, chunk, body, quota_, answered);
+      }
+    };
+    chunk.empty() ? keeper_.refresh(send) : send();
+  }
+
+  void tell_of_volume(const std::string& group, http::Request request, http::Responder responder) {
+    volumes::Catalog::Found copies = catalog_.named(request.params["name"]);
+    std::erase_if(copies, [&group](const volumes::Volume* one) {
+      return !one->is_live() || !volumes::is_visible(*one, group + "/service");
+    });
+    if (copies.empty()) {
+      return responder.respond(seed_response({}));
+    }
+    const auto answered =
+        gather(copies.size(), [to = std::make_shared<http::Responder>(std::move(responder))](
+                                  const Answers& all) { to->respond(seed_response(all)); });
+    for (const volumes::Volume* one : copies) {
+      if (catalog_.is_reachable(one->node.id)) {
+        keeper_.ask(one->node.id, "GET", "?volume=" + http::percent_encode(one->name), {}, answered,
+                    seed_check_timeout);
+      } else {
+        answered(Error{ErrorCode::unreachable, ""});
+      }
+    }
+  }
+
+ private:
+  Keeper& keeper_;
+  const volumes::Catalog& catalog_;
+  const std::uint64_t quota_;
+  std::multiset<std::string> uploads_;  // their namespaces
+};
+
+}  // namespace
+
+void serve_content(http::Router& router, const operations::FindLeader& find, Keeper& keeper,
+                   const volumes::Catalog& catalog, std::uint64_t quota) {
+  using access::Right;
+  const auto routes = std::make_shared<ContentRoutes>(keeper, catalog, quota);
+  const auto on = [&](const char* method, const char* path, Right right, auto work) {
+    const auto handler = [routes, right, work](http::Request request, http::Responder responder) {
+      const std::string group = access::place_of_app(query_of(request, "group"));
+      if (auto no = services::forbidden(request.pass, right, group)) {
+        return responder.respond(*std::move(no));
+      }
+      std::invoke(work, *routes, group, std::move(request), std::move(responder));
+    };
+    router.add(method, path, {right, access::Where::behind},
+               operations::leader_route(find, handler));
+  };
+  constexpr char chunks[] = "/synod/v1/content/objects/{digest}/chunks/{chunk}";
+  on("PUT", "/synod/v1/content/objects/{digest}", Right::change, &ContentRoutes::upload);
+  on("PUT", chunks, Right::change, &ContentRoutes::upload);
+  router.describe("PUT", chunks, http::read_only);  // the audit log has their object
+  on("GET", "/synod/v1/content/volumes/{name}", Right::read, &ContentRoutes::tell_of_volume);
+}
+
+}  // namespace synod::content

@@ -1,0 +1,94 @@
+#include "orchestration/controllers/content/users.h"
+
+#include <utility>
+
+#include "orchestration/services/core/storage/bindings.h"
+
+namespace synod::content {
+namespace {
+
+using services::core::App;
+using services::core::Core;
+
+std::string namespace_of_app(const App& app) {
+  return namespace_of(services::core::user_of(app, 1).place);
+}
+
+std::set<Reference> named_by(const App& app) {
+  const std::string& text = app.pod.empty() ? app.container : app.pod;
+  return text.find(store_host) == std::string::npos ? std::set<Reference>()
+                                                    : references_in(text, namespace_of_app(app));
+}
+
+}  // namespace
+
+bool Users::note_change(const std::string& app) {
+  const auto found = core_.apps().find(app);
+  if (found == core_.apps().end()) {
+    changed_.erase(app);
+    users_.erase(app);
+    return false;
+  }
+  changed_.insert(app);
+  const Core::Entry& entry = found->second;
+  return !named_by(entry.app).empty() || (entry.former && !named_by(*entry.former).empty());
+}
+
+std::set<std::string> Users::review() {
+  constexpr int apps_at_once = 100;
+  std::set<std::string> agents;
+  for (int i = 0; i < apps_at_once && !changed_.empty(); ++i) {
+    const std::string app = changed_.extract(changed_.begin()).value();
+    if (const auto found = core_.apps().find(app); found != core_.apps().end()) {
+      review(found->second, &agents);
+    } else {
+      users_.erase(app);
+    }
+  }
+  return agents;
+}
+
+void Users::review(const Core::Entry& entry, std::set<std::string>* agents) {
+  User& user = users_[entry.app.name];
+  if (std::exchange(user.changed_ms, entry.app.changed_ms) != entry.app.changed_ms) {
+    user.past = references_in(history_of_(entry.app.name), namespace_of_app(entry.app));
+  }
+  std::map<const App*, std::set<std::string>> versions = {{&entry.app, {}}};
+  if (entry.former) {
+    versions[&*entry.former];
+  }
+  const std::set<std::string> before = std::exchange(user.launching, {});
+  for (const auto& [index, instance] : entry.instances) {
+    const App& app = Core::ran(entry, instance);
+    std::set<std::string>& waiting = versions[&app];
+    if (!instance.task_id.empty() && instance.phase != services::core::Phase::running &&
+        !named_by(app).empty()) {
+      waiting.insert(instance.agent_id);
+      user.launching.insert(instance.task_id);
+      if (!before.contains(instance.task_id)) {
+        agents->insert(instance.agent_id);
+      }
+    }
+  }
+  user.present.clear();
+  for (const auto& [app, waiting] : versions) {
+    for (const Reference& object : named_by(*app)) {
+      user.present[object].insert(waiting.begin(), waiting.end());
+    }
+  }
+}
+
+Needs Users::needs() const {
+  Needs needs;
+  for (const auto& [app, user] : users_) {
+    for (const Reference& object : user.past) {
+      needs[object];
+    }
+    for (const auto& [object, agents] : user.present) {
+      needs[object].insert(agents.begin(), agents.end());
+    }
+  }
+  return needs;
+}
+
+}  // namespace synod::content
