@@ -7,6 +7,7 @@ list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 list(FILTER sources EXCLUDE REGEX "(_test|/main)\\.cc$")
 
 add_subdirectory(client)
+add_subdirectory(content)
 add_subdirectory(apps)
 add_subdirectory(apply)
 add_subdirectory(tasks)

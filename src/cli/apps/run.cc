@@ -10,6 +10,7 @@
 #include "cli/apps/foreground.h"
 #include "cli/client/json_summary.h"
 #include "cli/client/logs.h"
+#include "cli/content/upload.h"
 #include "platform/base/text/base64.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
@@ -138,6 +139,24 @@ Result<Json> container_of(const RunOptions& options) {
   return Json::object({{"type", "DOCKER"},
                        {"docker", Json::object({{"image", image}, {"network", "HOST"}})},
                        {"volumes", volumes}});
+}
+
+// On a node, and for an absolute path, the agents read the file themselves.
+Status upload_image_file(Session& session, const Target& target, const std::string& image,
+                         Json* app) {
+  if (std::error_code error;
+      !image.starts_with('.') || !std::filesystem::is_regular_file(image, error)) {
+    return {};
+  }
+  SYNOD_TRY_ASSIGN(const bool is_outside, is_outside_cluster(session, target));
+  if (is_outside) {
+    SYNOD_TRY_ASSIGN(
+        const std::string stored,
+        upload_image(session, target, std::string((*app)["id"].as_string()), image, image));
+    Json container = (*app)["container"];
+    app->set("container", container.set("docker", Json(container["docker"]).set("image", stored)));
+  }
+  return {};
 }
 
 // Those by which others call it come first: $PORT0 is where they lead.
@@ -473,13 +492,17 @@ int run_main(const std::vector<std::string>& arguments) {
     options.name = fresh_name(session);
   }
   add_to_summary("app", options.name);
-  const auto app = app_of(options);
+  auto app = app_of(options);
   if (!app.ok()) {
     return told(app.error(), "synod run --help");
   }
   const auto target = find_target(session, target_options);
   if (!target.ok()) {
     return told(target.error());
+  }
+  if (const Status uploaded = upload_image_file(session, *target, options.image, &*app);
+      !uploaded.ok()) {
+    return told(uploaded.error());
   }
   if (const Status posted = post_app(session, *target, *app); !posted.ok()) {
     return told(posted.error());

@@ -54,8 +54,7 @@ class PullVerb final : public ComposeVerb {
   void add_flags(Flags& flags) override {
     flags.toggle("include-deps", &includes_dependencies_,
                  "pull: also the images of what the named services depend on");
-    flags.toggle("ignore-buildable", &always_so_,
-                 "pull: skip services that have `build`, which is the default");
+    flags.toggle("ignore-buildable", &ignores_buildable_, "pull: skip services that have `build`");
   }
 
   Result<int> run(const ComposeCall& call) override {
@@ -68,13 +67,14 @@ class PullVerb final : public ComposeVerb {
     SYNOD_TRY(pull_project(session, target, open,
                            includes_dependencies_
                                ? with_dependencies(open, named)
-                               : std::set<std::string>(named.begin(), named.end())));
+                               : std::set<std::string>(named.begin(), named.end()),
+                           ignores_buildable_));
     return exit_success;
   }
 
  private:
   bool includes_dependencies_ = false;
-  bool always_so_ = false;
+  bool ignores_buildable_ = false;
 };
 
 class BuildVerb final : public ComposeVerb {

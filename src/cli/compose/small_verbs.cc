@@ -1,10 +1,11 @@
-// `synod compose rm`, `wait` and `version`.
+// `synod compose rm`, `wait`, `push` and `version`.
 #include <fmt/format.h>
 
 #include <cstdio>
 
 #include "cli/client/waiting.h"
 #include "cli/compose/exit_watch.h"
+#include "cli/projects/builder.h"
 #include "cli/projects/operation.h"
 #include "cli/projects/remove.h"
 #include "server/config/commands.h"
@@ -83,6 +84,40 @@ class WaitVerb final : public ComposeVerb {
   }
 };
 
+class PushVerb final : public ComposeVerb {
+ public:
+  void add_flags(Flags& flags) override {
+    flags.toggle("ignore-push-failures", &ignores_failures_, "push: continue after a failure");
+    flags.toggle("include-deps", &includes_dependencies_,
+                 "push: also the images of what the named services depend on");
+    flags.toggle("quiet,-q", &is_quiet_, "push: print no progress");
+  }
+
+  Result<int> run(const ComposeCall& call) override {
+    SYNOD_TRY_ASSIGN(const OpenProject open, open_called_project(call));
+    const std::vector<std::string>& named = call.project.services;
+    const auto chosen = includes_dependencies_ ? with_dependencies(open, named)
+                                               : std::set<std::string>(named.begin(), named.end());
+    Session session;
+    for (const compose::Node& service : open.project.model["services"].children) {
+      if (!service["build"].is_map() || service["image"].text.empty() ||
+          (!named.empty() && !chosen.contains(service.key))) {
+        continue;
+      }
+      if (const Status pushed = push_image(session, open, service, is_quiet_); !pushed.ok()) {
+        SYNOD_TRY(ignores_failures_ && !session.interrupted() ? Status() : pushed);
+        fmt::print(stderr, " warning: {}\n", pushed.error().message);
+      }
+    }
+    return exit_success;
+  }
+
+ private:
+  bool ignores_failures_ = false;
+  bool includes_dependencies_ = false;
+  bool is_quiet_ = false;
+};
+
 class VersionVerb final : public ComposeVerb {
  public:
   void add_flags(Flags& flags) override {
@@ -110,6 +145,9 @@ class VersionVerb final : public ComposeVerb {
 std::unique_ptr<ComposeVerb> make_small_verb(std::string_view name) {
   if (name == "rm") {
     return std::make_unique<RemoveVerb>();
+  }
+  if (name == "push") {
+    return std::make_unique<PushVerb>();
   }
   if (name == "wait") {
     return std::make_unique<WaitVerb>();

@@ -1,3 +1,3 @@
 synod_folder(cli/projects LINKS synod_base synod_json synod_ports synod_machine synod_http synod_access synod_compose
   synod_containerizer synod_containerizer_images synod_controllers_projects synod_services_view synod_server_config
-  synod_cli_client synod_cli_apps synod_cli_apply synod_cli_cluster synod_cli_data synod_cli_nodes)
+  synod_cli_client synod_cli_content synod_agent_images synod_cli_apps synod_cli_apply synod_cli_cluster synod_cli_data synod_cli_nodes)

@@ -12,17 +12,20 @@
 #include "orchestration/compose/normalize.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
+#include "orchestration/containerizer/images/reference.h"
 #include "platform/base/text/strings.h"
 #include "platform/machine/durable_files.h"
 
 namespace synod::cli {
 namespace {
 
-Status run_buildah(Session& session, std::vector<std::string> arguments, bool is_quiet) {
+Status run_buildah(Session& session, std::vector<std::string> arguments, bool is_quiet,
+                   const compose::Variables& secrets = {}) {
   ports::ProcessSpec spec;
   spec.argv = std::move(arguments);
   spec.argv.insert(spec.argv.begin(), "buildah");
   spec.env = own_environment();
+  spec.env.insert(secrets.begin(), secrets.end());
   spec.env.erase("SYNOD_TOKEN");
   spec.descriptors = {{2, ports::Descriptor::Kind::inherit, ""}};
   if (!is_quiet) {
@@ -103,6 +106,10 @@ void add_own_limits(std::vector<std::string>* arguments) {
   add("nproc", RLIMIT_NPROC, pid_max == 0 ? buildah_default : pid_max);
 }
 
+std::string local_tag(const OpenProject& open, const compose::Node& service) {
+  return "localhost/" + compose::id_of(open.project.name) + "-" + compose::id_of(service.key);
+}
+
 Result<std::string> build_in(const std::string& scratch, Session& session, const Target& target,
                              const OpenProject& open, const compose::Node& service, bool is_quiet) {
   const compose::Node& build = service["build"];
@@ -132,10 +139,18 @@ Result<std::string> build_in(const std::string& scratch, Session& session, const
   }
   // The tag keeps the layers from being pruned, and is how people find the image.
   const std::string name = compose::id_of(service.key);
-  arguments.push_back("--tag=localhost/" + compose::id_of(open.project.name) + "-" + name);
+  arguments.push_back("--tag=" + local_tag(open, service));
   arguments.push_back("--iidfile=" + scratch + "/id");
   arguments.push_back(context);
-  SYNOD_TRY(run_buildah(session, std::move(arguments), is_quiet));
+  compose::Variables secrets;  // which may come from .env
+  for (const compose::Node& use : build["secrets"].children) {
+    const std::string& variable =
+        open.project.model["secrets"][use["source"].text]["environment"].text;
+    if (open.project.variables.contains(variable)) {
+      secrets[variable] = open.project.variables.at(variable);
+    }
+  }
+  SYNOD_TRY(run_buildah(session, std::move(arguments), is_quiet, secrets));
   SYNOD_TRY_ASSIGN(const std::string written, DiskFiles().read(scratch + "/id"));
   const std::string id(text::trim(std::string_view(written).substr(written.find(':') + 1)));
   const std::string archive =
@@ -188,6 +203,20 @@ Result<std::string> build_image(Session& session, const Target& target, const Op
   return error ? Result<std::string>(Error{ErrorCode::io, link + ": " + error.message()}) : archive;
 }
 
+Status push_image(Session& session, const OpenProject& open, const compose::Node& service,
+                  bool is_quiet) {
+  SYNOD_TRY_ASSIGN(const auto image, containerizer::parse_reference(service["image"].text));
+  std::vector<std::string> arguments = {"push", fmt::format("--quiet={}", is_quiet)};
+  if (image.plain_http) {
+    arguments.emplace_back("--tls-verify=false");
+  }
+  arguments.insert(arguments.end(), {local_tag(open, service), image.sources.back()});
+  const Status pushed = run_buildah(session, std::move(arguments), is_quiet);
+  return pushed.ok()
+             ? pushed
+             : with_context("the image of " + service.key + " was not pushed", pushed.error());
+}
+
 std::string last_built_image(const Target& target, const OpenProject& open,
                              const compose::Node& service) {
   std::error_code error;
@@ -195,6 +224,12 @@ std::string last_built_image(const Target& target, const OpenProject& open,
       image_directory(target, open) + "/" +
       std::filesystem::read_symlink(link_to_last_image(target, open, service), error).string();
   return !error && DiskFiles().exists(archive) ? archive : "";
+}
+
+void forget_last_build(const Target& target, const OpenProject& open,
+                       const compose::Node& service) {
+  std::error_code error;
+  std::filesystem::remove(link_to_last_image(target, open, service), error);
 }
 
 void remove_images_except(const Target& target, const OpenProject& open,

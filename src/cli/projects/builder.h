@@ -17,9 +17,16 @@ std::string image_directory(const Target& target, const OpenProject& open);
 Result<std::string> build_image(Session& session, const Target& target, const OpenProject& open,
                                 const compose::Node& service, bool is_quiet);
 
+// The service's last build, to the registry of its `image`.
+Status push_image(Session& session, const OpenProject& open, const compose::Node& service,
+                  bool is_quiet);
+
 // The archive of the service's last build; "" if there is none.
 std::string last_built_image(const Target& target, const OpenProject& open,
                              const compose::Node& service);
+
+// The next `up` then does not take it.
+void forget_last_build(const Target& target, const OpenProject& open, const compose::Node& service);
 
 void remove_images_except(const Target& target, const OpenProject& open,
                           const std::set<std::string>& kept);

@@ -9,10 +9,13 @@
 #include "cli/projects/builder.h"
 #include "cli/projects/limits_advice.h"
 #include "cli/projects/operation.h"
+#include "cli/projects/portable_files.h"
 #include "cli/projects/preflight.h"
 #include "cli/projects/project_secrets.h"
 #include "cli/projects/project_volumes.h"
 #include "cli/projects/published_ports.h"
+#include "cli/projects/pushed_images.h"
+#include "cli/projects/registry_logins.h"
 #include "cli/projects/remove.h"
 #include "cli/projects/reruns.h"
 #include "orchestration/compose/deployed/containers.h"
@@ -47,6 +50,12 @@ Json without_secrets_at(const std::set<std::string>& paths, Json app) {
     if (file.find("secret") == nullptr || secrets.find(file["secret"].as_string()) != nullptr) {
       files.push(file);
     }
+  }
+  if (Json docker = app["container"]["docker"];
+      !docker["pullConfig"].is_null() &&
+      secrets.find(docker["pullConfig"]["secret"].as_string()) == nullptr) {
+    app.set("container", Json(app["container"]).set("docker", docker.set("pullConfig", Json())));
+    app.set("secrets", secrets);
   }
   return app.find("files") == nullptr ? app : app.set("secrets", secrets).set("files", files);
 }
@@ -88,6 +97,7 @@ class Deployer {
 
   // Finds out where the project would run, and with what.
   Status locate() {
+    SYNOD_TRY(prefer_pushed_images(session_, target_, choices_, &open_));
     SYNOD_TRY_ASSIGN(survey_, survey_cluster(session_, target_, &open_));
     site_ = open_.site();
     site_.former_volumes = compose::name_volumes(&open_.project, open_.group, survey_.volumes,
@@ -102,7 +112,13 @@ class Deployer {
       const std::string& before = images_before_[service->key];
       site_.built_images[service->key] =
           before.starts_with(directory) ? before : directory + "/to-be-built.tar";
+      if (open_.project.is_portable) {
+        const content::Reference unbuilt{content::namespace_of(open_.group), std::string(64, '0')};
+        site_.built_images[service->key] =
+            content::parse_reference(before).value_or(unbuilt).text();
+      }
     }
+    SYNOD_TRY(find_registry_logins(session_, open_, survey_.apps, &site_));
     site_.digests = deployed_digests(open_, survey_);
     return translate();
   }
@@ -124,8 +140,11 @@ class Deployer {
   Result<Json> check() {
     SYNOD_TRY(locate());
     SYNOD_TRY(check_data_stays());
+    SYNOD_TRY(check_conversion_is_whole());
+    SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
+    files_.describe(&site_);
     SYNOD_TRY(compare_secrets());
-    if (!site_.built_images.empty()) {
+    if (!site_.built_images.empty() && !open_.project.is_portable) {
       translation_.privileges.host_paths.insert(image_directory(target_, open_) + ":ro");
     }
     SYNOD_TRY(check_agents_are_root(session_, target_, survey_.view));
@@ -165,7 +184,27 @@ class Deployer {
     for (const compose::Node* service : built_services()) {
       SYNOD_TRY(provide_image(*service));
     }
+    SYNOD_TRY(files_.upload());
     SYNOD_TRY_ASSIGN(exited_, find_exited());
+    auto deployment = begin_deployment(operation);
+    // Its data is still in the bind mounts, unless the cluster has accepted the deployment.
+    if (!deployment.ok() && !open_.unconverted.empty()) {
+      fmt::print(stderr,
+                 " warning: the conversion may have left services stopped; repeat the command, or: "
+                 "synod compose start\n");
+    }
+    return deployment;
+  }
+
+  Result<std::string> begin_deployment(ProjectOperation& operation) {
+    if (!open_.unconverted.empty()) {  // only what has changed since the first upload is sent now
+      SYNOD_TRY(ProjectOperation(session_, target_, {}, as_json_)
+                    .run({.project = open_.key(), .stop = open_.unconverted}));
+      SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
+      SYNOD_TRY(files_.upload());
+    }
+    SYNOD_TRY(files_.overwrite());
+    files_.describe(&site_);
     for (const std::string& service : exited_.whole) {
       say(service + " has exited, and is started again");
     }
@@ -232,6 +271,10 @@ class Deployer {
         kept.insert(image);
       }
     }
+    for (const compose::Node* service : built_services()) {
+      kept.insert(last_built_image(target_, open_, *service));
+    }
+    kept.erase("");
     remove_images_except(target_, open_, kept);
     for (const std::string& service :
          untied_services_with_data(session_, target_, open_, site_.placement)) {
@@ -270,6 +313,19 @@ class Deployer {
   const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
  private:
+  Status check_conversion_is_whole() const {
+    for (const std::string& id : open_.unconverted) {
+      if (std::ranges::none_of(translation_.apps, [&id](const auto& one) {
+            return one.app["id"].as_string() == id;
+          })) {
+        return Error{ErrorCode::busy,
+                     id + " would keep writing to its bind mounts. Nothing was changed; make all "
+                          "services portable at once, or remove it"};
+      }
+    }
+    return {};
+  }
+
   Status check_data_stays() const {
     for (const auto& [service, where] : site_.placement.left_behind) {
       if (!open_.flags.leaves_data && (is_chosen(service) || !site_.placement.spans)) {
@@ -374,15 +430,22 @@ class Deployer {
     if (const std::string last = last_built_image(target_, open_, service); !last.empty()) {
       image = last;
     }
-    if (!is_needed ||
-        (choices_.builds != DeployChoices::Builds::always && DiskFiles().exists(image))) {
+    const bool is_uploaded =
+        content::parse_reference(image) && image == images_before_[service.key];
+    if (!is_needed || (choices_.builds != DeployChoices::Builds::always && is_uploaded)) {
       return {};
     }
-    if (choices_.builds == DeployChoices::Builds::never) {
-      return Error{ErrorCode::not_found, "the image of " + service.key + " has not been built"};
+    if (choices_.builds == DeployChoices::Builds::always || !DiskFiles().exists(image)) {
+      if (choices_.builds == DeployChoices::Builds::never) {
+        return Error{ErrorCode::not_found, "the image of " + service.key + " has not been built"};
+      }
+      say("building " + service.key);
+      SYNOD_TRY_ASSIGN(image, build_image(session_, target_, open_, service, as_json_));
     }
-    say("building " + service.key);
-    SYNOD_TRY_ASSIGN(image, build_image(session_, target_, open_, service, as_json_));
+    if (open_.project.is_portable) {
+      SYNOD_TRY_ASSIGN(image, upload_image(session_, target_, open_.group,
+                                           "the image of " + service.key, image));
+    }
     return {};
   }
 
@@ -415,6 +478,9 @@ class Deployer {
                             .external = projects::secrets_in(open_.project, open_.group, true),
                             .prunes = open_.flags.removes_orphans,
                             .no_dependencies = choices_.no_dependencies};
+    if (open_.project.is_portable) {
+      asked.volume_paths = projects::to_json(open_.volume_paths);
+    }
     for (const compose::ServiceApp& one : translation_.apps) {
       asked.deploy.push_back(one.app);
       if (const auto move = site_.placement.moves.find(one.service);
@@ -457,6 +523,9 @@ class Deployer {
     }
     say(fmt::format("{} {} {}", site_.is_stack ? "the stack" : "the project", open_.project.name,
                     site_.placement.explanation));
+    for (const std::string& line : files_.lines()) {
+      say("  " + line);
+    }
     for (const auto& [service, agent] : site_.placement.moves) {
       if (is_chosen(service)) {
         say(service + " stops while its anonymous volumes move to " + agent.pin.value);
@@ -494,6 +563,7 @@ class Deployer {
   OpenProject open_;  // with the names that its volumes have in this cluster
   const bool as_json_;
   const DeployChoices choices_;
+  PortableFiles files_{session_, target_, open_};
   compose::Site site_;
   Survey survey_;
   compose::Translation translation_;
@@ -553,8 +623,10 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
 }
 
 Status pull_project(Session& session, const Target& target, const OpenProject& open,
-                    const std::set<std::string>& services) {
+                    const std::set<std::string>& services, bool ignores_buildable) {
   DeployChoices choices;
+  choices.builds =
+      ignores_buildable ? DeployChoices::Builds::always : DeployChoices::Builds::if_missing;
   choices.services = services;
   choices.pulls = Pulls::always;
   Deployer deployer(session, target, open, false, choices);
@@ -591,7 +663,9 @@ int plan_project(Session& session, const Target& target, const OpenProject& open
   for (const auto& [flag, is_given] :
        {std::pair("--stack", open.flags.is_stack), std::pair("--spread", open.flags.spreads),
         std::pair("--isolate-networks", open.flags.isolates_networks),
-        std::pair("--leave-data", open.flags.leaves_data)}) {
+        std::pair("--leave-data", open.flags.leaves_data),
+        std::pair("--portable", open.flags.is_portable),
+        std::pair("--with-registry-auth", open.flags.sends_logins)}) {
     if (is_given) {
       words.emplace_back(flag);
     }

@@ -31,7 +31,7 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
                    ChangeOptions options, const DeployChoices& choices = {});
 // Pulls the images of `services` again, and changes no app. Empty: all.
 Status pull_project(Session& session, const Target& target, const OpenProject& open,
-                    const std::set<std::string>& services);
+                    const std::set<std::string>& services, bool ignores_buildable);
 int plan_project(Session& session, const Target& target, const OpenProject& open, bool as_json);
 int validate_project(const ProjectFlags& flags, bool as_json);
 

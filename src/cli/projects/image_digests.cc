@@ -7,6 +7,7 @@
 #include "cli/projects/image_pulls.h"
 #include "orchestration/compose/service.h"
 #include "orchestration/containerizer/images/reference.h"
+#include "orchestration/content/object.h"
 #include "server/calls/services_client.h"
 
 namespace synod::cli {
@@ -41,6 +42,7 @@ struct ServiceImage {
   bool refreshes = false;
   bool is_deployed = false;  // with this `image`
   bool may_fail = false;     // the agents are a guess, which the service's constraints may exclude
+  std::string login = {};
 };
 
 // Those that it is tied to or runs on; else any one, which resolves the tag for all.
@@ -77,7 +79,7 @@ Resolution resolution_of(const ServiceImage& one, const PullOutcomes& outcomes) 
   Resolution found;
   bool has_image = false;
   for (const std::string& agent : one.agents) {
-    const Result<std::string>& outcome = outcomes.at({one.image, agent, one.refreshes});
+    const Result<std::string>& outcome = outcomes.at({one.image, agent, one.refreshes, one.login});
     has_image = has_image || outcome.ok();
     if (outcome.ok() && !outcome->empty()) {
       found.digests.insert(*outcome);
@@ -140,7 +142,7 @@ std::set<ImageOnAgent> pulls_for(const std::vector<ServiceImage>& images) {
   std::set<ImageOnAgent> wanted;
   for (const ServiceImage& one : images) {
     for (const std::string& agent : one.agents) {
-      wanted.insert({one.image, agent, one.refreshes});
+      wanted.insert({one.image, agent, one.refreshes, one.login});
     }
   }
   return wanted;
@@ -175,9 +177,17 @@ Result<Digests> resolve_images(Session& session, const Target& target, const Ope
     // Built images are files too.
     const auto reference = containerizer::parse_reference(
         std::string(app.app["container"]["docker"]["image"].as_string()));
-    if (reference.ok() && reference->file.empty() && compose::replicas_of(service) != 0 &&
+    if (reference.ok() && reference->file.empty() && reference->host != content::store_host &&
+        compose::replicas_of(service) != 0 &&
         (!one.is_deployed || one.refreshes || pulls != Pulls::changed)) {
       choose_agents(survey, site, running[std::string(app.app["id"].as_string())], service, &one);
+      if (const auto login = site.logins.find(app.service); login != site.logins.end()) {
+        one.login = login->second.config;
+        // Only its tasks can read a stored login.
+        if (one.login.empty() && pulls != Pulls::always) {
+          continue;
+        }
+      }
       images.push_back(std::move(one));
     }
   }

@@ -21,6 +21,7 @@ Result<json::Value> ask_about_pull(Session& session, const std::string& master,
                                    const std::string& id) {
   http::Request request;
   request.method = id.empty() ? "POST" : "GET";
+  request.body = id.empty() ? pull.login : "";
   request.target = fmt::format(
       "/synod/v1/agents/{}/synod/v1/pulls?group={}&{}", pull.agent_id, http::percent_encode(group),
       id.empty()

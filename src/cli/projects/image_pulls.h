@@ -14,6 +14,7 @@ struct ImageOnAgent {
   std::string image;
   std::string agent_id;
   bool refreshes = false;  // asks the registry even if the agent has the tag
+  std::string login = {};  // a Docker config.json; empty: the agent's
 
   friend auto operator<=>(const ImageOnAgent&, const ImageOnAgent&) = default;
 };

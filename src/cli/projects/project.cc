@@ -48,6 +48,13 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
   if (command != "validate") {
     flags.toggle("leave-data", &project->leaves_data,
                  "let Compose services start on another node, without the data that they have");
+    flags.toggle("portable", &project->is_portable,
+                 "from now on, upload the project's files and built images, so that it runs on any "
+                 "node (default on a machine that is no node)");
+    flags.list("overwrite=PATH", &project->overwritten,
+               "replace the data in this volume of a portable project with the local files");
+    flags.toggle("with-registry-auth", &project->sends_logins,
+                 "store your registry logins as secrets of the project, for its pulls");
   }
   if (command == "apply" || command == "up" || command == "compose") {
     flags.toggle("set-limits", &project->sets_limits,
@@ -62,9 +69,9 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
 }
 
 Status reject_project_flags(const Flags& flags) {
-  for (const std::string name :
-       {"project-name", "group", "profile", "env-file", "stack", "spread", "remove-orphans",
-        "volumes", "isolate-networks", "leave-data", "set-limits"}) {
+  for (const std::string name : {"project-name", "group", "profile", "env-file", "stack", "spread",
+                                 "remove-orphans", "volumes", "isolate-networks", "leave-data",
+                                 "set-limits", "portable", "overwrite", "with-registry-auth"}) {
     if (flags.given().contains(name)) {
       return Error{ErrorCode::invalid_argument, "--" + name + " needs a Compose file"};
     }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cli/apps/documents.h"
+#include "orchestration/compose/portable/paths.h"
 #include "orchestration/compose/translate.h"
 #include "orchestration/controllers/projects/core/project.h"
 #include "server/config/flags.h"
@@ -26,6 +27,9 @@ struct ProjectFlags {
   bool isolates_networks = false;
   bool leaves_data = false;
   bool sets_limits = false;
+  bool is_portable = false;
+  bool sends_logins = false;
+  std::vector<std::string> overwritten;  // paths of a portable project
 };
 
 // Those that `command` has.
@@ -55,6 +59,10 @@ struct OpenProject {
   std::string why_a_stack;                         // "": it is none
   bool spans = false;                              // as it is deployed
   std::map<std::string, std::string> directories;  // of its record
+  bool was_portable = false;
+  compose::VolumePaths volume_paths;
+  compose::PortablePaths paths;       // if it is portable
+  std::set<std::string> unconverted;  // its apps that still write to what is to become a volume
 
   projects::Key key() const { return {group, project.name}; }
   compose::Site site() const { return {group, !why_a_stack.empty()}; }

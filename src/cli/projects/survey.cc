@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/projects/portable_files.h"
 #include "cli/projects/project_volumes.h"
 #include "orchestration/compose/deployed/directories.h"
 #include "orchestration/compose/deployed/identity.h"
@@ -275,6 +276,8 @@ Result<Json::Array> identify_project(Session& session, const Target& target, Ope
   projects::adopt(all, &known);
   open->group = open->flags.group.empty() ? projects::group_for(known, name) : open->group;
   open->spans = known[{open->group, name}].spans;
+  open->was_portable = known[open->key()].is_portable;
+  open->volume_paths = known[open->key()].volume_paths;
   for (const Json& row : stored.ok() ? (*stored)["projects"].items() : Json::Array()) {
     if (projects::project_from(row).first == open->key()) {
       open->directories = by_service(open->project, row["directories"]);
@@ -295,6 +298,8 @@ Result<Json::Array> identify_project(Session& session, const Target& target, Ope
 Result<Survey> survey_cluster(Session& session, const Target& target, OpenProject* project) {
   Survey survey;
   SYNOD_TRY_ASSIGN(survey.apps, identify_project(session, target, project));
+  SYNOD_TRY(view_after_recovery(session, target));
+  SYNOD_TRY(choose_portability(session, target, survey.apps, project));
   const OpenProject& open = *project;
   survey.volumes.apps = survey.apps;
   survey.facts.directories = open.directories;

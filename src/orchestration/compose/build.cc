@@ -97,8 +97,10 @@ std::vector<std::string> build_flags(const Project& project, const Node& build) 
     flags.push_back("--add-host=" + host);
   }
   for (const Node& secret : build["secrets"].children) {
+    const Node& source = project.model["secrets"][secret["source"].text];
     flags.push_back("--secret=id=" + either(secret["target"], secret["source"]).text +
-                    ",src=" + project.model["secrets"][secret["source"].text]["file"].text);
+                    (source["file"].is_null() ? ",env=" + source["environment"].text
+                                              : ",src=" + source["file"].text));
   }
   if (!build["target"].text.empty()) {
     flags.push_back("--target=" + build["target"].text);

@@ -49,10 +49,11 @@ struct Draft {
 // 250 as 0.25.
 Json from_thousandths(std::int64_t thousandths);
 
-void add_process(Draft* draft);     // process.cc: image, command, environment, privileges
-void add_storage(Draft* draft);     // storage.cc: mounts, secrets, configs
-void add_networking(Draft* draft);  // networking.cc: network, names, ports
-void add_lifecycle(Draft* draft);   // lifecycle.cc: restarts, checks, dependencies, updates
-void add_scheduling(Draft* draft);  // scheduling.cc: instances, resources, constraints
+void add_process(Draft* draft);         // process.cc: image, command, environment, privileges
+void add_registry_login(Draft* draft);  // process.cc
+void add_storage(Draft* draft);         // storage.cc: mounts, secrets, configs
+void add_networking(Draft* draft);      // networking.cc: network, names, ports
+void add_lifecycle(Draft* draft);       // lifecycle.cc: restarts, checks, dependencies, updates
+void add_scheduling(Draft* draft);      // scheduling.cc: instances, resources, constraints
 
 }  // namespace synod::compose

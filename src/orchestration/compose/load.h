@@ -52,6 +52,7 @@ struct Project {
   // Those of them that were inserted somewhere.
   Variables inserted;
   std::vector<std::string> warnings;
+  bool is_portable = false;  // see portable/paths.h
 };
 
 Result<Project> load(const Files& files, const LoadOptions& options);

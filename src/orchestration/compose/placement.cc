@@ -16,7 +16,10 @@ namespace {
 class Placer {
  public:
   Placer(const Project& project, bool is_stack, const ClusterFacts& facts)
-      : services_(project.model["services"].children), is_stack_(is_stack), facts_(facts) {
+      : services_(project.model["services"].children),
+        is_stack_(is_stack),
+        is_portable_(project.is_portable),
+        facts_(facts) {
     for (const Node& service : services_) {
       if (is_built(service, is_stack)) {
         local_[service.key] = "a build";
@@ -38,6 +41,9 @@ class Placer {
           }
         }
       }
+    }
+    if (is_portable_) {
+      local_.clear();
     }
     std::set<std::string> machines;
     for (const Agent& agent : facts.agents) {
@@ -325,6 +331,10 @@ class Placer {
         SYNOD_TRY_ASSIGN(placement.pins[name], choose(name, true));
       } else if (!has_volumes || is_global(service)) {
         continue;
+      } else if (is_portable_) {  // the catalog knows where its volumes are
+        if (shares_a_volume(service)) {
+          placement.colocated.insert(name);
+        }
       } else if (holding.size() == 1 && is_new && follows_its_volumes(service)) {
         // An app remembers the agent of its volumes, but a new one must be told.
         placement.first_homes[name] = *holding[0];
@@ -353,6 +363,7 @@ class Placer {
 
   const std::vector<Node>& services_;
   const bool is_stack_;
+  const bool is_portable_;
   const ClusterFacts& facts_;
   std::map<std::string, std::string> local_;            // services that need this machine, and why
   std::map<std::string, std::set<std::string>> users_;  // services, by named volume

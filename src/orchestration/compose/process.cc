@@ -27,8 +27,10 @@ void check_build(const Draft& draft) {
     }
   }
   for (const Node& secret : build["secrets"].children) {
-    if (draft.project.model["secrets"][secret["source"].text]["file"].is_null()) {
-      draft.reject(secret, "build.secrets", "a secret of a build must be a file");
+    const Node& source = draft.project.model["secrets"][secret["source"].text];
+    if (source["file"].is_null() && source["environment"].is_null()) {
+      draft.reject(secret, "build.secrets",
+                   "a secret of a build needs a file or an environment variable");
     }
   }
 }
@@ -190,6 +192,22 @@ void add_privileges(Draft* draft) {
 }
 
 }  // namespace
+
+// Unlike other secrets, a new login restarts nothing.
+void add_registry_login(Draft* draft) {
+  const auto found = draft->site.logins.find(draft->service.key);
+  if (found == draft->site.logins.end() || builder_of(*draft) != nullptr) {
+    return;
+  }
+  const Login& login = found->second;
+  const std::string path = draft->site.group + "/" + login.secret;
+  if (!login.config.empty()) {
+    draft->translation.secrets[path] = login.config;
+  }
+  Json secrets = std::as_const(draft->app)["secrets"];
+  draft->app.set("secrets", secrets.set(login.secret, Json::object({{"source", path.substr(1)}})));
+  draft->docker.set("pullConfig", Json::object({{"secret", login.secret}}));
+}
 
 void add_process(Draft* draft) {
   add_image(draft);

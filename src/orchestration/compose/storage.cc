@@ -26,7 +26,8 @@ void add_bind(const Node& mount, Draft* draft, Json* volumes) {
   } else if (propagation.ends_with("slave")) {
     draft->ignore("volumes.bind.propagation");
   }
-  const bool is_here = !draft->site.is_stack || is_within(draft->project.directory, source);
+  const bool is_here = (!draft->site.is_stack && !draft->project.is_portable) ||
+                       is_within(draft->project.directory, source);
   if (is_here && !is_true(mount["bind"]["create_host_path"]) && !draft->files.exists(source)) {
     draft->reject(mount, "volumes", "the source of the bind mount does not exist");
   }
@@ -41,6 +42,21 @@ void add_bind(const Node& mount, Draft* draft, Json* volumes) {
   volumes->push(Json::object({{"containerPath", mount["target"].text},
                               {"hostPath", source},
                               {"mode", is_read_only ? "RO" : "RW"}}));
+}
+
+// In quotes, because a path may have a comma.
+std::string paths_of(const Node& mount) {
+  const std::string& subpath = mount["volume"]["subpath"].text;
+  return fmt::format(R"("target={}")", mount["target"].text) +
+         (subpath.empty() ? "" : fmt::format(R"(,"volume-subpath={}")", subpath));
+}
+
+void add_content(const Node& mount, Draft* draft) {
+  // Only the files of the services that are being deployed have been read.
+  if (const auto object = draft->site.content.find(mount["source"].text);
+      object != draft->site.content.end()) {
+    draft->parameter("mount", "type=content,source=" + object->second + "," + paths_of(mount));
+  }
 }
 
 void add_volume(const Node& mount, Draft* draft) {
@@ -60,6 +76,15 @@ void add_volume(const Node& mount, Draft* draft) {
       const std::string others(std::as_const(draft->labels)[former_volumes_label].as_string());
       draft->labels.set(former_volumes_label,
                         (others.empty() ? "" : others + ",") + source + "=" + former->second);
+    }
+    const Seed seed = draft->site.seeds.contains(source) ? draft->site.seeds.at(source) : Seed();
+    if (!seed.object.empty() || !mount["volume"]["subpath"].text.empty()) {
+      return draft->parameter(
+          "mount", fmt::format("type=volume,source={},{}{}{}", source, paths_of(mount),
+                               is_read_only ? ",readonly" : "",
+                               seed.object.empty() ? ""
+                                                   : ",volume-seed=" + seed.object +
+                                                         ",volume-seed-sum=" + seed.sum));
     }
     draft->parameter("volume", source + ":" + mount["target"].text +
                                    (is_read_only ? ":ro" : ":rw") + (stays_empty ? ",nocopy" : ""));
@@ -156,6 +181,11 @@ void add_mounts(Draft* draft, Json* files, Json* secrets) {
     const std::string& type = mount["type"].text;
     if (!mount["target"].text.starts_with('/')) {
       draft->reject(mount, "volumes", "the path in the container must be absolute");
+    } else if (type == "content" && draft->project.is_portable) {
+      add_content(mount, draft);
+    } else if (!mount["volume"]["subpath"].text.empty() &&
+               (type != "volume" || mount["source"].text.empty())) {
+      draft->reject(mount, "volumes.volume.subpath", "needs a named volume without driver_opts");
     } else if (type == "bind") {
       add_bind(mount, draft, &volumes);
     } else if (type == "volume") {

@@ -21,6 +21,9 @@ Json finished_app(Draft* draft) {
     }
   }
   draft->labels.set(project_label, draft->project.name).set(service_label, service.key);
+  if (draft->project.is_portable) {
+    draft->labels.set(portable_label, "true");
+  }
   add_process(draft);
   add_storage(draft);
   add_networking(draft);
@@ -28,6 +31,7 @@ Json finished_app(Draft* draft) {
   add_scheduling(draft);
   add_container_identity(draft);
   follow_network_owner(draft);
+  add_registry_login(draft);
   if (const auto reruns = draft->site.reruns.find(service.key);
       reruns != draft->site.reruns.end()) {
     draft->labels.set(reruns_label, std::to_string(reruns->second));

@@ -37,6 +37,18 @@ inline constexpr char oneoff_label[] = "compose.oneoff";
 inline constexpr char once_label[] = "compose.once";
 // When `up --renew-anon-volumes` last gave it new ones. Their names have this number.
 inline constexpr char renewed_label[] = "compose.renewed";
+inline constexpr char portable_label[] = "compose.portable";
+
+// What a volume is filled from.
+struct Seed {
+  std::string object;  // of the content store; "": it starts empty
+  std::string sum;
+};
+
+struct Login {
+  std::string secret;  // its name in the project
+  std::string config;  // Docker's config.json; "": it stays as it is stored
+};
 
 struct Site {
   std::string group;  // of the apps: "/shop"
@@ -52,6 +64,9 @@ struct Site {
   bool isolates_networks = false;
   std::map<std::string, std::string> layers = {};    // by service, the deployed key of its files
   std::map<std::string, std::int64_t> renewed = {};  // by service
+  std::map<std::string, std::string> content = {};   // by path, its object in the content store
+  std::map<std::string, Seed> seeds = {};            // by volume
+  std::map<std::string, Login> logins = {};          // by service, for its image's registry
 };
 
 struct ServiceApp {

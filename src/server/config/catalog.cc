@@ -67,6 +67,8 @@ constexpr VerbInfo verbs_of_compose[] = {
     {"restart", "[SERVICE...]", "restart services", "synod compose restart web"},
     {"pull", "[SERVICE...]", "pull the images of services; the next `up` deploys them",
      "synod compose pull"},
+    {"push", "[SERVICE...]", "push built images to the registries of their `image`",
+     "synod compose push"},
     {"build", "[SERVICE...]", "build the images of services", "synod compose build --no-cache"},
     {"config", "[SERVICE...]",
      "validate the project and print it, with the values of its variables",

@@ -253,6 +253,7 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
     }
     if (json::to_string(to_json(operation.request)
                             .set("changes", Json())
+                            .set("known", to_json(changed[key].volume_paths))
                             .set("deploy", list_of(changed[key].secrets)))
             .size() > record_size_max) {
       return Error{ErrorCode::full, "the project has too many services, secrets and volumes"};

@@ -129,6 +129,8 @@ void take_success(const Step& step, const Json& body, Operation* operation, Proj
     case Kind::deploy:
       operation->deployment = body["deploymentId"].as_string();
       project.spans = request.spans;
+      project.is_portable = !request.volume_paths.is_null();
+      project.volume_paths.merge(volume_paths_from(request.volume_paths));
       project.may_have_volumes = true;
       return request.deploy.clear();
     case Kind::await_deployment:
@@ -228,6 +230,11 @@ Result<Operation> begin(Request request, const Json::Array& apps, Projects* proj
   Operation operation{std::move(request)};
   const Request& asked = operation.request;
   Project& project = (*projects)[asked.project];
+  if (project.is_portable && !asked.deploy.empty() && asked.volume_paths.is_null()) {
+    return Error{ErrorCode::busy,
+                 "the project is portable, so its data is in volumes and not in bind mounts; "
+                 "deploy it with synod 0.8.0 or later"};
+  }
   project.secrets.insert(asked.secrets.begin(), asked.secrets.end());
   std::erase_if(project.secrets,
                 [&](const std::string& one) { return asked.external.contains(one); });

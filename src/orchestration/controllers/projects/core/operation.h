@@ -34,7 +34,8 @@ struct Request {
   std::int64_t grace_seconds = -1;              // until SIGKILL; negative: each app's own
   // By ID of `deploy`, the agent that gets the app's anonymous volumes first.
   json::Value moves = json::Value::object();
-  bool no_dependencies = false;  // `deploy` waits for no app outside it
+  bool no_dependencies = false;   // `deploy` waits for no app outside it
+  json::Value volume_paths = {};  // of a portable project, as in its record; else null
 };
 
 struct Step {

@@ -61,24 +61,26 @@ Status check_names(const Request& request) {
 }  // namespace
 
 Json to_json(const Request& request) {
-  return Json::object({{"group", request.project.group},
-                       {"name", request.project.name},
-                       {"deploy", request.deploy},
-                       {"spans", request.spans},
-                       {"remove", list_of(request.remove)},
-                       {"secrets", list_of(request.secrets)},
-                       {"external", list_of(request.external)},
-                       {"prune", request.prunes},
-                       {"volumes", list_of(request.volumes)},
-                       {"anonymous_of", list_of(request.anonymous_of)},
-                       {"only_ended", request.only_ended},
-                       {"stop", list_of(request.stop)},
-                       {"start", list_of(request.start)},
-                       {"restart", list_of(request.restart)},
-                       {"changes", request.changes},
-                       {"grace_seconds", request.grace_seconds},
-                       {"moves", request.moves},
-                       {"no_deps", request.no_dependencies}});
+  Json json = Json::object({{"group", request.project.group},
+                            {"name", request.project.name},
+                            {"deploy", request.deploy},
+                            {"spans", request.spans},
+                            {"remove", list_of(request.remove)},
+                            {"secrets", list_of(request.secrets)},
+                            {"external", list_of(request.external)},
+                            {"prune", request.prunes},
+                            {"volumes", list_of(request.volumes)},
+                            {"anonymous_of", list_of(request.anonymous_of)},
+                            {"only_ended", request.only_ended},
+                            {"stop", list_of(request.stop)},
+                            {"start", list_of(request.start)},
+                            {"restart", list_of(request.restart)},
+                            {"changes", request.changes},
+                            {"grace_seconds", request.grace_seconds},
+                            {"moves", request.moves},
+                            {"no_deps", request.no_dependencies}});
+  // 0.7.0 rejects a field that it does not know.
+  return request.volume_paths.is_null() ? json : json.set("volume_paths", request.volume_paths);
 }
 
 Result<Request> request_from(const Json& json) {
@@ -98,7 +100,8 @@ Result<Request> request_from(const Json& json) {
                   json["changes"].is_object() ? json["changes"] : Json::object(),
                   json["grace_seconds"].as_int(-1),
                   json["moves"].is_object() ? json["moves"] : Json::object(),
-                  json["no_deps"].as_bool()};
+                  json["no_deps"].as_bool(),
+                  json["volume_paths"].is_object() ? json["volume_paths"] : Json()};
   const Json read = to_json(request);
   for (const auto& [name, value] : json.members()) {
     if (!(value.is_array() && read[name].is_array()) && value != read[name]) {

@@ -23,6 +23,7 @@ void adopt(const json::Value::Array& apps, Projects* projects) {
     }
     Project& project = (*projects)[key];
     project.may_have_volumes = true;
+    project.is_portable |= !app["labels"][compose::portable_label].is_null();
     // External secrets have no revision.
     for (const auto entry : text::fields(app["labels"][compose::secrets_label].as_string(), ",")) {
       project.secrets.insert(key.group + "/" +
@@ -56,6 +57,22 @@ Names names_in(const json::Value& list) {
   return names;
 }
 
+json::Value to_json(const std::map<std::string, bool>& volume_paths) {
+  json::Value json = json::Value::object();
+  for (const auto& [path, is_file] : volume_paths) {
+    json.append_member(path, is_file ? "file" : "directory");
+  }
+  return json;
+}
+
+std::map<std::string, bool> volume_paths_from(const json::Value& json) {
+  std::map<std::string, bool> paths;
+  for (const auto& [path, kind] : json.members()) {
+    paths[path] = kind.as_string() == "file";
+  }
+  return paths;
+}
+
 json::Value to_json(const Key& key, const Project& project) {
   return json::Value::object({{"name", key.name},
                               {"group", key.group},
@@ -63,13 +80,16 @@ json::Value to_json(const Key& key, const Project& project) {
                               {"volumes", list_of(project.volumes)},
                               {"may_have_volumes", project.may_have_volumes},
                               {"spans", project.spans},
-                              {"directory", project.directory}});
+                              {"directory", project.directory},
+                              {"portable", project.is_portable},
+                              {"volume_paths", to_json(project.volume_paths)}});
 }
 
 std::pair<Key, Project> project_from(const json::Value& json) {
   return {{std::string(json["group"].as_string()), std::string(json["name"].as_string())},
           {names_in(json["secrets"]), names_in(json["volumes"]), json["may_have_volumes"].as_bool(),
-           json["spans"].as_bool(), std::string(json["directory"].as_string())}};
+           json["spans"].as_bool(), std::string(json["directory"].as_string()),
+           json["portable"].as_bool(), volume_paths_from(json["volume_paths"])}};
 }
 
 }  // namespace synod::projects

@@ -28,6 +28,8 @@ struct Project {
   bool may_have_volumes = false;  // beyond those
   bool spans = false;             // machines
   std::string directory = {};     // of its file, where `up` last ran
+  bool is_portable = false;
+  std::map<std::string, bool> volume_paths = {};  // compose::VolumePaths
 
   friend bool operator==(const Project&, const Project&) = default;
 };
@@ -46,6 +48,8 @@ std::string group_for(const Projects& projects, const std::string& name);
 
 json::Value list_of(const Names& names);
 Names names_in(const json::Value& list);
+json::Value to_json(const std::map<std::string, bool>& volume_paths);
+std::map<std::string, bool> volume_paths_from(const json::Value& json);
 json::Value to_json(const Key& key, const Project& project);
 std::pair<Key, Project> project_from(const json::Value& json);
 

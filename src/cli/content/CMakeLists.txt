@@ -1,0 +1,2 @@
+synod_folder(cli/content LINKS synod_base synod_json synod_access synod_http synod_content synod_agent_io
+  synod_server_calls synod_server_config synod_server_session)

@@ -1,0 +1,318 @@
+#include "cli/projects/portable_files.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "cli/data/volume_copy.h"
+#include "cli/projects/survey.h"
+#include "orchestration/compose/deployed/directories.h"
+#include "orchestration/compose/scalars.h"
+#include "orchestration/containerizer/content/mounting.h"
+#include "orchestration/containerizer/parameters.h"
+#include "platform/base/text/strings.h"
+#include "server/calls/services_client.h"
+
+namespace synod::cli {
+namespace {
+
+using PathKind = compose::PortablePath::Kind;
+
+std::string as_glob(std::string_view literal) {
+  std::string pattern;
+  for (const char c : literal) {
+    pattern.append(std::string_view("\\*?[").find(c) == std::string_view::npos ? 0 : 1, '\\') += c;
+  }
+  return pattern;
+}
+
+// That of its deployed apps, which would restart for another.
+compose::Seed deployed_seed(const OpenProject& open, const json::Value::Array& apps,
+                            const std::string& volume) {
+  containerizer::Container container;
+  for (const json::Value& app : apps) {
+    for (const json::Value& one : app["container"]["docker"]["parameters"].items()) {
+      if (one["key"].as_string() == "mount" && is_of_project(app, open)) {
+        static_cast<void>(containerizer::apply_parameter(
+            "mount", std::string(one["value"].as_string()), container));
+      }
+    }
+  }
+  const auto need =
+      std::ranges::find(container.objects, volume, &containerizer::ContentNeed::volume);
+  return need == container.objects.end() ? compose::Seed()
+                                         : compose::Seed{need->object.text(), need->sum};
+}
+
+// The agents on which the project has written to bind mounts that are not volumes yet.
+std::set<std::string> find_unconverted(const json::Value::Array& apps, OpenProject* open) {
+  std::set<std::string> agents;
+  for (const auto& [service, agent] : open->directories) {
+    if (!open->was_portable && (open->why_a_stack.empty() ||
+                                std::ranges::any_of(open->paths, [name = service](const auto& one) {
+                                  return one.second.kind == PathKind::volume &&
+                                         one.second.services.contains(name);
+                                }))) {
+      agents.insert(agent);
+    }
+  }
+  for (const json::Value& app : apps) {
+    const std::string pin(app["labels"][compose::pin_label].as_string());
+    if (is_of_project(app, *open) && app["labels"][compose::portable_label].is_null() &&
+        compose::writes_to_directories(app) && !pin.empty()) {
+      agents.insert(pin.substr(pin.find('=') + 1));
+      open->unconverted.emplace(app["id"].as_string());
+    }
+  }
+  return agents;
+}
+
+Status check_data_is_here(Session& session, const Target& target, std::set<std::string> agents) {
+  SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session, target));
+  for (const json::Value& row : view.json["agents"].items()) {
+    if (const compose::Agent agent = agent_of(row, session); agent.is_local) {
+      agents.erase(agent.pin.value);
+    }
+  }
+  return agents.empty()
+             ? Status()
+             : Error{ErrorCode::busy,
+                     fmt::format(
+                         "the project has the data of its bind mounts on {}. Nothing was changed; "
+                         "run this command with --portable on that node, or pass --leave-data to "
+                         "start without that data",
+                         *agents.begin())};
+}
+
+}  // namespace
+
+Status choose_portability(Session& session, const Target& target, const json::Value::Array& apps,
+                          OpenProject* open) {
+  bool is_portable = open->was_portable || open->flags.is_portable;
+  if (!is_portable && compose::needs_its_machine(open->project, !open->why_a_stack.empty())) {
+    SYNOD_TRY_ASSIGN(is_portable, is_outside_cluster(session, target));
+  }
+  if (!is_portable) {
+    return {};
+  }
+  open->paths =
+      compose::make_portable(&open->project, open->group, open->volume_paths, DiskFiles());
+  for (const auto& [path, one] : open->paths) {
+    if (one.kind == PathKind::volume) {
+      open->volume_paths[path] = one.is_file;
+    }
+  }
+  if (open->volume_paths.empty() || open->flags.leaves_data) {
+    return {};
+  }
+  const std::set<std::string> agents = find_unconverted(apps, open);
+  return agents.empty() ? Status() : check_data_is_here(session, target, agents);
+}
+
+std::string PortableFiles::local_path(const std::string& path) const {
+  return compose::absolute_in(open_.project.directory, path);
+}
+
+// Links are stored as links. Without times, a fresh checkout of read-only files changes nothing.
+std::vector<std::string> PortableFiles::archiver(const std::string& path) const {
+  const compose::PortablePath& one = open_.paths.at(path);
+  const std::string here = local_path(path);
+  std::vector<std::string> words = {"tar",          "--create",         "--file=-",
+                                    "--format=gnu", "--sort=name",      "--numeric-owner",
+                                    "--no-unquote", "--exclude=.synod", "--anchored"};
+  if (!open_.unconverted.empty()) {  // 1: a file has changed, and is read again after the stop
+    words.insert(words.begin(), {"sh", "-c", R"("$@" || [ $? = 1 ])", "sh"});
+  }
+  if (one.kind == PathKind::content) {
+    words.emplace_back("--mtime=@0");
+  }
+  for (const auto& [inner, is_file] : one.inner) {
+    words.push_back("--exclude=." + as_glob(inner.substr(path.size())) + "/*");
+  }
+  if (target_.directory.starts_with(here + "/")) {
+    words.push_back("--exclude=." + as_glob(target_.directory.substr(here.size())));
+  }
+  if (!DiskFiles().exists(here)) {
+    words.emplace_back("--files-from=/dev/null");
+  } else if (one.is_file) {
+    words.insert(words.end(), {"--dereference", "--directory=" + compose::directory_of(here),
+                               "." + here.substr(here.rfind('/'))});
+  } else {
+    words.insert(words.end(), {"--directory=" + here, "."});
+  }
+  return words;
+}
+
+Result<std::string> PortableFiles::fingerprint(const std::string& path) const {
+  const std::string here = local_path(path);
+  const bool is_file = open_.paths.at(path).is_file;
+  std::string sum;
+  SYNOD_TRY(read_program(session_,
+                         {"sh", "-c", containerizer::fingerprint_script(), "sh",
+                          is_file ? compose::directory_of(here) : here,
+                          is_file ? here.substr(here.rfind('/') + 1) : ""},
+                         [&sum](ByteView piece) {
+                           sum += text::trim(piece);
+                           return Status();
+                         }));
+  return sum;
+}
+
+Status PortableFiles::add_upload(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  const fs::path top = fs::weakly_canonical(open_.project.directory, error);
+  std::vector<std::string> needed = {path};
+  for (const auto& [inner, is_file] : open_.paths.at(path).inner) {
+    needed.push_back(is_file ? path : inner);
+  }
+  for (const std::string& one : needed) {
+    if (const std::string real = fs::weakly_canonical(local_path(one), error);
+        error || !compose::is_within(top, real)) {
+      return Error{
+          ErrorCode::invalid_argument,
+          one +
+              (error
+                   ? ": " + error.message()
+                   : " is a link that leads out of the project's directory; copy its files there")};
+    }
+    if (one != path) {  // a mount point, which Docker creates too
+      fs::create_directories(local_path(one), error);
+    }
+  }
+  if (const auto status = fs::status(local_path(path), error); fs::is_other(status)) {
+    return Error{ErrorCode::invalid_argument, path + " is neither a file nor a directory"};
+  }
+  return uploads_.try_emplace(path, session_, open_.group, path, archiver(path))
+      .first->second.scan();
+}
+
+// Returns what happens to it.
+Result<std::string> PortableFiles::scan_volume(const std::string& path,
+                                               const json::Value::Array& apps) {
+  const compose::PortablePath& one = open_.paths.at(path);
+  http::Request request;
+  request.target =
+      "/synod/v1/content/volumes/" + one.volume + "?group=" + http::percent_encode(open_.group);
+  SYNOD_TRY_ASSIGN(const http::Response answer,
+                   call_services(session_, target_, request, Duration::seconds(120)));
+  if (answer.status == 404) {
+    return Error{ErrorCode::unsupported,
+                 "a portable project needs a cluster of release 0.8.0 or later; upgrade it, or run "
+                 "this command on a node"};
+  }
+  if (answer.status != 200) {
+    return Error{ErrorCode::refused, path + ": " + message_of(answer)};
+  }
+  SYNOD_TRY_ASSIGN(const json::Value found, json::parse(answer.body));
+  const std::string_view state = found["state"].as_string();
+  compose::Seed& seed = seeds_[one.volume] = deployed_seed(open_, apps, one.volume);
+  if (!DiskFiles().exists(local_path(path))) {
+    return std::string(state == "new" && seed.object.empty() ? "starts empty" : "keeps its data");
+  }
+  const bool overwrites =
+      std::ranges::count(open_.flags.overwritten, local_path(path),
+                         [this](const std::string& given) { return local_path(given); }) != 0;
+  const bool may_fill = state == "new" || state == "unchanged";
+  if (!may_fill && !overwrites && !open_.unconverted.empty() && seed.object.empty()) {
+    return Error{ErrorCode::busy,
+                 fmt::format("both {0} and the volume {1} have data. Nothing was changed; "
+                             "--overwrite {0} keeps the first, and --leave-data the second",
+                             path, one.volume)};
+  }
+  SYNOD_TRY_ASSIGN(const std::string sum, fingerprint(path));
+  if (state != "new" && !overwrites && sum == found["sum"].as_string() &&
+      (!may_fill || sum == seed.sum)) {
+    return std::string("keeps its data");
+  }
+  if (!may_fill && !overwrites) {
+    return fmt::format(
+        "keeps its data, because {}; `synod compose up --overwrite {}` replaces it",
+        state == "changed" ? "a container has changed it" : "its node does not answer", path);
+  }
+  seed.sum = sum;
+  SYNOD_TRY(add_upload(path));
+  if (!may_fill) {
+    overwritten_.insert(path);
+  }
+  return std::string(!may_fill        ? "is overwritten from here"
+                     : state == "new" ? "is filled from here"
+                                      : "is refreshed from here");
+}
+
+Status PortableFiles::check_overwritten_paths() const {
+  for (const std::string& given : open_.flags.overwritten) {
+    if (std::ranges::none_of(uploads_, [&](const auto& one) {
+          return local_path(one.first) == local_path(given) &&
+                 open_.paths.at(one.first).kind == PathKind::volume;
+        })) {
+      return Error{ErrorCode::invalid_argument,
+                   "--overwrite " + given +
+                       ": expected an existing path that a portable project mounts as a volume"};
+    }
+  }
+  return {};
+}
+
+Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::string>& services) {
+  uploads_.clear();
+  lines_.clear();
+  overwritten_.clear();
+  for (const auto& [path, one] : open_.paths) {
+    if (!services.empty() && std::ranges::none_of(one.services, [&](const auto& name) {
+          return services.contains(name);
+        })) {
+      continue;
+    }
+    std::string line = "each node's own; it is outside the project, and not uploaded";
+    if (one.kind == PathKind::content) {
+      SYNOD_TRY(add_upload(path));
+      line = DiskFiles().exists(local_path(path))
+                 ? "read-only, replicated in the content store"
+                 : "an empty directory, because it does not exist here";
+    } else if (one.kind == PathKind::volume) {
+      SYNOD_TRY_ASSIGN(const std::string fate, scan_volume(path, apps));
+      line = fmt::format("the volume {} (one node; back it up) {}", one.volume, fate);
+    } else if (one.kind == PathKind::of_one_node) {
+      line = fmt::format("a host path, not replicated; it ties {} to one node",
+                         fmt::join(one.services, ", "));
+    }
+    lines_.push_back(fmt::format("{}: {}", path, line));
+  }
+  return check_overwritten_paths();
+}
+
+Status PortableFiles::upload() {
+  for (auto& [path, upload] : uploads_) {
+    SYNOD_TRY(upload.send(target_));
+  }
+  return {};
+}
+
+Status PortableFiles::overwrite() {
+  for (const std::string& path : overwritten_) {
+    VolumeOperation operation(session_, target_, {});
+    const auto send = [&operation](ByteView piece) -> Status {
+      SYNOD_TRY(operation.exchange(Bytes(piece)));
+      return {};
+    };
+    Status done = operation.begin(json::Value::object({{"kind", "import"},
+                                                       {"yes", true},
+                                                       {"volume", open_.paths.at(path).volume},
+                                                       {"path", open_.group}}));
+    done = done.ok() ? read_program(session_, archiver(path), send) : done;
+    SYNOD_TRY(operation.finish(done.ok() ? send({}) : done, ""));
+  }
+  return {};
+}
+
+void PortableFiles::describe(compose::Site* site) const {
+  site->seeds = seeds_;
+  for (const auto& [path, upload] : uploads_) {
+    const std::string& volume = open_.paths.at(path).volume;
+    (volume.empty() ? site->content[path] : site->seeds[volume].object) = upload.object().text();
+  }
+}
+
+}  // namespace synod::cli

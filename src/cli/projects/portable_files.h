@@ -1,0 +1,52 @@
+// The files of a portable project on their way to the cluster.
+//
+// Invariant  Local files replace a volume that a container has changed only by --overwrite.
+// Source     docs/decisions/3821-portable-projects.md.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cli/content/upload.h"
+#include "cli/projects/project.h"
+
+namespace synod::cli {
+
+// Decides whether the project is portable, and if so rewrites its mounts. `apps`: of the cluster.
+Status choose_portability(Session& session, const Target& target, const json::Value::Array& apps,
+                          OpenProject* open);
+
+class PortableFiles {
+ public:
+  PortableFiles(Session& session, const Target& target, const OpenProject& open)
+      : session_(session), target_(target), open_(open) {}
+
+  // Reads the files that these services mount; empty: all. Changes nothing in the cluster.
+  Status scan(const json::Value::Array& apps, const std::set<std::string>& services);
+  Status upload();
+  // The volumes of --overwrite.
+  Status overwrite();
+  // Gives the translation the objects that were read last.
+  void describe(compose::Site* site) const;
+  // One for each path: what it becomes, and what protects it.
+  const std::vector<std::string>& lines() const { return lines_; }
+
+ private:
+  std::string local_path(const std::string& path) const;
+  std::vector<std::string> archiver(const std::string& path) const;
+  Result<std::string> fingerprint(const std::string& path) const;
+  Result<std::string> scan_volume(const std::string& path, const json::Value::Array& apps);
+  Status add_upload(const std::string& path);
+  Status check_overwritten_paths() const;
+
+  Session& session_;
+  const Target& target_;
+  const OpenProject& open_;
+  std::map<std::string, Upload> uploads_;       // by path
+  std::map<std::string, compose::Seed> seeds_;  // by volume
+  std::set<std::string> overwritten_;           // paths
+  std::vector<std::string> lines_;
+};
+
+}  // namespace synod::cli
