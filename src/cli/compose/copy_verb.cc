@@ -276,7 +276,7 @@ class CopyVerb final : public ComposeVerb {
       for (const json::Value& agent : view.json["agents"].items()) {
         if (instance["name"].as_string().ends_with("." + std::to_string(number)) &&
             agent["id"] == instance["agent_id"]) {
-          return pin_of(agent);
+          return projects::pin_of(agent);
         }
       }
     }

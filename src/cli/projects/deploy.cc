@@ -100,9 +100,8 @@ class Deployer {
     SYNOD_TRY(prefer_pushed_images(session_, target_, choices_, &open_));
     SYNOD_TRY_ASSIGN(survey_, survey_cluster(session_, target_, &open_));
     site_ = open_.site();
-    site_.former_volumes = compose::name_volumes(&open_.project, open_.group, survey_.volumes,
-                                                 compose::Unowned::adopt);
-    SYNOD_TRY_ASSIGN(site_.placement, compose::place(open_.project, site_.is_stack, survey_.facts));
+    site_.former_volumes = survey_.plan.former_volumes;
+    site_.placement = survey_.plan.placement;
     for (const auto& [service, agent] : site_.placement.first_homes) {
       site_.first_homes[service] = agent.id_and_name;
     }
@@ -148,7 +147,6 @@ class Deployer {
       translation_.privileges.host_paths.insert(image_directory(target_, open_) + ":ro");
     }
     SYNOD_TRY(check_agents_are_root(session_, target_, survey_.view));
-    SYNOD_TRY(check_absent_volumes(survey_, translation_));
     SYNOD_TRY(projects::check_ownership(request(), survey_.apps));
     SYNOD_TRY(check_published_ports(session_, open_, survey_, site_, translation_));
     auto planned = plan_within_limits();
@@ -338,6 +336,11 @@ class Deployer {
                                            : "let it run there, or take the stack down and")};
       }
     }
+    for (const auto& [service, why] : survey_.plan.obstacles) {
+      if (is_chosen(service)) {
+        return Error{ErrorCode::busy, why};
+      }
+    }
     return {};
   }
 
@@ -392,9 +395,7 @@ class Deployer {
       if (choices_.renews_volumes && choices_.recreated.contains(service.key)) {
         site_.renewed[service.key] = session_.lane().wall().millis;
       }
-      site_.renewed.try_emplace(
-          service.key, compose::last_renewal(survey_.volumes.held,
-                                             open_.group + ":" + compose::id_of(service.key)));
+      site_.renewed.try_emplace(service.key, survey_.plan.renewed[service.key]);
     }
   }
 
@@ -497,7 +498,7 @@ class Deployer {
 
   void announce() const {
     std::vector<std::string> warnings = warnings_of(open_, translation_);
-    warnings.insert(warnings.end(), survey_.warnings.begin(), survey_.warnings.end());
+    warnings.insert(warnings.end(), survey_.plan.warnings.begin(), survey_.plan.warnings.end());
     for (std::string& warning : projects::ambiguous_networks(request(), survey_.apps)) {
       warnings.push_back(std::move(warning));
     }

@@ -50,7 +50,7 @@ void choose_agents(const Survey& survey, const compose::Site& site, const json::
                    const compose::Node& service, ServiceImage* one) {
   const auto pin = site.placement.agent_of(service.key);
   std::string first;
-  for (const compose::Agent& agent : survey.facts.agents) {
+  for (const compose::Agent& agent : survey.agents) {
     if (!agent.is_active) {  // also one that has fallen silent
       continue;
     }

@@ -5,23 +5,18 @@
 #include <algorithm>
 
 #include "cli/apps/unreachable_tasks.h"
-#include "cli/client/secret_users.h"
 #include "cli/client/waiting.h"
 #include "cli/projects/survey.h"
 #include "orchestration/controllers/projects/controller.h"
 #include "orchestration/controllers/projects/core/operation_json.h"
 #include "platform/http/printable.h"
-#include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 
 namespace synod::cli {
 
 Result<http::Response> ProjectOperation::call(projects::Call call) {
-  http::Request request = projects::http_request_of(std::move(call));
-  // An agent may delete a large volume before it answers.
-  return local_ ? call_services(session_, target_, std::move(request), Duration::seconds(1800))
-                : call_services(session_, target_, std::move(request));
+  return call_services(session_, target_, projects::http_request_of(std::move(call)));
 }
 
 Status ProjectOperation::take(const Result<http::Response>& response) {
@@ -36,14 +31,10 @@ Status ProjectOperation::run(const projects::Request& request,
                              decltype(projects::Call::query) query) {
   const auto response = call({"POST", "/synod/v1/projects/operations", std::move(query),
                               json::to_string(to_json(request))});
-  const bool is_unknown = response.ok() && response->status == 404;
   const bool is_denied = !response.ok() && response.error().code == ErrorCode::permission_denied;
-  if (is_unknown && request.grace_seconds >= 0) {
-    return Error{ErrorCode::unsupported, "--timeout needs an app scheduler newer than 0.6.0"};
-  }
   // Whoever may change only some of the project's apps may still stop and start these.
-  if (is_unknown || (is_denied && request.deploy.empty() && request.remove.empty() &&
-                     request.secrets.empty() && !request.prunes)) {
+  if (is_denied && request.deploy.empty() && request.remove.empty() && request.secrets.empty() &&
+      !request.prunes) {
     projects::Projects none;
     SYNOD_TRY_ASSIGN(const auto apps, list_apps(session_, target_));
     SYNOD_TRY_ASSIGN(local_, projects::begin(request, apps, &none));
@@ -105,21 +96,8 @@ Status ProjectOperation::follow(bool past_deployment) {
   }
 }
 
-Result<http::Response> ProjectOperation::remove_secret(const std::string& path) {
-  SYNOD_TRY_ASSIGN(const SecretUsers users, find_secret_users(session_, target_));
-  if (const auto names = users.of(path); !names.empty()) {
-    return http::json_response(
-        409, json::to_string(json::Value::object({{"users", projects::list_of(names)}})));
-  }
-  return call_master(session_, target_,
-                     projects::http_request_of({"DELETE", "/synod/v1/secrets" + path}));
-}
-
 Status ProjectOperation::advance_here(projects::Operation& operation) {
-  const projects::Step& step = operation.steps.front();
-  SYNOD_TRY_ASSIGN(const http::Response response, step.kind == projects::Step::Kind::remove_secret
-                                                      ? remove_secret(step.object)
-                                                      : call(next_call(operation)));
+  SYNOD_TRY_ASSIGN(const http::Response response, call(next_call(operation)));
   projects::Projects none;
   const auto body =
       json::parse(response.body, {.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX});

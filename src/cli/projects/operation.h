@@ -1,5 +1,5 @@
-// Submits a change of a project to the app scheduler, and displays it. A scheduler of 0.6.0 stores
-// none, so then its steps are taken here.
+// Submits a change of a project to the app scheduler, and displays it. For a caller who may
+// change only some of its apps, the steps of a stop or start are taken here.
 #pragma once
 
 #include "orchestration/controllers/projects/core/operation.h"
@@ -21,7 +21,6 @@ class ProjectOperation {
 
  private:
   Result<http::Response> call(projects::Call call);
-  Result<http::Response> remove_secret(const std::string& path);
   Status take(const Result<http::Response>& response);
   Status advance_here(projects::Operation& operation);
 

@@ -48,7 +48,7 @@ compose::Seed deployed_seed(const OpenProject& open, const json::Value::Array& a
 // The agents on which the project has written to bind mounts that are not volumes yet.
 std::set<std::string> find_unconverted(const json::Value::Array& apps, OpenProject* open) {
   std::set<std::string> agents;
-  for (const auto& [service, agent] : open->directories) {
+  for (const auto& [service, agent] : projects::by_service(open->project, open->directories)) {
     if (!open->was_portable && (open->why_a_stack.empty() ||
                                 std::ranges::any_of(open->paths, [name = service](const auto& one) {
                                   return one.second.kind == PathKind::volume &&
@@ -197,11 +197,6 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
       "/synod/v1/content/volumes/" + one.volume + "?group=" + http::percent_encode(open_.group);
   SYNOD_TRY_ASSIGN(const http::Response answer,
                    call_services(session_, target_, request, Duration::seconds(120)));
-  if (answer.status == 404) {
-    return Error{ErrorCode::unsupported,
-                 "a portable project needs a cluster of release 0.8.0 or later; upgrade it, or run "
-                 "this command on a node"};
-  }
   if (answer.status != 200) {
     return Error{ErrorCode::refused, path + ": " + message_of(answer)};
   }

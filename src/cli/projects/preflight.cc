@@ -50,7 +50,7 @@ std::string holder_of(Session& session, const OpenProject& open, const Survey& s
     }
   }
   const auto pin = site.placement.agent_of(port.service);
-  for (const compose::Agent& agent : survey.facts.agents) {
+  for (const compose::Agent& agent : survey.agents) {
     const bool runs_there = port.is_on_all_nodes || pin == agent.pin;
     for (const std::string& host : port.address.empty()
                                        ? std::vector<std::string>{"127.0.0.1", agent.machine}
@@ -65,21 +65,6 @@ std::string holder_of(Session& session, const OpenProject& open, const Survey& s
 }
 
 }  // namespace
-
-Status check_absent_volumes(const Survey& survey, const compose::Translation& translation) {
-  for (const compose::ServiceApp& one : translation.apps) {
-    for (const std::string& name : compose::volumes_of_app(one.app)) {
-      const auto absent = survey.absent_volumes.find(name);
-      if (absent != survey.absent_volumes.end() && !survey.facts.deployed.contains(one.service)) {
-        return Error{ErrorCode::busy,
-                     fmt::format("the volume {} of {} is on {}, which does not answer. Try again "
-                                 "when it is back, or remove that node if it is lost for good",
-                                 name, one.service, absent->second)};
-      }
-    }
-  }
-  return {};
-}
 
 Status check_published_ports(Session& session, const OpenProject& open, const Survey& survey,
                              const compose::Site& site, const compose::Translation& translation) {

@@ -55,10 +55,10 @@ class DiskFiles final : public compose::Files {
 struct OpenProject {
   ProjectFlags flags;
   compose::Project project;
-  std::string group;                               // "/shop"
-  std::string why_a_stack;                         // "": it is none
-  bool spans = false;                              // as it is deployed
-  std::map<std::string, std::string> directories;  // of its record
+  std::string group;        // "/shop"
+  std::string why_a_stack;  // "": it is none
+  bool spans = false;       // as it is deployed
+  json::Value directories;  // of its record
   bool was_portable = false;
   compose::VolumePaths volume_paths;
   compose::PortablePaths paths;       // if it is portable

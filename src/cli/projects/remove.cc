@@ -55,9 +55,7 @@ Status remove_project(Session& session, const Target& target, OpenProject open, 
     }
   }
   if (removes_volumes && !open.flags.group.empty()) {  // they may have the names of 0.5.0
-    const HeldVolumes volumes = list_held_volumes(session, target);
-    facts.held = volumes.held;
-    facts.held.insert(facts.held.end(), volumes.absent.begin(), volumes.absent.end());
+    facts.held = list_held_volumes(session, target);
   }
   projects::Removal removal = projects::plan_down(open.project, open.group, choices, facts);
   removal.request.grace_seconds = grace_seconds;

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cli/projects/project.h"
-#include "orchestration/compose/volume_names.h"
+#include "orchestration/controllers/projects/core/planning.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -19,19 +19,16 @@ Result<json::Value::Array> list_apps(Session& session, const Target& target);
 bool is_of_project(const json::Value& app, const OpenProject& open);
 
 // Of an agent in the cluster view.
-compose::Pin pin_of(const json::Value& agent);
 compose::Agent agent_of(const json::Value& view, Session& session);
 
 struct Survey {
   json::Value::Array apps;  // of the cluster
   ClusterView view;
-  compose::ClusterFacts facts;
-  compose::VolumeFacts volumes;
-  std::map<std::string, std::string> absent_volumes;  // the project's, with their agents' names
-  std::vector<std::string> warnings;
+  std::vector<compose::Agent> agents;
+  projects::Plan plan;
 };
 
-// Identifies the project first.
+// Identifies the project first, and gives its volumes the names that they have in this cluster.
 Result<Survey> survey_cluster(Session& session, const Target& target, OpenProject* project);
 
 // Fails if every agent says that it is not root. One that cannot be asked counts as root.

@@ -277,24 +277,33 @@ class Placer {
     return is_written;
   }
 
-  // A restore leaves the former copy on its agent. Returns what it drops, in words.
-  std::string keep_newest(const std::string& service, std::vector<const Agent*>* holding) const {
-    const auto changed_at = [&](const Agent* agent) {
-      std::int64_t last = 0;
-      for (const auto& [volume, at] : agent->volumes) {
-        const auto users = users_.find(volume);
-        last = users != users_.end() && users->second.contains(service) ? std::max(last, at) : last;
+  // Drops the copies that the catalog ranks lower. Returns them and those set aside, in words.
+  Result<std::string> keep_recorded(const std::string& service,
+                                    std::vector<const Agent*>* holding) const {
+    std::map<std::int64_t, std::vector<const Agent*>> by_rank;
+    std::set<std::string> others;
+    for (const Agent& agent : facts_.agents) {
+      std::int64_t rank = -1;
+      for (const auto& [volume, users] : users_) {
+        if (users.contains(service) &&
+            (agent.volumes.contains(volume) || agent.set_aside.contains(volume))) {
+          others.insert(agent.pin.value);
+          rank = std::max(rank, agent.volumes.contains(volume) ? agent.volumes.at(volume) : -1);
+        }
       }
-      return last;
-    };
-    std::ranges::stable_sort(*holding, std::greater(), changed_at);
-    const bool is_known = changed_at(holding->back()) != 0;  // an agent of 0.5.0 does not say
-    std::vector<std::string> older;
-    for (; holding->size() > 1; holding->pop_back()) {
-      older.insert(older.begin(), holding->back()->pin.value);
+      by_rank[rank].push_back(&agent);
     }
-    return fmt::format("{} on {}", is_known ? "an older copy" : "a copy of unknown age",
-                       fmt::join(older, " and "));
+    *holding = by_rank.rbegin()->second;
+    if (holding->size() > 1) {
+      return Error{ErrorCode::busy,
+                   fmt::format("{} has volumes on {}, and no record says which are current. "
+                               "Nothing was changed; compare them with "
+                               "`synod volume ls`, then: synod volume rm NAME --agent AGENT",
+                               service, fmt::join(others, " and "))};
+    }
+    others.erase(holding->front()->pin.value);
+    return others.empty() ? ""
+                          : fmt::format(", with an older copy on {}", fmt::join(others, " and "));
   }
 
   bool is_removed(const Pin& pin) const {
@@ -304,8 +313,9 @@ class Placer {
   VolumeUsers users_of_one_copy() const {
     VolumeUsers found;
     for (const Node& service : services_) {
+      const bool needs_it = needs_one_copy(service.key);
       for (const auto& [volume, users] : users_) {
-        if (users.contains(service.key) && needs_one_copy(service.key)) {
+        if (needs_it && users.contains(service.key)) {
           found[volume][service.key] = replicas_of(service);
         }
       }
@@ -324,8 +334,9 @@ class Placer {
       const bool is_new = deployed == facts_.deployed.end();
       std::vector<const Agent*> holding = holders(name);
       std::string reason = "a volume";
-      if (holding.size() > 1 && is_new && needs_one_copy(name)) {
-        reason += ", with " + keep_newest(name, &holding);
+      if (!holding.empty() && is_new && needs_one_copy(name)) {
+        SYNOD_TRY_ASSIGN(const std::string others, keep_recorded(name, &holding));
+        reason += others;
       }
       if (local_.contains(name)) {
         SYNOD_TRY_ASSIGN(placement.pins[name], choose(name, true));

@@ -29,11 +29,12 @@ struct Agent {
   bool is_active = true;
   bool is_local = false;
   bool has_overlay = false;
-  // The named ones that it holds, with the time of their last change in ms.
+  // The named ones that it holds, each with its `HeldVolume::rank`.
   std::map<std::string, std::int64_t> volumes = {};
   std::string id_and_name = {};  // as `first_home_label` takes them
   std::string hostname = {};
-  bool is_manager = false;  // its machine is in the control plane
+  bool is_manager = false;               // its machine is in the control plane
+  std::set<std::string> set_aside = {};  // its copies that a restore has superseded
 };
 
 // Of a deployed service.

@@ -9,6 +9,9 @@
 
 namespace synod::compose {
 
+// "true" on a volume: it ties no container to its node. On an app, it lists such volumes.
+inline constexpr char disposable_label[] = "storage.disposable";
+
 // Of a normalized number.
 std::int64_t number_or(const Node& node, std::int64_t otherwise);
 // `second` if `first` is null.

@@ -27,7 +27,8 @@ struct HeldVolume {
   std::string name;
   std::string owner;  // "/shop", "/shop:db" for an anonymous volume; "": not recorded
   std::string owner_namespace;
-  std::int64_t changed_at_ms = 0;
+  // By the catalog. 2: a first replica has written to it; 1: another user has; 0: none is known.
+  std::int64_t rank = 0;
   std::string project = {};  // the exact name, of an anonymous volume; "": not recorded
 };
 

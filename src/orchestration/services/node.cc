@@ -6,6 +6,7 @@
 #include "orchestration/controllers/apply/routes.h"
 #include "orchestration/controllers/certificates/api.h"
 #include "orchestration/controllers/content/routes.h"
+#include "orchestration/controllers/projects/placement_route.h"
 #include "orchestration/controllers/projects/routes.h"
 #include "orchestration/controllers/projects/secret_removal.h"
 #include "orchestration/operations/listing.h"
@@ -227,6 +228,11 @@ void Node::add_routes() {
       router_, [this] { return leader_status(); }, applies_, lane_, store_trouble_);
   projects::serve_projects(
       router_, [this] { return leader_status(); }, projects_, lane_, store_trouble_);
+  projects::serve_placement(
+      router_, [this] { return leader_status(); },
+      {lane_, options_.plans != nullptr ? *options_.plans : lane_, network_, options_.tls, core_,
+       projects_, std::bind_front(&Node::serve_apply_step, this),
+       [this] { return master_address_; }, doors_.voucher()});
   content::serve_content(
       router_, [this] { return leader_status(); }, content_, core_.volumes(),
       static_cast<std::uint64_t>(std::clamp<std::int64_t>(options_.content_quota_mib, 0, INT32_MAX))
@@ -688,6 +694,9 @@ void Node::perform(const core::Effect& effect) {
     lane_.log().info("services", "{}{} {}", note->app,
                      note->index == 0 ? "" : "." + std::to_string(note->index), note->text);
     jobs_.on_note(*note);
+    if (note->kind == "running" || note->kind == core::reconciled_note) {
+      shared_networks_.on_running(note->app);
+    }
   } else if (link_ != nullptr) {
     for (const core::Effect& told : pods_.for_master(effect)) {
       link_->perform(told);

@@ -24,6 +24,7 @@
 #include "orchestration/controllers/content/keeper.h"
 #include "orchestration/controllers/ensembles/ensemble_api.h"
 #include "orchestration/controllers/projects/controller.h"
+#include "orchestration/controllers/projects/shared_networks.h"
 #include "orchestration/controllers/volumes/api.h"
 #include "orchestration/operations/release_gate.h"
 #include "orchestration/operations/znode_store.h"
@@ -86,6 +87,7 @@ struct NodeOptions {
   ensembles::PlantedBug planted_ensemble_bug = ensembles::PlantedBug::none;
   // Where these are tried; none: its own.
   ports::Lane* passwords = nullptr;
+  ports::Lane* plans = nullptr;  // likewise for the placement of Compose projects
   bool new_clusters_rebalance = false;
   std::int64_t content_quota_mib = 20 << 10;  // of each namespace
   bool lists_volumes = false;  // of the agents, without being asked; simulated ones run no shell
@@ -212,6 +214,8 @@ class Node : public election::ElectionHandler {
   projects::ProjectController projects_{operations_, core_,
                                         std::bind_front(&Node::serve_apply_step, this),
                                         [this](const core::Event& event) { submit(event); }};
+  projects::SharedNetworks shared_networks_{lane_, core_, projects_,
+                                            std::bind_front(&Node::serve_apply_step, this)};
   certificates::Controller certificates_{operations_, options_.certificate_tools,
                                          certificate_sources()};
   const Inventory inventory_{core_,      jobs_.core(), hosts_.registry(), certificates_,

@@ -129,6 +129,7 @@ int serve(services::NodeOptions options, const SchedulerPaths& paths, std::uint1
   options.new_clusters_rebalance = true;
   options.lists_volumes = true;
   options.passwords = &machine.start_lane("passwords");
+  options.plans = &machine.start_lane("plans");
   options.zk.roster = keep_coordinators(machine.start_lane("files"), work_dir, options.zk);
   options.adaptive_timeout =
       resume_session_timeout(work_dir, options.session_timeout, machine.main_lane().wall());

@@ -87,7 +87,7 @@ class AddedVolumes {
                : agents;
   }
 
-  // That of the copy in use, of the newest copy, or of a user that cannot move; else nullptr.
+  // That of the copy in use, of the catalog's copy, or of a user that cannot move; else nullptr.
   const Agent* settled_agent(const std::string& volume) const {
     const auto rank = [&](const Agent& agent) {
       const bool has_user = std::ranges::any_of(users_.at(volume), [&](const auto& user) {

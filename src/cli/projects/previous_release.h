@@ -1,0 +1,12 @@
+// Plans a project in the client, for an app scheduler of 0.7.0 or one that declines to.
+#pragma once
+
+#include "cli/projects/survey.h"
+
+namespace synod::cli {
+
+Result<projects::Plan> plan_in_client(Session& session, const Target& target,
+                                      const OpenProject& open, const Survey& survey,
+                                      const projects::PlanRequest& request);
+
+}  // namespace synod::cli
