@@ -313,7 +313,7 @@ constexpr Key rows[] = {
      "`nfs`, `nfs4` and `cifs` are [network volumes](volumes.md#network-volumes)."},
     {"volumes.*.external", boolean, honored,
      "Not prefixed, and not removed by `down -v`. Created, with a warning, if it is missing."},
-    {"volumes.*.labels", opaque, ignored},
+    {"volumes.*.labels", pairs, honored, "Only [`storage.disposable`](#volumes) has an effect."},
     {"volumes.*.name", text},
     {"secrets", named},
     {"secrets.*", section},

@@ -25,6 +25,7 @@ Node with_full_source(const Project& project, Node mount) {
     mount.set("type", "network");
   } else {
     mount.set("source", volume["name"].text);
+    mount.set("type", is_true(volume["labels"][disposable_label]) ? "disposable" : "volume");
   }
   return mount;
 }

@@ -184,11 +184,16 @@ void add_mounts(Draft* draft, Json* files, Json* secrets) {
     } else if (type == "content" && draft->project.is_portable) {
       add_content(mount, draft);
     } else if (!mount["volume"]["subpath"].text.empty() &&
-               (type != "volume" || mount["source"].text.empty())) {
+               ((type != "volume" && type != "disposable") || mount["source"].text.empty())) {
       draft->reject(mount, "volumes.volume.subpath", "needs a named volume without driver_opts");
     } else if (type == "bind") {
       add_bind(mount, draft, &volumes);
     } else if (type == "volume") {
+      add_volume(mount, draft);
+    } else if (type == "disposable") {
+      const std::string others(std::as_const(draft->labels)[disposable_label].as_string());
+      draft->labels.set(disposable_label,
+                        (others.empty() ? "" : others + ",") + mount["source"].text);
       add_volume(mount, draft);
     } else if (type == "network") {
       add_network_volume(mount, draft, files, secrets);

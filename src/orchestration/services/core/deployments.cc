@@ -22,6 +22,9 @@ bool is_single_run(const App& app) { return app.restart != RestartPolicy::always
 
 bool has_reached(const Core::Entry& entry, std::uint32_t index, Condition condition) {
   const auto found = entry.instances.find(index);
+  if (found != entry.instances.end() && is_stranded(entry, found->second)) {
+    return reachable_places(entry) != 0;
+  }
   if (found == entry.instances.end() || found->second.version != entry.app.version) {
     return false;
   }
@@ -354,6 +357,10 @@ void Core::check_dependencies(Entry& entry) {
     if (condition && has_reached(other->second, *condition)) {
       return true;
     }
+    if (condition == Condition::started && entry.former && reachable_places(other->second) == 0 &&
+        !other->second.places.empty()) {
+      return true;  // it has started once, and the former version runs without it too
+    }
     if (entry.failed_dependency.empty()) {
       entry.failed_dependency = why_hopeless(other->second, condition);
     }
@@ -563,6 +570,7 @@ bool is_there(Core::Entry& entry) {
     return (Core::is_good(entry, instance) &&
             (instance.proven || entry.app.min_healthy == Duration())) ||
            instance.phase == Phase::resting ||
+           (is_stranded(entry, instance) && reachable_places(entry) != 0) ||
            (is_single_run(entry.app) && is_over(instance.phase));
   };
   const auto lacking = entry.instances.find(entry.lacking);

@@ -116,5 +116,47 @@ TEST_F(Workloads, scaling_ties_and_releases_a_writer_of_host_paths_without_a_res
   EXPECT_EQ(launches_["db"].size(), 2U);
 }
 
+TEST_F(Workloads, a_replica_on_a_lost_node_holds_no_update_of_the_others) {
+  App web = app("web");
+  web.labels["compose.project"] = "shop";
+  web.keeps = Keeps::volumes;
+  web.instances = 3;
+  deploy({web});
+  pass(10);
+  lose("a2");
+  pass(5);
+  web.command = "ok 2";
+  deploy({web});
+  for (int second = 0; second < 60; ++second) {
+    pass(1);
+    EXPECT_NE(where("web"), "");
+  }
+  EXPECT_EQ(launches_["web"].size(), 5U);
+  EXPECT_TRUE(outcome("web").starts_with("succeeded")) << outcome("web");
+  come_back("a2");
+  reboot("a2");
+  pass(60);
+  EXPECT_EQ(launches_["web"].size(), 6U);
+}
+
+TEST_F(Workloads, a_lost_dependency_holds_an_update_only_if_it_must_be_healthy) {
+  App db = app("db");
+  db.labels["compose.project"] = "shop";
+  db.keeps = Keeps::volumes;
+  db.constraints = {{"name", Constraint::Operator::is, "a1"}};
+  App web = after(app("web"), "db", Condition::started);
+  App api = after(app("api"), "db", Condition::healthy);
+  web.constraints = api.constraints = {{"name", Constraint::Operator::is, "a2"}};
+  deploy({db, web, api});
+  pass(10);
+  lose("a1");
+  pass(5);
+  web.command = api.command = "ok 2";
+  deploy({db, web, api});
+  pass(30);
+  EXPECT_EQ(launches_["web"].size(), 2U) << outcome("web");
+  EXPECT_EQ(launches_["api"].size(), 1U);
+}
+
 }  // namespace
 }  // namespace synod::services::core

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/eviction/drain.h"
 #include "orchestration/services/core/eviction/rule.h"
@@ -97,7 +98,7 @@ struct Pace {
 };
 
 Pace pace_of(const Core::Entry& entry) {
-  const auto wanted = static_cast<std::uint32_t>(entry.places.size());
+  const std::uint32_t wanted = reachable_places(entry);
   const std::uint32_t one_less = wanted == 0 ? 0 : wanted - 1;
   const bool in_turn = replaces_in_turn(entry.app) || entry.former->keeps != Keeps::nothing ||
                        entry.former->stable_identity || hands_over_files(entry);

@@ -99,6 +99,22 @@ bool awaits_dependency(const Core& core, const App& app, const Instance& instanc
          });
 }
 
+bool is_stranded(const Core::Entry& entry, const Instance& instance) {
+  return instance.task_id.empty() && !instance.lost_task.empty() && !instance.home.empty() &&
+         entry.app.keeps == Keeps::volumes && entry.app.labels.contains("compose.project") &&
+         entry.app.primary_check.empty() && !entry.app.completes &&
+         entry.places.contains(instance.index);
+}
+
+std::uint32_t reachable_places(const Core::Entry& entry) {
+  const auto stranded = entry.app.keeps != Keeps::volumes
+                            ? 0
+                            : std::ranges::count_if(entry.instances, [&](const auto& one) {
+                                return is_stranded(entry, one.second);
+                              });
+  return static_cast<std::uint32_t>(std::ssize(entry.places) - stranded);
+}
+
 bool checks_conditions(const Core::Entry& entry) {
   return !entry.overrides_now().ignores_conditions &&
          (entry.held == 0 ||

@@ -27,6 +27,12 @@ bool may_be_delayed(const App& app, const Instance& instance, Instant now);
 // A service that is to be healthy first is starting too, as after a reboot.
 bool awaits_dependency(const Core& core, const App& app, const Instance& instance, Instant now);
 
+// A replica of a Compose service waits for the lost node of its volumes. As in Swarm, it holds no
+// update of the others, unless they have a primary.
+bool is_stranded(const Core::Entry& entry, const Instance& instance);
+// The places that are not stranded.
+std::uint32_t reachable_places(const Core::Entry& entry);
+
 // Whether a version waits for the conditions on its dependencies. Docker checks them when it
 // creates a container, and not when it restarts one.
 bool checks_conditions(const Core::Entry& entry);

@@ -9,6 +9,16 @@
 #include "platform/json/value.h"
 
 namespace synod::services {
+namespace {
+
+// Like a host path, it is whatever the node has, and ties nothing.
+bool is_disposable(const core::App& app, const std::string& volume) {
+  const auto names = app.labels.find("storage.disposable");
+  return names != app.labels.end() &&
+         ("," + names->second + ",").find("," + volume + ",") != std::string::npos;
+}
+
+}  // namespace
 
 std::vector<volumes::Claim> claims_of(const core::App& app) {
   using volumes::Kind;
@@ -45,7 +55,8 @@ std::vector<volumes::Claim> claims_of(const core::App& app) {
   }
   for (const containerizer::Mount& mount : container.mounts) {
     if (!mount.tree) {
-      add(mount.is_named ? Kind::named : Kind::host_path, mount.source, !mount.read_only);
+      add(mount.is_named && !is_disposable(app, mount.source) ? Kind::named : Kind::host_path,
+          mount.source, !mount.read_only);
     }
   }
   for (const containerizer::Mount& mount : container.anonymous_volumes) {
