@@ -32,14 +32,14 @@ constexpr MissingVerb missing_verbs[] = {
 
 // Of the flags before the verb and those of `exec` and `run`: whether the next word is its value.
 bool is_followed_by_value(const std::string& flag) {
-  constexpr std::array<std::string_view, 20> names = {
+  constexpr std::array<std::string_view, 21> names = {
       "--file",     "--project-name", "--project-directory",
       "--profile",  "--env-file",     "--group",
       "--dir",      "--zk",           "--master",
       "--tls",      "--env",          "--index",
       "--user",     "--workdir",      "--entrypoint",
       "--volume",   "--publish",      "--ansi",
-      "--progress", "--overwrite"};
+      "--progress", "--overwrite",    "--move-port"};
   return flag.starts_with("--") ? std::ranges::count(names, flag) != 0
                                 : flag.find_first_of("fpeuwv") == flag.size() - 1;
 }

@@ -118,6 +118,7 @@ class Deployer {
       }
     }
     SYNOD_TRY(find_registry_logins(session_, open_, survey_.apps, &site_));
+    SYNOD_TRY_ASSIGN(site_.moved_ports, moved_ports(open_, survey_));
     site_.digests = deployed_digests(open_, survey_);
     return translate();
   }

@@ -4,7 +4,11 @@
 
 #include <algorithm>
 
+#include "cli/projects/published_ports.h"
+#include "orchestration/compose/scalars.h"
+#include "platform/base/text/strings.h"
 #include "platform/machine/datagrams.h"
+#include "platform/machine/server_ports.h"
 
 namespace synod::cli {
 namespace {
@@ -33,6 +37,15 @@ bool is_bound(Session& session, const ports::Address& at, const std::string& pro
   return !listener.ok() && listener.error().code == ErrorCode::already_exists;
 }
 
+std::optional<std::string> server_at(const compose::PublishedPort& port) {
+  for (const auto& [at, role] : machine::ServerPortsReader().read()) {
+    if (at.port == port.port) {
+      return "Synod's " + role;
+    }
+  }
+  return std::nullopt;
+}
+
 // Who has the port; "" if nobody is known to.
 std::string holder_of(Session& session, const OpenProject& open, const Survey& survey,
                       const compose::Site& site, const compose::PublishedPort& port) {
@@ -57,7 +70,7 @@ std::string holder_of(Session& session, const OpenProject& open, const Survey& s
                                        : std::vector{port.address}) {
       if (agent.is_local && runs_there &&
           is_bound(session, {host, static_cast<std::uint16_t>(port.port)}, port.protocol)) {
-        return other;
+        return server_at(port).value_or(other);
       }
     }
   }
@@ -66,14 +79,36 @@ std::string holder_of(Session& session, const OpenProject& open, const Survey& s
 
 }  // namespace
 
+Result<std::map<int, int>> moved_ports(const OpenProject& open, const Survey& survey) {
+  std::string all;
+  for (const json::Value& app : survey.apps) {
+    all.append(is_of_project(app, open) ? app["labels"][compose::moved_ports_label].as_string()
+                                        : "") += ",";
+  }
+  all += fmt::format("{}", fmt::join(open.flags.moved_ports, ","));
+  std::map<int, int> moved;
+  for (const std::string_view move : text::fields(all, ",")) {
+    const auto sides = text::split(move, '=');
+    const std::int64_t from = compose::read_integer(sides.front()).value_or(0);
+    const std::int64_t to = compose::read_integer(sides.back()).value_or(0);
+    if (sides.size() != 2 || std::min(from, to) < 1 || std::max(from, to) > UINT16_MAX) {
+      return Error{ErrorCode::invalid_argument, "--move-port takes two ports, as in 80=10080"};
+    }
+    moved[static_cast<int>(from)] = static_cast<int>(to);
+  }
+  std::erase_if(moved, [](const auto& one) { return one.first == one.second; });
+  return moved;
+}
+
 Status check_published_ports(Session& session, const OpenProject& open, const Survey& survey,
                              const compose::Site& site, const compose::Translation& translation) {
   for (const compose::PublishedPort& port : translation.ports) {
     if (const std::string holder = holder_of(session, open, survey, site, port); !holder.empty()) {
-      return Error{ErrorCode::already_exists,
-                   fmt::format("{}: services.{}.ports: port {}/{} is in use by {}",
-                               open.project.model["services"][port.service]["ports"].where,
-                               port.service, port.port, port.protocol, holder)};
+      return Error{
+          ErrorCode::already_exists,
+          fmt::format("{}: services.{}.ports: port {}/{} is in use by {}. {}",
+                      open.project.model["services"][port.service]["ports"].where, port.service,
+                      port.port, port.protocol, holder, move_port_advice(port.port))};
     }
   }
   return {};

@@ -5,6 +5,9 @@
 
 namespace synod::cli {
 
+// Those that are deployed, with the changes of --move-port.
+Result<std::map<int, int>> moved_ports(const OpenProject& open, const Survey& survey);
+
 // No published port is taken: by another app on all nodes, or by a program of this machine.
 Status check_published_ports(Session& session, const OpenProject& open, const Survey& survey,
                              const compose::Site& site, const compose::Translation& translation);

@@ -53,6 +53,8 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
                  "node (default on a machine that is no node)");
     flags.list("overwrite=PATH", &project->overwritten,
                "replace the data in this volume of a portable project with the local files");
+    flags.list("move-port=FROM=TO", &project->moved_ports,
+               "publish the Compose file's port FROM as TO, until the project is removed");
     flags.toggle("with-registry-auth", &project->sends_logins,
                  "store your registry logins as secrets of the project, for its pulls");
   }
@@ -69,9 +71,10 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
 }
 
 Status reject_project_flags(const Flags& flags) {
-  for (const std::string name : {"project-name", "group", "profile", "env-file", "stack", "spread",
-                                 "remove-orphans", "volumes", "isolate-networks", "leave-data",
-                                 "set-limits", "portable", "overwrite", "with-registry-auth"}) {
+  for (const std::string name :
+       {"project-name", "group", "profile", "env-file", "stack", "spread", "remove-orphans",
+        "volumes", "isolate-networks", "leave-data", "set-limits", "portable", "overwrite",
+        "move-port", "with-registry-auth"}) {
     if (flags.given().contains(name)) {
       return Error{ErrorCode::invalid_argument, "--" + name + " needs a Compose file"};
     }

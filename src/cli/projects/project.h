@@ -29,6 +29,7 @@ struct ProjectFlags {
   bool sets_limits = false;
   bool is_portable = false;
   bool sends_logins = false;
+  std::vector<std::string> moved_ports;  // "80=10080"
   std::vector<std::string> overwritten;  // paths of a portable project
 };
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "cli/projects/survey.h"
 #include "server/calls/services_client.h"
@@ -30,28 +31,35 @@ const std::map<std::string, compose::Agent>& PublishedPorts::agents() {
     for (const json::Value& row : view->json["agents"].items()) {
       agents.emplace(row["id"].as_string(), agent_of(row, session_));
     }
-    for (const char* role : {"coordinators", "masters", "schedulers", "agents"}) {
-      for (const json::Value& row : view->json[role].items()) {
-        const auto at = ports::parse_host_port(std::string(row["address"].as_string()), 0);
-        if (at.ok()) {
-          servers_[at->port].insert(at->host);
-        }
+    for (const std::string role : {"coordinator", "master", "scheduler", "agent"}) {
+      for (const json::Value& row : view->json[role + "s"].items()) {
+        servers_.emplace(row["address"].as_string(), role);
       }
     }
   }
   return agents;
 }
 
-// The data plane leaves these ports to the servers.
-void PublishedPorts::avoid_servers(Publisher* publisher) {
-  const auto servers = servers_.find(publisher->port);
-  if (!publisher->is_on_all_nodes || publisher->protocol == "udp" || servers == servers_.end()) {
+// The data plane leaves their ports to the servers. Only the nodes know of an ingress.
+void PublishedPorts::avoid_closed_nodes(const std::string& app, Publisher* publisher) {
+  if (!publisher->is_on_all_nodes || publisher->protocol == "udp") {
     return;
+  }
+  if (!closed_.contains(app)) {
+    closed_[app] =
+        ask_scheduler(session_, target_, "GET", "/synod/v1/closed-ports" + app).value_or({});
   }
   std::string other;
   for (const auto& [id, agent] : agents()) {
-    if (servers->second.contains(agent.machine)) {
+    const std::string address = fmt::format("{}:{}", agent.machine, publisher->port);
+    std::string why =
+        servers_.contains(address) ? "the port is in use by Synod's " + servers_[address] : "";
+    for (const json::Value& one : closed_[app]["closed"].items()) {
+      why = one["address"].as_string() == address ? one["reason"].as_string() : why;
+    }
+    if (!why.empty()) {
       publisher->taken_on.insert(agent.machine);
+      publisher->why_taken = why;
     } else if (agent.is_active && other.empty()) {
       other = agent.machine;
     }
@@ -90,7 +98,7 @@ std::vector<Publisher> PublishedPorts::all_of(const json::Value& definition,
     } else if (!is_here && ports::is_loopback({one.host, 0})) {
       one.only_on = node->second.machine;
     }
-    avoid_servers(&one);
+    avoid_closed_nodes(std::string(definition["id"].as_string()), &one);
     publishers.push_back(std::move(one));
   }
   return publishers;
@@ -101,6 +109,11 @@ std::vector<std::string> PublishedPorts::sentences(const std::string& service,
   std::vector<std::string> lines;
   if (definition["container"]["portMappings"].items().empty()) {
     return lines;
+  }
+  const auto is_shared = [](const json::Value& port) { return port["servicePort"].as_int() != 0; };
+  if (std::ranges::any_of(definition["container"]["portMappings"].items(), is_shared) &&
+      !std::exchange(has_waited_, true)) {
+    session_.wait(Duration::millis(1300));  // nodes report once a second
   }
   const json::Value app =
       find_app(session_, target_, std::string(definition["id"].as_string().substr(1))).value_or({});
@@ -120,10 +133,10 @@ std::vector<std::string> PublishedPorts::sentences(const std::string& service,
         continue;
       }
       if (!one.taken_on.empty()) {
-        lines.push_back(
-            fmt::format("warning: {} is not published on {}, where Synod itself uses port {}; {}",
-                        service, fmt::join(one.taken_on, ", "), run.from(one.port),
-                        one.host.empty() ? "choose another port" : "it is at " + one.host));
+        lines.push_back(fmt::format("warning: {} is not published on {} at port {}{}: {}. {}",
+                                    service, fmt::join(one.taken_on, ", "), run.from(one.port),
+                                    one.host.empty() ? "" : ", but at " + one.host, one.why_taken,
+                                    move_port_advice(one.port)));
         continue;
       }
       lines.push_back(
@@ -138,6 +151,12 @@ std::vector<std::string> PublishedPorts::sentences(const std::string& service,
     is_first = is_first && all.empty();
   }
   return lines;
+}
+
+std::string move_port_advice(std::int64_t port) {
+  constexpr std::int64_t shift = 10'000;
+  return fmt::format("Move it: synod compose up -d --move-port {}={}", port,
+                     port % (2 * shift) + shift);
 }
 
 std::string publishers_in_words(const std::vector<Publisher>& publishers) {

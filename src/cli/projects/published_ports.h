@@ -22,8 +22,9 @@ struct Publisher {
   bool is_at_all_addresses = false;
   bool is_on_all_nodes = false;
   std::string only_on = {};  // the address of another node, if `host` is a loopback address there
-  // The nodes on which a server of Synod has this port. If no other is left, `host` is empty.
+  // The nodes on which it cannot be opened. If no other is left, `host` is empty.
   std::set<std::string> taken_on = {};
+  std::string why_taken = {};
 };
 
 class PublishedPorts {
@@ -40,13 +41,18 @@ class PublishedPorts {
   const std::map<std::string, compose::Agent>& agents();
   // of(), and those that are open nowhere.
   std::vector<Publisher> all_of(const json::Value& definition, const json::Value& instance);
-  void avoid_servers(Publisher* publisher);
+  void avoid_closed_nodes(const std::string& app, Publisher* publisher);
 
   Session& session_;
   const Target& target_;
   std::optional<std::map<std::string, compose::Agent>> agents_;
-  std::map<std::int64_t, std::set<std::string>> servers_;  // their machines, by port
+  std::map<std::string, std::string> servers_;  // their roles, by address
+  std::map<std::string, json::Value> closed_;   // by app, what the nodes have reported
+  bool has_waited_ = false;
 };
+
+// The command that publishes a port under another number.
+std::string move_port_advice(std::int64_t port);
 
 // As Compose prints them: "0.0.0.0:8080->80/tcp, ...", and its list Publishers.
 std::string publishers_in_words(const std::vector<Publisher>& publishers);

@@ -9,6 +9,8 @@ namespace synod::dataplane {
 namespace {
 
 constexpr Duration addresses_refresh_interval = Duration::seconds(10);
+// Published ports must follow a floating address.
+constexpr Duration published_refresh_interval = Duration::millis(500);
 
 }  // namespace
 
@@ -46,7 +48,9 @@ void Dataplane::refresh_addresses() {
     virtual_ips_->set_addresses(addresses);
   }
   gateway_.set_machine_addresses(std::move(addresses));
-  timer_ = lane_.after(addresses_refresh_interval, [this] { refresh_addresses(); });
+  const bool publishes = virtual_ips_ != nullptr && virtual_ips_->publishes_ports();
+  timer_ = lane_.after(publishes ? published_refresh_interval : addresses_refresh_interval,
+                       [this] { refresh_addresses(); });
 }
 
 void Dataplane::start_virtual_ips(const DataplanePorts& ports, names::Directory& directory) {

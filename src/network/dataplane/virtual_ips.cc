@@ -213,6 +213,10 @@ void VirtualIps::update(const std::string& app) {
     }
   }
   tell_published(app, layout);
+  publishing_.erase(app);
+  if (!layout.published.empty()) {
+    publishing_.insert(app);
+  }
   if (row == nullptr) {
     wanted_.erase(app);
     port_counts_.erase(app);

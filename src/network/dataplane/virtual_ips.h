@@ -88,6 +88,7 @@ class VirtualIps final : public names::DirectoryListener {
   // In place of those before: closes and opens what that changes.
   void reserve(const ServerAddresses& reserved);
   void set_addresses(std::set<std::string> all);
+  bool publishes_ports() const { return !publishing_.empty(); }
   std::vector<names::PortFailure> failures(std::size_t count_max) const;
 
   void on_change(const names::core::Change& change) override;
@@ -129,6 +130,7 @@ class VirtualIps final : public names::DirectoryListener {
   std::map<Endpoint, Socket> sockets_;
   std::map<std::string, std::set<Endpoint>> wanted_;                       // by app
   std::map<std::string, std::map<ports::Address, std::string>> failures_;  // by app and address
+  std::set<std::string> publishing_;                                       // apps
   std::set<std::string> incomplete_;  // apps with a socket that could not be bound
   Backoff backoff_{Duration::millis(100), Duration::seconds(2)};
   std::set<std::pair<std::size_t, std::string>> queue_;  // apps to update, by their cost

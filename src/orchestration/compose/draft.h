@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "orchestration/compose/support.h"
 #include "orchestration/compose/translate.h"
@@ -38,6 +39,11 @@ struct Draft {
   // An option of `docker run`.
   void parameter(const std::string& key, const std::string& value) {
     parameters.push(Json::object({{"key", key}, {"value", value}}));
+  }
+  // Adds an item to a label that is a list.
+  void list_in(const char* label, const std::string& item) {
+    const std::string others(std::as_const(labels)[label].as_string());
+    labels.set(label, others.empty() ? item : others + "," + item);
   }
   // `key` is below the service: "deploy.mode".
   void reject(const Node& node, const std::string& key, const std::string& why) const {

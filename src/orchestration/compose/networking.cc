@@ -211,6 +211,11 @@ Json mapping_of(const Node& port, Draft* draft) {
   PublishedPort published{service.key, port["host_ip"].text,
                           read_port_range(port["published"].text).value_or({}).first,
                           port["protocol"].text};
+  if (const auto moved = draft->site.moved_ports.find(published.port);
+      moved != draft->site.moved_ports.end()) {
+    draft->list_in(moved_ports_label, fmt::format("{}={}", moved->first, moved->second));
+    published.port = moved->second;
+  }
   if (published.address == "0.0.0.0") {
     published.address.clear();
   } else if (!published.address.empty() && !is_ipv4_address(published.address)) {

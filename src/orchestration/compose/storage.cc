@@ -73,9 +73,7 @@ void add_volume(const Node& mount, Draft* draft) {
   } else {
     if (const auto former = draft->site.former_volumes.find(source);
         former != draft->site.former_volumes.end()) {
-      const std::string others(std::as_const(draft->labels)[former_volumes_label].as_string());
-      draft->labels.set(former_volumes_label,
-                        (others.empty() ? "" : others + ",") + source + "=" + former->second);
+      draft->list_in(former_volumes_label, source + "=" + former->second);
     }
     const Seed seed = draft->site.seeds.contains(source) ? draft->site.seeds.at(source) : Seed();
     if (!seed.object.empty() || !mount["volume"]["subpath"].text.empty()) {
@@ -191,9 +189,7 @@ void add_mounts(Draft* draft, Json* files, Json* secrets) {
     } else if (type == "volume") {
       add_volume(mount, draft);
     } else if (type == "disposable") {
-      const std::string others(std::as_const(draft->labels)[disposable_label].as_string());
-      draft->labels.set(disposable_label,
-                        (others.empty() ? "" : others + ",") + mount["source"].text);
+      draft->list_in(disposable_label, mount["source"].text);
       add_volume(mount, draft);
     } else if (type == "network") {
       add_network_volume(mount, draft, files, secrets);

@@ -37,6 +37,7 @@ inline constexpr char oneoff_label[] = "compose.oneoff";
 inline constexpr char once_label[] = "compose.once";
 // When `up --renew-anon-volumes` last gave it new ones. Their names have this number.
 inline constexpr char renewed_label[] = "compose.renewed";
+inline constexpr char moved_ports_label[] = "compose.moved_ports";  // "80=10080,..."
 inline constexpr char portable_label[] = "compose.portable";
 
 // What a volume is filled from.
@@ -67,6 +68,7 @@ struct Site {
   std::map<std::string, std::string> content = {};   // by path, its object in the content store
   std::map<std::string, Seed> seeds = {};            // by volume
   std::map<std::string, Login> logins = {};          // by service, for its image's registry
+  std::map<int, int> moved_ports = {};               // published ones, by their numbers in the file
 };
 
 struct ServiceApp {

@@ -13,6 +13,7 @@ MappedPorts::MappedPorts(ports::Lane& lane, ports::Network& network,
                          ports::DatagramNetwork& datagrams, ports::RedirectPorts redirect,
                          std::function<void(const std::string&)> warn)
     : lane_(lane),
+      network_(network),
       redirect_(std::move(redirect)),
       warn_(std::move(warn)),
       tcp_(lane, network),
@@ -29,13 +30,40 @@ Status MappedPorts::listen(const ports::MappedPort& port, const std::string& con
   return !listening.ok() && port.at.host == "::" ? at("0.0.0.0") : listening;
 }
 
+// The resolvers of tasks have port 53 at addresses of their own, so nobody can have it at all.
+Result<std::vector<ports::MappedPort>> MappedPorts::listen_where_free(
+    const ports::MappedPort& port, const std::string& container) {
+  constexpr std::uint16_t dns_port = 53;
+  const Status listening = listen(port, container);
+  if (listening.ok()) {
+    return std::vector{port};
+  }
+  if (port.at.port != dns_port || (port.at.host != "::" && port.at.host != "0.0.0.0")) {
+    return listening.error();
+  }
+  // Another container that has the port has it here too.
+  std::vector<ports::MappedPort> open = {port};
+  open[0].at.host = "127.0.0.1";
+  SYNOD_TRY(listen(open[0], container));
+  for (const ports::Address& own : network_.local_addresses()) {
+    ports::MappedPort one = port;
+    one.at.host = own.host;
+    if (listen(one, container).ok()) {
+      open.push_back(std::move(one));
+    }
+  }
+  return open;
+}
+
 Status MappedPorts::open(const std::vector<ports::MappedPort>& all, const std::string& container) {
   std::vector<ports::MappedPort> by_rules;
-  for (ports::MappedPort port : all) {
-    SYNOD_TRY(listen(port, container));
-    port.at.host = port.at.host == "::" ? "0.0.0.0" : port.at.host;
-    if (!ports::is_loopback(port.at) && port.at.host.find(':') == std::string::npos) {
-      by_rules.push_back(std::move(port));
+  for (const ports::MappedPort& wanted : all) {
+    SYNOD_TRY_ASSIGN(const auto listening, listen_where_free(wanted, container));
+    for (ports::MappedPort port : listening) {
+      port.at.host = port.at.host == "::" ? "0.0.0.0" : port.at.host;
+      if (!ports::is_loopback(port.at) && port.at.host.find(':') == std::string::npos) {
+        by_rules.push_back(std::move(port));
+      }
     }
   }
   if (by_rules.empty() || !redirect_) {

@@ -31,9 +31,13 @@ class MappedPorts {
   void withdraw();
 
  private:
+  // Returns the addresses at which it is open.
+  Result<std::vector<ports::MappedPort>> listen_where_free(const ports::MappedPort& port,
+                                                           const std::string& container);
   Status listen(const ports::MappedPort& port, const std::string& container);
 
   ports::Lane& lane_;
+  ports::Network& network_;
   const ports::RedirectPorts redirect_;
   const std::function<void(const std::string&)> warn_;
   Forwarder tcp_;

@@ -15,6 +15,23 @@ void PortFailures::serve(http::Router& router) {
              [this](const http::Request& request, http::Responder responder) {
                responder.respond(take(request));
              });
+  router.add("GET", "/synod/v1/closed-ports/{app...}", {access::Right::read, access::Where::behind},
+             [this](const http::Request& request, http::Responder responder) {
+               responder.respond(closed_ports(request));
+             });
+}
+
+http::Response PortFailures::closed_ports(const http::Request& request) const {
+  const std::string app = "/" + request.params.at("app");
+  const bool may_read = request.pass.may(access::Right::read, app);
+  json::Value closed = json::Value::array();
+  for (const auto& [reporter, report] : reports_) {
+    const auto [first, last] = report.closed.equal_range(app);
+    for (auto it = first; may_read && it != last && report.expires > lane_.now(); ++it) {
+      closed.push(it->second);
+    }
+  }
+  return http::json_response(200, json::to_string(json::Value::object({{"closed", closed}})));
 }
 
 http::Response PortFailures::take(const http::Request& request) {
@@ -41,6 +58,9 @@ http::Response PortFailures::take(const http::Request& request) {
           failure["app"].as_string(),
           fmt::format("on {} requests to {} do not reach this app: {}", machine,
                       failure["address"].as_string(), failure["reason"].as_string()));
+      report.closed.emplace(
+          failure["app"].as_string(),
+          json::Value::object({{"address", failure["address"]}, {"reason", failure["reason"]}}));
       if (failure["firewall"].as_bool()) {
         report.firewall = fmt::format("on {} {}", machine, failure["reason"].as_string());
       }

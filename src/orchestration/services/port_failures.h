@@ -11,6 +11,7 @@
 
 #include "network/names/directory.h"
 #include "platform/http/router.h"
+#include "platform/json/value.h"
 #include "platform/ports/lane.h"
 
 namespace synod::services {
@@ -34,7 +35,9 @@ class PortFailures {
     std::multimap<std::string, std::string> by_app;
     std::set<std::string> broken_paths = {};  // of the overlay: "from A to B"
     std::string firewall = {};
+    std::multimap<std::string, json::Value> closed = {};  // by app, as it was reported
   };
+  http::Response closed_ports(const http::Request& request) const;
   http::Response take(const http::Request& request);
 
   ports::Lane& lane_;
