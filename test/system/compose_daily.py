@@ -291,7 +291,7 @@ def compose_rejects_the_rest_by_name(d: Day) -> None:
                            ('down --rmi all', '--rmi'), ('down wbe', 'no such service: wbe'),
                            ('exec web', 'needs a service and a command'), ('logs wbe', 'no such service: wbe'),
                            ('up -d wbe', 'no such service: wbe'), ('up -d --scale web', '--scale'),
-                           ('ps --format {{.ID}}', 'templates'), ('', 'a verb is required')):
+                           ('ps --format {{.Nothing}}', 'templates'), ('', 'a verb is required')):
         expect_in(compose(*words.split(), code=1), message)
     expect('what was started', compose('ps', '-a', '-q'), '')
 

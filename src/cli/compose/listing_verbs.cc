@@ -6,6 +6,7 @@
 
 #include "cli/client/logs.h"
 #include "cli/compose/container_io.h"
+#include "cli/compose/row_template.h"
 #include "cli/compose/verb.h"
 #include "cli/projects/published_ports.h"
 #include "cli/projects/survey.h"
@@ -97,6 +98,13 @@ void print_column(const Json::Array& rows, const char* member) {
   }
 }
 
+void print_cells(const std::vector<std::vector<std::string>>& cells) {
+  const std::string lines = table(cells);
+  for (const std::string_view line : text::fields(lines, "\n")) {
+    fmt::print("{}\n", text::trim(line));
+  }
+}
+
 void print_columns(const Json::Array& rows, const std::vector<std::string>& members) {
   std::vector<std::vector<std::string>> cells(1);
   for (const std::string& member : members) {
@@ -108,10 +116,34 @@ void print_columns(const Json::Array& rows, const std::vector<std::string>& memb
       cells.back().emplace_back(row[member].as_string());
     }
   }
-  const std::string lines = table(cells);
-  for (const std::string_view line : text::fields(lines, "\n")) {
-    fmt::print("{}\n", text::trim(line));
+  print_cells(cells);
+}
+
+Json container_headings() {
+  Json headings = Json::object();
+  for (const char* field : {"ID", "Name", "Image", "Project", "Service", "State", "Status",
+                            "Health", "ExitCode", "Ports", "Publishers"}) {
+    headings.set(field, text::to_upper(field));
   }
+  return headings;
+}
+
+void print_by_template(std::string_view format, Json::Array rows) {
+  constexpr std::string_view as_table = "table ";
+  if (!format.starts_with(as_table)) {
+    for (const Json& row : rows) {
+      fmt::print("{}\n", render_row(format, row).value_or(""));
+    }
+    return;
+  }
+  rows.insert(rows.begin(), container_headings());
+  std::vector<std::vector<std::string>> cells;
+  cells.reserve(rows.size());
+  for (const Json& row : rows) {
+    cells.push_back(text::to_strings(
+        text::split(render_row(format.substr(as_table.size()), row).value_or(""), '\t')));
+  }
+  print_cells(cells);
 }
 
 class PsVerb final : public ComposeVerb {
@@ -122,11 +154,14 @@ class PsVerb final : public ComposeVerb {
                "ps: only containers in this state");
     flags.toggle("quiet,-q", &only_ids_, "ps: print only task IDs");
     flags.toggle("services", &only_services_, "ps: print only the names of services");
-    flags.text("format=table|json", &format_, "ps: json prints one object a line");
+    flags.text("format=table|json|TEMPLATE", &format_,
+               "ps: json prints one object a line; a template is like '{{.Name}} {{.Health}}'");
   }
 
   Result<int> run(const ComposeCall& call) override {
-    SYNOD_TRY(check_listing_format(format_));
+    const bool is_template = format_.find("{{") != std::string::npos;
+    SYNOD_TRY(is_template ? Status() : check_listing_format(format_));
+    SYNOD_TRY(render_row(format_, container_headings()));
     for (const std::string& state : states_) {
       if (state != "created" && state != "running" && state != "restarting" && state != "exited") {
         return Error{ErrorCode::invalid_argument,
@@ -150,7 +185,11 @@ class PsVerb final : public ComposeVerb {
       }
     }
     std::ranges::stable_sort(rows, {}, [](const Json& row) { return row["Service"].as_string(); });
-    print(rows);
+    if (is_template && !only_ids_ && !only_services_) {
+      print_by_template(format_, rows);
+    } else {
+      print(rows);
+    }
     return exit_success;
   }
 

@@ -89,6 +89,7 @@ class RunVerb final : public ComposeVerb {
     copy.member("deploy").member("restart_policy").set("condition", "none");
     for (Node& network : copy.member("networks").children) {
       network.erase("aliases");
+      network.erase("ipv4_address");
     }
     copy.member("healthcheck").set("disable", "true");
     copy.member("labels").set(compose::oneoff_label, detaches_ ? "detached" : "held");

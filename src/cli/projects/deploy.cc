@@ -11,6 +11,7 @@
 #include "cli/projects/operation.h"
 #include "cli/projects/portable_files.h"
 #include "cli/projects/preflight.h"
+#include "cli/projects/previous_release.h"
 #include "cli/projects/project_secrets.h"
 #include "cli/projects/project_volumes.h"
 #include "cli/projects/published_ports.h"
@@ -140,6 +141,7 @@ class Deployer {
   Result<Json> check() {
     SYNOD_TRY(locate());
     SYNOD_TRY(check_data_stays());
+    SYNOD_TRY(survey_.is_of_previous_release ? reject_newer_keys(translation_) : Status());
     SYNOD_TRY(check_conversion_is_whole());
     SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
     files_.describe(&site_);
@@ -452,6 +454,9 @@ class Deployer {
   }
 
   Status compare_secrets() {
+    for (const std::string& path : projects::secrets_in(open_.project, open_.group, true)) {
+      site_.shared_secrets[path] = nearest_secret(session_, target_, path);
+    }
     for (const auto& [path, value] : translation_.secrets) {
       SYNOD_TRY_ASSIGN(const StoredSecret stored, compare_secret(session_, target_, path, value));
       site_.secret_revisions[path] = stored.revision.empty() ? "to-be-stored" : stored.revision;

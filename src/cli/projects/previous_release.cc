@@ -31,4 +31,16 @@ Result<projects::Plan> plan_in_client(Session& session, const Target& target,
   return projects::plan_placement(request, state);
 }
 
+Status reject_newer_keys(const compose::Translation& translation) {
+  for (const compose::ServiceApp& one : translation.apps) {
+    if (!one.app["labels"]["compose.templates"].is_null() ||
+        !one.app["labels"]["compose.addresses"].is_null()) {
+      return Error{
+          ErrorCode::unsupported,
+          one.service + ": templates and ipv4_address need a cluster of release 0.8.0 or later"};
+    }
+  }
+  return {};
+}
+
 }  // namespace synod::cli

@@ -9,4 +9,7 @@ Result<projects::Plan> plan_in_client(Session& session, const Target& target,
                                       const OpenProject& open, const Survey& survey,
                                       const projects::PlanRequest& request);
 
+// Those that 0.7.0 would ignore without a word.
+Status reject_newer_keys(const compose::Translation& translation);
+
 }  // namespace synod::cli

@@ -53,4 +53,16 @@ Result<std::string> store_secret(Session& session, const Target& target, const s
                    "changed it"};
 }
 
+std::string nearest_secret(Session& session, const Target& target, const std::string& path) {
+  const std::string name = path.substr(path.rfind('/'));
+  for (std::string group = path; !group.empty();) {
+    group.resize(group.rfind('/'));
+    const auto stored = compare_secret(session, target, group + name, "-");
+    if (!stored.ok() || stored->exists) {
+      return stored.ok() ? group + name : path;
+    }
+  }
+  return path;
+}
+
 }  // namespace synod::cli

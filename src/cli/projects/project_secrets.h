@@ -19,4 +19,8 @@ Result<StoredSecret> compare_secret(Session& session, const Target& target, cons
 Result<std::string> store_secret(Session& session, const Target& target, const std::string& path,
                                  const std::string& value);
 
+// The secret at `path`, or else one of that name in the nearest group above; `path` if none is
+// found.
+std::string nearest_secret(Session& session, const Target& target, const std::string& path);
+
 }  // namespace synod::cli

@@ -44,7 +44,7 @@ projects::Names own_addresses(Session& session) {
 }
 
 Result<projects::Plan> ask_for_placement(Session& session, const Target& target,
-                                         const OpenProject& open, const Survey& survey) {
+                                         const OpenProject& open, Survey& survey) {
   const projects::PlanRequest asked{
       open.group,         open.project,           open.site().is_stack,
       open.flags.spreads, open.flags.leaves_data, own_addresses(session)};
@@ -55,6 +55,7 @@ Result<projects::Plan> ask_for_placement(Session& session, const Target& target,
   request.body = json::to_string(to_json(asked));
   SYNOD_TRY_ASSIGN(const http::Response answer,
                    call_services(session, target, std::move(request), Duration::seconds(120)));
+  survey.is_of_previous_release = answer.status == 404;
   if (answer.status == 404 && open.project.is_portable) {
     return Error{ErrorCode::unsupported,
                  "a portable project needs a cluster of release 0.8.0 or later; upgrade it, or run "

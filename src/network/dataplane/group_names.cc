@@ -2,10 +2,32 @@
 
 #include <set>
 
+#include "network/names/core/ip_range.h"
 #include "network/names/core/primary.h"
 #include "network/names/dns/local_names.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::dataplane {
+namespace {
+
+// Compose's ipv4_address. Anybody may write the label, and its items become part of a rule.
+std::vector<std::string> fixed_addresses_of(const names::core::App& app) {
+  constexpr std::size_t addresses_max = 8;
+  std::vector<std::string> addresses;
+  const auto label = app.labels.find("compose.addresses");
+  if (label == app.labels.end() || app.name.find('/') == std::string::npos) {
+    return addresses;
+  }
+  for (const std::string_view item : text::fields(label->second, ",")) {
+    if (const auto address = names::core::parse_ipv4(item);
+        address && addresses.size() < addresses_max) {
+      addresses.push_back(names::core::ipv4_text(*address));
+    }
+  }
+  return addresses;
+}
+
+}  // namespace
 
 GroupNames::GroupNames(names::Directory& directory, Steering* steering, Machine machine)
     : directory_(directory), steering_(steering), machine_(std::move(machine)) {
@@ -183,10 +205,13 @@ void GroupNames::update(const std::string& group) {
         by_state[instance.state].insert(address);
       }
     }
-    const std::string vip = virtual_ip_of(*row);
-    if (!by_state.empty() && !vip.empty() && names::dns::wants_local_vip(row->app)) {
-      const auto healthy = by_state.find(names::core::State::healthy);
-      rules.targets[vip] = (healthy != by_state.end() ? healthy : by_state.begin())->second;
+    std::vector<std::string> addresses = fixed_addresses_of(row->app);
+    addresses.push_back(names::dns::wants_local_vip(row->app) ? virtual_ip_of(*row) : "");
+    for (const std::string& vip : addresses) {
+      if (!by_state.empty() && !vip.empty()) {
+        const auto healthy = by_state.find(names::core::State::healthy);
+        rules.targets[vip] = (healthy != by_state.end() ? healthy : by_state.begin())->second;
+      }
     }
   }
   if (steering_ != nullptr) {

@@ -70,7 +70,7 @@ table ip synod_vip_{0} {{
     type nat hook prerouting priority -101
     iifname "synodvx" return
     iifname != "synod*" return
-    ip daddr {1} jump groups
+    jump groups
     meta l4proto {{ tcp, udp }} dnat ip to ip daddr . meta l4proto . th dport map @ports
   }}
   chain untranslated {{

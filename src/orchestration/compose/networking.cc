@@ -206,6 +206,16 @@ bool is_ipv4_address(const std::string& address) {
          });
 }
 
+void add_fixed_addresses(Draft* draft) {
+  for (const Node& network : draft->service["networks"].children) {
+    if (const Node& address = network["ipv4_address"]; is_ipv4_address(address.text)) {
+      draft->list_in("compose.addresses", address.text);
+    } else if (!address.text.empty()) {
+      draft->reject(address, "networks.ipv4_address", "must be an address such as 172.22.1.5");
+    }
+  }
+}
+
 Json mapping_of(const Node& port, Draft* draft) {
   const Node& service = draft->service;
   PublishedPort published{service.key, port["host_ip"].text,
@@ -285,6 +295,7 @@ void add_networking(Draft* draft) {
   draft->app.set("networks", Json::array().push(Json::object({{"mode", "container/bridge"}})));
   add_names(draft);
   add_mtu(draft);
+  add_fixed_addresses(draft);
   add_exposed(draft);
   const bool is_internal = add_networks(draft);
   Json mappings = Json::array();

@@ -78,10 +78,6 @@ void check_engine_settings(const Draft& draft) {
   const Node& runtime = draft.service["runtime"];
   check(runtime, "runtime", runtime.text == "runc" || runtime.text == "crun",
         "only runc and crun are supported");
-  const Node& driver = draft.service["logging"]["driver"];
-  check(driver, "logging.driver",
-        driver.text == "json-file" || driver.text == "local" || driver.text == "none",
-        "there are no log drivers; output is kept in files, for `synod logs`");
 }
 
 void add_command(Draft* draft) {
@@ -104,6 +100,30 @@ void add_command(Draft* draft) {
   }
 }
 
+// Swarm's templates as those that the app scheduler expands for each task.
+std::string as_template(const Node& variable, Draft* draft) {
+  const std::string service = draft->project.name + "_" + draft->service.key;
+  const std::pair<const char*, std::string> templates[] = {
+      {"{{.Task.Slot}}", "{{ instance }}"},
+      {"{{.Task.ID}}", "{{ task }}"},
+      {"{{.Task.Name}}", service + ".{{ instance }}.{{ task }}"},
+      {"{{.Node.Hostname}}", "{{ node.hostname }}"},
+      {"{{.Service.Name}}", service}};
+  std::string text = variable.text;
+  std::string rest = text;
+  for (const auto& [swarm, ours] : templates) {
+    text = replaced(text, swarm, ours);
+    rest = replaced(rest, swarm, "");
+  }
+  if (rest.find("{{") != std::string::npos || !is_utf8(text)) {
+    draft->reject(variable, "environment." + variable.key,
+                  "only the templates .Task.Slot, .Task.ID, .Task.Name, .Node.Hostname and "
+                  ".Service.Name are expanded");
+  }
+  draft->list_in("compose.templates", variable.key);
+  return text;
+}
+
 void add_environment(Draft* draft) {
   Json env = Json::object();
   for (const Node& variable : draft->service["environment"].children) {
@@ -111,8 +131,7 @@ void add_environment(Draft* draft) {
       return variable.text.find(part) != std::string::npos;
     };
     if (draft->site.is_stack && (has("{{.Task.") || has("{{.Node.") || has("{{.Service."))) {
-      draft->reject(variable, "environment." + variable.key,
-                    "Swarm's templates are not expanded here; $SYNOD_INSTANCE is the slot");
+      env.append_member(variable.key, as_template(variable, draft));
     } else if (!is_utf8(variable.text)) {
       draft->reject(variable, "environment." + variable.key, "is not UTF-8 text");
     } else if (variable.is_scalar()) {

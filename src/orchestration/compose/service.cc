@@ -9,7 +9,17 @@
 namespace synod::compose {
 namespace {
 
-Node with_full_source(const Project& project, Node mount) {
+// Replicas that share a node have a directory each in one volume, which the catalog can follow.
+void expand_volume_name(const std::string& service_name, Node* mount) {
+  const std::string name = replaced((*mount)["source"].text, "{{.Service.Name}}", service_name);
+  const std::string shared = replaced(name, "{{.Task.Slot}}", "slots");
+  mount->set("source", shared);
+  if (shared != name) {
+    mount->member("volume").set("subpath", "{{ instance }}/" + (*mount)["volume"]["subpath"].text);
+  }
+}
+
+Node with_full_source(const Project& project, const Node& service, Node mount) {
   if (mount["type"].text != "volume" || mount["source"].text.empty()) {
     return mount;
   }
@@ -25,6 +35,7 @@ Node with_full_source(const Project& project, Node mount) {
     mount.set("type", "network");
   } else {
     mount.set("source", volume["name"].text);
+    expand_volume_name(project.name + "_" + service.key, &mount);
     mount.set("type", is_true(volume["labels"][disposable_label]) ? "disposable" : "volume");
   }
   return mount;
@@ -40,7 +51,7 @@ void add_mounts(const Project& project, const Node& service, bool is_read_only,
       return one["target"].text == mount["target"].text;
     };
     if (std::ranges::none_of(*mounts, has_target)) {
-      mounts->push_back(with_full_source(project, mount));
+      mounts->push_back(with_full_source(project, service, mount));
       if (is_read_only) {
         mounts->back().set("read_only", "true");
       }
@@ -53,6 +64,14 @@ void add_mounts(const Project& project, const Node& service, bool is_read_only,
 }
 
 }  // namespace
+
+std::string replaced(std::string text, std::string_view from, std::string_view to) {
+  for (std::size_t at = text.find(from); at != std::string::npos;
+       at = text.find(from, at + to.size())) {
+    text.replace(at, from.size(), to);
+  }
+  return text;
+}
 
 std::int64_t number_or(const Node& node, std::int64_t otherwise) {
   return read_integer(node.text).value_or(otherwise);

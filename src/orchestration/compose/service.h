@@ -9,6 +9,9 @@
 
 namespace synod::compose {
 
+// With `to` in place of each `from`.
+std::string replaced(std::string text, std::string_view from, std::string_view to);
+
 // "true" on a volume: it ties no container to its node. On an app, it lists such volumes.
 inline constexpr char disposable_label[] = "storage.disposable";
 

@@ -62,7 +62,9 @@ void add_content(const Node& mount, Draft* draft) {
 void add_volume(const Node& mount, Draft* draft) {
   const std::string& source = mount["source"].text;
   if (source.find("{{") != std::string::npos) {
-    draft->reject(mount, "volumes", "Swarm's templates are not expanded in a volume's name");
+    draft->reject(
+        mount, "volumes",
+        "only the templates .Task.Slot and .Service.Name are expanded in a volume's name");
   }
   const bool is_read_only = is_true(mount["read_only"]);
   const bool stays_empty = is_true(mount["volume"]["nocopy"]);
@@ -78,8 +80,8 @@ void add_volume(const Node& mount, Draft* draft) {
     const Seed seed = draft->site.seeds.contains(source) ? draft->site.seeds.at(source) : Seed();
     if (!seed.object.empty() || !mount["volume"]["subpath"].text.empty()) {
       return draft->parameter(
-          "mount", fmt::format("type=volume,source={},{}{}{}", source, paths_of(mount),
-                               is_read_only ? ",readonly" : "",
+          "mount", fmt::format("type=volume,source={},{}{}{}{}", source, paths_of(mount),
+                               is_read_only ? ",readonly" : "", stays_empty ? ",volume-nocopy" : "",
                                seed.object.empty() ? ""
                                                    : ",volume-seed=" + seed.object +
                                                          ",volume-seed-sum=" + seed.sum));
@@ -241,7 +243,9 @@ Json file_of(const Node& use, const std::string& kind, Draft* draft, Json* secre
     draft->translation.secrets[path] = content_of(resource, kind, *draft);
   }
   const std::string name = path.substr(path.rfind('/') + 1);
-  secrets->set(name, Json::object({{"source", path.substr(1)}}));
+  const auto& shared = draft->site.shared_secrets;
+  secrets->set(
+      name, Json::object({{"source", (shared.contains(path) ? shared.at(path) : path).substr(1)}}));
   return file.set("secret", name);
 }
 

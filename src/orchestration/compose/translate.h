@@ -69,6 +69,8 @@ struct Site {
   std::map<std::string, Seed> seeds = {};            // by volume
   std::map<std::string, Login> logins = {};          // by service, for its image's registry
   std::map<int, int> moved_ports = {};               // published ones, by their numbers in the file
+  // External secrets that a group above has, by the paths that they would have in this one.
+  std::map<std::string, std::string> shared_secrets = {};
 };
 
 struct ServiceApp {

@@ -87,7 +87,8 @@ TEST(ComposeTranslate, a_stack_has_the_defaults_of_swarm) {
         "constraints", "[[a,UNLIKE,b\\\\.c]]"},
        {"deploy: {replicas: 4, update_config: {parallelism: 2, order: start-first}}",
         "upgradeStrategy.maximumOverCapacity", "0.5"},
-       {"environment: ['A={{.Task.Slot}}']", "", "templates are not expanded"}});
+       {"environment: ['A={{.Task.Slot}}']", "env.A", "{{ instance }}"},
+       {"environment: ['A={{.Node.ID}}']", "", "only the templates"}});
 }
 
 TEST(ComposeTranslate, two_names_cannot_share_an_id) {

@@ -123,7 +123,7 @@ Status add_with_content(std::map<std::string, std::string> fields, const std::st
         "mount", value, "an object of the content store, and with volume-seed its volume-seed-sum");
   }
   mount.subpath = *subpath;
-  mount.is_filled = mount.is_filled && subpath->empty() && !object;
+  mount.is_filled = mount.is_filled && !object;
   if (object) {
     container.objects.push_back({*object, is_tree ? "" : mount.source, sum});
   }

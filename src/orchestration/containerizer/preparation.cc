@@ -168,7 +168,7 @@ std::string filled_volumes(const Container& container, const PreparationPlace& p
     if (mount.is_anonymous && !container.volumes_owner.empty()) {
       lines += "must chown " + owner + " " + quoted(mount.source) + "\n";
     }
-    if ((mount.is_named || mount.is_anonymous) && mount.is_filled &&
+    if ((mount.is_named || mount.is_anonymous) && mount.is_filled && mount.subpath.empty() &&
         mount.target.starts_with('/')) {
       lines += (mount.is_named ? "fill kept " : "fill temporary ") + quoted(mount.source) + " " +
                quoted(mount.target) + " " + ending;
@@ -232,6 +232,18 @@ std::string confined_sources(const Container& container, const PreparationPlace&
   return lines;
 }
 
+// A part of a volume is not filled from the image, but gets the owner that it would have then.
+std::string owned_subpaths(const Container& container) {
+  std::string lines;
+  for (std::size_t i = 0; i < container.mounts.size() && container.owns_persistent; ++i) {
+    if (const Mount& mount = container.mounts[i];
+        !mount.subpath.empty() && mount.is_filled && !mount.read_only) {
+      lines += "own " + pinned_source(".", i) + " " + quoted(mount.target) + " ''\n";
+    }
+  }
+  return lines.empty() ? "" : std::string(in_image_script) + own_script + lines;
+}
+
 std::string written_host_paths(const Container& container, const PreparationPlace& place) {
   std::string owner = container.volumes_owner;
   std::ranges::replace(owner, ':', ' ');
@@ -264,7 +276,7 @@ std::string preparation(const Container& container, const PreparationPlace& plac
   const std::string files = own_files(container);
   const std::string sources = confined_sources(container, place);
   text = (files.empty() && sources.empty() ? "" : must_script) + files + text + sources;
-  text += written_host_paths(container, place);
+  text += written_host_paths(container, place) + owned_subpaths(container);
   text += devices.empty() ? "" : device_script + devices;
   text += container.has_init && !container.id_map ? init_script : "";
   return text.empty() ? "" : refuse_script + text;

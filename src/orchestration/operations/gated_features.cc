@@ -65,6 +65,11 @@ bool names_restore_command(const json::Value& labels) {
   return has_value(labels["backup.restore-command"]);
 }
 
+bool has_stack_label(const json::Value& labels) {
+  return has_value(labels["compose.templates"]) || has_value(labels["compose.addresses"]) ||
+         has_value(labels["compose.portable"]);
+}
+
 struct GatedFeature {
   UsedFeature feature;
   std::string_view path;   // empty: wherever apps and jobs are defined
@@ -76,6 +81,7 @@ struct GatedFeature {
 constexpr GatedFeature gated_features[] = {
     {{"backup.restore-command", "0.8.0"}, "", "labels", names_restore_command},
     {{"a mount of uploaded files or of a subpath", "0.8.0"}, "", "parameters", mounts_content},
+    {{"a portable project, a template or an ipv4_address", "0.8.0"}, "", "labels", has_stack_label},
     {{"an uploaded image", "0.8.0"}, "", "image", is_stored_image},
     {{"a registry login", "0.8.0"}, "", "container", pulls_with_login},
     {{"minAvailable", "0.7.0"}, "", "minAvailable"},

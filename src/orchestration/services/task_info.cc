@@ -21,6 +21,7 @@
 #include "orchestration/services/spec/time_text.h"
 #include "orchestration/services/volumes.h"
 #include "orchestration/translate/amounts.h"
+#include "orchestration/translate/file_template.h"
 #include "orchestration/translate/output.h"
 #include "platform/base/text/data_paths.h"
 #include "platform/base/text/strings.h"
@@ -145,6 +146,26 @@ void fill_command(const core::App& app, const core::TaskLaunch& launch, const st
   }
 }
 
+// The label lists the variables of a stack that had Swarm's templates.
+void expand_templates(const core::App& app, const core::TaskLaunch& launch, const std::string& host,
+                      std::map<std::string, std::string>* environment) {
+  const auto names = app.labels.find("compose.templates");
+  if (names == app.labels.end()) {
+    return;
+  }
+  const std::map<std::string, std::string> values = {
+      {"instance", std::to_string(core::place_of(launch.index))},
+      {"task", launch.task_id},
+      {"node.hostname", host}};
+  for (const std::string_view name : text::fields(names->second, ",")) {
+    constexpr std::size_t growth_max = 1024;
+    if (const auto one = environment->find(std::string(name)); one != environment->end()) {
+      one->second = translate::expand_template(one->second, values, one->second.size() + growth_max)
+                        .value_or(one->second);
+    }
+  }
+}
+
 void name_its_files(const core::App& app, const core::TaskLaunch& launch, v1::TaskInfo* task) {
   const bool may_overlap = !core::replaces_in_turn(app);
   // A canary runs beside its predecessor, whatever that has.
@@ -262,6 +283,7 @@ std::map<std::string, std::string> environment_of(const core::App& app,
   for (const auto& [name, value] : app.env) {
     all[name] = value;
   }
+  expand_templates(app, launch, host, &all);
   return all;
 }
 

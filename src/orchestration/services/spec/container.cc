@@ -20,6 +20,7 @@ namespace v1 = ::mesos::v1;
 using Json = json::Value;
 
 constexpr std::size_t hostname_size_max = 255;
+constexpr std::string_view slot_subpath = "volume-subpath={{ instance }}";
 
 Error unfit(const std::string& field, const std::string& what) {
   return Error{ErrorCode::invalid_argument, "container" + field + " " + what};
@@ -323,6 +324,11 @@ void fill_container(const std::string& text, v1::ContainerInfo* target, std::uin
       v1::Parameter* parameter = wanted->add_parameters();
       parameter->set_key(std::string(said["key"].as_string()));
       parameter->set_value(std::string(said["value"].as_string()));
+      if (const std::size_t at = parameter->value().find(slot_subpath);
+          parameter->key() == "mount" && at != std::string::npos) {
+        parameter->mutable_value()->replace(at, slot_subpath.size(),
+                                            "volume-subpath=" + std::to_string(instance));
+      }
       if (parameter->key() == "hostname") {
         // What cannot be expanded is then refused as a host name.
         parameter->set_value(translate::expand_template(
