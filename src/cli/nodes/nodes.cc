@@ -7,6 +7,7 @@
 
 #include "cli/client/end_task.h"
 #include "cli/nodes/drain.h"
+#include "cli/nodes/node_label.h"
 #include "cli/nodes/node_operation.h"
 #include "cli/nodes/node_promotion.h"
 #include "cli/nodes/node_tokens.h"
@@ -185,7 +186,9 @@ int nodes_main(const std::vector<std::string>& arguments) {
                             {words[1], verb == "promote", off, removal.detach, removal.limit,
                              options.output == "json"});
   }
-  const Status done = change_nodes(session, *target, settings, words, options.output == "json");
+  const Status done =
+      verb == "label" ? label_node(session, *target, words, options.output == "json")
+                      : change_nodes(session, *target, settings, words, options.output == "json");
   return done.ok() ? exit_success : fail("nodes", done.error());
 }
 

@@ -91,6 +91,9 @@ class Node {
   struct Opened;       // what the journal Lane brings back at the start
   struct JournalHome;  // what lives there
 
+  // node_report.cc
+  void change_labels(std::string_view changes, const std::function<void(const Status&)>& done);
+
   // node_trust.cc
   // Whom it answers, by the master's word.
   void take_rights(const mesos::internal::MasterEvent& event);
@@ -157,8 +160,9 @@ class Node {
   Options options_;
   NodePorts ports_;
   NodeHandler handler_;
-  resources::Resources given_;  // by its flags and its machine
-  resources::Attributes attributes_;
+  resources::Resources given_;        // by its flags and its machine
+  resources::Attributes attributes_;  // with the labels
+  resources::Attributes labels_;
   std::string hostname_;
   std::string boot_id_;
   std::string isolation_;  // what cgroups there are, in words

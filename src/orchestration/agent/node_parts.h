@@ -21,6 +21,7 @@ struct Node::Opened {
   std::unique_ptr<IdentityCopy> identity;
   containerizer::Cgroups cgroups;
   bool masters_only = false;
+  std::string labels;         // node_labels_file
   std::string open_to;        // containerizer::open_to_file; empty: no master has said it
   std::string executor_keys;  // containerizer::executor_key_file; empty: there is none yet
 };

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "orchestration/agent/model/convert.h"
+#include "orchestration/agent/model/node_labels.h"
 #include "orchestration/agent/node_parts.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/internal.h"
@@ -53,6 +54,28 @@ v1::AgentInfo Node::agent_info() const {
     domain.mutable_zone()->set_name(options_.zone);
   }
   return info;
+}
+
+void Node::change_labels(std::string_view changes, const std::function<void(const Status&)>& done) {
+  const resources::Attributes of_flags =
+      resources::parse_attributes(options_.attributes).value_or({});
+  const auto changed = changed_labels(labels_, changes, of_flags);
+  if (!changed.ok()) {
+    return done(changed.error());
+  }
+  labels_ = *changed;
+  ports::submit(
+      ports_.lane, ports_.files_lane,
+      [disk = &ports_.disk, path = node_labels_file(options_.work_dir),
+       text = resources::to_string(labels_)] {
+        return ports::write_file_atomically(*disk, path, text);
+      },
+      scope_.wrap([this, done, all = with_labels(of_flags, labels_)](const Status& written) {
+        done(written);
+        if (written.ok() && std::exchange(attributes_, all) != all && master_) {
+          step(core::MasterDetected{});  // masters learn attributes from a registration
+        }
+      }));
 }
 
 void Node::subscribe() {

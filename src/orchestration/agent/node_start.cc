@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "orchestration/agent/model/convert.h"
+#include "orchestration/agent/model/node_labels.h"
 #include "orchestration/agent/node_parts.h"
 #include "orchestration/agent/runner/journal_salvage.h"
 #include "orchestration/agent/runner/look_up.h"
@@ -159,6 +160,8 @@ void Node::open_when_free(ports::Lane& journal_lane, ports::Disk& disk, const Op
     if (is_told) {
       SYNOD_TRY_ASSIGN(result->open_to, ports::read_file(disk, open_to, open_to_size_max));
     }
+    result->labels =
+        ports::read_file(disk, node_labels_file(options.work_dir), 64 << 10).value_or({});
     const std::string keys = containerizer::executor_key_file(options.work_dir);
     SYNOD_TRY_ASSIGN(const bool has_keys, disk.exists(keys));
     if (has_keys) {
@@ -219,6 +222,8 @@ void Node::opened(const std::shared_ptr<Opened>& opened) {
                      fits.error()));
   }
   masters_only_ = opened->masters_only;
+  labels_ = resources::parse_attributes(opened->labels).value_or({});
+  attributes_ = with_labels(attributes_, labels_);
   // An agent of a release that asked no master was open to all users of its machine.
   open_to_ = !opened->open_to.empty()                               ? opened->open_to
              : core_->agent_id().empty() || options_.keeps_identity ? access::for_owner

@@ -80,6 +80,7 @@ Views::Views(Node& node)
   add_routes();
   add_volume_routes();
   add_pull_routes();
+  add_label_route();
   audit_.serve(router_);
 }
 
@@ -245,6 +246,23 @@ void Views::add_pull_routes() {
           [this](const http::Request& request) { return refuse_all_but_owners(request); },
           [this](std::string_view name) { return has_file_system(node_.ports_.disk, name); }});
   pulls_->serve(router_);
+}
+
+void Views::add_label_route() {
+  router_.add(
+      "PUT", "/synod/v1/labels", {access::Right::read, access::Where::root},
+      [this](const http::Request& request, http::Responder responder) {
+        if (const auto why = refuse_all_but_owners(request)) {
+          return responder.respond(http::text_response(403, *why));
+        }
+        const auto to = std::make_shared<http::Responder>(std::move(responder));
+        node_.change_labels(request.body, [to](const Status& done) {
+          to->respond(done.ok() ? http::json_response(200, "{}")
+                                : http::text_response(
+                                      done.error().code == ErrorCode::invalid_argument ? 400 : 500,
+                                      done.error().message));
+        });
+      });
 }
 
 void Views::add_volume_routes() {

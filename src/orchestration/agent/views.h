@@ -38,6 +38,7 @@ class Views {
   void add_routes();
   void add_volume_routes();
   void add_pull_routes();
+  void add_label_route();
   // A master has checked its own callers.
   std::optional<std::string> refuse_all_but_owners(const http::Request& request) const;
   json::Value state(const Fence& fence) const;
