@@ -48,11 +48,15 @@ http::Response list_objects(const std::vector<Described>& objects, const Filters
   return docker_response(200, list);
 }
 
-http::Response inspect_object(const std::vector<Described>& objects, const std::string& name) {
-  const auto found = std::ranges::find_if(objects, [&name](const Described& one) {
+auto find_object(const std::vector<Described>& objects, const std::string& name) {
+  return std::ranges::find_if(objects, [&name](const Described& one) {
     return one.id.starts_with(name) ||
            (one.values.contains("name") && one.values.at("name") == name);
   });
+}
+
+http::Response inspect_object(const std::vector<Described>& objects, const std::string& name) {
+  const auto found = find_object(objects, name);
   return found == objects.end()
              ? docker_error(404, "No such object: " + name)
              : docker_response(200, found->inspected.is_null() ? found->listed : found->inspected);
@@ -133,7 +137,37 @@ void DockerServer::serve(const http::Request& request, http::Responder responder
   if (only == "events") {
     return watch(asker, *std::move(filters), std::move(responder));
   }
+  if (path.size() == 3 && path[0] == "containers" && path[2] == "logs" && read_logs_) {
+    return send_logs(asker, path[1], request, std::move(responder));
+  }
   responder.respond(read_objects(Inventory(directory_.table(), asker), path, *filters));
+}
+
+void DockerServer::send_logs(const std::string& asker, const std::string& name,
+                             const http::Request& request, http::Responder responder) {
+  constexpr std::size_t logs_of_namespace_max = 64;
+  const std::vector<Described> containers = Inventory(directory_.table(), asker).containers();
+  const auto found = find_object(containers, name);
+  const std::string top = asker.substr(0, asker.find('/'));
+  std::erase_if(logs_, [](const auto& one) { return one.second.is_over(); });
+  if (found == containers.end()) {
+    return responder.respond(docker_error(404, "No such container: " + name));
+  }
+  if (asker != "*" &&
+      (top == asker || names::core::group_of(asker) != names::core::group_of(found->app))) {
+    return responder.respond(docker_error(403, "only the logs of its own project are served"));
+  }
+  if (logs_.count(top) >= logs_of_namespace_max) {
+    return responder.respond(docker_error(429, "this namespace reads 64 logs already"));
+  }
+  const auto is_running = [this, app = found->app, task = found->task] {
+    const names::core::Row* row = directory_.table().find(app);
+    return row != nullptr && row->instances.contains(task);
+  };
+  logs_.emplace(
+      std::piecewise_construct, std::tuple(top),
+      std::forward_as_tuple(lane_, ContainerLogs::Source{found->task, read_logs_, is_running},
+                            request, std::move(responder)));
 }
 
 void DockerServer::watch(const std::string& asker, Filters filters, http::Responder responder) {

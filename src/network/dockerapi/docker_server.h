@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "network/dockerapi/container_logs.h"
 #include "network/dockerapi/inventory.h"
 #include "network/names/directory.h"
 #include "platform/http/server.h"
@@ -23,6 +24,7 @@ class DockerServer final : public names::DirectoryListener {
   DockerServer(ports::Lane& lane, ports::Network& network, names::Directory& directory);
   ~DockerServer() override { directory_.remove(*this); }
 
+  void read_logs_by(ReadLogs read) { read_logs_ = std::move(read); }
   Status start(const std::string& socket_path) { return server_.listen({socket_path, 0}); }
 
   void on_change(const names::core::Change& /*change*/) override { on_replaced(); }
@@ -38,12 +40,16 @@ class DockerServer final : public names::DirectoryListener {
 
   void serve(const http::Request& request, http::Responder responder);
   void watch(const std::string& asker, Filters filters, http::Responder responder);
+  void send_logs(const std::string& asker, const std::string& name, const http::Request& request,
+                 http::Responder responder);
   void report_changes(Watcher& watcher);
   void send(Watcher& watcher, const std::string& action, const Described& container);
 
   ports::Lane& lane_;
   names::Directory& directory_;
   std::list<Watcher> watchers_;
+  ReadLogs read_logs_;
+  std::multimap<std::string, ContainerLogs> logs_;  // by the asker's namespace
   bool is_report_due_ = false;
   http::Server server_;
   ports::Scope scope_;

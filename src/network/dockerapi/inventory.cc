@@ -158,6 +158,8 @@ Described Inventory::container_of(const Row& row, const Instance& instance) cons
   Described one{docker_id(instance.id),
                 {{"name", name}, {"status", "running"}, {"health", health}},
                 labels_of(row)};
+  one.app = row.app.name;
+  one.task = instance.id;
   one.labels["com.docker.compose.project"] = project_of(row);
   one.labels["com.docker.compose.service"] = service_of(row);
   one.labels["com.docker.compose.container-number"] = number_of(instance);
@@ -199,6 +201,7 @@ Described Inventory::container_of(const Row& row, const Instance& instance) cons
                                    {"Health", Json::object({{"Status", health}})}});
   const Json config = Json::object({{"Image", image},
                                     {"Env", Json::array()},
+                                    {"Tty", false},
                                     {"Labels", object_of(one.labels)},
                                     {"ExposedPorts", exposed}});
   one.inspected = Json::object(

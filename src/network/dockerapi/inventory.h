@@ -25,6 +25,8 @@ struct Described {
   names::core::Labels labels = {};
   json::Value listed = {};
   json::Value inspected = {};  // null: as listed
+  std::string app = {};        // of a container
+  std::string task = {};
 };
 
 // invalid_argument names a filter that these objects do not have.

@@ -32,6 +32,7 @@
 #include "server/dataplane/reserved_ports.h"
 #include "server/dataplane/shared_ports.h"
 #include "server/dataplane/task_finder.h"
+#include "server/dataplane/task_logs.h"
 #include "server/dataplane/task_resolver.h"
 #include "server/session/session.h"
 #include "server/session/stale_mark.h"
@@ -158,6 +159,7 @@ class DataplaneProcess {
   std::unique_ptr<names::Node> node_;
   std::vector<std::unique_ptr<dataplane::Worker>> workers_;
   ports::Lane* callers_lane_ = nullptr;
+  ports::Lane* files_lane_ = nullptr;
   std::unique_ptr<ports::Callers> callers_;
   std::unique_ptr<names::calls::CallerFinder> finder_;
   std::unique_ptr<ReservedPorts> reserved_;
@@ -231,9 +233,9 @@ Status DataplaneProcess::follow_table() {
       port_reports_->send_to(found);
     }
   };
+  files_lane_ = &machine_.start_lane("files", machine::Urgency::background);
   node_ = std::make_unique<names::Node>(
-      names::NodePorts{lane_, machine_.start_lane("files", machine::Urgency::background),
-                       machine_.network(), *datagrams_, private_disk()},
+      names::NodePorts{lane_, *files_lane_, machine_.network(), *datagrams_, private_disk()},
       std::move(options));
   return {};
 }
@@ -297,6 +299,7 @@ Status DataplaneProcess::serve() {
   SYNOD_TRY(api_->start(directory_.short_path("api")));
   docker_ =
       std::make_unique<dockerapi::DockerServer>(lane_, machine_.network(), node_->directory());
+  docker_->read_logs_by(task_log_reader(lane_, *files_lane_, machine_.disk(), work_dir_));
   SYNOD_TRY(docker_->start(directory_.short_path("docker")));
   SYNOD_TRY(handover_.take_over([this] { retire(); }));
   const ports::ProcessId self = machine_.processes().self();
