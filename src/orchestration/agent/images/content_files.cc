@@ -145,13 +145,14 @@ void ContentFiles::sweep(Instant now) {
   std::erase_if(uploading_, [now](const auto& one) { return now - one.second >= upload_lifetime; });
   used_.clear();
   for (const std::string& name_space : disk_.list(directory_).value_or({})) {
-    const auto objects = disk_.list(index_path({name_space, ""}));
+    auto objects = disk_.list(index_path({name_space, ""}));
     bool is_known = objects.ok();
     std::set<std::string> kept;
-    for (const std::string& name : objects.value_or({})) {
-      const auto text = read_verified(index_path({name_space, name}));
+    for (const std::string& name : std::move(objects).value_or({})) {
+      auto text = read_verified(index_path({name_space, name}));
       is_known = is_known && text.ok();
-      for (const content::Chunk& chunk : content::parse_index(text.value_or("")).value_or({})) {
+      for (const content::Chunk& chunk :
+           content::parse_index(std::move(text).value_or("")).value_or({})) {
         kept.insert(chunk.digest);
       }
     }

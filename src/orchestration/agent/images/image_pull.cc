@@ -45,8 +45,8 @@ ImagePull::ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Sto
       source.replace(source.find(confined_file_), confined_file_.size(), mounted_file);
     }
   }
-  if (const auto stored = content::parse_reference(wish_.reference.name)) {
-    join_chunks(*stored);
+  if (const auto object = content::parse_reference(wish_.reference.name)) {
+    join_chunks(*object);
   } else if (!is_remote()) {
     identify();
   } else if (wish_.credentials.empty() || !wish_.credentials_file.empty()) {

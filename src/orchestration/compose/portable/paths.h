@@ -1,8 +1,8 @@
 // What the bind mounts of a portable project become: read-only paths of its directory are uploaded,
 // and writable ones are named volumes.
 //
-// Invariant  A path that has become a volume stays that volume, whatever is mounted around it
-// later. Source     docs/decisions/3821-portable-projects.md.
+// Invariant  A path that has become a volume stays that volume, whatever mounts are added.
+// Source     docs/decisions/3821-portable-projects.md.
 #pragma once
 
 #include <cstdint>

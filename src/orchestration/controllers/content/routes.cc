@@ -49,7 +49,7 @@ http::Response seed_response(const Answers& answers) {
   std::string state = answers.empty() ? "new" : "unchanged";
   std::string sum;
   for (const Result<Bytes>& answer : answers) {
-    const auto words = text::to_strings(text::fields(answer.value_or("unknown"), "\n"));
+    const auto words = text::to_strings(text::fields(answer.ok() ? *answer : "unknown", "\n"));
     state = state == "unchanged" && !words.empty() ? words[0] : state;
     sum = words.size() > 1 ? words[1] : sum;
   }
