@@ -167,6 +167,10 @@ groups:
       task: string A task's ID.
       directory: string The directory of a project's file. Its bind mounts below that are backed up.
       leaveData: boolean `true` gives up the directories of a project's services that are not deployed.
+      group: string The group of the apps that are to use it.
+      digest: string The SHA-256 of an object's index.
+      chunk: string The SHA-256 of a chunk.
+      volume: string The name of a volume.
       id.filter: string Only apps whose ID contains this text.
       cmd: string Only apps whose command contains this text.
       label: string A label selector, such as `tier==web,zone in (a,b)`.
@@ -298,6 +302,18 @@ groups:
         does: List the records of Compose projects
         note: '`?like=NAME` gives those whose names make the same IDs.'
         gives: {200: {projects!: [object]}}
+      POST /synod/v1/projects/placement:
+        {internal: true, at: {scheduler: read}, does: Plan where the services of a Compose project run, body: json}
+      GET /synod/v1/closed-ports/{id}:
+        {internal: true, at: {scheduler: read}, does: List the published ports of an app that nodes could not open}
+      PUT /synod/v1/content/objects/{digest}:
+        {internal: true, at: {scheduler: change}, does: Store the index of an object, query: [group], body: bytes,
+         gives: {200: {missing!: [string], copies!: integer}}}
+      PUT /synod/v1/content/objects/{digest}/chunks/{chunk}:
+        {internal: true, at: {scheduler: change}, does: Store one of its chunks, query: [group], body: bytes}
+      GET /synod/v1/content/volumes/{volume}:
+        {internal: true, at: {scheduler: read}, does: Compare a volume with the files that filled it, query: [group],
+         gives: {200: {state!: string, sum!: string}}}
       POST /synod/v1/projects/operations:
         internal: true
         at: {scheduler: change}
@@ -588,6 +604,14 @@ groups:
       GET /synod/v1/pulls:
         {internal: true, at: {agent: read /}, does: Show the progress or the digest of a pull,
          note: With the same permission.}
+      GET /synod/v1/content:
+        {internal: true, at: {agent: read /}, does: List or read stored content, note: It needs `own` on `/`.}
+      PUT /synod/v1/content:
+        {internal: true, at: {agent: read /}, does: Store an index or a chunk, note: It needs `own` on `/`.}
+      DELETE /synod/v1/content:
+        {internal: true, at: {agent: read /}, does: Delete an object, note: It needs `own` on `/`.}
+      PUT /synod/v1/labels:
+        {internal: true, at: {agent: read /}, does: Change the node's labels, note: It needs `own` on `/`.}
       PUT /synod/v1/images-in-use:
         {internal: true, at: {agent: read /}, does: Name the images that garbage collection must leave,
          note: It needs `own` on `/`.}
