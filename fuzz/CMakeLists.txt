@@ -3,6 +3,7 @@
 file(GLOB targets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc")
 set(links_backup_files synod_cli)
 set(links_compose_file synod_compose)
+set(links_content_index synod_content)
 set(links_dns_question synod_names_dns)
 set(links_etcd_wire synod_etcdwire)
 set(links_http2_fields synod_proxy)

@@ -548,6 +548,7 @@ include(system/machines/tests.cmake)
 include(system/backups.cmake)
 include(system/health.cmake)
 include(system/host_data.cmake)
+include(system/portable.cmake)
 # Three machines of Debian with the package, each lost in turn. Both find the root in one folder.
 set(three_machines "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines.py" --synod $<TARGET_FILE:synod>
   --roots "${PROJECT_BINARY_DIR}/roots")

@@ -162,7 +162,7 @@ TEST_F(ComposePlacement, volumes_are_found_again_and_a_deployed_app_is_left_as_i
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume)"));
 }
 
-TEST_F(ComposePlacement, of_several_copies_of_a_volume_the_newest_is_used) {
+TEST_F(ComposePlacement, of_several_copies_of_a_volume_the_one_in_the_catalog_is_used) {
   facts.agents[0].volumes = {{"p_v", 1}, {"other", 9}};
   facts.agents[2].volumes = {{"p_v", 2}};
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("older copy on h1) a starts on h3"));
@@ -172,8 +172,8 @@ TEST_F(ComposePlacement, of_several_copies_of_a_volume_the_newest_is_used) {
         "volumes: ['v:/v'], deploy: {placement: {constraints: [node.hostname == h1]}}"}) {
     EXPECT_THAT(placed(intended), testing::EndsWith("a (a volume)")) << intended;
   }
-  facts.agents[0].volumes = {{"p_v", 0}};  // an agent of 0.5.0
-  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::HasSubstr("a copy of unknown age on h1"));
+  facts.agents[0].volumes = {{"p_v", 2}};
+  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::HasSubstr("no record says which are current"));
 }
 
 TEST_F(ComposePlacement, replicas_follow_a_volume_that_they_are_to_share) {

@@ -151,8 +151,8 @@ TEST(RecordJson, what_a_container_cannot_have_is_named) {
   };
   EXPECT_EQ(refusal(R"({"docker": {"image": "a", "network": "OVERLAY"}})"),
             "container.docker.network must be HOST, BRIDGE, USER or NONE");
-  EXPECT_EQ(refusal(R"({"docker": {"image": "a", "pullConfig": {"secret": "s"}}})"),
-            "container.docker.pullConfig needs the type MESOS");
+  EXPECT_EQ(refusal(R"({"docker": {"image": "a", "pullConfig": {"name": "s"}}})"),
+            R"(container.docker.pullConfig must be like {"secret":"registry"})");
   EXPECT_EQ(
       refusal(R"({"docker": {"image": "a"}, "linuxInfo": {"seccomp": {"profileName": "../p"}}})"),
       "container.linuxInfo.seccomp.profileName must be the name of a file");

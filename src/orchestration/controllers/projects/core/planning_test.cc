@@ -1,0 +1,45 @@
+#include <gtest/gtest.h>
+
+#include "orchestration/compose/project_for_tests.h"
+#include "orchestration/controllers/projects/core/planning_json.h"
+
+namespace synod::projects {
+namespace {
+
+TEST(ProjectPlanning, the_server_gets_what_decides_the_plan_and_no_password) {
+  ClusterState state;
+  state.cluster = *json::parse(R"({"agents": [
+      {"id": "1", "hostname": "h1", "address": "10.0.0.1:5051", "state": "active"},
+      {"id": "2", "hostname": "h2", "address": "10.0.0.2:5051", "state": "active"}]})");
+  for (const std::string keys :
+       {"build: {args: [A=hidden]}", "volumes: ['./d:/d']", "volumes: ['v:/v'], scale: 2",
+        "volumes: ['share:/v']", "network_mode: 'service:b'", "ports: ['10.0.0.2:80:80']",
+        "deploy: {placement: {constraints: [node.hostname == h2]}}"}) {
+    const auto file =
+        compose::TestProject("services: {b: {image: x, environment: [A=hidden]}, a: {image: x, " +
+                             keys +
+                             "}}\nvolumes: {v: , share: {driver_opts: "
+                             "{type: cifs, device: //h/s, o: password=hidden}}}")
+            .load();
+    ASSERT_TRUE(file.ok()) << file.error().message;
+    for (const bool is_stack : {false, true}) {
+      const PlanRequest request{"/shop/p", *file, is_stack, false, false, {"10.0.0.2"}};
+      const std::string sent = json::to_string(to_json(request));
+      EXPECT_EQ(sent.find("hidden"), std::string::npos);
+      const auto plan =
+          plan_from(to_json(plan_placement(*plan_request_from(*json::parse(sent)), state)));
+      ASSERT_TRUE(plan.ok()) << plan.error().message;
+      EXPECT_EQ(json::to_string(to_json(plan)),
+                json::to_string(to_json(plan_placement(request, state))));
+    }
+  }
+}
+
+TEST(ProjectPlanning, a_cycle_of_shared_networks_is_rejected) {
+  const auto request = plan_request_from(*json::parse(R"({"name": "p", "group": "/p",
+      "directory": "/p", "model": {"services": {"a": {"network_mode": "service:a"}}}})"));
+  EXPECT_EQ(request.error().message, "services share their networks in a cycle");
+}
+
+}  // namespace
+}  // namespace synod::projects

@@ -1,0 +1,140 @@
+#!/usr/bin/python3
+"""Built images in the content store and in a registry, and uploads that do not finish.
+
+    compose_uploads.py --synod PROGRAM [--only NAME,...]
+
+Needs root; 77 without, or where images cannot be run.
+"""
+import contextlib
+import glob
+import http.server
+import os
+import re
+import shutil
+import subprocess
+import sys
+import threading
+
+from cluster import Cluster, wait_for, why_no_images
+from compose_daily import Day
+from compose_rig import Hub, busybox_files, expect, expect_in, image_of
+from image_space import room_for_images
+from images import SKIPPED, enter_network
+from reported import parse_options, run_checks
+
+
+class Pushes(http.server.BaseHTTPRequestHandler):
+    """A registry that keeps the last body that was sent to each path."""
+    stored: dict[str, bytes] = {}
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+    def answer(self) -> None:
+        body = self.rfile.read(int(self.headers.get('Content-Length', 0)))
+        is_chunked = 'Transfer-Encoding' in self.headers
+        while is_chunked and (piece := self.rfile.read(int(self.rfile.readline(), 16) + 2)[:-2]):
+            body += piece
+        self.stored[self.path] = body
+        self.send_response({'GET': 200, 'HEAD': 404, 'PUT': 201}.get(self.command, 202))
+        self.send_header('Location', '/upload')
+        self.end_headers()
+
+    do_GET = do_HEAD = do_POST = do_PATCH = do_PUT = answer
+
+
+def stored(day: Day, project: str, kind: str) -> list[str]:
+    return glob.glob(f'{day.c.directory}/*/provisioner/content/{project}/{kind}/*') + glob.glob(
+        f'{day.c.directory}/*/*/provisioner/content/{project}/{kind}/*')
+
+
+def a_built_image_needs_no_local_archive(day: Day) -> None:
+    compose = day.compose('built', 'services: {a: {build: src}}')
+    for version in 'one', 'two':
+        day.hub.write('built', {'src/Dockerfile': f'FROM box\nENV V={version}'})
+        compose('up', '-d', '--build', '--portable')
+    expect('the copies', len(stored(day, 'built', 'objects')), 4)
+    before = day.instances('built/a')
+    compose('up', '-d')
+    expect('the instances', day.instances('built/a'), before)
+    shutil.rmtree(f'{day.c.directory}/images')
+    day.c.run('scale', 'built/a', '2')
+    expect('the versions', [day.inside(f'built/a.{n}', 'echo $V') for n in (1, 2)], [['two'], ['two']])
+    compose('down')
+
+
+def a_built_image_is_pushed(day: Day) -> None:
+    with http.server.ThreadingHTTPServer(('127.0.0.1', 0), Pushes) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        host = f'127.0.0.1:{server.server_port}'
+        with open(os.path.expanduser('~/.config/containers/registries.conf'), 'a', encoding='utf-8') as file:
+            file.write(f'[[registry]]\nlocation = "{host}"\ninsecure = true\n')
+        compose = day.compose('pushed', 'services: {a: {build: src, image: "%s/a:7"}, b: {image: box}}' % host)
+        day.hub.write('pushed', {'src/Dockerfile': 'FROM box\nENV V=pushed'})
+        compose('build')
+        compose('push')
+        server.shutdown()
+    expect_in(Pushes.stored['/v2/a/manifests/7'].decode(), '"layers"')
+    expect_in(Pushes.stored['/upload'].decode(), 'V=pushed')
+
+
+def an_unfinished_upload_changes_nothing(day: Day) -> None:
+    compose = day.compose('large', 'services: {a: {image: box, volumes: ["./src:/src:ro"]}}')
+    compose('up', '-d', '--portable')
+    before = day.instances('large/a'), stored(day, 'large', 'objects')
+
+    def add_file(name: str, megabytes: int) -> None:
+        with open(f'{compose.directory}/src/{name}', 'wb') as file:
+            file.write(os.urandom(megabytes * 1000_000))
+    add_file('first', 100)
+    command = {'args': [*compose.command, 'up', '-d'], 'cwd': compose.directory, 'env': compose.env}
+    with subprocess.Popen(**command) as process:
+        wait_for('some chunks', lambda: len(stored(day, 'large', 'chunks')) > 12)
+        process.kill()
+    add_file('second', 30)
+    expect_in(compose('up', '-d', code=1), 'quota of 120 MiB')
+    expect('the project', (day.instances('large/a'), stored(day, 'large', 'objects')), before)
+    os.remove(f'{compose.directory}/src/second')
+    said = subprocess.run(**command, capture_output=True, text=True, check=True).stderr
+    expect(f'it resumes: {said}', float(re.findall(r'uploaded ./src: (\S+) MB', said)[0]) < 100, True)
+    expect('the size', day.inside('large/a', 'stat -c %s /src/first'), ['100000000'])
+    compose('down')
+
+
+@contextlib.contextmanager
+def small_quota(cluster: Cluster):
+    scheduler = cluster.of_role('services')[0]
+    os.kill(scheduler['pid'], 9)
+    wait_for('its end', lambda: scheduler['pid'] not in cluster.processes_left())
+    with open(f'{cluster.directory}/logs/scheduler.log', 'wb') as log, subprocess.Popen(
+            [*scheduler['command'], '--content_quota_mib=120'], stderr=log) as process:
+        try:
+            wait_for('the scheduler', lambda: cluster.run('ps', check=False).returncode == 0)
+            yield
+        finally:
+            process.kill()
+
+
+def main() -> int:
+    options = parse_options()
+    enter_network()
+    if os.geteuid() != 0:
+        print('skipped: not root')
+        return SKIPPED
+    hub = Hub()
+    try:
+        hub.push('box', image_of(busybox_files(hub.directory), Cmd=['serve']))
+        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=1) as cluster:
+            if why_not := why_no_images(cluster.addresses('agent')):
+                print(f'skipped: {why_not}')
+                return SKIPPED
+            with small_quota(cluster):
+                run_checks(options, Day(cluster, hub), a_built_image_needs_no_local_archive, a_built_image_is_pushed,
+                           an_unfinished_upload_changes_nothing)
+    finally:
+        hub.close()
+    return 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())

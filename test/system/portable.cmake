@@ -1,0 +1,7 @@
+# Compose projects from a machine that is no node.
+foreach(name compose_portable compose_stacks)
+  synod_machines_test(${name} 900 ${system} "${CMAKE_CURRENT_LIST_DIR}/${name}.py")
+endforeach()
+synod_system_test(system_compose_uploads 400 ${system}
+  "${CMAKE_CURRENT_LIST_DIR}/compose_uploads.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_compose_uploads PROPERTIES SKIP_RETURN_CODE 77)
