@@ -9,10 +9,14 @@
 #include "cli/projects/builder.h"
 #include "cli/projects/limits_advice.h"
 #include "cli/projects/operation.h"
+#include "cli/projects/portable_files.h"
 #include "cli/projects/preflight.h"
+#include "cli/projects/previous_release.h"
 #include "cli/projects/project_secrets.h"
 #include "cli/projects/project_volumes.h"
 #include "cli/projects/published_ports.h"
+#include "cli/projects/pushed_images.h"
+#include "cli/projects/registry_logins.h"
 #include "cli/projects/remove.h"
 #include "cli/projects/reruns.h"
 #include "orchestration/compose/deployed/containers.h"
@@ -47,6 +51,12 @@ Json without_secrets_at(const std::set<std::string>& paths, Json app) {
     if (file.find("secret") == nullptr || secrets.find(file["secret"].as_string()) != nullptr) {
       files.push(file);
     }
+  }
+  if (Json docker = app["container"]["docker"];
+      !docker["pullConfig"].is_null() &&
+      secrets.find(docker["pullConfig"]["secret"].as_string()) == nullptr) {
+    app.set("container", Json(app["container"]).set("docker", docker.set("pullConfig", Json())));
+    app.set("secrets", secrets);
   }
   return app.find("files") == nullptr ? app : app.set("secrets", secrets).set("files", files);
 }
@@ -88,11 +98,11 @@ class Deployer {
 
   // Finds out where the project would run, and with what.
   Status locate() {
+    SYNOD_TRY(prefer_pushed_images(session_, target_, choices_, &open_));
     SYNOD_TRY_ASSIGN(survey_, survey_cluster(session_, target_, &open_));
     site_ = open_.site();
-    site_.former_volumes = compose::name_volumes(&open_.project, open_.group, survey_.volumes,
-                                                 compose::Unowned::adopt);
-    SYNOD_TRY_ASSIGN(site_.placement, compose::place(open_.project, site_.is_stack, survey_.facts));
+    site_.former_volumes = survey_.plan.former_volumes;
+    site_.placement = survey_.plan.placement;
     for (const auto& [service, agent] : site_.placement.first_homes) {
       site_.first_homes[service] = agent.id_and_name;
     }
@@ -102,7 +112,14 @@ class Deployer {
       const std::string& before = images_before_[service->key];
       site_.built_images[service->key] =
           before.starts_with(directory) ? before : directory + "/to-be-built.tar";
+      if (open_.project.is_portable) {
+        const content::Reference unbuilt{content::namespace_of(open_.group), std::string(64, '0')};
+        site_.built_images[service->key] =
+            content::parse_reference(before).value_or(unbuilt).text();
+      }
     }
+    SYNOD_TRY(find_registry_logins(session_, open_, survey_.apps, &site_));
+    SYNOD_TRY_ASSIGN(site_.moved_ports, moved_ports(open_, survey_));
     site_.digests = deployed_digests(open_, survey_);
     return translate();
   }
@@ -124,12 +141,15 @@ class Deployer {
   Result<Json> check() {
     SYNOD_TRY(locate());
     SYNOD_TRY(check_data_stays());
+    SYNOD_TRY(survey_.is_of_previous_release ? reject_newer_keys(translation_) : Status());
+    SYNOD_TRY(check_conversion_is_whole());
+    SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
+    files_.describe(&site_);
     SYNOD_TRY(compare_secrets());
-    if (!site_.built_images.empty()) {
+    if (!site_.built_images.empty() && !open_.project.is_portable) {
       translation_.privileges.host_paths.insert(image_directory(target_, open_) + ":ro");
     }
     SYNOD_TRY(check_agents_are_root(session_, target_, survey_.view));
-    SYNOD_TRY(check_absent_volumes(survey_, translation_));
     SYNOD_TRY(projects::check_ownership(request(), survey_.apps));
     SYNOD_TRY(check_published_ports(session_, open_, survey_, site_, translation_));
     auto planned = plan_within_limits();
@@ -165,7 +185,27 @@ class Deployer {
     for (const compose::Node* service : built_services()) {
       SYNOD_TRY(provide_image(*service));
     }
+    SYNOD_TRY(files_.upload());
     SYNOD_TRY_ASSIGN(exited_, find_exited());
+    auto deployment = begin_deployment(operation);
+    // Its data is still in the bind mounts, unless the cluster has accepted the deployment.
+    if (!deployment.ok() && !open_.unconverted.empty()) {
+      fmt::print(stderr,
+                 " warning: the conversion may have left services stopped; repeat the command, or: "
+                 "synod compose start\n");
+    }
+    return deployment;
+  }
+
+  Result<std::string> begin_deployment(ProjectOperation& operation) {
+    if (!open_.unconverted.empty()) {  // only what has changed since the first upload is sent now
+      SYNOD_TRY(ProjectOperation(session_, target_, {}, as_json_)
+                    .run({.project = open_.key(), .stop = open_.unconverted}));
+      SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
+      SYNOD_TRY(files_.upload());
+    }
+    SYNOD_TRY(files_.overwrite());
+    files_.describe(&site_);
     for (const std::string& service : exited_.whole) {
       say(service + " has exited, and is started again");
     }
@@ -232,6 +272,10 @@ class Deployer {
         kept.insert(image);
       }
     }
+    for (const compose::Node* service : built_services()) {
+      kept.insert(last_built_image(target_, open_, *service));
+    }
+    kept.erase("");
     remove_images_except(target_, open_, kept);
     for (const std::string& service :
          untied_services_with_data(session_, target_, open_, site_.placement)) {
@@ -270,6 +314,19 @@ class Deployer {
   const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
  private:
+  Status check_conversion_is_whole() const {
+    for (const std::string& id : open_.unconverted) {
+      if (std::ranges::none_of(translation_.apps, [&id](const auto& one) {
+            return one.app["id"].as_string() == id;
+          })) {
+        return Error{ErrorCode::busy,
+                     id + " would keep writing to its bind mounts. Nothing was changed; make all "
+                          "services portable at once, or remove it"};
+      }
+    }
+    return {};
+  }
+
   Status check_data_stays() const {
     for (const auto& [service, where] : site_.placement.left_behind) {
       if (!open_.flags.leaves_data && (is_chosen(service) || !site_.placement.spans)) {
@@ -280,6 +337,11 @@ class Deployer {
                                  where,
                                  is_pinned ? "run this command on that node, or"
                                            : "let it run there, or take the stack down and")};
+      }
+    }
+    for (const auto& [service, why] : survey_.plan.obstacles) {
+      if (is_chosen(service)) {
+        return Error{ErrorCode::busy, why};
       }
     }
     return {};
@@ -336,9 +398,7 @@ class Deployer {
       if (choices_.renews_volumes && choices_.recreated.contains(service.key)) {
         site_.renewed[service.key] = session_.lane().wall().millis;
       }
-      site_.renewed.try_emplace(
-          service.key, compose::last_renewal(survey_.volumes.held,
-                                             open_.group + ":" + compose::id_of(service.key)));
+      site_.renewed.try_emplace(service.key, survey_.plan.renewed[service.key]);
     }
   }
 
@@ -374,19 +434,29 @@ class Deployer {
     if (const std::string last = last_built_image(target_, open_, service); !last.empty()) {
       image = last;
     }
-    if (!is_needed ||
-        (choices_.builds != DeployChoices::Builds::always && DiskFiles().exists(image))) {
+    const bool is_uploaded =
+        content::parse_reference(image) && image == images_before_[service.key];
+    if (!is_needed || (choices_.builds != DeployChoices::Builds::always && is_uploaded)) {
       return {};
     }
-    if (choices_.builds == DeployChoices::Builds::never) {
-      return Error{ErrorCode::not_found, "the image of " + service.key + " has not been built"};
+    if (choices_.builds == DeployChoices::Builds::always || !DiskFiles().exists(image)) {
+      if (choices_.builds == DeployChoices::Builds::never) {
+        return Error{ErrorCode::not_found, "the image of " + service.key + " has not been built"};
+      }
+      say("building " + service.key);
+      SYNOD_TRY_ASSIGN(image, build_image(session_, target_, open_, service, as_json_));
     }
-    say("building " + service.key);
-    SYNOD_TRY_ASSIGN(image, build_image(session_, target_, open_, service, as_json_));
+    if (open_.project.is_portable) {
+      SYNOD_TRY_ASSIGN(image, upload_image(session_, target_, open_.group,
+                                           "the image of " + service.key, image));
+    }
     return {};
   }
 
   Status compare_secrets() {
+    for (const std::string& path : projects::secrets_in(open_.project, open_.group, true)) {
+      site_.shared_secrets[path] = nearest_secret(session_, target_, path);
+    }
     for (const auto& [path, value] : translation_.secrets) {
       SYNOD_TRY_ASSIGN(const StoredSecret stored, compare_secret(session_, target_, path, value));
       site_.secret_revisions[path] = stored.revision.empty() ? "to-be-stored" : stored.revision;
@@ -415,6 +485,9 @@ class Deployer {
                             .external = projects::secrets_in(open_.project, open_.group, true),
                             .prunes = open_.flags.removes_orphans,
                             .no_dependencies = choices_.no_dependencies};
+    if (open_.project.is_portable) {
+      asked.volume_paths = projects::to_json(open_.volume_paths);
+    }
     for (const compose::ServiceApp& one : translation_.apps) {
       asked.deploy.push_back(one.app);
       if (const auto move = site_.placement.moves.find(one.service);
@@ -431,7 +504,7 @@ class Deployer {
 
   void announce() const {
     std::vector<std::string> warnings = warnings_of(open_, translation_);
-    warnings.insert(warnings.end(), survey_.warnings.begin(), survey_.warnings.end());
+    warnings.insert(warnings.end(), survey_.plan.warnings.begin(), survey_.plan.warnings.end());
     for (std::string& warning : projects::ambiguous_networks(request(), survey_.apps)) {
       warnings.push_back(std::move(warning));
     }
@@ -457,6 +530,9 @@ class Deployer {
     }
     say(fmt::format("{} {} {}", site_.is_stack ? "the stack" : "the project", open_.project.name,
                     site_.placement.explanation));
+    for (const std::string& line : files_.lines()) {
+      say("  " + line);
+    }
     for (const auto& [service, agent] : site_.placement.moves) {
       if (is_chosen(service)) {
         say(service + " stops while its anonymous volumes move to " + agent.pin.value);
@@ -494,6 +570,7 @@ class Deployer {
   OpenProject open_;  // with the names that its volumes have in this cluster
   const bool as_json_;
   const DeployChoices choices_;
+  PortableFiles files_{session_, target_, open_};
   compose::Site site_;
   Survey survey_;
   compose::Translation translation_;
@@ -553,8 +630,10 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
 }
 
 Status pull_project(Session& session, const Target& target, const OpenProject& open,
-                    const std::set<std::string>& services) {
+                    const std::set<std::string>& services, bool ignores_buildable) {
   DeployChoices choices;
+  choices.builds =
+      ignores_buildable ? DeployChoices::Builds::always : DeployChoices::Builds::if_missing;
   choices.services = services;
   choices.pulls = Pulls::always;
   Deployer deployer(session, target, open, false, choices);
@@ -591,7 +670,9 @@ int plan_project(Session& session, const Target& target, const OpenProject& open
   for (const auto& [flag, is_given] :
        {std::pair("--stack", open.flags.is_stack), std::pair("--spread", open.flags.spreads),
         std::pair("--isolate-networks", open.flags.isolates_networks),
-        std::pair("--leave-data", open.flags.leaves_data)}) {
+        std::pair("--leave-data", open.flags.leaves_data),
+        std::pair("--portable", open.flags.is_portable),
+        std::pair("--with-registry-auth", open.flags.sends_logins)}) {
     if (is_given) {
       words.emplace_back(flag);
     }

@@ -5,8 +5,8 @@
 
 namespace synod::cli {
 
-// No new app would start on an empty volume, while its data is on an agent that is away.
-Status check_absent_volumes(const Survey& survey, const compose::Translation& translation);
+// Those that are deployed, with the changes of --move-port.
+Result<std::map<int, int>> moved_ports(const OpenProject& open, const Survey& survey);
 
 // No published port is taken: by another app on all nodes, or by a program of this machine.
 Status check_published_ports(Session& session, const OpenProject& open, const Survey& survey,

@@ -21,11 +21,6 @@ Result<StoredSecret> compare_secret(Session& session, const Target& target, cons
                                     const std::string& value) {
   const auto request = request_with_secret("POST", "/synod/v1/secrets-compare" + path, value);
   SYNOD_TRY_ASSIGN(const http::Response answer, call_master(session, target, request));
-  if (answer.status == 404) {
-    return Error{ErrorCode::unsupported,
-                 "the secrets of a Compose file need masters of release 0.5.0 or later; upgrade "
-                 "them first"};
-  }
   if (answer.status != 200) {
     return Error{ErrorCode::refused, "secret " + path + ": " + sentence_of(answer)};
   }
@@ -56,6 +51,18 @@ Result<std::string> store_secret(Session& session, const Target& target, const s
                "secret " + path +
                    " was stored, but the master does not confirm its value: somebody else has "
                    "changed it"};
+}
+
+std::string nearest_secret(Session& session, const Target& target, const std::string& path) {
+  const std::string name = path.substr(path.rfind('/'));
+  for (std::string group = path; !group.empty();) {
+    group.resize(group.rfind('/'));
+    const auto stored = compare_secret(session, target, group + name, "-");
+    if (!stored.ok() || stored->exists) {
+      return stored.ok() ? group + name : path;
+    }
+  }
+  return path;
 }
 
 }  // namespace synod::cli

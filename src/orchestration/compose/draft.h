@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "orchestration/compose/support.h"
 #include "orchestration/compose/translate.h"
@@ -39,6 +40,11 @@ struct Draft {
   void parameter(const std::string& key, const std::string& value) {
     parameters.push(Json::object({{"key", key}, {"value", value}}));
   }
+  // Adds an item to a label that is a list.
+  void list_in(const char* label, const std::string& item) {
+    const std::string others(std::as_const(labels)[label].as_string());
+    labels.set(label, others.empty() ? item : others + "," + item);
+  }
   // `key` is below the service: "deploy.mode".
   void reject(const Node& node, const std::string& key, const std::string& why) const {
     verdicts.reject(node, "services." + service.key + "." + key, why);
@@ -49,10 +55,11 @@ struct Draft {
 // 250 as 0.25.
 Json from_thousandths(std::int64_t thousandths);
 
-void add_process(Draft* draft);     // process.cc: image, command, environment, privileges
-void add_storage(Draft* draft);     // storage.cc: mounts, secrets, configs
-void add_networking(Draft* draft);  // networking.cc: network, names, ports
-void add_lifecycle(Draft* draft);   // lifecycle.cc: restarts, checks, dependencies, updates
-void add_scheduling(Draft* draft);  // scheduling.cc: instances, resources, constraints
+void add_process(Draft* draft);         // process.cc: image, command, environment, privileges
+void add_registry_login(Draft* draft);  // process.cc
+void add_storage(Draft* draft);         // storage.cc: mounts, secrets, configs
+void add_networking(Draft* draft);      // networking.cc: network, names, ports
+void add_lifecycle(Draft* draft);       // lifecycle.cc: restarts, checks, dependencies, updates
+void add_scheduling(Draft* draft);      // scheduling.cc: instances, resources, constraints
 
 }  // namespace synod::compose

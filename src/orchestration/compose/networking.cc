@@ -206,11 +206,26 @@ bool is_ipv4_address(const std::string& address) {
          });
 }
 
+void add_fixed_addresses(Draft* draft) {
+  for (const Node& network : draft->service["networks"].children) {
+    if (const Node& address = network["ipv4_address"]; is_ipv4_address(address.text)) {
+      draft->list_in("compose.addresses", address.text);
+    } else if (!address.text.empty()) {
+      draft->reject(address, "networks.ipv4_address", "must be an address such as 172.22.1.5");
+    }
+  }
+}
+
 Json mapping_of(const Node& port, Draft* draft) {
   const Node& service = draft->service;
   PublishedPort published{service.key, port["host_ip"].text,
                           read_port_range(port["published"].text).value_or({}).first,
                           port["protocol"].text};
+  if (const auto moved = draft->site.moved_ports.find(published.port);
+      moved != draft->site.moved_ports.end()) {
+    draft->list_in(moved_ports_label, fmt::format("{}={}", moved->first, moved->second));
+    published.port = moved->second;
+  }
   if (published.address == "0.0.0.0") {
     published.address.clear();
   } else if (!published.address.empty() && !is_ipv4_address(published.address)) {
@@ -280,6 +295,7 @@ void add_networking(Draft* draft) {
   draft->app.set("networks", Json::array().push(Json::object({{"mode", "container/bridge"}})));
   add_names(draft);
   add_mtu(draft);
+  add_fixed_addresses(draft);
   add_exposed(draft);
   const bool is_internal = add_networks(draft);
   Json mappings = Json::array();

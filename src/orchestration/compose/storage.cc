@@ -26,7 +26,8 @@ void add_bind(const Node& mount, Draft* draft, Json* volumes) {
   } else if (propagation.ends_with("slave")) {
     draft->ignore("volumes.bind.propagation");
   }
-  const bool is_here = !draft->site.is_stack || is_within(draft->project.directory, source);
+  const bool is_here = (!draft->site.is_stack && !draft->project.is_portable) ||
+                       is_within(draft->project.directory, source);
   if (is_here && !is_true(mount["bind"]["create_host_path"]) && !draft->files.exists(source)) {
     draft->reject(mount, "volumes", "the source of the bind mount does not exist");
   }
@@ -43,10 +44,27 @@ void add_bind(const Node& mount, Draft* draft, Json* volumes) {
                               {"mode", is_read_only ? "RO" : "RW"}}));
 }
 
+// In quotes, because a path may have a comma.
+std::string paths_of(const Node& mount) {
+  const std::string& subpath = mount["volume"]["subpath"].text;
+  return fmt::format(R"("target={}")", mount["target"].text) +
+         (subpath.empty() ? "" : fmt::format(R"(,"volume-subpath={}")", subpath));
+}
+
+void add_content(const Node& mount, Draft* draft) {
+  // Only the files of the services that are being deployed have been read.
+  if (const auto object = draft->site.content.find(mount["source"].text);
+      object != draft->site.content.end()) {
+    draft->parameter("mount", "type=content,source=" + object->second + "," + paths_of(mount));
+  }
+}
+
 void add_volume(const Node& mount, Draft* draft) {
   const std::string& source = mount["source"].text;
   if (source.find("{{") != std::string::npos) {
-    draft->reject(mount, "volumes", "Swarm's templates are not expanded in a volume's name");
+    draft->reject(
+        mount, "volumes",
+        "only the templates .Task.Slot and .Service.Name are expanded in a volume's name");
   }
   const bool is_read_only = is_true(mount["read_only"]);
   const bool stays_empty = is_true(mount["volume"]["nocopy"]);
@@ -57,9 +75,16 @@ void add_volume(const Node& mount, Draft* draft) {
   } else {
     if (const auto former = draft->site.former_volumes.find(source);
         former != draft->site.former_volumes.end()) {
-      const std::string others(std::as_const(draft->labels)[former_volumes_label].as_string());
-      draft->labels.set(former_volumes_label,
-                        (others.empty() ? "" : others + ",") + source + "=" + former->second);
+      draft->list_in(former_volumes_label, source + "=" + former->second);
+    }
+    const Seed seed = draft->site.seeds.contains(source) ? draft->site.seeds.at(source) : Seed();
+    if (!seed.object.empty() || !mount["volume"]["subpath"].text.empty()) {
+      return draft->parameter(
+          "mount", fmt::format("type=volume,source={},{}{}{}{}", source, paths_of(mount),
+                               is_read_only ? ",readonly" : "", stays_empty ? ",volume-nocopy" : "",
+                               seed.object.empty() ? ""
+                                                   : ",volume-seed=" + seed.object +
+                                                         ",volume-seed-sum=" + seed.sum));
     }
     draft->parameter("volume", source + ":" + mount["target"].text +
                                    (is_read_only ? ":ro" : ":rw") + (stays_empty ? ",nocopy" : ""));
@@ -156,9 +181,17 @@ void add_mounts(Draft* draft, Json* files, Json* secrets) {
     const std::string& type = mount["type"].text;
     if (!mount["target"].text.starts_with('/')) {
       draft->reject(mount, "volumes", "the path in the container must be absolute");
+    } else if (type == "content" && draft->project.is_portable) {
+      add_content(mount, draft);
+    } else if (!mount["volume"]["subpath"].text.empty() &&
+               ((type != "volume" && type != "disposable") || mount["source"].text.empty())) {
+      draft->reject(mount, "volumes.volume.subpath", "needs a named volume without driver_opts");
     } else if (type == "bind") {
       add_bind(mount, draft, &volumes);
     } else if (type == "volume") {
+      add_volume(mount, draft);
+    } else if (type == "disposable") {
+      draft->list_in(disposable_label, mount["source"].text);
       add_volume(mount, draft);
     } else if (type == "network") {
       add_network_volume(mount, draft, files, secrets);
@@ -210,7 +243,9 @@ Json file_of(const Node& use, const std::string& kind, Draft* draft, Json* secre
     draft->translation.secrets[path] = content_of(resource, kind, *draft);
   }
   const std::string name = path.substr(path.rfind('/') + 1);
-  secrets->set(name, Json::object({{"source", path.substr(1)}}));
+  const auto& shared = draft->site.shared_secrets;
+  secrets->set(
+      name, Json::object({{"source", (shared.contains(path) ? shared.at(path) : path).substr(1)}}));
   return file.set("secret", name);
 }
 

@@ -87,7 +87,8 @@ TEST(ComposeTranslate, a_stack_has_the_defaults_of_swarm) {
         "constraints", "[[a,UNLIKE,b\\\\.c]]"},
        {"deploy: {replicas: 4, update_config: {parallelism: 2, order: start-first}}",
         "upgradeStrategy.maximumOverCapacity", "0.5"},
-       {"environment: ['A={{.Task.Slot}}']", "", "templates are not expanded"}});
+       {"environment: ['A={{.Task.Slot}}']", "env.A", "{{ instance }}"},
+       {"environment: ['A={{.Node.ID}}']", "", "only the templates"}});
 }
 
 TEST(ComposeTranslate, two_names_cannot_share_an_id) {
@@ -161,7 +162,7 @@ TEST_F(ComposePlacement, volumes_are_found_again_and_a_deployed_app_is_left_as_i
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume)"));
 }
 
-TEST_F(ComposePlacement, of_several_copies_of_a_volume_the_newest_is_used) {
+TEST_F(ComposePlacement, of_several_copies_of_a_volume_the_one_in_the_catalog_is_used) {
   facts.agents[0].volumes = {{"p_v", 1}, {"other", 9}};
   facts.agents[2].volumes = {{"p_v", 2}};
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("older copy on h1) a starts on h3"));
@@ -171,8 +172,8 @@ TEST_F(ComposePlacement, of_several_copies_of_a_volume_the_newest_is_used) {
         "volumes: ['v:/v'], deploy: {placement: {constraints: [node.hostname == h1]}}"}) {
     EXPECT_THAT(placed(intended), testing::EndsWith("a (a volume)")) << intended;
   }
-  facts.agents[0].volumes = {{"p_v", 0}};  // an agent of 0.5.0
-  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::HasSubstr("a copy of unknown age on h1"));
+  facts.agents[0].volumes = {{"p_v", 2}};
+  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::HasSubstr("no record says which are current"));
 }
 
 TEST_F(ComposePlacement, replicas_follow_a_volume_that_they_are_to_share) {

@@ -4,6 +4,7 @@
 
 #include "orchestration/containerizer/bundle.h"
 #include "orchestration/containerizer/confinement.h"
+#include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/fill_volume.sh.h"
 #include "orchestration/containerizer/hand_over.sh.h"
 #include "orchestration/containerizer/paths.h"
@@ -167,7 +168,7 @@ std::string filled_volumes(const Container& container, const PreparationPlace& p
     if (mount.is_anonymous && !container.volumes_owner.empty()) {
       lines += "must chown " + owner + " " + quoted(mount.source) + "\n";
     }
-    if ((mount.is_named || mount.is_anonymous) && mount.is_filled &&
+    if ((mount.is_named || mount.is_anonymous) && mount.is_filled && mount.subpath.empty() &&
         mount.target.starts_with('/')) {
       lines += (mount.is_named ? "fill kept " : "fill temporary ") + quoted(mount.source) + " " +
                quoted(mount.target) + " " + ending;
@@ -213,9 +214,11 @@ std::string confined_sources(const Container& container, const PreparationPlace&
       continue;
     }
     const std::string source =
-        mount.source.starts_with('/') ? mount.source : place.sandbox + "/" + mount.source;
+        (mount.source.starts_with('/') ? mount.source : place.sandbox + "/" + mount.source) +
+        (mount.subpath.empty() ? "" : "/" + mount.subpath);
     // As docker does, and Mesos does not, for a path of the machine that is not there.
-    const bool creates = mount.may_create && (!mount.is_host_path || container.is_docker);
+    const bool creates =
+        mount.is_named || (mount.may_create && (!mount.is_host_path || container.is_docker));
     lines += "must";
     for (const std::string& word : bind_arguments(
              place.program,
@@ -227,6 +230,18 @@ std::string confined_sources(const Container& container, const PreparationPlace&
   // Its user's other tasks reach these files through /proc, without its rules for devices.
   lines += container.forbids_device_files ? "must mount -o remount,bind,nodev rootfs\n" : "";
   return lines;
+}
+
+// A part of a volume is not filled from the image, but gets the owner that it would have then.
+std::string owned_subpaths(const Container& container) {
+  std::string lines;
+  for (std::size_t i = 0; i < container.mounts.size() && container.owns_persistent; ++i) {
+    if (const Mount& mount = container.mounts[i];
+        !mount.subpath.empty() && mount.is_filled && !mount.read_only) {
+      lines += "own " + pinned_source(".", i) + " " + quoted(mount.target) + " ''\n";
+    }
+  }
+  return lines.empty() ? "" : std::string(in_image_script) + own_script + lines;
 }
 
 std::string written_host_paths(const Container& container, const PreparationPlace& place) {
@@ -255,12 +270,13 @@ std::string preparation(const Container& container, const PreparationPlace& plac
                device_mark(place.container_id, i, "") + "\n";
   }
   std::string text = owned_volumes(container, place) + filled_volumes(container, place) +
-                     persistent_volumes(container) + mounted_shares(container, place.program);
+                     unpacked_content(container, place.work_dir) + persistent_volumes(container) +
+                     mounted_shares(container, place.program);
   text.insert(0, text.empty() ? "" : in_image_script);
   const std::string files = own_files(container);
   const std::string sources = confined_sources(container, place);
   text = (files.empty() && sources.empty() ? "" : must_script) + files + text + sources;
-  text += written_host_paths(container, place);
+  text += written_host_paths(container, place) + owned_subpaths(container);
   text += devices.empty() ? "" : device_script + devices;
   text += container.has_init && !container.id_map ? init_script : "";
   return text.empty() ? "" : refuse_script + text;

@@ -2,6 +2,6 @@ synod_folder(services LINKS synod_base synod_names synod_names_core synod_names_
   synod_controllers_replication
   synod_services_records synod_services_explain synod_services_marathon synod_services_metronome synod_controllers_routes synod_controllers_apply synod_controllers_volumes
   synod_translate synod_election synod_http synod_rights synod_access synod_mesos synod_mesosclient synod_json synod_ports
-  synod_controllers_projects synod_controllers_certificates synod_conditions
+  synod_controllers_content synod_controllers_projects synod_controllers_certificates synod_conditions
   TEST_LINKS synod_machine)
 target_sources(synod_services PRIVATE images/image_keeper.cc)

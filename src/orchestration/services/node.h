@@ -21,8 +21,10 @@
 #include "coordination/election/sentinel.h"
 #include "orchestration/controllers/apply/controller.h"
 #include "orchestration/controllers/certificates/controller.h"
+#include "orchestration/controllers/content/keeper.h"
 #include "orchestration/controllers/ensembles/ensemble_api.h"
 #include "orchestration/controllers/projects/controller.h"
+#include "orchestration/controllers/projects/shared_networks.h"
 #include "orchestration/controllers/volumes/api.h"
 #include "orchestration/operations/release_gate.h"
 #include "orchestration/operations/znode_store.h"
@@ -85,7 +87,9 @@ struct NodeOptions {
   ensembles::PlantedBug planted_ensemble_bug = ensembles::PlantedBug::none;
   // Where these are tried; none: its own.
   ports::Lane* passwords = nullptr;
+  ports::Lane* plans = nullptr;  // likewise for the placement of Compose projects
   bool new_clusters_rebalance = false;
+  std::int64_t content_quota_mib = 20 << 10;  // of each namespace
   bool lists_volumes = false;  // of the agents, without being asked; simulated ones run no shell
   PlantedTaskBug planted = PlantedTaskBug::none;
   PlantedBug planted_in_operations = PlantedBug::none;
@@ -124,6 +128,7 @@ class Node : public election::ElectionHandler {
   void serve_apply_step(http::Request request, http::Responder responder);
   EnsembleController::Callbacks ensemble_callbacks();
   certificates::Controller::Sources certificate_sources();
+  content::Keeper::Sources content_sources();
   void loaded(const election::Leadership& leadership, StoreContent content);
   void lead(const election::Leadership& leadership, StoreContent content);
   void detect_master();
@@ -219,6 +224,8 @@ class Node : public election::ElectionHandler {
   projects::ProjectController projects_{operations_, core_,
                                         std::bind_front(&Node::serve_apply_step, this),
                                         [this](const core::Event& event) { submit(event); }};
+  projects::SharedNetworks shared_networks_{lane_, core_, projects_,
+                                            std::bind_front(&Node::serve_apply_step, this)};
   certificates::Controller certificates_{operations_, options_.certificate_tools,
                                          certificate_sources()};
   const Inventory inventory_{core_,      jobs_.core(), hosts_.registry(), certificates_,
@@ -253,6 +260,7 @@ class Node : public election::ElectionHandler {
       {std::bind_front(&AgentSnapshots::get, &snapshots_),
        [this](const core::Event& event) { submit(event); },
        [this] { return leads_ && !silent_ ? master_address_ : std::nullopt; }, doors_.voucher()}};
+  content::Keeper content_{lane_, network_, options_.tls, core_, content_sources()};
   std::size_t learnt_ = 0;  // records, of the leader before
   ports::TimerId timer_;
   ports::Turns turns_;

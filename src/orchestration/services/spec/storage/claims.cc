@@ -9,6 +9,16 @@
 #include "platform/json/value.h"
 
 namespace synod::services {
+namespace {
+
+// Like a host path, it is whatever the node has, and ties nothing.
+bool is_disposable(const core::App& app, const std::string& volume) {
+  const auto names = app.labels.find("storage.disposable");
+  return names != app.labels.end() &&
+         ("," + names->second + ",").find("," + volume + ",") != std::string::npos;
+}
+
+}  // namespace
 
 std::vector<volumes::Claim> claims_of(const core::App& app) {
   using volumes::Kind;
@@ -44,7 +54,10 @@ std::vector<volumes::Claim> claims_of(const core::App& app) {
                                                      container));
   }
   for (const containerizer::Mount& mount : container.mounts) {
-    add(mount.is_named ? Kind::named : Kind::host_path, mount.source, !mount.read_only);
+    if (!mount.tree) {
+      add(mount.is_named && !is_disposable(app, mount.source) ? Kind::named : Kind::host_path,
+          mount.source, !mount.read_only);
+    }
   }
   for (const containerizer::Mount& mount : container.anonymous_volumes) {
     if (is_service) {  // those of other apps end with their container
