@@ -12,7 +12,7 @@ Bytes content_of(ports::Disk& disk, const std::string& volume) {
   return ports::read_file(disk, volume + "/writes", file_size_max).value_or(first_origin);
 }
 
-// Which script it is, its arguments say (agent/io/volume_api.cc).
+// One of the scripts of agent/io/volume_api.cc, by its $0.
 class VolumeScript final : public ports::StreamHandler {
  public:
   VolumeScript(SimProcess& self, Launch& launch, const Volumes::Listener& listener)
@@ -21,17 +21,18 @@ class VolumeScript final : public ports::StreamHandler {
         arguments_(launch.spec.argv.begin() + 4, launch.spec.argv.end()),
         pipes_(std::move(launch.pipes)) {
     pipes_.begin()->second->attach(self.main_lane(), *this);
-    if (pipes_.contains(0)) {
-      return;  // an upload, which waits for its input
-    }
-    switch (arguments_.size()) {
-      case 1:
-        finish(arguments_[0].find('/') == std::string::npos ? list() : disk_.remove_tree(path(0)));
-        break;
-      case 5: slowly([this] { return download(); }); break;
-      default:
-        listener.commits(path(0).substr(path(0).find('-') + 1));
-        slowly([this] { return commit(); });
+    const std::string& name = launch.spec.argv[3];
+    if (name == "volume-list") {
+      finish(list());
+    } else if (name == "volume-remove") {
+      finish(disk_.remove_tree(path(0)));
+    } else if (name == "volume-download") {
+      slowly([this] { return download(); });
+    } else if (name == "volume-commit") {
+      listener.commits(path(0).substr(path(0).find('-') + 1));
+      slowly([this] { return commit(); });
+    } else if (name != "volume-upload") {  // which waits for its input
+      listener.found("the script " + name + " is not simulated");
     }
   }
 
@@ -99,7 +100,7 @@ Volumes::Volumes(World& world, Listener listener) : listener_(std::move(listener
     return std::make_shared<Launch>(std::move(launch));
   });
   world.programs().add("sh", "-c", [this](SimProcess& self, Launch& launch) -> Program {
-    if (self.argv.size() >= 4 && self.argv[3] == "volume") {
+    if (self.argv.size() >= 4 && self.argv[3].starts_with("volume-")) {
       return std::make_shared<VolumeScript>(self, launch, listener_);
     }
     const Script script = self.world().programs().script(self.argv).value_or(Script());

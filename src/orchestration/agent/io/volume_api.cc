@@ -173,18 +173,18 @@ void VolumeApi::serve(http::Router& router) {
   on("DELETE", "/synod/v1/volumes/transfers/{id}", &VolumeApi::abort);
 }
 
-Result<std::unique_ptr<PipedProgram>> VolumeApi::start(const char* script,
+Result<std::unique_ptr<PipedProgram>> VolumeApi::start(const Script& script,
                                                        const std::vector<std::string>& arguments,
                                                        PipedProgram::Direction direction) {
   ports::ProcessSpec spec;
-  spec.argv = {"/bin/sh", "-c", script, "volume"};
+  spec.argv = {"/bin/sh", "-c", script.text, std::string("volume-") + script.name};
   spec.argv.insert(spec.argv.end(), arguments.begin(), arguments.end());
   spec.env = host_.environment;
   spec.directory = host_.work_dir;
   return PipedProgram::start(lane_, processes_, std::move(spec), direction);
 }
 
-void VolumeApi::run(const char* script, const std::vector<std::string>& arguments,
+void VolumeApi::run(const Script& script, const std::vector<std::string>& arguments,
                     http::Responder responder,
                     const std::function<std::string(const Bytes&)>& answer,
                     const std::string& commit) {
@@ -225,7 +225,8 @@ bool VolumeApi::refuse_if_mounted(const std::string& volume, http::Responder& re
 }
 
 void VolumeApi::list(const http::Request& request, http::Responder responder) {
-  run(list_volumes_sh, {query_value(request, "sizes")}, std::move(responder), volumes_document);
+  run({"list", list_volumes_sh}, {query_value(request, "sizes")}, std::move(responder),
+      volumes_document);
 }
 
 void VolumeApi::remove(const http::Request& request, http::Responder responder) {
@@ -238,12 +239,12 @@ void VolumeApi::remove(const http::Request& request, http::Responder responder) 
         http::text_response(409, "a persistent volume is deleted with its reservation"));
   } else if (!refuse_if_mounted(volume, responder)) {
     if (const std::string group = query_value(request, "group"); !group.empty()) {
-      run((std::string(remove_owned_script) + note_removal_script).c_str(), {volume, group},
+      run({"remove-owned", std::string(remove_owned_script) + note_removal_script}, {volume, group},
           std::move(responder), owned_removal_document);
     } else if (query_value(request, "known") == "true") {  // to the scheduler's catalog
-      run(remove_script, {volume}, std::move(responder));
+      run({"remove", remove_script}, {volume}, std::move(responder));
     } else {
-      run((std::string(remove_script) + note_removal_script).c_str(), {volume},
+      run({"remove", std::string(remove_script) + note_removal_script}, {volume},
           std::move(responder));
     }
   }
@@ -278,12 +279,12 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
   const std::string upload = std::string(containerizer::id_map_script) + upload_script;
   auto program =
       transfer.is_upload
-          ? start(upload.c_str(),
+          ? start({"upload", upload},
                   {upload_path(transfer.volume, id), is_alone ? "1" : "", owner,
                    query_value(request, "keep_other_users") == "true" ? "1" : "",
                    is_untrusted ? "1" : "", query_value(request, "map_users") == "true" ? "1" : ""},
                   PipedProgram::Direction::writes_input)
-          : start(download_from(transfer.within).c_str(),
+          : start({"download", download_from(transfer.within)},
                   {transfer.volume, mode == "live" ? "1" : "0", query_value(request, "index"),
                    host_.program, host_.work_dir + "/meta/volume_indexes"},
                   PipedProgram::Direction::reads_output);
@@ -376,14 +377,14 @@ void VolumeApi::commit(const http::Request& request, http::Responder responder) 
   lane_.after(transfer_idle_max, scope_.wrap([this, id] { commits_.erase(id); }));
   if (!transfer->within.empty()) {
     const bool replaces = query_value(request, "set_aside") == "true";
-    run((host_directory_sh + std::string("commit_directory \"$@\"")).c_str(),
+    run({"commit-directory", host_directory_sh + std::string("commit_directory \"$@\"")},
         {volume, transfer->within, upload_path(volume, id),
          replaces ? std::string(containerizer::set_aside_mark) + id.substr(0, 8) : ""},
         std::move(responder), nullptr, id);
     transfers_.erase(id);
     return;
   }
-  run(commit_volume_sh,
+  run({"commit", commit_volume_sh},
       {upload_path(volume, id), volume, is_named ? query_value(request, "namespace") : "",
        sets_aside ? volume + std::string(containerizer::set_aside_mark) + id.substr(0, 8) : "",
        is_named && query_value(request, "only_own") == "true" ? "1" : "", host_.program,
@@ -396,7 +397,7 @@ void VolumeApi::abort(const http::Request& request, http::Responder responder) {
   if (const Transfer* transfer = transfer_of(request, responder)) {
     const std::string upload = upload_path(transfer->volume, request.params.at("id"));
     transfers_.erase(request.params.at("id"));
-    run(remove_script, {upload}, std::move(responder));
+    run({"remove", remove_script}, {upload}, std::move(responder));
   }
 }
 

@@ -43,6 +43,10 @@ class VolumeApi {
   void serve(http::Router& router);
 
  private:
+  struct Script {
+    const char* name;  // its $0 is "volume-NAME"
+    std::string text;
+  };
   struct Transfer {
     std::string volume;
     std::string within;  // set for a host directory: the part of its path whose links are trusted
@@ -63,11 +67,12 @@ class VolumeApi {
   // nullptr: the request was answered.
   Transfer* transfer_of(const http::Request& request, http::Responder& responder);
   bool refuse_if_mounted(const std::string& volume, http::Responder& responder) const;
-  Result<std::unique_ptr<PipedProgram>> start(const char* script,
+  Result<std::unique_ptr<PipedProgram>> start(const Script& script,
                                               const std::vector<std::string>& arguments,
                                               PipedProgram::Direction direction);
   // Runs the script to its end, and answers with what `answer` makes of its output.
-  void run(const char* script, const std::vector<std::string>& arguments, http::Responder responder,
+  void run(const Script& script, const std::vector<std::string>& arguments,
+           http::Responder responder,
            const std::function<std::string(const Bytes&)>& answer = nullptr,
            const std::string& commit = "");
   void expire_later(const std::string& id);
