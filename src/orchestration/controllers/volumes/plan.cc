@@ -98,6 +98,8 @@ class Planner {
     }
     if (kind == Kind::restore) {
       add_saved_anonymous(situation_, site_.instance, &set_);
+    } else if (kind == Kind::move && has_catalog_ && facts_.is_reachable(set_.agent_id)) {
+      add_former_volumes();
     }
     std::ranges::stable_sort(set_.volumes, {}, [](const AppVolume& one) {
       return one.is(directory) ? one.path : "";  // parents first
@@ -120,6 +122,30 @@ class Planner {
     }
     add_note();
     return {};
+  }
+
+  // A rollback needs the named volumes of earlier versions. One that would make the move fail, or
+  // that others have written to, stays.
+  void add_former_volumes() {
+    const volumes::Catalog& catalog = situation_.core.volumes();
+    const auto moves = [this](const std::string& user) {
+      return user == name() || std::ranges::count(set_.others, user, &Mounter::name) != 0;
+    };
+    for (const volumes::Volume* one : catalog.on_node(set_.agent_id)) {
+      const auto mounts_it = [&](const Mounter& other) {
+        return (other.agent_id == set_.agent_id || other.agent_id == site_.agent_id) &&
+               other.mounts(one->name);
+      };
+      if (one->kind == volumes::Kind::named && one->is_live() && !one->users.empty() &&
+          std::ranges::all_of(one->users, moves) &&
+          std::ranges::count(set_.volumes, one->name, &AppVolume::name) == 0 &&
+          std::ranges::count(operation_.parts, one->name, &Part::name) == 0 &&
+          catalog.find({site_.agent_id, one->name}) == nullptr &&
+          std::ranges::none_of(situation_.mounters, mounts_it) &&
+          find(set_.agent_id, app_volume_of(*one)).value_or(std::nullopt)) {
+        set_.volumes.push_back(app_volume_of(*one));
+      }
+    }
   }
 
   // Whether the operation copies or deletes it.
@@ -331,8 +357,12 @@ class Planner {
 
   // --yes is no consent to replace the data of another app.
   Status check_name_is_free(const AppVolume& volume) const {
+    const volumes::Catalog& catalog = situation_.core.volumes();
+    const volumes::Volume* source = catalog.find({set_.agent_id, volume.name});
+    const bool is_new = source != nullptr && catalog.find({site_.agent_id, volume.name}) == nullptr;
     for (const Mounter& other : situation_.mounters) {
-      if (other.app != target_.app && other.agent_id == site_.agent_id &&
+      const bool waits_for_it = is_new && source->users.contains(other.name());
+      if (!waits_for_it && other.app != target_.app && other.agent_id == site_.agent_id &&
           (other.is_tied || volume.is(directory)) &&
           (other.mounts(volume.name) || (volume.writes && uses(other, volume, target_.place)))) {
         return Error{ErrorCode::busy,

@@ -168,6 +168,36 @@ TEST_F(VolumeBindings, the_loss_of_a_volume_that_is_only_read_needs_consent) {
   EXPECT_TRUE(volumes_at_risk(core_, "a2").at(0).has_owner);
 }
 
+TEST_F(VolumeBindings, a_volume_that_an_earlier_version_left_elsewhere_is_not_created_again) {
+  start(on("a1", writer("db", "old")));
+  erase("db");
+  start(on("a2", writer("db", "new")));
+  EXPECT_THAT(volume_warnings(core_, writer("db", "old")),
+              testing::ElementsAre(testing::HasSubstr("synod volume move")));
+  start(writer("db", "old"));
+  EXPECT_THAT(launches_["db"].back().existing, testing::ElementsAre("old"));
+}
+
+TEST_F(VolumeBindings, apps_that_need_one_port_each_have_their_own_volume_of_a_name) {
+  const auto server = [](const std::string& name) {
+    App made = publishing(name, "tcp", "");
+    made.keeps = Keeps::volumes;
+    made.claims = writer(name).claims;
+    return made;
+  };
+  start(server("one"));
+  EXPECT_THAT(volume_warnings(core_, writer("worker")),
+              testing::ElementsAre(testing::HasSubstr("shares the volume")));
+  EXPECT_THAT(volume_warnings(core_, server("two")),
+              testing::ElementsAre(testing::HasSubstr("host port")));
+  start(server("two"));
+  const std::string own = where("two");
+  EXPECT_THAT(own, testing::Not(testing::AnyOf("", where("one"))));
+  erase("two");
+  start(writer("two"));
+  EXPECT_EQ(where("two"), own);
+}
+
 // Two writers and a reader for each of two volumes, against a model of the disks.
 class VolumeHistory : public VolumeBindings {
  public:

@@ -51,6 +51,70 @@ bool has_sibling_on(const Core::Entry& entry, std::uint32_t index, const std::st
   });
 }
 
+// Two apps that need one host port can never meet at a volume, so each has its own.
+bool has_port_rival_on(const Core& core, const App& app, const std::string& node) {
+  const auto is_rival = [&](const std::string& user) {
+    const auto other = core.apps().find(volumes::app_of(user));
+    if (other == core.apps().end() || other->second.removed || other->second.app.instances == 0) {
+      return false;
+    }
+    const auto taken = host_ports_of(other->second.app);
+    return std::ranges::any_of(host_ports_of(app), [&](const placement::HostPort& own) {
+      return std::ranges::any_of(
+          taken, [&own](const placement::HostPort& one) { return placement::collide(own, one); });
+    });
+  };
+  std::set<std::string> users;
+  for (const volumes::Claim& claim : app.claims) {
+    if (const volumes::Volume* volume = core.volumes().find({node, claim.name})) {
+      users.insert(volume->users.begin(), volume->users.end());
+    }
+  }
+  return std::ranges::count(users, app.name, volumes::app_of) == 0 &&
+         std::ranges::any_of(users, is_rival);
+}
+
+// An earlier version wrote to it, and the instance has got another home since.
+const volumes::Volume* left_behind(const volumes::Catalog& catalog, const App& app,
+                                   const Instance& instance, const volumes::Claim& claim) {
+  const volumes::User user = user_of(app, instance.index);
+  if (claim.kind != volumes::Kind::named || !user.has_one_node || instance.home.empty() ||
+      catalog.find({instance.home, claim.name}) != nullptr) {
+    return nullptr;
+  }
+  for (const volumes::Volume* one : catalog.named(claim.name)) {
+    if (volumes::must_exist(catalog, one->key()) && one->users.contains(user.name)) {
+      return one;
+    }
+  }
+  return nullptr;
+}
+
+// Empty if no instance has left that volume behind.
+std::string left_behind_warning(const Core& core, const App& app, const volumes::Claim& claim) {
+  const auto entry = core.apps().find(app.name);
+  if (entry == core.apps().end() || entry->second.removed) {
+    return "";
+  }
+  for (const auto& [index, instance] : entry->second.instances) {
+    if (const volumes::Volume* left = left_behind(core.volumes(), app, instance, claim)) {
+      return "it cannot start while its volume " + claim.name + " is on " + left->node.name +
+             ": synod volume move " + left->id + " " + instance.home_name;
+    }
+  }
+  return "";
+}
+
+// In 0.7.0 two apps with one volume name shared it only if they happened to share a node.
+bool joins_other_app(const Core& core, const App& app, const volumes::Volume& volume) {
+  const auto exists = [&core](const std::string& user) {
+    return core.apps().contains(volumes::app_of(user));
+  };
+  return user_of(app, 1).owner.kind == volumes::Owner::Kind::app &&
+         std::ranges::count(volume.users, app.name, volumes::app_of) == 0 &&
+         std::ranges::any_of(volume.users, exists);
+}
+
 // Only a deployment may create the host paths of a Compose service.
 bool needs_existing_path(const Core& core, const Core::Entry& entry, const Instance& instance,
                          const std::string& path) {
@@ -172,6 +236,7 @@ const volumes::Volume* bound_volume(const Core& core, const App& app, std::uint3
   const bool spreads = has_siblings && limits_instances_per_node(app);
   const auto allows = [&](const volumes::Node& node) {
     return (constraints_allow(core, app, node) || has_job_data_on(core, app, node.id)) &&
+           !has_port_rival_on(core, app, node.id) &&
            !(spreads && entry != nullptr && has_sibling_on(*entry, index, node.id));
   };
   const std::vector<volumes::Claim> claims = recorded_claims(app);
@@ -235,12 +300,14 @@ bool is_pinned_during_move(const Core& core, const App& app) {
 std::vector<std::string> existing_data(const Core& core, const Core::Entry& entry,
                                        const Instance& instance) {
   std::vector<std::string> names;
-  for (const volumes::Claim& claim : Core::definition(entry, instance.index).claims) {
+  const App& app = Core::definition(entry, instance.index);
+  for (const volumes::Claim& claim : app.claims) {
     const bool is_path =
         claim.kind == volumes::Kind::directory || claim.kind == volumes::Kind::host_path;
     if (is_path ? needs_existing_path(core, entry, instance, claim.name)
                 : claim.kind == volumes::Kind::named &&
                       (volumes::must_exist(core.volumes(), {instance.agent_id, claim.name}) ||
+                       left_behind(core.volumes(), app, instance, claim) != nullptr ||
                        is_input_of_run(core, entry.app, claim))) {
       names.push_back(claim.name);
     }
@@ -258,7 +325,8 @@ std::vector<std::string> volume_warnings(const Core& core, const App& app) {
     }
   }
   nodes.erase("");
-  if (const volumes::Volume* bound = nodes.empty() ? bound_volume(core, app, 1) : nullptr) {
+  const volumes::Volume* bound = nodes.empty() ? bound_volume(core, app, 1) : nullptr;
+  if (bound != nullptr) {
     nodes.insert(bound->node.id);
   }
   std::vector<std::string> warnings;
@@ -269,13 +337,23 @@ std::vector<std::string> volume_warnings(const Core& core, const App& app) {
              (one->kind == volumes::Kind::directory && one->owner != user.owner);
     });
     const auto is_reached = [&](const volumes::Volume* one) {
-      return nodes.empty() ? constraints_allow(core, app, one->node) : nodes.contains(one->node.id);
+      return nodes.empty() ? constraints_allow(core, app, one->node) &&
+                                 !has_port_rival_on(core, app, one->node.id)
+                           : nodes.contains(one->node.id);
     };
-    if (!copies.empty() && !app.global && std::ranges::none_of(copies, is_reached)) {
-      warnings.push_back(
-          "it starts without the data in " + claim.name + " on " + copies.front()->node.name +
-          ", because its " +
-          (nodes.empty() ? "constraints exclude that node" : "other volumes are on another node"));
+    if (std::string left = left_behind_warning(core, app, claim); !left.empty()) {
+      warnings.push_back(std::move(left));
+    } else if (bound != nullptr && bound->name == claim.name && claim.writes &&
+               joins_other_app(core, app, *bound)) {
+      warnings.push_back("it shares the volume " + claim.name + " on " + bound->node.name +
+                         " with another app; for separate data, choose another name");
+    } else if (!copies.empty() && !app.global && std::ranges::none_of(copies, is_reached)) {
+      warnings.push_back("it starts without the data in " + claim.name + " on " +
+                         copies.front()->node.name + ", because its " +
+                         (!nodes.empty() ? "other volumes are on another node"
+                          : constraints_allow(core, app, copies.front()->node)
+                              ? "host port is taken there"
+                              : "constraints exclude that node"));
     } else if (copies.empty() && core.volumes().is_full(volumes::namespace_of(user.place))) {
       warnings.push_back(claim.name + " is not tracked, because its namespace has " +
                          std::to_string(volumes::per_namespace_max) + " volumes");
@@ -337,7 +415,11 @@ void claim_volumes(const App& app, const Offer& offer, Instance& instance,
   if (!instance.lost_task.empty()) {
     instance.lost_version = app.version;
   }
-  catalog.use(user_of(app, instance.index), recorded_claims(app),
+  std::vector<volumes::Claim> claims = recorded_claims(app);
+  std::erase_if(claims, [&](const volumes::Claim& claim) {
+    return left_behind(catalog, app, instance, claim) != nullptr;  // its task will not create it
+  });
+  catalog.use(user_of(app, instance.index), claims,
               {offer.agent_id, offer.agent_name, offer.traits}, volumes::State::creating);
 }
 
