@@ -20,8 +20,8 @@ def write(rig, word):
         eventually(lambda: rig.synod(f'exec blog/{service} -- sh -c "echo {word} >{path}/file"'))
 
 
-def has(rig, word, places=PLACES):
-    for service, path in *places, ('web', '/media'):
+def has(rig, word):
+    for service, path in *PLACES, ('web', '/media'):
         found = eventually(lambda: rig.synod(f'exec blog/{service} -- sh -c "cat {path}/file"')).strip()
         demand(found == word, f'{path} of {service} has {found}')
 
@@ -36,10 +36,10 @@ def is_saved_while_down(rig, compose):
     write(rig, 'idle')
     rig[2].shell(f'{compose} down')
     print(rig.synod('backups now', timeout=300))
-    rig[2].shell('echo later | tee /srv/blog/uploads/file /var/lib/synod/agent/volumes/*media/file')
+    rig[2].shell('echo later | tee /srv/blog/uploads/file /var/lib/synod/agent/volumes/*{media,anonymous*}/file')
     print(rig.synod('backups restore blog --yes', timeout=300))
     rig[2].shell(f'{compose} up -d')
-    has(rig, 'idle', PLACES[:2])
+    has(rig, 'idle')
 
 
 def outlives_its_node(rig):

@@ -10,8 +10,8 @@ namespace synod::cli {
 namespace {
 
 void add_volume(const json::Value& row, const std::string& number, AppVolumes* owner) {
-  if (row["type"].as_string() != "persistent" && row["type"].as_string() != "anonymous") {
-    owner->has_named = true;
+  if (row["type"].as_string() != "persistent") {
+    owner->has_named |= row["type"].as_string() != "anonymous";
     owner->volumes.emplace(row["name"].as_string(), row["agent_id"].as_string());
   }
   AppVolumes::Instance& instance = owner->instances[number];

@@ -19,12 +19,12 @@ class BackupTargets {
       }
     }
     for (const auto& [key, volume] : situation_.core.volumes().all()) {
-      // Its user may have deleted a directory that the service no longer mounts.
+      // Its user may have deleted a directory that the service no longer mounts, and an anonymous
+      // volume on another agent is superseded.
       const bool is_unmounted =
-          volume.kind == volumes::Kind::directory &&
+          volume.kind != volumes::Kind::named &&
           situation_.core.apps().contains(volumes::app_of(app_volume_of(volume).mounted_by));
-      if (volume.is_live() && volume.is_written && volume.kind != volumes::Kind::anonymous &&
-          !is_unmounted) {
+      if (volume.is_live() && volume.is_written && !is_unmounted) {
         add_idle(volume);
       }
     }
