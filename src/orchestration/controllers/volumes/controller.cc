@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/services/records/record_nodes.h"
-#include "platform/access/limits.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services::volume_ops {
@@ -65,14 +65,7 @@ void Controller::lead(operations::Store& store, const Bytes& stored) {
 }
 
 void Controller::adopt_project_volumes() {
-  std::vector<volumes::Change> changes;
-  for (const auto& [key, volume] : std::exchange(records_.project_volumes, {})) {
-    changes.emplace_back(volumes::Expected{
-        {.name = key.second,
-         .name_space = access::top_of(key.first),
-         .owner = {volumes::Owner::Kind::project, access::place_of_app(key.first).substr(1)},
-         .node = {volume.agent_id, volume.agent_id}}});
-  }
+  std::vector<volumes::Change> changes = take_project_volumes(records_);
   if (!changes.empty()) {
     actions_.change_catalog(std::move(changes));
     when_stored([] {});

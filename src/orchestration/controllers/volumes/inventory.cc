@@ -1,9 +1,8 @@
 #include "orchestration/controllers/volumes/inventory.h"
 
 #include <algorithm>
-#include <cstdlib>
 
-#include "orchestration/containerizer/volume_seeds.h"
+#include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/services/core/names.h"
 
 namespace synod::services::volume_ops {
@@ -12,35 +11,6 @@ namespace {
 constexpr Duration inventory_delay = Duration::millis(500);
 constexpr Duration inventory_retry = Duration::seconds(5);
 constexpr Duration pause_per_agent = Duration::millis(30);
-
-// The only place that reads an owner from the agent's records, and an instance from a name.
-volumes::Volume adopted(const StoredVolume& stored) {
-  volumes::Volume volume{.name = stored.path.substr(named_directory.size()),
-                         .name_space = stored.name_space,
-                         .state = volumes::State::current};
-  if (volume.name.find(containerizer::set_aside_mark) != std::string::npos) {
-    volume.state = volumes::State::set_aside;
-  }
-  if (!stored.owner.starts_with('/')) {
-    return volume;
-  }
-  const std::size_t colon = stored.owner.find(':');
-  const std::string group = stored.owner.substr(0, colon).substr(1);
-  volume.owner = {volumes::Owner::Kind::project, group};
-  if (volume.name_space.empty()) {
-    volume.name_space = volumes::namespace_of("/" + group + "/");
-  }
-  const std::string app = group + "/" + stored.owner.substr(colon + 1);
-  if (colon != std::string::npos && volume.name.size() > app.size()) {
-    const auto instance =
-        static_cast<std::uint32_t>(std::strtoul(&volume.name[app.size() + 1], nullptr, 10));
-    if (is_anonymous_name(volume.name, app, instance)) {
-      volume.kind = volumes::Kind::anonymous;
-      volume.users = {app + "." + std::to_string(instance)};
-    }
-  }
-  return volume;
-}
 
 }  // namespace
 
