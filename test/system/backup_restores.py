@@ -98,9 +98,7 @@ def streams_end_with_their_backup(rig, access):
         return rig.laptop.shell(f'restic -r {access} snapshots --no-lock').count('synod-stream')
     demand(streams() == 1, streams())
     rig.synod('backups disable')
-    # Known fault: a prune that is cancelled as it starts can leave its lock until the next backup.
-    restic = f'restic -r {access}'
-    eventually(lambda: rig.laptop.shell(f'{restic} unlock --remove-all; {restic} forget ' + ' '.join(
+    eventually(lambda: rig.laptop.shell(f'restic -r {access} forget ' + ' '.join(
         one['id'] for one in rig.ask(f'backups list {access} shop/large')['snapshots'])))
     print(rig.synod('backups enable --cron "* * * * *" --time-zone UTC --verify-every 1m', timeout=300))
     eventually(lambda: demand(streams() == 0, rig.ask('backups')), 90, 5)

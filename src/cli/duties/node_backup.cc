@@ -161,6 +161,11 @@ void end_with_parent(ports::Lane& lane, pid_t parent) {
 Result<json::Value> run_ordered_backup(Session& session, const NodePaths& paths,
                                        const json::Value& order) {
   end_with_parent(session.lane(), ::getppid());
+  if (order["only_unlock"].as_bool()) {
+    SYNOD_TRY_ASSIGN(const auto repository, Repository::open(session, order, paths.backups));
+    SYNOD_TRY(repository->unlock({}, false));
+    return json::Value::object();
+  }
   TargetOptions options;
   options.master = paths.master_socket;
   SYNOD_TRY_ASSIGN(Target target, find_target(session, options));

@@ -14,10 +14,11 @@ namespace {
 constexpr std::size_t problem_line_size_max = 500;
 
 constexpr Duration cleanup_time = Duration::seconds(5);
+constexpr Duration unlock_time = Duration::seconds(100);
 
 class BackupProcess {
  public:
-  BackupProcess(const NodeDuty::Node& node, const json::Value& order) {
+  BackupProcess(const NodeDuty::Node& node, const json::Value& order) : order_(order) {
     ports::ProcessSpec spec;
     spec.argv = {own_path(), "node-backup", "--node_file=" + node.node_file};
     spec.env = own_environment();
@@ -37,10 +38,14 @@ class BackupProcess {
   // Null while it runs.
   const json::Value& outcome() const { return outcome_; }
 
-  // restic then removes its lock.
+  const json::Value& order() const { return order_; }
+  bool was_interrupted() const { return was_interrupted_; }
+  void kill() { program_->kill(); }
+
   void interrupt(const char* why) {
     if (outcome_.is_null()) {
       outcome_ = json::Value::object({{"problem", why}});
+      was_interrupted_ = true;
       program_->interrupt();
     }
   }
@@ -59,6 +64,8 @@ class BackupProcess {
     }
   }
 
+  const json::Value order_;
+  bool was_interrupted_ = false;
   Bytes printed_;
   json::Value outcome_;
   std::unique_ptr<agent::PipedProgram> program_;
@@ -112,9 +119,21 @@ class NodeBackups final : public NodeDuty {
   void cancel(std::unique_ptr<BackupProcess> process) {
     if (process != nullptr) {
       process->interrupt("it was cancelled");
-      cancelled_.push_back(std::move(process));
-      node_.lane.after(cleanup_time, scope_.wrap([this] { cancelled_.pop_front(); }));
     }
+    if (process != nullptr && process->was_interrupted()) {
+      cancelled_.push_back(std::move(process));
+      node_.lane.after(cleanup_time, scope_.wrap([this] { end_cancelled(); }));
+    }
+  }
+
+  // An interrupted restic can leave its lock, as when the signal also ends its ssh. For half an
+  // hour only this node can tell that the lock is stale, and no further backup may be due.
+  void end_cancelled() {
+    cancelled_.front()->kill();
+    unlocking_.push_back(std::make_unique<BackupProcess>(
+        node_, json::Value(cancelled_.front()->order()).set("only_unlock", true)));
+    cancelled_.pop_front();
+    node_.lane.after(unlock_time, scope_.wrap([this] { unlocking_.pop_front(); }));
   }
 
   // After that time another node may remove the locks of these jobs.
@@ -133,6 +152,7 @@ class NodeBackups final : public NodeDuty {
   std::unique_ptr<BackupProcess> run_;
   std::map<std::int64_t, std::unique_ptr<BackupProcess>> jobs_;
   std::deque<std::unique_ptr<BackupProcess>> cancelled_;
+  std::deque<std::unique_ptr<BackupProcess>> unlocking_;
   ports::TimerId lease_timer_;
   ports::Scope scope_;
 };

@@ -33,6 +33,8 @@ class PipedProgram {
 
   // As Ctrl-C does, so that it can clean up.
   void interrupt() { static_cast<void>(processes_.signal_group(child_->id(), 2)); }
+  // Also what it has started and left running.
+  void kill() { static_cast<void>(processes_.signal_group(child_->id(), ports::signal_kill)); }
   bool is_busy() const { return done_ != nullptr; }
   // The next piece; an empty one once the program has succeeded. Precondition: !is_busy().
   void read(Done done);
