@@ -31,6 +31,7 @@ int alerts_main(const std::vector<std::string>& arguments);
 int get_main(const std::vector<std::string>& arguments);
 int events_main(const std::vector<std::string>& arguments);
 int export_volume_main(const std::vector<std::string>& arguments);
+int restore_marker_main(const std::vector<std::string>& arguments);
 int exchange_paths_main(const std::vector<std::string>& arguments);
 int exec_main(const std::vector<std::string>& arguments);
 int executor_main(const std::vector<std::string>& arguments);
@@ -127,6 +128,7 @@ constexpr Command all_commands[] = {
     {"ensemble", ensemble_main},
     {"etcd", etcd_main},
     {"events", events_main},
+    {"restore-marker", restore_marker_main},
     {"exchange-paths", exchange_paths_main},
     {"exec", exec_main},
     {"executor", executor_main},

@@ -18,7 +18,10 @@ InitSteps::InitSteps(std::vector<Step> steps, Output& output, ports::Lane& lane,
 InitSteps::~InitSteps() { lane_.cancel(timeout_timer_); }
 
 void InitSteps::run_next() {
-  if (stopped_ || current_ == steps_.size()) {
+  if (current_ >= required_ && !failure_.empty()) {
+    return done_(failure_, failed_with_);
+  }
+  if (current_ >= required_ && (stopped_ || current_ == steps_.size())) {
     return done_(stopped_ ? "Killed before its command started" : "", {});
   }
   Step& step = steps_[current_];
@@ -52,24 +55,30 @@ void InitSteps::on_exit(const ports::ExitStatus& status) {
   } else if (status.code != 0 && !stopped_) {
     failure = step.label + " failed: " + to_string(status);
   }
+  if (failure_.empty()) {
+    failure_ = failure;
+    failed_with_ = status;
+  }
+  if (step.cleanup) {
+    Step cleanup = step.cleanup(status.code == 0);
+    steps_.insert(steps_.begin() + static_cast<std::ptrdiff_t>(current_), std::move(cleanup));
+    required_ = current_ + 1;
+  }
   // On a later turn: the next step replaces the watch that is calling.
-  output_.settle(scope_.wrap([this, failure, status] {
-    lane_.after(Duration(), scope_.wrap([this, failure, status] {
-      failure.empty() ? run_next() : done_(failure, status);
-    }));
-  }));
+  output_.settle(
+      scope_.wrap([this] { lane_.after(Duration(), scope_.wrap([this] { run_next(); })); }));
 }
 
 void InitSteps::stop(Duration grace) {
   const bool is_first = !std::exchange(stopped_, true);
-  if (child_ == nullptr) {
+  if (child_ == nullptr || current_ < required_) {
     return;
   }
   if (is_first) {
     signal_(child_->id(), ports::signal_terminate);
   }
   lane_.after(grace, scope_.wrap([this] {
-    if (child_ != nullptr) {
+    if (child_ != nullptr && current_ >= required_) {
       signal_(child_->id(), ports::signal_kill);
     }
   }));

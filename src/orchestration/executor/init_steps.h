@@ -24,6 +24,8 @@ class InitSteps {
     ports::ProcessSpec process;
     Duration timeout;
     std::function<void()> started = {};
+    // Runs next, also after a failure or a stop.
+    std::function<Step(bool has_succeeded)> cleanup = {};
   };
   // Signals the step whose process this is, with all that it started.
   using Signal = std::function<void(ports::ProcessId process, int number)>;
@@ -36,7 +38,7 @@ class InitSteps {
   InitSteps(const InitSteps&) = delete;
   InitSteps& operator=(const InitSteps&) = delete;
 
-  // SIGTERM now and SIGKILL after `grace`; no further step starts.
+  // SIGTERM now and SIGKILL after `grace`; no further step starts, except its cleanup.
   void stop(Duration grace);
 
  private:
@@ -53,6 +55,9 @@ class InitSteps {
   std::unique_ptr<ports::Child> child_;  // while a step runs
   std::unique_ptr<ports::ProcessWatch> watch_;
   ports::TimerId timeout_timer_;
+  std::size_t required_ = 0;  // so many steps run in any case
+  std::string failure_;       // the first
+  ports::ExitStatus failed_with_;
   bool timed_out_ = false;
   bool stopped_ = false;
   ports::Scope scope_;

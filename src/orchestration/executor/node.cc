@@ -6,6 +6,7 @@
 #include "orchestration/executor/command_spec.h"
 #include "orchestration/executor/end_record.h"
 #include "orchestration/executor/image_exec.h"
+#include "orchestration/executor/restore_guard.h"
 #include "orchestration/mesos/check_address.h"
 #include "orchestration/mesos/last_line.h"
 #include "orchestration/mesos/lease.h"
@@ -204,6 +205,14 @@ std::vector<InitSteps::Step> Node::init_steps() {
     steps.push_back(
         {"Init step " + step.name, process_of(step.argv), step.timeout,
          [this, name = step.name] { send(v1::TASK_STARTING, "running its init step " + name); }});
+    if (is_restore_step(step)) {
+      const auto container = in_image_ == nullptr
+                                 ? Result<ports::ProcessId>(ports::ProcessId())
+                                 : process_in(disk_, processes_, options_.image.bundle + "/pid");
+      if (container.ok()) {  // else the step fails too
+        guard_restore_step(step, container->pid, &steps);
+      }
+    }
   }
   return steps;
 }

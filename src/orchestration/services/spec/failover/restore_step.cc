@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "orchestration/mesos/restore_step.h"
 #include "orchestration/services/spec/failover/restore_step.sh.h"
 #include "platform/base/checksum.h"
 #include "platform/json/value.h"
@@ -9,7 +10,7 @@
 namespace synod::services {
 
 std::string restore_marker(const std::string& app) {
-  return ".synod-restore-" + std::to_string(hash64(app));
+  return std::string(mesos::restore_marker_prefix) + std::to_string(hash64(app));
 }
 
 void add_restore_step(const core::App& app, mesos::TaskSetup* setup) {
@@ -19,7 +20,7 @@ void add_restore_step(const core::App& app, mesos::TaskSetup* setup) {
   }
   const bool has_image = !json::parse(app.container).value_or({})["docker"]["image"].is_null();
   mesos::InitStep step{"restore",
-                       {"/bin/sh", "-c", failover_restore_step_sh, "restore",
+                       {"/bin/sh", "-c", failover_restore_step_sh, mesos::restore_script_name,
                         restore_marker(app.name), command->second, has_image ? "1" : ""},
                        Duration::seconds(86'400)};
   for (const core::Volume& volume : app.volumes) {

@@ -29,6 +29,7 @@ wait $! || {
   exit "$status"
 }
 # Neither may a power cut lose the loaded data, nor bring the marker back after later writes.
-sync -f "${1%/*}" 2>/dev/null || sync
+flush() { for file; do sync -f "${file%/*}" 2>/dev/null || sync; done; }
+flush "$@"
 rm -f -- "$@" || exit
-sync -f "${1%/*}" 2>/dev/null || sync || true
+flush "$@" || true
