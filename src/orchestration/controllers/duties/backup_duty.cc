@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "orchestration/controllers/duties/backup_requests.h"
 #include "orchestration/controllers/duties/backup_times.h"
@@ -178,6 +179,11 @@ BackupView BackupDuty::view_of(const nodes::NodeRound& round) const {
     view.nodes[host] = {said["restic"].as_bool(), said["super"].as_bool(), said["checks"].as_bool(),
                         std::string(said["process"].as_string()),
                         std::string(said["hostname"].as_string())};
+    for (const auto& [id, outcome] : said["jobs"].members()) {
+      if (outcome.is_null()) {
+        view.nodes[host].jobs.insert(std::strtoll(id.c_str(), nullptr, 10));
+      }
+    }
     if (host == schedule.active_host() && said["run"].as_int() == schedule.order_number() &&
         said["outcome"].is_object()) {
       view.outcome = outcome_from(said["outcome"]);
@@ -279,10 +285,10 @@ json::Value BackupDuty::requested_jobs(const BackupSchedule& schedule,
 
 json::Value BackupDuty::document(const nodes::NodeRound& round, const access::Pass& pass) const {
   const BackupSchedule schedule = schedule_from(record());
-  const auto row = [&](const BackupItem& item) {
+  const auto row = [&](const BackupItem& item, const std::string& id = "") {
     return json::Value::object(
         {{"last_backup_at_ms", item.saved_at == WallTime() ? json::Value() : item.saved_at.millis},
-         {"problem", problem_of(schedule, item, lane().wall())}});
+         {"problem", problem_of(schedule, item, lane().wall(), id)}});
   };
   json::Value apps = json::Value::array();
   for (auto [id, app] : schedule.apps) {
@@ -292,7 +298,7 @@ json::Value BackupDuty::document(const nodes::NodeRound& round, const access::Pa
     }
     if (pass.may(access::Right::see, id)) {
       const BackupJob* job = find_job(schedule, BackupJob::Kind::backup, id);
-      apps.push(row(app).set("id", id).set("job", job == nullptr ? "" : name_of(job->state)));
+      apps.push(row(app, id).set("id", id).set("job", job == nullptr ? "" : name_of(job->state)));
     }
   }
   json::Value unprotected = json::Value::object();
@@ -357,7 +363,8 @@ std::vector<BackupDuty::Warning> BackupDuty::warnings() const {
   const BackupSchedule schedule = schedule_from(record());
   std::vector<std::string> texts;
   const auto check = [&](const std::string& what, const BackupItem& item) {
-    if (const std::string problem = problem_of(schedule, item, lane().wall()); !problem.empty()) {
+    if (const std::string problem = problem_of(schedule, item, lane().wall(), what);
+        !problem.empty()) {
       texts.push_back(fmt::format("the backup of {} {}", what, problem));
     }
   };
@@ -404,7 +411,7 @@ std::string BackupDuty::metrics() const {
   }
   auto failing = out.gauge("synod_scheduled_backup_failing", "1 if it has failed or is late.");
   for (const auto& [id, item] : schedule.apps) {
-    failing.add({{"app", id}}, problem_of(schedule, item, lane().wall()).empty() ? 0 : 1);
+    failing.add({{"app", id}}, problem_of(schedule, item, lane().wall(), id).empty() ? 0 : 1);
   }
   return out.take();
 }

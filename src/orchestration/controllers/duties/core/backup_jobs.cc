@@ -81,6 +81,21 @@ void abandon(BackupSchedule& schedule, const BackupJob& job, const BackupView& v
   }
 }
 
+// A cancelled job runs until its node has heard of that, or its lease has ended.
+bool may_have_stray_job(const BackupSchedule& schedule, const BackupView& view) {
+  const auto is_wanted = [&schedule](std::int64_t id) {
+    return schedule.jobs.contains(id) && schedule.jobs.at(id).state == JobState::running;
+  };
+  return std::ranges::any_of(schedule.abandoned, [&](const auto& host) {
+    const std::int64_t left_ms = host.second.millis - view.now.millis;
+    return left_ms > 0 && left_ms <= view.lease.millis() &&
+           std::ranges::none_of(view.nodes, [&](const auto& node) {
+             return node.second.hostname == host.first &&
+                    std::ranges::all_of(node.second.jobs, is_wanted);
+           });
+  });
+}
+
 // Empty while it may go on.
 std::string why_given_up(const BackupJob& job, const BackupView& view) {
   const std::int64_t age = view.now.millis - job.since.millis;
@@ -201,6 +216,9 @@ void end_jobs(BackupSchedule& schedule, const BackupView& view) {
 }
 
 void start_jobs(BackupSchedule& schedule, const BackupView& view) {
+  if (may_have_stray_job(schedule, view)) {
+    return;
+  }
   RunningJobs running;
   std::vector<BackupJob*> queued;
   for (auto& [id, job] : schedule.jobs) {

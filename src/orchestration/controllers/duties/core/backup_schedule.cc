@@ -176,6 +176,16 @@ BackupSchedule advance_run(BackupSchedule schedule, const BackupView& view) {
   return schedule;
 }
 
+// A backup is as old as its start, so one that takes longer than the interval is late as it runs.
+std::string why_late(const BackupJob* job, WallTime now) {
+  if (job == nullptr) {
+    return "";
+  }
+  return std::string(": the next one has been ") +
+         (job->state == BackupJob::State::running ? "running" : "queued") + " for " +
+         std::to_string((now.millis - job->since.millis) / 1000) + " s";
+}
+
 }  // namespace
 
 // In turn: a node that cannot reach the repository shows before it is the only one left.
@@ -227,14 +237,19 @@ std::vector<std::string> skipped_apps(const BackupSchedule& schedule) {
   return ids;
 }
 
-std::string problem_of(const BackupSchedule& schedule, const BackupItem& item, WallTime now) {
-  const WallTime since = item.saved_at == WallTime() ? schedule.cycle_at : item.saved_at;
+std::string problem_of(const BackupSchedule& schedule, const BackupItem& item, WallTime now,
+                       const std::string& app) {
+  const BackupJob* job = app.empty() ? nullptr : find_job(schedule, BackupJob::Kind::backup, app);
+  // Further cycles begin while the first backup of an app hangs.
+  const WallTime since = item.saved_at != WallTime() ? item.saved_at
+                         : job == nullptr            ? schedule.cycle_at
+                                                     : std::min(job->cycle_at, job->since);
   const bool is_late =
       since != WallTime() && now.millis - since.millis > 2 * schedule.every.millis();
   return !schedule.is_enabled    ? ""
          : !item.problem.empty() ? "failed: " + item.problem
          : !item.damage.empty()  ? "cannot be read back: " + item.damage
-         : is_late               ? "is late"
+         : is_late               ? "is late" + why_late(job, now)
                                  : "";
 }
 

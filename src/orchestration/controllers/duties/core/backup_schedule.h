@@ -97,10 +97,11 @@ struct BackupOutcome {
 // A working control plane node that reports.
 struct BackupNode {
   bool has_restic = false;
-  bool has_super = false;     // the password that opens the cluster's backup
-  bool can_check = false;     // since 0.8.0
-  std::string process = {};   // changes when its agent restarts; empty: it runs no jobs
-  std::string hostname = {};  // as in its locks
+  bool has_super = false;            // the password that opens the cluster's backup
+  bool can_check = false;            // since 0.8.0
+  std::string process = {};          // changes when its agent restarts; empty: it runs no jobs
+  std::string hostname = {};         // as in its locks
+  std::set<std::int64_t> jobs = {};  // that it is running
 };
 
 struct BackupView {
@@ -121,6 +122,7 @@ BackupSchedule resumed_schedule(BackupSchedule previous, const BackupSchedule& f
 std::string next_host(const BackupSchedule& schedule, const BackupView& view);
 std::vector<std::string> skipped_apps(const BackupSchedule& schedule);
 // Its failure, or that it is late; empty if all is well.
-std::string problem_of(const BackupSchedule& schedule, const BackupItem& item, WallTime now);
+std::string problem_of(const BackupSchedule& schedule, const BackupItem& item, WallTime now,
+                       const std::string& app = "");
 
 }  // namespace synod::duties
