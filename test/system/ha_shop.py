@@ -32,13 +32,17 @@ def orders():
     return set(fetch(ADDRESS, 'shop.example.com', '/orders').split())
 
 
-def deploy(rig):
-    """On the cluster of rig.up(flat=True)."""
+def definition():
     text = (SOURCES / 'examples/ha-shop/shop.yaml').read_text()
     for printed, sooner in SOONER.items():
         demand(printed in text, f'the example lacks {printed}')
         text = text.replace(printed, sooner)
-    rig.laptop.write('/root/examples/ha-shop/shop.yaml', text)
+    return text
+
+
+def deploy(rig):
+    """On the cluster of rig.up(flat=True)."""
+    rig.laptop.write('/root/examples/ha-shop/shop.yaml', definition())
     for command in 'openssl rand', 'synod apply', 'synod ingress enable':
         PAGE.type(rig.laptop, command)
     eventually(lambda: PAGE.type(rig.laptop, 'curl'))
@@ -116,18 +120,19 @@ def test(rig, check):
     check(f'all {len(client.acknowledged)} orders are there', has_all_orders, client)
 
 
+def with_packages(software, options):
+    packages = [told('dpkg-deb', '--field', software.package, 'Recommends').strip(), EXTRAS,
+                *PAGE.command('apt install').split()[2:]]
+    base = make_root(options.release, software.package, options.roots, ', '.join(packages))
+    return dataclasses.replace(software, base=base)
+
+
 def main(plays):
     """As sandbox.main(), on machines that have the packages which the page names."""
     parser = argparse.ArgumentParser(description=sys.modules['__main__'].__doc__)
     Software.add_flags(parser)
     options = parser.parse_args()
-
-    def with_packages(software):
-        packages = [told('dpkg-deb', '--field', software.package, 'Recommends').strip(), EXTRAS,
-                    *PAGE.command('apt install').split()[2:]]
-        base = make_root(options.release, software.package, options.roots, ', '.join(packages))
-        return sandbox.play(dataclasses.replace(software, base=base), plays)
-    return sandbox.with_software(options, with_packages)
+    return sandbox.with_software(options, lambda software: sandbox.play(with_packages(software, options), plays))
 
 
 if __name__ == '__main__':

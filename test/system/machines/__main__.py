@@ -5,10 +5,12 @@ import os
 import random
 import sys
 
+import ha_shop
 from cluster import Failed
 from machines import batch, faults, manual, prometheus, sandbox, session
 from machines.days import plan, scripted, verdict
 from machines.days.commands import COMMANDS
+from machines.days.features import FEATURE_OF
 from machines.rig import MACHINES_MAX
 from machines.software import Software
 
@@ -21,17 +23,25 @@ def days_named(word):
 
 
 def steps(text):
-    if any(verb not in {**COMMANDS, **faults.FAULTS} for one in plan.parse(text) for _, verb, _ in one):
-        raise argparse.ArgumentTypeError(f'the verbs are {", ".join([*COMMANDS, *faults.FAULTS])}')
+    known = [*COMMANDS, *faults.FAULTS, *(verb for verb, name in FEATURE_OF.items() if name in plan.features(text))]
+    if any(verb not in known for one in plan.parse(text) for _, verb, _ in one):
+        raise argparse.ArgumentTypeError(f'with these features, the verbs are {", ".join(known)}')
     return text
 
 
-def day_tests(options):
+def play_days(options, software):
+    if options.no_alerts:
+        print('alerts are not judged')
+    elif not prometheus.download():
+        raise Failed('Prometheus cannot be downloaded; --no-alerts plays without that judge')
     days = [day for named in options.days for day in named]
     days += random.sample(range(10**9), options.fresh or int(not days and not options.steps))
-    plans = {f'day {day}': scripted.DAYS.get(day) or plan.draw(day, options.rounds) for day in days}
+    plans = {f'day {day}': scripted.DAYS.get(day) or plan.draw(day, options.rounds, not options.plain) for day in days}
     plans.update({f'steps {number}': given for number, given in enumerate(options.steps, 1)})
-    return {name: functools.partial(verdict.test, name, plans[name], options.verbose) for name in plans}
+    if any('shop' in plan.features(one) for one in plans.values()):
+        software = ha_shop.with_packages(software, options)
+    tests = {name: functools.partial(verdict.test, name, plans[name], options) for name in plans}
+    return batch.play_all(software, tests, options.jobs)
 
 
 def parse():
@@ -60,7 +70,9 @@ def parse():
     days.add_argument('--fresh', type=int, default=0, metavar='N', help='so many new seeds; one if no day is named')
     days.add_argument('--rounds', type=int, default=2, help='of a random day')
     days.add_argument('--steps', action='append', type=steps, default=[], help='a day as a failure prints it')
-    days.add_argument('--verbose', action='store_true', help='print what happened also if it is right')
+    days.add_argument('--plain', action='store_true', help='seeds draw no features')
+    days.add_argument('--no-alerts', action='store_true', help='without Prometheus, as for a package of 0.7.0')
+    days.add_argument('--verbose', action='store_true', help='print what happens, also if it is right')
     Software.add_flags(verbs.add_parser('prepare', help='only make the root of Debian, if it is missing'))
     up = of_session('up', 'start a cluster and a laptop')
     Software.add_flags(up)
@@ -83,12 +95,11 @@ def parse():
 
 
 def main(options):
-    if options.verb == 'days' and not prometheus.download():
-        print('without Prometheus, alerts are not judged')
-    if options.verb in ('days', 'manual'):
-        tests = day_tests(options) if options.verb == 'days' else {
-            name: functools.partial(manual.test, name) for name in manual.PAGES
-            if 'all' in options.pages or name in options.pages}
+    if options.verb == 'days':
+        return sandbox.with_software(options, functools.partial(play_days, options))
+    if options.verb == 'manual':
+        tests = {name: functools.partial(manual.test, name) for name in manual.PAGES
+                 if 'all' in options.pages or name in options.pages}
         return sandbox.with_software(options, lambda software: batch.play_all(software, tests, options.jobs))
     if options.verb == 'prepare':
         return sandbox.with_software(options, lambda _: 0)

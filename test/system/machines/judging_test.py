@@ -1,10 +1,12 @@
 """The rig's judges reject what they must. Needs no machines."""
+import os
 import unittest
 
 from machines import faults, manual
 from machines.checks import Checks
-from machines.days import availability, plan, scripted, verdict
+from machines.days import availability, coverage, plan, scripted, verdict
 from machines.days.commands import COMMANDS
+from machines.days.features import FEATURE_OF, FEATURES, locks
 from machines.days.heartbeats import Heartbeats, Process
 from machines.days.register import Register
 from machines.expected_failures import EXPECTED, IN_RANDOM_DAYS
@@ -62,7 +64,33 @@ class Judging(unittest.TestCase):
     def test_days_use_all_verbs_and_no_others(self):
         days = [*scripted.DAYS.values(), *(plan.draw(seed, 2) for seed in range(100))]
         verbs = {verb for day in days for steps in plan.parse(day) for _, verb, _ in steps}
-        self.assertEqual(verbs | {'power-on'}, {*COMMANDS, *faults.FAULTS})
+        self.assertEqual(verbs | {'power-on'}, {*COMMANDS, *faults.FAULTS, *FEATURE_OF})
+
+    def test_seeds_draw_all_features_and_only_their_verbs(self):
+        drawn, verbs = set(), set()
+        for day in (plan.draw(seed, 2) for seed in range(100)):
+            own = {verb for steps in plan.parse(day) for _, verb, _ in steps} & set(FEATURE_OF)
+            self.assertLessEqual({FEATURE_OF[verb] for verb in own}, set(plan.features(day)))
+            drawn, verbs = drawn | set(plan.features(day)), verbs | own
+        self.assertEqual((drawn, verbs), (set(FEATURES), set(FEATURE_OF)))
+
+    def test_the_commands_that_no_day_draws_are_listed(self):
+        if os.environ.get('SYNOD_REWRITE'):
+            coverage.UNDRAWN.write_text(coverage.undrawn())
+        self.assertEqual(coverage.UNDRAWN.read_text(), coverage.undrawn(), 'draw it, or list it with SYNOD_REWRITE=1')
+
+    def test_a_holder_writes_nothing_after_its_successor(self):
+        def twice(*proofs):
+            return locks.held_twice([locks.Proof('lock', *one) for one in ((2, 4, 5, 'b'), *proofs)])
+        self.assertFalse(twice((1, 0, 1, 'a'), (1, 3, 9, 'a')), 'only its answer was late')
+        self.assertTrue(twice((1, 6, 7, 'a')))
+        self.assertTrue(twice((2, 6, 7, 'a')))
+
+    def test_only_the_lost_node_loses_its_locks(self):
+        before = [locks.Proof(name, 1, 8, 9, name) for name in ('kept', 'regained', 'silent', 'lost')]
+        during = [locks.Proof(*one, 44, 45, '') for one in (('kept', 1), ('regained', 2), ('etcd contended', 3))]
+        self.assertEqual(locks.not_held(before + during, 'lost', 10, 40, 55),
+                         {'regained', 'silent', 'zookeeper contended'})
 
 
 if __name__ == '__main__':

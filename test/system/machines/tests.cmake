@@ -35,6 +35,9 @@ set_tests_properties(system_compose_upgrade system_rejoin_upgrade system_release
 # Fixed seeds: see README.md.
 foreach(day leader-lost removed-while-cut-off drained-while-cut-off job-cut-off task-ports-closed drain-during-failover
     compose-during-failover 4 12 14)
-  synod_machines_test(day_${day} 1200 ${machines} days ${day})
+  synod_machines_test(day_${day} 1200 ${machines} days ${day} --plain)
 endforeach()
-synod_machines_test(days_fresh 5400 HUNT BUSY ${machines} days --fresh 10 --jobs 2)
+foreach(day scheduled-backups neighbours data-lost shop upgrade)
+  synod_machines_test(day_${day} 1800 HUNT ${machines} days ${day})
+endforeach()
+synod_machines_test(days_fresh 9000 HUNT BUSY ${machines} days --fresh 10 --jobs 2)

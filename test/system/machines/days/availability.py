@@ -2,6 +2,7 @@
 from machines.faults import FAULTS
 
 RECOVERY_SECONDS = 30  # docs/placement.md, "Node failure"
+SHOP_RECOVERY_SECONDS = 40  # as in ha_shop.py
 JUDGED_SECONDS_MIN = 12
 FAILED_SHARE_MAX = 0.1
 
@@ -11,13 +12,16 @@ def single_loss(steps):
 
     `steps`: when each was taken, with its verb and words.
     """
-    faults = [step for step in steps if step[1] in FAULTS]
+    faults = [step for step in steps if step[1] in (*FAULTS, 'lose')]
     if len(faults) != 2:  # the second is the repair
         return None
     (begin, verb, (host, *others)), (end, _, _) = faults
-    is_one_node = verb in ('power-cut', 'cut', 'stall') and host[1:].isdigit() and not others
+    # A cut from both other coordinators leaves it reachable for the fourth node.
+    is_isolated = not others or {host, *others[0].split(',')} == {'h1', 'h2', 'h3'}
+    is_one_node = verb in ('power-cut', 'cut', 'stall', 'lose') and host[1:].isdigit() and is_isolated
     # An operator may take away the remaining redundancy.
-    is_disturbed = any(words == ['1'] if verb == 'scale' else verb in ('drain', 'remove') and words != [host]
+    is_disturbed = any(words == ['1'] if verb == 'scale' else
+                       verb in ('drain', 'remove', 'upgrade', 'hand-over') and words != [host]
                        for _, verb, words in steps)
     if not is_one_node or is_disturbed or end - begin < RECOVERY_SECONDS + JUDGED_SECONDS_MIN:
         return None
@@ -33,10 +37,11 @@ def failed_share(attempts, interval, begin, end):
 def judge(day, steps, web_instances):
     if not (loss := single_loss(steps)):
         return
-    host, begin, end = loss
+    host, recovered, end = loss
     for (service, node), client in day.clients.items():
-        is_replicated = service == 'zookeeper' or (service == 'web' and web_instances > 1)
-        if is_replicated and str(node) != host and node not in day.leaving:
+        is_replicated = service in ('zookeeper', 'orders') or (service in ('web', 'routed') and web_instances > 1)
+        begin = recovered + (SHOP_RECOVERY_SECONDS - RECOVERY_SECONDS if service == 'orders' else 0)
+        if is_replicated and end - begin >= JUDGED_SECONDS_MIN and str(node) != host and node not in day.leaving:
             share = failed_share(client.attempts.copy(), client.interval, begin, end)
             text = f'without {host}, {share:.0%} of the requests for {service} at {node or "any node"} failed'
             day.note(text)

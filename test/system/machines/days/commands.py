@@ -1,8 +1,7 @@
 """What operators type during a day. A command may fail; if it exits with 0, it must have had its effect."""
 import time
 
-from machines import faults, sftp_server
-from machines.checks import demand, eventually
+from machines import faults
 from machines.days import workloads
 
 
@@ -43,40 +42,8 @@ def restore(day):
     """With consent to lose what was written since the backup began."""
     begin = time.monotonic()
     if file := backup(day):
-        day.given_up_since = min(day.given_up_since, begin)
-        for node in day.rig.nodes:  # it may choose any
-            day.settings['db_node'].write(node.address, begin, None, succeeded=False)
+        day.give_up('db', begin)
         day.type(f'synod volume restore shop/db {file} --yes', 'ann')
-
-
-def saves(day, command):
-    """Waits until the schedule calls both backups ok, by itself or after retries, and reads them back."""
-    apps = {'db': '/shop/db', 'store': '/pay/till/store'}
-    written, begin = {name: day.acknowledged(name) for name in apps}, time.time()
-    day.may_be_down.update(apps)
-    day.type(command)
-
-    def are_ok():
-        status = day.rig.ask('backups')
-        demand(set(apps.values()) <= {one['id'] for one in status.get('apps', []) if not one['problem']
-                                      and (one['last_backup_at_ms'] or 0) > 1000 * begin}, status)
-    eventually(are_ok, 400, 3)
-    for name, app in apps.items():
-        saved = day.rig.synod(f'backups download {sftp_server.access(day.rig)} {app} saved.tar; tar -xOf saved.tar')
-        if missing := [value for value in written[name] if value not in saved]:
-            day.report('effect', f'the backup of {app} lacks {len(missing)} of {len(written[name])} earlier writes')
-
-
-def schedule(day):
-    saves(day, f'synod backups enable {sftp_server.serve(day.rig)}')
-
-
-def rewind(day):
-    """As restore(), by the schedule."""
-    begin = time.monotonic()
-    saves(day, 'synod backups now')
-    day.given_up_since = min(day.given_up_since, begin)
-    day.type('synod backups restore shop/db --yes', 'ann')
 
 
 def drain(day, host):
@@ -122,4 +89,4 @@ def review(day):
 
 
 COMMANDS = {does.__name__: does for does in (
-    scale, apply, restart, stop, move, backup, restore, schedule, rewind, drain, remove, job, recreate, down, review)}
+    scale, apply, restart, stop, move, backup, restore, drain, remove, job, recreate, down, review)}

@@ -2,7 +2,6 @@
 import concurrent.futures
 import functools
 import math
-import os
 import re
 import signal
 import time
@@ -13,10 +12,10 @@ from machines.checks import demand, eventually
 from machines.clients import Client, ZooKeeper, fetch
 from machines.days import availability, judges, plan, workloads
 from machines.days.commands import COMMANDS
+from machines.days.features import FEATURE_OF, FEATURES
 from machines.days.heartbeats import Heartbeats
 from machines.days.register import Register
 
-PREFIXES = {'web': '/get', 'db': '', 'store': '/cgi-bin/s'}
 COMMAND_SECONDS = 75  # then the operator interrupts it
 CONVERGENCE_SECONDS = 150
 CRASHES = {code for number in (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, signal.SIGILL, signal.SIGFPE)
@@ -24,9 +23,11 @@ CRASHES = {code for number in (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, si
 
 
 class Day:
-    def __init__(self, rig):
-        self.rig, self.heartbeats = rig, Heartbeats()
-        self.log = []
+    def __init__(self, rig, judges_alerts, is_verbose):
+        self.rig, self.judges_alerts, self.heartbeats = rig, judges_alerts, Heartbeats()
+        self.features, self.stores = {}, {}  # by their names
+        self.placed = {}  # the roles as the round began
+        self.log, self.is_verbose = [], is_verbose
         self.round = ''  # its steps
         self.violations = {}  # "JUDGE: TEXT": the steps of the round
         self.clients = {}  # by service and node
@@ -35,10 +36,12 @@ class Day:
         self.replaced = set()  # processes that must end
         self.may_be_down = set()  # services
         self.afterwards = []  # what is typed at the end of the round, and by whom
-        self.given_up_since, self.has_restored = math.inf, False
+        self.given_up_since, self.has_restored = {}, False  # the first by store
 
     def note(self, text):
         self.log.append(f'{time.strftime("%T")} {text.strip()}'.replace('\n', '\n' + 12 * ' '))
+        if self.is_verbose:
+            print(self.log[-1])
 
     def report(self, judge, text):
         if f'{judge}: {text}' not in self.violations:
@@ -51,7 +54,8 @@ class Day:
     # ---- clients and operators
 
     def put(self, service, node, value):
-        answer = fetch(node, f'{service}.example.com', f'{PREFIXES[service]}/put?{value}')
+        prefix = self.stores[service].prefix if service in self.stores else '/get'
+        answer = fetch(node, f'{service}.example.com', f'{prefix}/put?{value}')
         if answer != service:
             self.note(f'a request for {service} at {node} was answered by {answer!r}')
             raise Failed(f'{service} at {node} answers {answer!r}')
@@ -59,20 +63,34 @@ class Day:
     def read(self, service):
         if service == 'zookeeper':
             return self.zookeeper.all()
-        return fetch(self.members()[0], f'{service}.example.com', f'{PREFIXES[service]}/all')
+        return self.stores[service].read(self.members()[0])
 
-    def acknowledged(self, service):
-        until = self.given_up_since if service == 'db' else math.inf
+    def add_clients(self, service):
+        self.clients |= {(service, node): Client(functools.partial(self.put, service, node), 2)
+                         for node in self.rig.nodes}
+
+    def add_store(self, name, store):
+        self.stores[name] = store
+        self.add_clients(name)
+
+    def acknowledged(self, service, until=math.inf):
+        until = min(until, self.given_up_since.get(service, math.inf))
         return [value for (name, _), client in self.clients.items() if name == service
                 for value, at in client.acknowledged.copy().items() if at < until]
 
+    def give_up(self, service, since):
+        """Before a restore, which may choose any node."""
+        self.given_up_since[service] = min(self.given_up_since.get(service, math.inf), since)
+        for node in self.rig.nodes if service == 'db' else []:
+            self.settings['db_node'].write(node.address, since, None, succeeded=False)
+
     def forget_what_was_given_up(self):
-        for node in self.rig.nodes:
-            written = self.clients['db', node].acknowledged
-            for value in [value for value, at in written.copy().items() if at >= self.given_up_since]:
-                del written[value]
-        self.has_restored |= self.given_up_since < math.inf
-        self.given_up_since = math.inf
+        for (service, _), client in self.clients.items():
+            for value, at in client.acknowledged.copy().items():
+                if at >= self.given_up_since.get(service, math.inf):
+                    del client.acknowledged[value]
+        self.has_restored |= bool(self.given_up_since)
+        self.given_up_since = {}
 
     def type(self, command, user='root', **settings):
         """Whether it succeeds."""
@@ -86,21 +104,34 @@ class Day:
             self.report('crash', f'{command} -> {out.returncode}')
         return out.returncode == 0
 
+    def insist(self, command, user='root', within=60):
+        self.wait('convergence', lambda: demand(self.type(command, user), f'{command} fails'), within)
+
+    def remove_volume(self, name, user='root'):
+        for agent in {one['agent'] for one in self.rig.ask('volume ls')['volumes'] if one['name'] == name}:
+            self.insist(f'synod volume rm {name} --agent {agent} --yes', user)
+
     # ---- the day
 
-    def set_up(self):
-        self.rig.up(control=4, flags='--replace-after 30s')
+    def set_up(self, features):
+        self.rig.up(control=4, flags='--replace-after 30s', flat='address' in features)
+        for node in self.rig.nodes if 'address' in features else []:
+            node.shell('systemctl enable --now synod-ingress; sync -f /')
         self.super_user = self.rig[1].read('/etc/synod/joined.super').strip()
-        self.prometheus = prometheus.Prometheus(self.rig, 10) if os.path.exists(prometheus.PROGRAM) else None
+        self.prometheus = prometheus.Prometheus(self.rig, 10) if self.judges_alerts else None
         self.heartbeats.listen()
         self.zookeeper = ZooKeeper(self.rig)
         workloads.deploy(self.rig)
         self.settings = {'web': Register(3), 'db': Register(1), 'version': Register('0'),
                          'db_node': Register(self.heartbeats.running('db', 0)[0].address)}
-        self.clients = {(service, node): Client(functools.partial(self.put, service, node), 2)
-                        for service in PREFIXES for node in self.rig.nodes}
+        self.add_clients('web')
+        self.add_store('db', workloads.Store('/shop/db', prefix=''))
+        self.add_store('store', workloads.Store('/pay/till/store'))
         self.clients['zookeeper', None] = Client(self.zookeeper.put, 0.5)
         eventually(lambda: judges.clients_work(self, 0))
+        for name in features:
+            self.features[name] = FEATURES[name](self)
+            eventually(lambda: judges.clients_work(self, 0))
         self.watchers = [Client(lambda _: judges.status_tells_the_truth(self))]
         if self.prometheus:
             eventually(lambda: demand(self.prometheus.query('master_elected == 1'), 'no master is scraped'), 120)
@@ -109,12 +140,19 @@ class Day:
     def roles(self):
         status, names = self.rig.ask('status'), {node.address: str(node) for node in self.rig.nodes}
         roles = {re.search(r'(\w+)\.\d+$', task['name'])[1]: task['agent'] for task in status['tasks']
-                 if task['state'] == 'TASK_RUNNING'}
+                 if task['state'] == 'TASK_RUNNING' and not task['name'].startswith('market')}
         roles.update({role: names[one['address'].partition(':')[0]] for role in ('master', 'scheduler')
                       for one in status[f'{role}s'] if one['leader']})
         demand({'db', 'store', 'single', 'worker', 'master', 'scheduler'} <= set(roles), f'status names only {roles}')
         roles['free'] = [name for name in map(str, self.members()) if name not in (roles['db'], roles['store'])][-1]
+        for feature in self.features.values():
+            roles.update(feature.roles())
         return roles
+
+    def operate(self, verb, words):
+        if verb in COMMANDS:
+            return COMMANDS[verb](self, *words)
+        getattr(self.features[FEATURE_OF[verb]], verb.replace('-', '_'))(*words)
 
     def inject(self, verb, words):
         if verb in ('reboot', 'crash', 'close') and not all(
@@ -124,6 +162,7 @@ class Day:
 
     def take_steps(self, steps):
         roles, begin, futures = eventually(self.roles), time.monotonic(), []
+        self.placed = roles
         taken, web_instances = [], len(self.heartbeats.running('web'))
         with concurrent.futures.ThreadPoolExecutor(1) as hardware, concurrent.futures.ThreadPoolExecutor(16) as people:
             for second, verb, words in steps:
@@ -133,11 +172,13 @@ class Day:
                 words = [re.sub(r'@(\w+)', lambda found: roles.get(found[1], found[0]), word) for word in words]
                 self.note(' '.join([verb, *words]))
                 taken.append((time.monotonic(), verb, words))
-                futures.append(people.submit(COMMANDS[verb], self, *words) if verb in COMMANDS else
-                               hardware.submit(self.inject, verb, words))
+                futures.append(hardware.submit(self.inject, verb, words) if verb in faults.FAULTS else
+                               people.submit(self.operate, verb, words))
         for future in futures:
             future.result()
         availability.judge(self, taken, web_instances)
+        for feature in self.features.values():
+            feature.judge(taken)
 
     def wait(self, judge, does, within=CONVERGENCE_SECONDS):
         try:
@@ -155,6 +196,8 @@ class Day:
 
     def settle(self):
         """Operators undo only what they did themselves."""
+        for feature in self.features.values():
+            feature.recover()
         self.wait('convergence', self.end_maintenance)
         seen = self.wait('effect', lambda: judges.commands_had_their_effect(self), 60)
         for name, value in seen.items():
@@ -163,18 +206,20 @@ class Day:
             self.afterwards.append(('synod start shop/db', 'ann'))
             self.settings['db'].settle(1)
         while self.afterwards:
-            typed = self.afterwards.pop()
-            self.wait('convergence', lambda: demand(self.type(*typed), f'{typed[0]} fails'), 60)
+            self.insist(*self.afterwards.pop())
         self.forget_what_was_given_up()
         now = time.monotonic()
         self.wait('convergence', lambda: judges.clients_work(self, now))
+        for feature in self.features.values():
+            feature.settle()
+        self.wait('convergence', lambda: judges.clients_work(self, now))  # a backup may have been retried
         self.may_be_down.clear()
         self.wait('writes', lambda: judges.no_write_is_lost(self), 60)
         self.note('settled')
 
     def play(self, steps):
-        self.set_up()
         try:
+            self.set_up(plan.features(steps))
             for self.round, parsed in zip(steps.split('|'), plan.parse(steps)):
                 begin = time.monotonic()
                 try:
@@ -186,6 +231,8 @@ class Day:
             for client in (*self.watchers, *self.clients.values()):
                 demand(client.is_alive(), 'test: a client has crashed')
                 client.done.set()
+            for feature in reversed(self.features.values()):
+                feature.remove()
             workloads.remove(self.rig)
             self.wait('leftovers', lambda: judges.nothing_is_left(self), 60)
         except Failed as error:

@@ -4,7 +4,7 @@ import re
 import time
 
 from cluster import Failed
-from machines.checks import demand
+from machines.checks import demand, eventually
 from machines.days import workloads
 
 OUTAGE_SECONDS = 30
@@ -23,7 +23,10 @@ def outages(day):
 def somebody_is_told(day):
     if before := outages(day):
         time.sleep(12)  # as below
-        alerts = day.prometheus.alerts(OUTAGE_SECONDS) - UNRELATED_ALERTS
+        try:
+            alerts = eventually(lambda: day.prometheus.alerts(OUTAGE_SECONDS), 30) - UNRELATED_ALERTS
+        except Failed as error:
+            return day.report('alert', f'not judged: {error}')
         day.note(f'alerts: {sorted(alerts)}')
         for client in set() if alerts else before & outages(day):
             day.report('alert', f'none, though for {OUTAGE_SECONDS} s {client.errors[-1]}')
@@ -86,7 +89,7 @@ def clients_work(day, since):
 
 
 def no_write_is_lost(day):
-    for service in ('db', 'store', 'zookeeper'):
+    for service in (*day.stores, 'zookeeper'):
         written = day.acknowledged(service)
         stored = day.read(service)
         if lost := [value for value in written if value not in stored]:

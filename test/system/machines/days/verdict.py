@@ -15,8 +15,8 @@ def known(violation, steps):
     return None
 
 
-def test(name, steps, is_verbose, rig, check):
-    day = Day(rig)
+def test(name, steps, options, rig, check):
+    day = Day(rig, not options.no_alerts, options.verbose)
 
     def play():
         day.play(steps)
@@ -29,5 +29,5 @@ def test(name, steps, is_verbose, rig, check):
             texts = [text for text, finding in findings.items() if finding == kind]
             demand(not texts, '\n'.join(texts))
     check(name, play)
-    if check.wrong or is_verbose:
-        print('\n'.join(day.log), f"\nagain: ./dev machines days --steps '{steps}'")
+    if check.wrong or options.verbose:
+        print('\n'.join([] if options.verbose else day.log), f"\nagain: ./dev machines days --steps '{steps}'")

@@ -1,0 +1,85 @@
+"""Scheduled backups to an SFTP server. Each one that it then holds is restored, and compared with the writes."""
+import time
+
+from machines import sftp_server
+from machines.checks import demand
+from machines.days.features.feature import Feature
+
+
+class Backups(Feature):
+    chance = 0.4
+    verbs = ('save', 'rewind')
+
+    def __init__(self, day):
+        super().__init__(day)
+        self.access, self.compared = sftp_server.serve(self.rig), set()
+        self.before = {}  # what the schedule said of each app before the request
+        self.saved_at = self.asked_at = time.monotonic()
+        day.type(f'synod backups enable {self.access}')
+        self.settle()
+
+    @staticmethod
+    def draw(dice, host):
+        return ['save', 'save', 'rewind']
+
+    def save(self):
+        self.day.may_be_down.update(name for name, store in self.day.stores.items() if not store.is_replicated)
+        self.asked_at = self.asked_at or time.monotonic()
+        self.day.type('synod backups now')
+
+    def rewind(self):
+        """With consent to lose what was written since the last backup."""
+        self.day.may_be_down.add('db')
+        self.day.give_up('db', self.saved_at)
+        self.day.type('synod backups restore shop/db --yes', 'ann')
+
+    def has_ended(self):
+        status = self.rig.ask('backups')
+        demand('runs' in status and not status['running_on'], f'a backup is running: {status}')
+        demand(all(job['state'] == 'done' for job in status.get('jobs', [])), f'a restore is running: {status}')
+        return status
+
+    def recover(self):
+        self.day.wait('backups', self.has_ended, 400)
+
+    def are_ok(self):
+        """By the schedule's own retries."""
+        status = self.has_ended()
+        problems = {one.get('id'): one['problem'] for one in (status['cluster'], *status['apps']) if one['problem']}
+        demand(not problems, problems)
+        times = {one['id']: one['last_backup_at_ms'] for one in status['apps']}
+        missing = [store.app for store in self.day.stores.values() if not times.get(store.app)]
+        demand(not missing, f'no backup of {missing}')
+        return times
+
+    def settle(self):
+        if not self.asked_at:
+            return
+        times = self.day.wait('backups', self.are_ok, 300)
+        listed = self.rig.ask(f'backups list {self.access}', 120)['snapshots']
+        renewed = {store.app for store in self.day.stores.values() if times[store.app] != self.before.get(store.app)}
+        for name, store in self.day.stores.items():
+            snapshots = [one for one in listed if one['app'] == store.app and one['id'] not in self.compared]
+            if store.app in renewed and not snapshots:
+                self.day.report('backups', f'{store.app} is called saved, and has no new snapshot')
+            for snapshot in snapshots:
+                self.compare(name, store, snapshot)
+        if len(renewed) == len(self.day.stores):
+            self.saved_at = self.asked_at
+        self.before, self.asked_at = times, None
+
+    def compare(self, name, store, snapshot):
+        self.compared.add(snapshot['id'])
+        file, written = f'/srv/{snapshot["id"]}.tar', self.day.acknowledged(name, self.asked_at)
+        self.rig.laptop.shell(f'synod backups download {self.access} {store.app} {file} --time {snapshot["time"]}',
+                              timeout=300)
+        restored = store.restored(self.day, file)
+        missing = [value for value in written if value not in restored]
+        text = f'restored as of {snapshot["time"]}, {store.app} lacks {len(missing)} of {len(written)} earlier writes'
+        self.day.note(text)
+        if missing:
+            self.day.report('backups', text)
+
+    def remove(self):
+        self.day.insist('synod backups verify', within=200)
+        self.day.insist('synod backups disable')
