@@ -30,7 +30,9 @@ std::vector<machine::Descriptor> writable_mounts(const std::string& pid) {
   if (table == nullptr) {
     return found;
   }
-  while (const mntent* mount = ::getmntent(table)) {
+  mntent entry{};
+  char line[16384];
+  while (const mntent* mount = ::getmntent_r(table, &entry, line, sizeof line)) {
     const open_how how{marked_directory_flags, 0, RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS};
     if (::hasmntopt(mount, "rw") != nullptr) {
       found.emplace_back(::syscall(SYS_openat2, root.get(), mount->mnt_dir, &how, sizeof how));

@@ -5,6 +5,7 @@
 
 #include "orchestration/containerizer/volume_seeds.h"
 #include "platform/access/limits.h"
+#include "platform/access/rights.h"
 
 namespace synod::services::volume_ops {
 
