@@ -119,6 +119,7 @@ endif()
 
 # The folders, floor by floor (docs/internals/design.md, section 2).
 set(SYNOD_PURE_FOLDERS
+  orchestration/controllers/autoscale/core
   orchestration/controllers/apply/core
   orchestration/controllers/projects/core orchestration/services/view
   platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
@@ -149,6 +150,7 @@ set(SYNOD_FOLDERS
   orchestration/controllers/apply/core orchestration/controllers/routes
   orchestration/controllers/certificates/core orchestration/controllers/certificates
   orchestration/controllers/apply
+  orchestration/controllers/autoscale/core orchestration/controllers/autoscale
   orchestration/controllers/projects/core orchestration/controllers/projects
   orchestration/controllers/upgrade/core orchestration/controllers/upgrade orchestration/controllers/health
   orchestration/controllers/duties/core orchestration/controllers/duties

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <functional>
 
+#include "cli/apps/explain.h"
 #include "cli/apps/unreachable_tasks.h"
 #include "cli/client/named.h"
 #include "cli/client/waiting.h"
@@ -205,6 +206,10 @@ int scale_main(const std::vector<std::string>& arguments) {
     return fail("scale", app.error().error, app.error().advice);
   }
   const std::int64_t count = std::stoll(words[1]);
+  if (count != 0 && !autoscale_decision(session, *target, *app).is_null()) {
+    std::fputs(" warning: autoscaling will change this count again; set autoscale.min instead\n",
+               stderr);
+  }
   const int exit = change_app(session, *target, change, *app, Json::object({{"instances", count}}));
   if (exit == exit_success && count == 0) {
     warn_of_unreachable_tasks(session, *target, {*app});

@@ -75,6 +75,14 @@ std::string app_status_line(const Json& app, std::int64_t now_ms) {
 
 }  // namespace
 
+Json autoscale_decision(Session& session, const Target& target, const std::string& app) {
+  http::Request request;
+  request.target = "/synod/v1/autoscalers/" + app;
+  const auto response = call_services(session, target, std::move(request));
+  return response.ok() && response->status == 200 ? json::parse(response->body).value_or({})
+                                                  : Json();
+}
+
 std::string cause_of(const Json& app, std::int64_t now_ms) {
   const Json& status = app["status"];
   const std::string_view reason = status["reason"].as_string();
@@ -295,8 +303,12 @@ int explain_app(Session& session, const Target& target, const Named& named, bool
   if (!app.ok()) {
     return fail("explain", app.error(), "synod ps");
   }
+  const Json scaling = autoscale_decision(session, target, named.app);
   if (as_json) {
     Json whole = *app;
+    if (!scaling.is_null()) {
+      whole.set("autoscale", scaling);
+    }
     whole.set("waiting", why_waiting(session, target, *app));
     std::printf("%s\n", json::to_pretty_string(whole).c_str());
     return exit_success;
@@ -307,6 +319,10 @@ int explain_app(Session& session, const Target& target, const Named& named, bool
               static_cast<long long>(wanted), static_cast<long long>((*app)["running"].as_int()),
               after_failures(*app).c_str());
   tell_status(*app);
+  if (!scaling.is_null()) {
+    fmt::print(" autoscale: {}: {}\n", scaling["reason"].as_string(),
+               scaling["message"].as_string());
+  }
   tell_notes(*app, instance);
   tell_name(session, target, named.app);
   for (const Json& warning : (*app)["warnings"].items()) {

@@ -30,4 +30,7 @@ AppsHealth apps_health(Session& session, const Target& target, const ClusterView
 // moment later, and one of 0.4.0 never.
 json::Value cluster_health(const ClusterView& view, const AppsHealth& apps);
 
+// The last one; null unless the app has `autoscale`.
+json::Value autoscale_decision(Session& session, const Target& target, const std::string& app);
+
 }  // namespace synod::cli

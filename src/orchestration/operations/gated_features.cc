@@ -58,6 +58,7 @@ struct GatedFeature {
 // A field, parameter or route that a release adds needs a line, unless older servers can ignore it.
 constexpr GatedFeature gated_features[] = {
     {{"backup.restore-command", "0.8.0"}, "", "labels", names_restore_command},
+    {{"autoscale", "0.8.0"}, "", "autoscale"},
     {{"minAvailable", "0.7.0"}, "", "minAvailable"},
     {{"primaryCheck", "0.7.0"}, "", "primaryCheck"},
     {{"replaceLostAfterSeconds", "0.7.0"}, "", "replaceLostAfterSeconds"},

@@ -17,6 +17,10 @@ constexpr Duration answers_gather_for = Duration::millis(100);
 
 std::string_view top_of(std::string_view app) { return app.substr(0, app.find('/')); }
 
+bool is_of_team(const calls::Key& key) {
+  return key.is_proven && top_of(key.pair.from) == top_of(key.pair.to);
+}
+
 }  // namespace
 
 CallCounts::CallCounts(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
@@ -130,6 +134,11 @@ void CallCounts::add(const calls::Key& key, const calls::Numbers& numbers) {
     lane_.log().warning("services", "traffic metrics are limited to {} pairs of apps",
                         calls::pairs_max);
   }
+  // No team scales another one's app by its mere word.
+  if (sources_.on_requests && pair.kind == calls::Kind::requests &&
+      (!key.is_said || is_of_team(key) || !sources_.are_rights_on())) {
+    sources_.on_requests(pair.to, numbers.count);
+  }
   if (!counts_for_trial(key, entry->second)) {
     return;
   }
@@ -156,8 +165,7 @@ bool CallCounts::counts_for_trial(const calls::Key& key, const core::Core::Entry
   // Envoy counts each try at a port that is not open yet; and no team decides about another one's
   // change by its mere word.
   const bool is_checked = !entry.app.health_checks.empty() || !entry.app.readiness.empty();
-  const bool is_of_team = key.is_proven && top_of(key.pair.from) == top_of(key.pair.to);
-  return is_checked && (is_of_team || !sources_.are_rights_on());
+  return is_checked && (is_of_team(key) || !sources_.are_rights_on());
 }
 
 }  // namespace synod::services

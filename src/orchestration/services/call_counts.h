@@ -26,6 +26,7 @@ class CallCounts final : public names::calls::Sink {
     std::function<std::string()> leader;  // host:port; "": none leads
     std::function<bool()> are_rights_on;
     std::function<void(const core::Event&)> submit;
+    std::function<void(const std::string& app, std::uint64_t count)> on_requests = {};
   };
 
   CallCounts(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,

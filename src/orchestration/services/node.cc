@@ -110,7 +110,8 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
           [this] { return leader_status().leader; }),
       calls_(lane, network, options_.tls, core_, names_.directory(),
              {[this] { return leader_status().leader; }, [this] { return doors_.are_on(); },
-              [this](const core::Event& event) { submit(event); }}),
+              [this](const core::Event& event) { submit(event); },
+              std::bind_front(&autoscale::Controller::count_requests, &autoscaler_)}),
       patience_(lane, [this](const http::Request& request) { return why_not_yet(request); }),
       doors_(lane, rules_of(options_), rights::Doors::Words::marathon, options_.passwords),
       audit_(lane,
@@ -194,6 +195,7 @@ void Node::add_routes() {
   inventory_.serve(router_, [this] { return leader_status(); });
   api_.also_report([this] { return to_json(inventory_.conditions()); });
   rebalancing_.serve(router_);
+  autoscaler_.serve(router_, [this] { return leader_status(); });
   volume_api_.serve(router_);
   operations::serve_listing(router_, [this] { return leader_status(); },
                             {&volumes_, &ensembles_, &applies_, &projects_});
@@ -511,6 +513,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   applies_.lead(*store_, content.applies);
   projects_.lead(*store_, content.projects);
   calls_.lead();
+  autoscaler_.lead();
   event_keeper_.lead();
   releases_.start({std::bind_front(&Node::all_know, this), [this] { return master_address_; },
                    doors_.voucher()});

@@ -20,6 +20,7 @@
 #include "coordination/election/election.h"
 #include "coordination/election/sentinel.h"
 #include "orchestration/controllers/apply/controller.h"
+#include "orchestration/controllers/autoscale/controller.h"
 #include "orchestration/controllers/certificates/controller.h"
 #include "orchestration/controllers/ensembles/ensemble_api.h"
 #include "orchestration/controllers/projects/controller.h"
@@ -243,6 +244,14 @@ class Node : public election::ElectionHandler {
       {std::bind_front(&AgentSnapshots::get, &snapshots_),
        [this](const core::Event& event) { submit(event); },
        [this] { return leads_ && !silent_ ? master_address_ : std::nullopt; }, doors_.voucher()}};
+  autoscale::Controller autoscaler_{
+      lane_,
+      network_,
+      options_.tls,
+      core_,
+      {[this](const core::Event& event) { submit(event); },
+       [this] { return leads_ && knows_quotas_ && !silent_ ? master_address_ : std::nullopt; },
+       doors_.voucher(), [this] { return stored_framework_id_; }}};
   std::size_t learnt_ = 0;  // records, of the leader before
   ports::TimerId timer_;
   ports::Turns turns_;

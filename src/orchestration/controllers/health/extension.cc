@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "orchestration/controllers/health/cpu_usage.h"
 #include "orchestration/controllers/health/objects.h"
 #include "orchestration/controllers/health/targets.h"
 #include "orchestration/controllers/health/watch.h"
@@ -42,6 +43,7 @@ class HealthExtension final : public master::Extension {
         coordinators_(host.lane, network, options.zk) {
     serve_objects(host_, sources_);
     serve_targets(host_);
+    serve_cpu_usage(host_);
     host.router.add("GET", "/synod/v1/quorum", {access::Right::see, access::Where::behind},
                     [this](const http::Request&, http::Responder to) {
                       coordinators_.look(

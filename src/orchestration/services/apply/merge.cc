@@ -32,6 +32,16 @@ std::uint32_t count_before_prune(const core::App& app) {
   return app.instances != 0 ? app.instances : app.apply_set.pruned_instances;
 }
 
+// The file's count only starts or stops an app that autoscales.
+core::App with_autoscaled_count(core::App app, const core::App* current) {
+  if (app.autoscale && app.instances != 0) {
+    const bool runs = current != nullptr && current->instances != 0;
+    app.instances = std::clamp(runs ? current->instances : app.instances, app.autoscale->min,
+                               app.autoscale->max);
+  }
+  return app;
+}
+
 core::App merged_app(const Json& file, const core::App* current, Faults* faults) {
   core::App base = current == nullptr ? new_app() : *current;
   base.name = core::absolute_name(file["id"].as_string(), "");
@@ -46,7 +56,8 @@ core::App merged_app(const Json& file, const core::App* current, Faults* faults)
     base.applied_fields = std::move(fields);
     base.instances = count_before_prune(base);
   }
-  return changed_by(std::move(base), without_member(file, apply_as_field), "", faults);
+  return with_autoscaled_count(
+      changed_by(std::move(base), without_member(file, apply_as_field), "", faults), current);
 }
 
 // Nothing of a pod but its count can be set in another way.
@@ -153,7 +164,7 @@ std::vector<std::string> kept_fields(const core::App& app, const Json& item) {
       changed_by(new_app(), without_member(without_member(item, apply_set_field), apply_as_field),
                  "", &ignored),
       app);
-  alone.instances = app.global ? app.instances : alone.instances;
+  alone.instances = app.global || app.autoscale ? app.instances : alone.instances;
   core::App merged = app;
   core::end_canary_override(&merged);
   const Json has = app_to_json(merged);

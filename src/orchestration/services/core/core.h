@@ -223,6 +223,7 @@ class Core {
  private:
   friend class Draft;
   friend class LostNodes;
+  friend class Rescaling;
   using Pending = OfferCycle::Pending;
 
   // What waits for a record to be durable.
@@ -393,6 +394,9 @@ class Core {
 
   // suspensions.cc
   void on(const Suspend& event, Effects& effects);
+
+  // scaling/rescaling.cc
+  void on(const Rescale& event, Effects& effects);
 
   // images.cc
   void on(const ImageReport& event, Effects& effects);

@@ -182,6 +182,13 @@ struct MoveInstance {
   std::string agent_id;
   std::string agent_name;
 };
+// The autoscaler's new count. Unlike a Deploy it makes no version, and supersedes nothing.
+struct Rescale {
+  Instant now;
+  std::string app;
+  std::uint32_t instances = 0;
+  std::string why;
+};
 // A waiting instance preempts these tasks, once that is stored. Without a nomination it gives up
 // the one that it has. Ignored if the instance or a victim has changed meanwhile.
 struct Preempt {
@@ -238,7 +245,8 @@ struct GoOn {
 
 SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
              Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
-             GoOn, MoveInstance, Preempt, SetEnsembles, Suspend, ImageReport, ChangeVolumes);
+             GoOn, MoveInstance, Preempt, SetEnsembles, Suspend, ImageReport, ChangeVolumes,
+             Rescale);
 
 // --- effects
 

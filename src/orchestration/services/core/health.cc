@@ -7,6 +7,7 @@
 #include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/scaling/rescaling.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 
@@ -179,7 +180,7 @@ Health observed_health(const Core::Entry& entry, const Census& census) {
             {reasons::progress_deadline_exceeded,
              "the deployment exceeded its progress deadline: " + cause.message}};
   }
-  if (is_changing) {
+  if (is_changing || (cause.reason != reasons::unschedulable && Rescaling::is_growing(entry))) {
     return {HealthState::progressing, std::move(cause)};
   }
   if (cause.reason != reasons::unschedulable && cause.reason != reasons::preempted &&

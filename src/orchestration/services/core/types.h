@@ -102,6 +102,17 @@ struct Image {
   friend bool operator==(const Image&, const Image&) = default;
 };
 
+// The bounds and targets by which controllers/autoscale sets App::instances.
+struct Autoscale {
+  std::uint32_t min = 1;
+  std::uint32_t max = 1;
+  std::uint32_t cpu_percent = 0;          // of an instance's `cpus`; 0: not a target
+  std::uint32_t requests_per_second = 0;  // for each instance; 0: not a target
+  std::uint32_t scale_down_after_s = 300;
+
+  friend bool operator==(const Autoscale&, const Autoscale&) = default;
+};
+
 // What is wanted. A record of it lies in the coordination service; the newest version counts.
 struct App {
   std::string name;               // "web", or in folders "team/web" (names.h)
@@ -132,6 +143,7 @@ struct App {
   std::vector<std::string> dependencies;  // apps and groups that are to serve before it changes
   std::map<std::string, Condition> conditions;  // of those dependencies that name one
   std::uint32_t instances = 1;
+  std::optional<Autoscale> autoscale;
   bool global = false;           // one instance on each matching agent; the core keeps `instances`
   bool stable_identity = false;  // two instances never run under one number
   bool colocated = false;        // on one agent with the other such apps of its group

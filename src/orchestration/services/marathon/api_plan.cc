@@ -14,6 +14,7 @@
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/spec/pods.h"
+#include "orchestration/services/spec/scaling/autoscale.h"
 #include "platform/http/long_answer.h"
 
 namespace synod::services {
@@ -45,6 +46,7 @@ Json compared_form(const core::App& app) {
   if (app.min_available != 0) {
     json.set("minAvailable", app.min_available);
   }
+  write_autoscale(app, "autoscale", &json);
   return json.set("upgradeStrategy", app_to_json(app)["upgradeStrategy"]);
 }
 

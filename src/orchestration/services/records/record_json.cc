@@ -8,6 +8,7 @@
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/canary.h"
 #include "orchestration/services/spec/pods.h"
+#include "orchestration/services/spec/scaling/autoscale.h"
 #include "orchestration/services/spec/upgrade_policy.h"
 #include "platform/base/service_limits.h"
 
@@ -260,6 +261,7 @@ void write_upgrade_beside(const core::App& app, const std::string& prefix, Json*
   if (app.min_available != 0) {
     json->set(prefix + "min_available", app.min_available);
   }
+  write_autoscale(app, prefix + "autoscale", json);
   if (app.forbids_overlap) {
     json->set(prefix + "forbids_overlap", true);
   }
@@ -295,6 +297,7 @@ void read_upgrade_beside(const Json& json, const std::string& prefix, core::App*
   read_upgrade_policy(json[prefix + "upgrade"], app, &ignored);
   app->priority = static_cast<std::uint32_t>(json[prefix + "priority"].as_int(app->priority));
   app->min_available = static_cast<std::uint32_t>(json[prefix + "min_available"].as_int());
+  read_autoscale(json.find(prefix + "autoscale"), app, &ignored);
   app->forbids_overlap = json[prefix + "forbids_overlap"].as_bool();
   app->requeues = json[prefix + "requeues"].as_bool();
   const std::set<std::string> fields = words(json[prefix + "applied_fields"]);
@@ -314,9 +317,10 @@ void read_upgrade_beside(const Json& json, const std::string& prefix, core::App*
 }
 
 Json stored_app(const core::App& app) {
-  if (app.priority != placement::default_priority || app.min_available != 0) {
+  if (app.priority != placement::default_priority || app.min_available != 0 || app.autoscale) {
     core::App plain = app;  // these are stored beside the app
     plain.min_available = 0;
+    plain.autoscale.reset();
     plain.priority = placement::default_priority;
     return stored_app(plain);
   }

@@ -4,6 +4,9 @@ namespace synod::services {
 
 std::uint32_t instances_after_rollback(const core::Versions& versions, const core::App& current,
                                        const core::App& target) {
+  if (current.autoscale && target.autoscale) {
+    return current.instances;
+  }
   std::uint32_t count = target.instances;
   const auto keep_if_scaled = [&](const core::App& app) {
     if (app.scaled_ms > app.configured_ms && app.scaled_ms > target.changed_ms) {

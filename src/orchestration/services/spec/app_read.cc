@@ -18,6 +18,7 @@
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/readiness.h"
 #include "orchestration/services/spec/roles.h"
+#include "orchestration/services/spec/scaling/autoscale.h"
 #include "orchestration/services/spec/storage/claims.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/services/spec/upgrade_policy.h"
@@ -63,6 +64,7 @@ class AppReader {
                    given("rebalance"), given("priority"), given("minAvailable"),
                    json_.find("restartPolicy") != nullptr, json_.find("restartsMax") != nullptr},
                   &app_, &faults_);
+    read_autoscale(given("autoscale"), &app_, &faults_);
     refuse_others();
     read_kept_data();
     app_.stops_after = lease_length(app_);

@@ -4,6 +4,7 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/scaling/autoscale.h"
 #include "orchestration/services/spec/unknown_fields.h"
 
 namespace synod::services {
@@ -178,6 +179,7 @@ void check_instances(const Json& json, const core::App& app, Faults* faults) {
 }
 
 void check_workload(const core::App& app, Faults* faults) {
+  check_autoscale(app, faults);
   if (app.global) {
     check_global(app, faults);
   }
@@ -234,6 +236,7 @@ void write_workload(const core::App& app, Json* json) {
   if (app.min_available != 0) {
     json->set("minAvailable", app.min_available);
   }
+  write_autoscale(app, "autoscale", json);
   const bool gives_up = app.restarts_max != core::restarts_without_end;
   if (app.keeps_result) {
     Json restart =

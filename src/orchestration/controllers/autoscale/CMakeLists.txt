@@ -1,0 +1,2 @@
+synod_folder(controllers/autoscale LINKS synod_base synod_json synod_ports synod_access synod_http synod_operations
+  synod_controllers_autoscale_core synod_services_core)

@@ -1,0 +1,1 @@
+synod_folder(controllers/autoscale/core LINKS synod_base synod_services_core)

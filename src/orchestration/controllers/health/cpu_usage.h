@@ -1,0 +1,11 @@
+// GET /synod/v1/cpu-usage: the CPU time of tasks as their agents last reported it, for autoscaling.
+#pragma once
+
+#include "orchestration/master/model/extension.h"
+
+namespace synod::health {
+
+// Borrows it.
+void serve_cpu_usage(const master::ExtensionHost& host);
+
+}  // namespace synod::health
