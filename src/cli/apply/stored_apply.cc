@@ -30,7 +30,13 @@ class ApplyFollower {
     const bool prunes = kept.is_array();
     int exit = exit_success;
     for (std::size_t i = 0; i < steps.size() && exit == exit_success; ++i) {
-      exit = follow_step(i, steps[i]);
+      exit = follow_step(i, steps[i], steps.size() > 1 || prunes);
+      if (state() == "paused" && step()["state"].as_string() == "pending") {
+        fmt::print(options_.as_json() ? stderr : stdout, " {} waits for the promotion\n",
+                   steps[i].front().name());
+        tell_rest();
+        return exit_success;
+      }
     }
     exit = exit == exit_success ? follow_end(steps.size(), kept) : exit;
     if (exit != exit_success && (steps.size() > 1 || prunes)) {
@@ -52,11 +58,17 @@ class ApplyFollower {
       auto apply = call_applies(session_, target_, "GET", fmt::format("/{}?step={}", id_, index));
       if (apply.ok()) {
         last_ = *std::move(apply);
-        if (state() != "running" || step()["state"].as_string() != step_state) {
+        // Until the scheduler has looked at it, nobody knows whether it is waited for.
+        const bool is_new =
+            step()["assessed"] == Json(false) && step()["state"].as_string() == "running";
+        if (state() != "running" || (step()["state"].as_string() != step_state && !is_new)) {
           return exit_success;
         }
+        if (step_state == "running" && last_["crash_loop"].as_bool()) {
+          return tell_end();
+        }
         if (const std::string why(last_["message"].as_string());
-            step_state == "pending" && !why.empty() && !options_.as_json()) {
+            step_state != "running" && !why.empty() && !options_.as_json()) {
           waiting.tell(id_, why, why);
         }
       } else if (apply.error().code == ErrorCode::not_found ||
@@ -72,12 +84,12 @@ class ApplyFollower {
     return waiting.exit_code();
   }
 
-  int follow_step(std::size_t index, const std::vector<Spec>& specs) {
+  int follow_step(std::size_t index, const std::vector<Spec>& specs, bool has_others) {
     if (const int exit = wait_while(index, "pending"); exit != exit_success) {
       return exit;
     }
     const std::string_view now = step()["state"].as_string();
-    if (now == "skipped") {
+    if (now == "skipped" || (now == "pending" && state() == "paused")) {
       return exit_success;
     }
     if (now == "pending" || (now == "failed" && last_.find("rejection") != nullptr)) {
@@ -86,8 +98,13 @@ class ApplyFollower {
     for (const Json& warning : step()["warnings"].items()) {
       print_warning_field(warning.as_string());
     }
+    if (step()["unready"].as_bool()) {
+      fmt::print(stderr, " warning: {0} is unchanged, and not ready: {1}\n", specs.front().name(),
+                 as_typed("synod explain " + specs.front().name()));
+      return exit_success;
+    }
     const int shown = show_step(specs.front());
-    if (shown != exit_success && (shown != exit_failed || session_.interrupted())) {
+    if (shown != exit_success && (shown != exit_failed || !has_others || session_.interrupted())) {
       return shown;
     }
     // The scheduler decides whether the next step begins.

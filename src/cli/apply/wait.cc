@@ -24,6 +24,9 @@ struct Awaited {
 
 Awaited awaited_apply(const Json& apply) {
   const std::string state(apply["state"].as_string());
+  if (apply["crash_loop"].as_bool()) {
+    return {false, state, std::string(apply["message"].as_string())};
+  }
   return {
       state == "running" || state == "paused" ? std::nullopt : std::optional(state == "succeeded"),
       state, std::string(apply["message"].as_string())};

@@ -279,8 +279,11 @@ operations::Decision ApplyController::decide(const std::string& id,
     return expire(entry);
   }
   std::vector<operations::Action> actions;
-  Status next =
-      applies::decide(apply, {entry.rollouts, answer_of(entry, progress.outcomes, &actions)});
+  Status next = applies::decide(
+      apply,
+      {entry.rollouts, answer_of(entry, progress.outcomes, &actions),
+       apply.status.is_held && would_change_nothing(core_, entry.record, apply.status.current)});
+  entry.is_hold_confirmed = next.is_held && next.current == apply.status.current;
   if (next != apply.status) {
     set_status(entry, std::move(next));
     return {.store = write_of(entry.record)};
@@ -302,25 +305,33 @@ std::vector<operations::Summary> ApplyController::summaries() const {
       continue;
     }
     const bool runs = status.state == State::running;
-    summaries.push_back({.id = id,
-                         .kind = "apply",
-                         .target = fmt::format("{} and {} more ({})", paths.front().substr(1),
-                                               paths.size() - 1, id),
-                         .path = common_path(paths),
-                         .author = entry.record.author,
-                         .step = fmt::format("{} of {} done", status.current - status.paused.size(),
-                                             apply.steps.size()),
-                         .waits_for = waits_for(entry),
-                         .state = runs ? Summary::State::running : Summary::State::failed,
-                         .failure = runs ? "" : status.message});
+    summaries.push_back(
+        {.id = id,
+         .kind = "apply",
+         .target =
+             fmt::format("{} and {} more ({})", paths.front().substr(1), paths.size() - 1, id),
+         .path = common_path(paths),
+         .author = entry.record.author,
+         .step = fmt::format("{} of {} done",
+                             status.current - status.paused.size() - status.unready.size(),
+                             apply.steps.size()),
+         .waits_for = waits_for(entry),
+         .state = runs ? Summary::State::running : Summary::State::failed,
+         .failure = runs ? "" : status.message});
   }
   return summaries;
 }
 
 std::string waits_for(const ApplyController::Entry& entry) {
-  return entry.rollouts.empty() || !entry.postponed.empty()
-             ? entry.postponed
-             : entry.rollouts.rbegin()->second.message;
+  const Apply& apply = entry.record.apply;
+  const Status& status = apply.status;
+  const std::set<std::size_t> steps = status.is_held ? awaited_steps(apply.steps, status)
+                                      : status.current < apply.steps.size()
+                                          ? std::set{status.current}
+                                          : watched_steps(status);
+  const auto rollout = steps.empty() ? entry.rollouts.end() : entry.rollouts.find(*steps.rbegin());
+  return rollout == entry.rollouts.end() || !entry.postponed.empty() ? entry.postponed
+                                                                     : rollout->second.message;
 }
 
 }  // namespace synod::applies

@@ -26,6 +26,7 @@ class ApplyController final : public operations::Controller {
     std::shared_ptr<void> call = {};
     std::string postponed = {};  // why its current request was answered with 503
     Instant changed_at = {};
+    bool is_hold_confirmed = false;  // the held step is known to change something
   };
 
   // `routes`: the scheduler's, which judge the caller that a request's pass names.

@@ -152,6 +152,8 @@ Bytes encode(const Record& record) {
                             {"submitted", status.is_submitted},
                             {"paused", list_of(status.paused)},
                             {"skipped", list_of(status.skipped)},
+                            {"unready", list_of(status.unready)},
+                            {"held", status.is_held},
                             {"failed", status.failed ? Json(*status.failed) : Json()},
                             {"message", status.message},
                             {"number", record.number},
@@ -195,7 +197,9 @@ Result<Record> decode(ByteView text, ByteView steps) {
       numbers_in(json["paused"]),
       numbers_in(json["skipped"]),
       json["failed"].is_null() ? std::nullopt : std::optional(json["failed"].as_unsigned()),
-      std::string(json["message"].as_string())};
+      std::string(json["message"].as_string()),
+      numbers_in(json["unready"]),
+      json["held"].as_bool()};
   if (const Json* prune = json.find("prune")) {
     apply.prune = prune_from(*prune);
   }

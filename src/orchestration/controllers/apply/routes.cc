@@ -26,9 +26,22 @@ Json step_view(const ApplyController::Entry& entry, std::size_t index) {
        {"paths", Json::Array(step.paths.begin(), step.paths.end())},
        {"state", step_state(apply.status, index)},
        {"deployment", deployment_of(entry.record, index)},
+       {"unready", apply.status.unready.contains(index)},
+       {"assessed", index != apply.status.current || entry.rollouts.contains(index)},
        {"warnings", warnings == entry.warnings.end()
                         ? Json::Array()
                         : Json::Array(warnings->second.begin(), warnings->second.end())}});
+}
+
+bool awaits_promotion(const ApplyController::Entry& entry) {
+  const Apply& apply = entry.record.apply;
+  const Status& status = apply.status;
+  if (status.current == apply.steps.size()) {
+    return !status.paused.empty();
+  }
+  return entry.is_hold_confirmed &&
+         std::ranges::any_of(awaited_steps(apply.steps, status),
+                             [&status](std::size_t step) { return status.paused.contains(step); });
 }
 
 // `only`: the number of a step; "": all.
@@ -41,11 +54,13 @@ Json apply_view(const ApplyController::Entry& entry, const std::string& only = "
     steps.push(step_view(entry, i));
   }
   const bool runs = status.state == State::running;
-  const bool is_paused =
-      runs && status.current == record.apply.steps.size() && !status.paused.empty();
+  const bool is_paused = runs && awaits_promotion(entry);
+  const bool is_crash_looping = std::ranges::any_of(
+      entry.rollouts, [](const auto& one) { return one.second.is_crash_looping; });
   Json view = Json::object({{"id", record.apply.id},
                             {"state", is_paused ? "paused" : to_string(status.state)},
                             {"message", runs ? waits_for(entry) : status.message},
+                            {"crash_loop", is_crash_looping},
                             {"author", record.author},
                             {"ended_at_ms", record.ended_ms},
                             {"steps", std::move(steps)},

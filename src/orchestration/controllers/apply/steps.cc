@@ -1,7 +1,9 @@
 #include "orchestration/controllers/apply/steps.h"
 
 #include <fmt/format.h>
+#include <algorithm>
 
+#include "orchestration/services/apply/merge.h"
 #include "orchestration/services/explain/idempotency.h"
 #include "orchestration/services/explain/status_view.h"
 #include "orchestration/services/marathon/author.h"
@@ -39,6 +41,23 @@ http::Request head_of_submission(const Record& record, std::size_t index) {
   return request;
 }
 
+// Also false while an earlier change is unfinished: to repeat an apply keeps its order.
+bool is_unchanged(const services::core::Core::Entry& entry, const std::string& deployment) {
+  namespace core = services::core;
+  const core::App& app = entry.app;
+  const auto is_change = [&](const core::AppDeployment& one) {
+    return (one.started_ms == app.configured_ms || one.started_ms == app.scaled_ms) &&
+           (one.id == deployment || one.state == core::DeploymentState::running);
+  };
+  const auto own =
+      std::ranges::find(entry.status.deployments, deployment, &core::AppDeployment::id);
+  // After a later change, such as its rollback, the app no longer tells what this one did.
+  return own != entry.status.deployments.end() && app.changed_ms <= own->started_ms &&
+         !entry.removed && !app.completes && !entry.waits() &&
+         (!entry.former || core::Core::is_relocating(entry)) &&
+         std::ranges::none_of(entry.status.deployments, is_change);
+}
+
 Rollout rollout_of_app(const services::core::Core& core, const std::string& name,
                        const std::string& deployment) {
   const auto entry = core.apps().find(name);
@@ -55,18 +74,33 @@ Rollout rollout_of_app(const services::core::Core& core, const std::string& name
                                                                               : Phase::failed,
             message};
   }
+  const services::core::Health& health = entry->second.status.health;
   // An unchanged file succeeds at once, also between two crashes.
-  if (const services::core::Health& health = entry->second.status.health; state == "succeeded") {
+  if (state == "succeeded") {
     return health.state == services::core::HealthState::failed
                ? Rollout{Phase::failed, name + ": " + health.cause.message}
                : Rollout{Phase::succeeded};
   }
-  if (const Json* failure = part.find("failure");
-      failure != nullptr && !part["auto_revert"].as_bool() && !part["retries"].as_bool()) {
-    return {Phase::failed, fmt::format("{} failed: {}", (*failure)["instance"].as_string(),
-                                       (*failure)["message"].as_string())};
+  return {.phase = state == "paused" ? Phase::paused : Phase::running,
+          .message = message,
+          .is_crash_looping = health.cause.reason == services::core::reasons::crash_loop &&
+                              part.find("failure") != nullptr && !part["auto_revert"].as_bool() &&
+                              !part["retries"].as_bool()};
+}
+
+Rollout rollout_of_unchanged(const services::core::Core& core, const std::string& name,
+                             const std::string& deployment) {
+  Rollout rollout = rollout_of_app(core, name, deployment);
+  rollout.is_unchanged = true;
+  rollout.is_crash_looping = false;
+  if (rollout.phase == Phase::running) {
+    using services::core::HealthState;
+    const HealthState health = core.apps().at(name).status.health.state;
+    rollout.phase = health == HealthState::failed    ? Phase::failed
+                    : health == HealthState::healthy ? Phase::succeeded
+                                                     : Phase::running;
   }
-  return {state == "paused" ? Phase::paused : Phase::running, message};
+  return rollout;
 }
 
 }  // namespace
@@ -99,17 +133,36 @@ std::string deployment_of(const Record& record, std::size_t step) {
 
 Rollout rollout_of_apps(const services::core::Core& core, const Record& record, std::size_t step) {
   const std::string deployment = deployment_of(record, step);
+  const Apply& apply = record.apply;
+  const std::vector<std::string>& paths = apply.steps[step].paths;
+  // Whoever applies one object alone asks for its outcome.
+  if (const auto entry = core.apps().find(paths.front().substr(1));
+      apply.status.unready.contains(step) ||
+      (apply.steps.size() > 1 && paths.size() == 1 && !apply.status.paused.contains(step) &&
+       entry != core.apps().end() && is_unchanged(entry->second, deployment))) {
+    return rollout_of_unchanged(core, paths.front().substr(1), deployment);
+  }
   Rollout whole{Phase::succeeded};
-  for (const std::string& path : record.apply.steps[step].paths) {
+  for (const std::string& path : paths) {
     Rollout one = rollout_of_app(core, path.substr(1), deployment);
     if (one.phase == Phase::failed || one.phase == Phase::superseded) {
       return one;
     }
-    if (one.phase == Phase::paused || whole.phase == Phase::succeeded) {
+    if (one.phase == Phase::paused || whole.phase == Phase::succeeded || one.is_crash_looping) {
       whole = std::move(one);
     }
   }
   return whole;
+}
+
+bool would_change_nothing(const services::core::Core& core, const Record& record,
+                          std::size_t step) {
+  const Step& own = record.apply.steps[step];
+  const auto entry = core.apps().find(own.paths.front().substr(1));
+  const Json objects = json::parse(own.definition).value_or({});
+  return entry != core.apps().end() && !entry->second.removed && objects.items().size() == 1 &&
+         !(record.pulls && entry->second.app.image.is_pinned) &&
+         !services::changes_instances(objects.items().front(), entry->second.app);
 }
 
 Rollout rollout_of_ensemble(const Step& step, const http::Response& response) {

@@ -16,6 +16,8 @@ http::Request ensemble_query_of(const Record& record, std::size_t step);
 std::string deployment_of(const Record& record, std::size_t step);
 
 Rollout rollout_of_apps(const services::core::Core& core, const Record& record, std::size_t step);
+// Of a step that is not submitted yet.
+bool would_change_nothing(const services::core::Core& core, const Record& record, std::size_t step);
 Rollout rollout_of_ensemble(const Step& step, const http::Response& response);
 
 }  // namespace synod::applies

@@ -151,6 +151,13 @@ core::App applied_app(const Json& item, const ApplyContext& context, Faults* fau
   return app;
 }
 
+bool changes_instances(const Json& item, const core::App& current) {
+  Faults faults;
+  const core::App app = with_assigned_ports(applied_app(item, {&current}, &faults), current);
+  return !faults.empty() || app.instances != current.instances ||
+         !core::runs_the_same(app, current);
+}
+
 std::vector<std::string> kept_fields(const core::App& app, const Json& item) {
   std::vector<std::string> names;
   if (is_pod(app)) {

@@ -27,6 +27,9 @@ struct ApplyContext {
 // `item`: an app or a pod, which may name its set in `applySet`. The result is checked.
 core::App applied_app(const json::Value& item, const ApplyContext& context, Faults* faults);
 
+// Whether applying it would start, stop or replace an instance.
+bool changes_instances(const json::Value& item, const core::App& current);
+
 // The fields of `app` that are not as `item` alone would make them.
 std::vector<std::string> kept_fields(const core::App& app, const json::Value& item);
 

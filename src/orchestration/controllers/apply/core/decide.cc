@@ -13,10 +13,65 @@ Status ended(Status status, State state, std::size_t step, std::string message) 
   return status;
 }
 
+bool is_needed(const std::set<std::string>& needs, std::string path) {
+  for (; path.starts_with('/'); path.erase(path.rfind('/'))) {
+    if (needs.contains(path)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+void take_rollout(std::size_t step, const Rollout& rollout, Status* status) {
+  if (rollout.phase == Rollout::Phase::succeeded) {
+    status->paused.erase(step);
+    status->unready.erase(step);
+  } else if (rollout.is_unchanged) {
+    status->unready.insert(step);
+  } else if (rollout.phase == Rollout::Phase::paused) {
+    status->paused.insert(step);
+  } else {
+    return;
+  }
+  if (step == status->current) {
+    ++status->current;
+    status->is_submitted = false;
+  }
+}
+
+// The failure of an unchanged object counts only where nothing else can be done without it.
+std::set<std::size_t> decisive_steps(const Apply& apply, const Status& next) {
+  if (next.current == apply.steps.size()) {
+    return next.unready;
+  }
+  return next.is_held && next.current == apply.status.current ? awaited_steps(apply.steps, next)
+                                                              : std::set<std::size_t>();
+}
+
 }  // namespace
+
+std::set<std::size_t> awaited_steps(const std::vector<Step>& steps, const Status& status) {
+  std::set<std::size_t> awaited;
+  if (status.current >= steps.size() || (status.paused.empty() && status.unready.empty())) {
+    return awaited;
+  }
+  const Step& current = steps[status.current];
+  std::set<std::string> needs(current.needs.begin(), current.needs.end());
+  for (std::size_t i = status.current; i-- > 0;) {
+    if (steps[i].kind == Kind::app &&
+        std::ranges::any_of(steps[i].paths, std::bind_front(is_needed, std::cref(needs)))) {
+      needs.insert(steps[i].needs.begin(), steps[i].needs.end());
+      if (status.paused.contains(i) || status.unready.contains(i)) {
+        awaited.insert(i);
+      }
+    }
+  }
+  return awaited;
+}
 
 std::set<std::size_t> watched_steps(const Status& status) {
   std::set<std::size_t> steps = status.paused;
+  steps.insert(status.unready.begin(), status.unready.end());
   if (status.is_submitted) {
     steps.insert(status.current);
   }
@@ -25,14 +80,14 @@ std::set<std::size_t> watched_steps(const Status& status) {
 
 Action action_of(const Apply& apply) {
   const Status& status = apply.status;
-  if (status.state != State::running || status.is_submitted) {
+  if (status.state != State::running || status.is_submitted || status.is_held) {
     return Action::none;
   }
   if (status.current < apply.steps.size()) {
     return status.skipped.contains(status.current) ? Action::none : Action::submit;
   }
-  return apply.prune && status.paused.empty() && status.skipped.empty() ? Action::prune
-                                                                        : Action::none;
+  return apply.prune && watched_steps(status).empty() && status.skipped.empty() ? Action::prune
+                                                                                : Action::none;
 }
 
 Status decide(const Apply& apply, const View& view) {
@@ -50,22 +105,30 @@ Status decide(const Apply& apply, const View& view) {
     return next;
   }
   for (const auto& [step, rollout] : view.rollouts) {
-    if (rollout.phase == Phase::failed || rollout.phase == Phase::superseded) {
+    if (!rollout.is_unchanged &&
+        (rollout.phase == Phase::failed || rollout.phase == Phase::superseded)) {
       return ended(next, rollout.phase == Phase::failed ? State::failed : State::superseded, step,
                    rollout.message);
     }
-    if (rollout.phase == Phase::paused) {
-      next.paused.insert(step);
-    } else if (rollout.phase == Phase::succeeded) {
-      next.paused.erase(step);
-    }
-    if (step == next.current && rollout.phase != Phase::running) {
-      ++next.current;
-      next.is_submitted = false;
-    }
+    take_rollout(step, rollout, &next);
   }
   while (next.skipped.contains(next.current)) {
     ++next.current;
+  }
+  next.is_held =
+      (next.current != apply.status.current || (next.is_held && !view.is_held_unchanged)) &&
+      !awaited_steps(apply.steps, next).empty();
+  const std::set<std::size_t> decisive = decisive_steps(apply, next);
+  for (const auto& [step, rollout] : view.rollouts) {
+    if (!decisive.contains(step)) {
+      continue;
+    }
+    if (rollout.phase == Phase::failed) {
+      return ended(next, State::failed, step, rollout.message);
+    }
+    if (rollout.phase == Phase::superseded && (next.is_held || apply.prune)) {
+      return ended(next, State::superseded, step, rollout.message);
+    }
   }
   if (next.current == apply.steps.size() && !next.skipped.empty()) {
     next.state = State::superseded;

@@ -1,10 +1,11 @@
 // One `synod apply`: its objects are deployed one after another, and then the set is pruned.
 //
-// Invariants  A1 A step is submitted only after all before it have succeeded, paused or been
-// skipped.
+// Invariants  A1 A step is submitted only after all before it that change something have
+//                succeeded, paused or been skipped.
 //             A2 No step is submitted after a later apply has defined its objects differently,
 //                or after another request has changed one of them.
 //             A3 Nothing is pruned unless every step has succeeded.
+//             A4 A step that changes something waits until all that it depends on has succeeded.
 // Purity      Functions of their arguments.
 #pragma once
 
@@ -51,6 +52,8 @@ struct Status {
   std::set<std::size_t> skipped = {};  // their objects were changed later
   std::optional<std::size_t> failed = {};
   std::string message = {};
+  std::set<std::size_t> unready = {};  // passed, because they change nothing
+  bool is_held = false;                // the current step waits for one that is paused or unready
 
   friend bool operator==(const Status&, const Status&) = default;
 };
@@ -68,6 +71,8 @@ struct Rollout {
 
   Phase phase = Phase::running;
   std::string message = {};
+  bool is_unchanged = false;
+  bool is_crash_looping = false;  // which is not final
 };
 
 enum class Action : std::uint8_t { none, submit, prune };
@@ -75,9 +80,12 @@ enum class Action : std::uint8_t { none, submit, prune };
 struct View {
   std::map<std::size_t, Rollout> rollouts = {};  // of watched_steps()
   std::optional<std::string> answer = {};        // to action_of(): why it was rejected, or ""
+  bool is_held_unchanged = false;                // the held step would change nothing
 };
 
 std::set<std::size_t> watched_steps(const Status& status);
+// The paused and unready steps that the current one depends on, also by way of others.
+std::set<std::size_t> awaited_steps(const std::vector<Step>& steps, const Status& status);
 // May be repeated.
 Action action_of(const Apply& apply);
 // To be stored before its action begins.

@@ -99,6 +99,51 @@ TEST(Applies, the_last_one_wins_and_prunes_only_after_success) {
   }
 }
 
+// web needs db by way of api, and other needs nothing. Returns the steps that were submitted.
+std::string submitted_beside(const Rollout& db, const std::set<std::string>& unchanged,
+                             Apply* apply) {
+  apply->steps = {{Kind::app, {"/data/db"}},
+                  {Kind::app, {"/api"}, "", "", {"/data"}},
+                  {Kind::app, {"/other"}},
+                  {Kind::app, {"/web"}, "", "", {"/api"}}};
+  std::string submitted;
+  for (int turn = 0; turn < 20; ++turn) {
+    const std::size_t current = apply->status.current;
+    const std::string name =
+        current < apply->steps.size() ? apply->steps[current].paths[0] : " prune";
+    View view{.is_held_unchanged = unchanged.contains(name)};
+    if (action_of(*apply) != Action::none) {
+      submitted += name;
+      view.answer = "";
+    }
+    for (const std::size_t step : watched_steps(apply->status)) {
+      view.rollouts[step] = step == 0 ? db : Rollout{Rollout::Phase::succeeded};
+    }
+    apply->status = decide(*apply, view);
+  }
+  return submitted;
+}
+
+TEST(Applies, an_unchanged_object_or_a_canary_holds_up_only_changed_dependents_and_the_prune) {
+  using enum Rollout::Phase;
+  for (const Rollout& db : {Rollout{running, "", true}, Rollout{paused}}) {
+    Apply apply{"1", {}, Prune{"set"}};
+    EXPECT_EQ(submitted_beside(db, {"/api"}, &apply), "/data/db/api/other");
+    EXPECT_EQ(submitted_beside(db, {"/web"}, &apply), "/web");
+    EXPECT_EQ(submitted_beside({succeeded}, {}, &apply), " prune");
+  }
+}
+
+TEST(Applies, an_unchanged_object_fails_an_apply_only_after_all_that_can_do_without_it) {
+  const Rollout db{Rollout::Phase::failed, "", true};
+  Apply independent{"1", {}, Prune{"set"}};
+  EXPECT_EQ(submitted_beside(db, {"/api", "/web"}, &independent), "/data/db/api/other/web");
+  EXPECT_EQ(independent.status.state, State::failed);
+  Apply dependent;
+  EXPECT_EQ(submitted_beside(db, {}, &dependent), "/data/db");
+  EXPECT_EQ(dependent.status.state, State::failed);
+}
+
 TEST(Applies, the_name_of_a_set_gives_no_power_over_it) {
   Apply earlier{"1", {{Kind::app, {"/shop/web"}, "ci", "{}"}}};
   EXPECT_FALSE(
