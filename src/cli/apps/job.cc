@@ -35,6 +35,7 @@ struct JobFlags {
   std::vector<std::string> after;
   bool no_overlap = false;
   bool retry = false;
+  std::int64_t max_attempts = 0;
   Duration run_timeout;
   Duration stop_after;
   std::string cpus = "0.1";
@@ -254,6 +255,10 @@ Result<Json> JobCommand::whole_job() const {
   }
   run.set("env", env);
   run.set("restart", Json::object({{"policy", flags_.retry ? "ON_FAILURE" : "NEVER"}}));
+  if (flags_.given.contains("max-attempts")) {
+    run.set("restart",
+            Json::object({{"policy", "ON_FAILURE"}, {"maxAttempts", flags_.max_attempts}}));
+  }
   if (flags_.given.contains("stop-after")) {
     run.set("stopAfterSeconds", (flags_.stop_after.millis() + 999) / 1000);
   }
@@ -306,8 +311,8 @@ int JobCommand::start() {
     return told(typed.error());
   }
   const bool defines = !flags_.command.empty() || !flags_.image.empty();
-  for (const std::string flag : {"retry", "stop-after", "timezone", "no-overlap"}) {
-    const bool is_of_run = flag == "retry" || flag == "stop-after";
+  for (const std::string flag : {"retry", "max-attempts", "stop-after", "timezone", "no-overlap"}) {
+    const bool is_of_run = flag != "timezone" && flag != "no-overlap";
     if (flags_.given.contains(flag) && (is_of_run ? !defines : flags_.cron.empty())) {
       std::fprintf(stderr, "warning: --%s has no effect without %s\n", flag.c_str(),
                    is_of_run ? "a command" : "--cron");
@@ -527,6 +532,7 @@ int job_main(const std::vector<std::string>& arguments) {
   flags.toggle("no-overlap", &job.no_overlap,
                "run: while a run is active, skip scheduled runs and queue others");
   flags.toggle("retry", &job.retry, "run: retry a failed run");
+  flags.number("max-attempts", &job.max_attempts, "run: retry until a run has failed this often");
   flags.duration("run-timeout", &job.run_timeout,
                  "run: kill a run that takes longer, and count it as failed");
   flags.duration("stop-after", &job.stop_after,

@@ -32,7 +32,7 @@ json::Value updated_job(json::Value stored, const json::Value& typed,
       json::Value ucr = run["ucr"];
       run.set("ucr", ucr.set("image", merged_members(run["ucr"]["image"], image)));
     } else if (name == "docker" || (name == "env" && given.contains(name)) ||
-               (name == "restart" && given.contains("retry"))) {
+               (name == "restart" && (given.contains("retry") || given.contains("max-attempts")))) {
       run.set(name, merged_members(run[name], value));
     }
   }

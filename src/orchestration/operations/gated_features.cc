@@ -59,6 +59,7 @@ struct GatedFeature {
 constexpr GatedFeature gated_features[] = {
     {{"backup.restore-command", "0.8.0"}, "", "labels", names_restore_command},
     {{"autoscale", "0.8.0"}, "", "autoscale"},
+    {{"a job's maxAttempts", "0.8.0"}, "", "run.restart.maxAttempts"},
     {{"minAvailable", "0.7.0"}, "", "minAvailable"},
     {{"primaryCheck", "0.7.0"}, "", "primaryCheck"},
     {{"replaceLostAfterSeconds", "0.7.0"}, "", "replaceLostAfterSeconds"},

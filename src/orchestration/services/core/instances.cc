@@ -620,7 +620,7 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   const bool asked = settle_preemption(entry.app, event, &instance);
   const Duration lived = lifetime_of(instance, event, asked);
   // Each attempt to complete counts, however long it took.
-  const bool recovered = instance.phase == Phase::running && !entry.app.completes &&
+  const bool recovered = instance.phase == Phase::running && !counts_attempts(entry.app) &&
                          lived >= recovers_after(entry.app, instance.failures);
   // Whoever ends a machine ends what runs there: that is no failure of the app. Its own checks end
   // it in the same way, and that is one.

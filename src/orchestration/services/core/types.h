@@ -70,7 +70,8 @@ enum class Condition { started, healthy, completed };
 const char* to_string(Condition condition);
 
 inline constexpr std::uint32_t restarts_without_end = UINT32_MAX;
-inline constexpr std::uint32_t without_canary = UINT32_MAX;  // a step behind all
+inline constexpr std::uint32_t restarts_of_run_max = 1'000'000;  // of a job without maxAttempts
+inline constexpr std::uint32_t without_canary = UINT32_MAX;      // a step behind all
 inline constexpr std::int64_t without_limit = INT64_MAX;
 inline constexpr Duration never = Duration::nanos(INT64_MAX);
 inline constexpr Duration default_progress_deadline = Duration::seconds(600);

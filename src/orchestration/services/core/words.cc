@@ -61,6 +61,11 @@ Duration recovers_after(const App& app, std::uint32_t failures) {
   return std::max(least, pause_after(app, failures));
 }
 
+bool counts_attempts(const App& app) {
+  return app.completes ||
+         (app.name.starts_with(run_prefix) && app.restarts_max < restarts_of_run_max);
+}
+
 std::string restarts_in_words(const App& app, std::uint32_t failures) {
   constexpr std::uint32_t told_max = 2;
   const bool ends = app.restarts_max != restarts_without_end;

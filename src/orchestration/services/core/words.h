@@ -26,6 +26,8 @@ Duration restart_pause(const App& app, std::uint32_t failures);
 // An instance that runs so long after its n-th failure in a row has recovered: they are forgotten.
 // Less than what it waited for says nothing, or one that fails every minute looks well in between.
 Duration recovers_after(const App& app, std::uint32_t failures);
+// Whether failures count towards its limit however long it ran before each.
+bool counts_attempts(const App& app);
 // "restarting in 1 s (1 of 5), then 2 s, 4 s ...": as many of the later pauses as will be.
 std::string restarts_in_words(const App& app, std::uint32_t failures);
 

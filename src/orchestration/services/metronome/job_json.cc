@@ -157,6 +157,13 @@ void read_restart(const Json& run, jobs::Job* job, JobFaults* faults) {
   } else {
     (void)restart.take("requeueOnEviction", Json::Kind::boolean, "true or false");
   }
+  if (const Json* attempts = restart.take("maxAttempts", Json::Kind::integer, "a whole number")) {
+    if (attempts->as_int() < 1 || attempts->as_int() > 1'000'000) {
+      restart.fault("maxAttempts", "must be from 1 to 1000000");
+    } else if (!job->retries && attempts->as_int() != 1) {
+      restart.fault("maxAttempts", "needs the policy ON_FAILURE");
+    }
+  }
   restart.refuse_others();
 }
 

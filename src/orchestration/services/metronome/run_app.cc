@@ -15,7 +15,7 @@ namespace {
 using Json = json::Value;
 
 // A run that may be tried again ends by its job's deadline, not by a number of failures.
-constexpr std::uint32_t tries_max = 1'000'000;
+constexpr std::uint32_t tries_max = core::restarts_of_run_max;
 
 // Where a run says what an app calls otherwise.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 3> names_in_run = {{
@@ -146,7 +146,8 @@ core::App app_of_run(const Json& run, const std::string& name, JobFaults* faults
   const bool retries = run["restart"]["policy"].as_string() == "ON_FAILURE";
   read.restart = retries ? core::RestartPolicy::on_failure : core::RestartPolicy::never;
   read.requeues = run["restart"]["requeueOnEviction"].as_bool();
-  read.restarts_max = tries_max;
+  read.restarts_max =
+      static_cast<std::uint32_t>(run["restart"]["maxAttempts"].as_int(tries_max + 1) - 1);
   return read;
 }
 
