@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "network/routing/issuer.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::ingress {
 namespace {
@@ -13,6 +14,13 @@ constexpr Duration drained_within = Duration::seconds(10);
 constexpr char readiness_path[] = "/.well-known/synod/ready";
 constexpr char connected_path[] = "/.well-known/synod/connected";
 constexpr Duration quorum_grace = Duration::seconds(5);  // outlasts an election
+
+// The last address is the peer's. Before it stands the one that a trusted proxy has seen; all
+// earlier ones are the client's own claims.
+std::string_view client_of(const http::ProxiedRequest& request) {
+  const auto hops = text::split_trimmed(request.headers.get("X-Forwarded-For"), ',');
+  return hops[hops.size() > 1 ? hops.size() - 2 : 0];
+}
 
 }  // namespace
 
@@ -160,6 +168,9 @@ Result<const routing::Entry*, http::Response> Server::route(const http::ProxiedR
     return http::text_response(
         404, "No app is routed for " +
                  (host.empty() ? "requests without a host" : host + " and this path") + ".\n");
+  }
+  if (routes_.may_deny() && !routes_.admits(host, proxy::to_match(request), client_of(request))) {
+    return http::text_response(403, "Your address may not use this route.\n");
   }
   if (found->is_blocked) {
     return http::text_response(

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "network/names/core/turns.h"
+
 namespace synod::proxy {
 namespace {
 
@@ -18,6 +20,16 @@ void change_headers(const routing::HeaderChanges& changes, http::Headers* header
   }
 }
 
+const routing::Backend* choose_backend(const routing::Rule& rule, const names::core::Table& table) {
+  const routing::Backend* backend = next_backend(rule);
+  const routing::Backend* fallback = fallback_of(rule);
+  if (fallback == nullptr) {
+    return backend;
+  }
+  const names::core::Row* row = backend == nullptr ? nullptr : table.find(backend->app);
+  return row == nullptr || names::core::serving(*row).empty() ? fallback : backend;
+}
+
 }  // namespace
 
 Result<Destination, http::Response> AppliedRule::route(const Client& client,
@@ -29,7 +41,7 @@ Result<Destination, http::Response> AppliedRule::route(const Client& client,
     return changed_response({url.status, {{"Location", location}}, {}});
   }
   const names::core::Table& table = context_.cluster().table;
-  const routing::Backend* backend = next_backend(*rule_);
+  const routing::Backend* backend = choose_backend(*rule_, table);
   const names::core::Row* row = backend == nullptr ? nullptr : table.find(backend->app);
   const auto port = row == nullptr ? std::nullopt : routing::port_index(&row->app, backend->port);
   if (!port) {

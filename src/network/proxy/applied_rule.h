@@ -27,8 +27,10 @@ class AppliedRule {
   bool changes_response() const { return !rule_->response_headers.empty(); }
   http::Response changed_response(http::Response head) const;
 
+  // Whether the rule decides how long a response may take.
   bool has_deadline() const {
-    return request_timer_ != ports::TimerId() || attempt_timer_ != ports::TimerId();
+    return rule_->has_no_timeout || request_timer_ != ports::TimerId() ||
+           attempt_timer_ != ports::TimerId();
   }
   void begin_request(Callback on_timeout);
   void begin_attempt(Callback on_timeout);

@@ -6,6 +6,7 @@
 #include "network/names/core/exposure.h"
 #include "network/names/core/route_labels.h"
 #include "network/routing/issuer.h"
+#include "network/routing/paths.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::routing {
@@ -78,7 +79,7 @@ Match read_match(const FieldReader& field) {
   field.only({"path", "method", "headers", "queryParams"});
   field["path"].only({"type", "value"});
   const bool is_exact = field["path"]["type"].one_of({"Exact", "PathPrefix"}) == "Exact";
-  const std::string path = read_path(field["path"]["value"], !is_exact);
+  const std::string path = decode_unreserved(read_path(field["path"]["value"], !is_exact));
   return {
       path.empty() ? "/" : path, is_exact,
       field["method"].one_of({"GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "TRACE", "PATCH"}),
@@ -152,6 +153,7 @@ void read_timeouts_and_retry(const FieldReader& field, Rule* rule) {
   const FieldReader timeouts = field["timeouts"];
   timeouts.only({"request", "backendRequest"});
   rule->request_timeout = timeouts["request"].duration();
+  rule->has_no_timeout = timeouts["request"].is_set() && rule->request_timeout == Duration();
   rule->backend_timeout = timeouts["backendRequest"].duration();
   timeouts["backendRequest"].check(
       rule->request_timeout == Duration() || rule->backend_timeout <= rule->request_timeout,
@@ -165,8 +167,48 @@ void read_timeouts_and_retry(const FieldReader& field, Rule* rule) {
   }
 }
 
-Rule read_rule(const FieldReader& field, const std::string& space) {
-  field.only({"name", "matches", "filters", "backendRefs", "timeouts", "retry"});
+// A name with a slash is an app's ID: "/web", or "site/api" within the namespace.
+std::string read_backend_app(const FieldReader& field, const std::string& space) {
+  const std::string name = field["name"].required().text(253);
+  const bool is_absolute = name.starts_with('/');
+  const std::string rest = name.substr(is_absolute ? 1 : 0);
+  const auto is_segment = [](std::string_view one) { return !one.empty() && one.front() != '.'; };
+  field["name"].check(
+      !field["name"].is_set() || (has_only(rest, "./-") && text::to_lower(rest) == rest &&
+                                  std::ranges::all_of(text::split(rest, '/'), is_segment)),
+      "must consist of lower case letters, digits, dots and hyphens, or be an app's ID");
+  field["namespace"].check(!is_absolute || !field["namespace"].is_set(),
+                           "cannot be combined with a name that begins with a slash");
+  return is_absolute ? rest : field["namespace"].name(space) + "/" + rest;
+}
+
+// These two are Synod's own. Clients with xDS would ignore them.
+void read_ingress_fields(const FieldReader& field, const std::string& space, const HttpRoute& route,
+                         Rule* rule) {
+  for (const FieldReader& one : field["allowFrom"].items(256)) {
+    const std::string written = one.text(64);
+    const auto range = names::core::parse_ip_range(
+        written.find('/') == std::string::npos ? written + "/32" : written);
+    one.check(range.has_value(), "must be an IPv4 address, or a range such as 10.0.0.0/8");
+    rule->allowed_clients.push_back(range.value_or(names::core::IpRange()));
+  }
+  field["allowFrom"].check(!field["allowFrom"].is_set() || !rule->allowed_clients.empty(),
+                           "must not be empty");
+  if (const FieldReader fallback = field["fallbackRef"]; fallback.is_set()) {
+    fallback.only({"name", "namespace", "port"});
+    fallback.check(!rule->backends.empty(), "needs backendRefs");
+    rule->backends.push_back(
+        {read_backend_app(fallback, space), fallback["port"].required().number(1, 65535), 0, true});
+  }
+  for (const char* name : {"allowFrom", "fallbackRef"}) {
+    field[name].check(!field[name].is_set() || route.services.empty(),
+                      "works only at the ingress: all parents must be Gateways");
+  }
+}
+
+Rule read_rule(const FieldReader& field, const std::string& space, const HttpRoute& route) {
+  field.only({"name", "matches", "filters", "backendRefs", "timeouts", "retry", "allowFrom",
+              "fallbackRef"});
   Rule rule;
   rule.name = field["name"].name();
   for (const FieldReader& match : field["matches"].items(64)) {
@@ -178,13 +220,13 @@ Rule read_rule(const FieldReader& field, const std::string& space) {
     one.only({"group", "kind", "name", "namespace", "port", "weight"});
     one["group"].one_of({"", "core"});
     one["kind"].one_of({"Service"});
-    rule.backends.push_back({one["namespace"].name(space) + "/" + one["name"].required().name(),
-                             one["port"].required().number(1, 65535),
+    rule.backends.push_back({read_backend_app(one, space), one["port"].required().number(1, 65535),
                              one["weight"].number(0, 1'000'000, 1)});
   }
   field["backendRefs"].check(rule.url.status == 0 || rule.backends.empty(),
                              "cannot be combined with a redirect");
   read_timeouts_and_retry(field, &rule);
+  read_ingress_fields(field, space, route, &rule);
   return rule;
 }
 
@@ -247,7 +289,7 @@ HttpRoute read_http_route(const json::Value& object, Problems* problems) {
   route.hosts.resize(std::max<std::size_t>(route.hosts.size(), 1), "*");
   std::size_t matches = 0;
   for (const FieldReader& rule : spec["rules"].items(list_max)) {
-    route.rules.push_back(std::make_shared<const Rule>(read_rule(rule, space)));
+    route.rules.push_back(std::make_shared<const Rule>(read_rule(rule, space, route)));
     matches += route.rules.back()->matches.size();
   }
   spec["rules"].check(matches != 0, "is required");

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "network/routing/paths.h"
+#include "platform/base/text/strings.h"
+
 namespace synod::routing {
 
 namespace core = names::core;
@@ -28,6 +31,9 @@ bool Routes::is_in_group(const std::vector<std::string>& groups) const {
 }
 
 void Routes::add(const std::string& row, const Hosts& hosts, std::vector<Entry> entries) {
+  may_deny_ = may_deny_ || std::ranges::any_of(entries, [](const Entry& one) {
+                return one.rule != nullptr && !one.rule->allowed_clients.empty();
+              });
   const auto [list, is_new] = lists_.try_emplace(hosts);
   if (is_new) {
     for (const std::string& host : hosts) {
@@ -98,6 +104,7 @@ void Routes::remove(const std::string& app) {
 }
 
 void Routes::clear() {
+  may_deny_ = false;
   by_host_.clear();
   lists_.clear();
   paths_of_.clear();
@@ -143,6 +150,17 @@ const Entry* Routes::find(std::string_view host, const Request& request) const {
     }
   }
   return nullptr;
+}
+
+bool Routes::admits(std::string_view host, const Request& request, std::string_view client) const {
+  const std::string_view path = request.target.substr(0, request.target.find('?'));
+  const std::string lenient = lenient_path(path);
+  const std::string spellings[] = {std::string(path), lenient, text::to_lower(lenient)};
+  return std::ranges::all_of(spellings, [&](const std::string& spelling) {
+    const std::string target = spelling + std::string(request.target.substr(path.size()));
+    const Entry* entry = find(host, {target, request.method, request.headers, request.is_https});
+    return entry == nullptr || entry->rule == nullptr || routing::admits(*entry->rule, client);
+  });
 }
 
 }  // namespace synod::routing

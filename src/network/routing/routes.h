@@ -38,6 +38,11 @@ class Routes {
   void clear();
   // `host` as the request has it: in any letters, perhaps with a port. nullptr: nobody.
   const Entry* find(std::string_view host, const Request& request) const;
+  // By the allow list of the rule that matches. A backend may take "//ADMIN;x" for "/admin", so
+  // the rule for the path as such a server reads it must admit the client too.
+  bool admits(std::string_view host, const Request& request, std::string_view client) const;
+  // False if admits() is true for everybody. It stays true until clear().
+  bool may_deny() const { return may_deny_; }
 
  private:
   using Hosts = std::set<std::string>;
@@ -50,6 +55,7 @@ class Routes {
   std::map<std::string, std::vector<const RuleList*>> by_host_;
   std::map<std::string, std::map<Hosts, std::set<std::string>>> paths_of_;  // by row
   names::core::HostOwners owners_;
+  bool may_deny_ = false;
 };
 
 }  // namespace synod::routing

@@ -23,6 +23,20 @@ const Backend* next_backend(const Rule& rule) {
   return nullptr;
 }
 
+const Backend* fallback_of(const Rule& rule) {
+  return !rule.backends.empty() && rule.backends.back().is_fallback ? &rule.backends.back()
+                                                                    : nullptr;
+}
+
+bool admits(const Rule& rule, std::string_view client_address) {
+  constexpr std::string_view mapped = "::ffff:";
+  client_address.remove_prefix(client_address.starts_with(mapped) ? mapped.size() : 0);
+  return rule.allowed_clients.empty() ||
+         std::ranges::any_of(rule.allowed_clients, [client_address](const auto& range) {
+           return range.contains(client_address);
+         });
+}
+
 std::optional<std::size_t> port_index(const names::core::App* app, std::uint32_t number) {
   for (std::size_t i = 0; app != nullptr && i < app->ports.size(); ++i) {
     if (app->ports[i].number == number && app->ports[i].protocol != "udp") {

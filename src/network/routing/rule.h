@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "network/names/core/ip_range.h"
 #include "network/names/core/types.h"
 #include "platform/base/instant.h"
 
@@ -48,6 +49,9 @@ struct Backend {
   std::string app;         // "shop/web"
   std::uint32_t port = 0;  // the service port
   std::uint32_t weight = 1;
+  bool is_fallback = false;  // the last of its rule, with the weight 0
+
+  bool is_used() const { return weight != 0 || is_fallback; }
 };
 
 struct Retry {
@@ -65,12 +69,18 @@ struct Rule {
   std::vector<Backend> backends;
   Duration request_timeout;  // zero: none
   Duration backend_timeout;
+  bool has_no_timeout = false;  // it says so, and the ingress's own does not apply either
+  std::vector<names::core::IpRange> allowed_clients;  // empty: all
   Retry retry;
   mutable std::uint32_t turn = 0;  // each thread has its own rules
 };
 
 // By weight, evenly also over a few requests; nullptr if none has any.
 const Backend* next_backend(const Rule& rule);
+
+// nullptr if it has none.
+const Backend* fallback_of(const Rule& rule);
+bool admits(const Rule& rule, std::string_view client_address);
 
 // The index of that service port; nullopt also if `app` is null.
 std::optional<std::size_t> port_index(const names::core::App* app, std::uint32_t number);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "network/routing/paths.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::routing {
@@ -11,11 +12,14 @@ namespace {
 // Among those of one path, the least first.
 auto rank_of(const Entry& entry) {
   const Match* match = entry.match;
-  return std::tuple(match == nullptr
-                        ? std::tuple(true, true, std::ptrdiff_t{0}, std::ptrdiff_t{0})
-                        : std::tuple(!match->is_exact, match->method.empty(),
-                                     -std::ssize(match->headers), -std::ssize(match->query)),
-                    entry.route_number, std::string_view(entry.app), entry.rule_index, match);
+  // An app's label must not undo what a rule adds to the same path.
+  const bool is_plain = entry.rule == nullptr || (entry.rule->allowed_clients.empty() &&
+                                                  fallback_of(*entry.rule) == nullptr);
+  return std::tuple(
+      match == nullptr ? std::tuple(true, true, std::ptrdiff_t{0}, std::ptrdiff_t{0})
+                       : std::tuple(!match->is_exact, match->method.empty(),
+                                    -std::ssize(match->headers), -std::ssize(match->query)),
+      is_plain, entry.route_number, std::string_view(entry.app), entry.rule_index, match);
 }
 
 // The entries of a path are sorted by this first: it is the value of their first header, if any.
@@ -48,7 +52,9 @@ bool has_parameter(std::string_view query, const Field& wanted) {
 bool is_matched(const Entry& entry, const Request& request, std::string_view path) {
   const Match* match = entry.match;
   return match == nullptr ||
-         ((!match->is_exact || match->path == path) &&
+         ((!match->is_exact || match->path == path ||
+           (path.find('%') != std::string_view::npos &&
+            with_upper_case_escapes(match->path) == path)) &&
           entry.listener != (request.is_https ? Listener::http : Listener::https) &&
           (match->method.empty() || match->method == request.method) &&
           std::ranges::all_of(match->headers,
@@ -131,16 +137,17 @@ bool RuleList::Order::operator()(std::string_view value, const Entry& other) con
 void RuleList::add(Entry entry) {
   ++apps_[entry.app];
   path_size_max_ = std::max(path_size_max_, entry.path.size());
-  Entries& there = by_path_[entry.path];
+  Entries& there = by_path_[with_upper_case_escapes(entry.path)];
   there.insert(std::move(entry));
 }
 
 void RuleList::remove(const std::string& path, const std::string& app, bool of_rules) {
-  Entries& there = by_path_[path];
+  const std::string key = with_upper_case_escapes(path);
+  Entries& there = by_path_[key];
   apps_[app] -= std::erase_if(
       there, [&](const Entry& one) { return one.app == app && (one.rule != nullptr) == of_rules; });
   if (there.empty()) {
-    by_path_.erase(path);
+    by_path_.erase(key);
   }
   if (apps_[app] == 0) {
     apps_.erase(app);
@@ -149,7 +156,11 @@ void RuleList::remove(const std::string& path, const std::string& app, bool of_r
 
 const Entry* RuleList::find(const Request& request,
                             const std::function<bool(const Entry&)>& counts) const {
-  const std::string_view path = request.target.substr(0, request.target.find('?'));
+  std::string_view path = request.target.substr(0, request.target.find('?'));
+  std::string folded;
+  if (path.find('%') != std::string_view::npos) {
+    path = folded = with_upper_case_escapes(path);
+  }
   for (std::string_view prefix = path;;) {
     if (const auto there = prefix.size() <= path_size_max_ ? by_path_.find(prefix) : by_path_.end();
         there != by_path_.end()) {

@@ -1,7 +1,7 @@
 // The rules of some hosts, or of one port of an app.
 //
 // Precedence  An exact path, the longest prefix, a method, the most headers, the most query
-//             parameters, a label, the oldest route, its first rule.
+//             parameters, an allow list or fallback, a label, the oldest route, its first rule.
 // Cost        One lookup for each segment of the path.
 #pragma once
 

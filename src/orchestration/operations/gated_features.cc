@@ -48,6 +48,14 @@ bool names_restore_command(const json::Value& labels) {
   return has_value(labels["backup.restore-command"]);
 }
 
+bool has_items(const json::Value& list) { return !list.items().empty(); }
+
+bool names_app_id(const json::Value& backends) {
+  return std::ranges::any_of(backends.items(), [](const json::Value& one) {
+    return one["name"].as_string().find('/') != std::string_view::npos;
+  });
+}
+
 struct GatedFeature {
   UsedFeature feature;
   std::string_view path;   // empty: wherever apps and jobs are defined
@@ -67,6 +75,9 @@ constexpr GatedFeature gated_features[] = {
     {{"a job's stopAfterSeconds", "0.7.0"}, "", "run.stopAfterSeconds"},
     {{"a schedule with + or |", "0.7.0"}, "", "cron", combines_days},
     {{"a network volume", "0.7.0"}, "", "parameters", mounts_network_volume},
+    {{"allowFrom", "0.8.0"}, "/synod/v1/apply/routes", "allowFrom", has_items},
+    {{"fallbackRef", "0.8.0"}, "/synod/v1/apply/routes", "fallbackRef"},
+    {{"a backend's ID", "0.8.0"}, "/synod/v1/apply/routes", "backendRefs", names_app_id},
     {{"an HTTPRoute", "0.7.0"}, "/synod/v1/apply/routes", ""},
     {{"a cron expression for backups", "0.8.0"}, "/synod/v1/backups", "cron"},
     {{"the verification of backups", "0.8.0"}, "/synod/v1/backups", "verify_every_s"},

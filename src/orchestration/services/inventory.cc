@@ -74,7 +74,7 @@ Objects route_objects(const Inventory& from) {
     }
     for (const auto& rule : record.route.rules) {
       for (const routing::Backend& backend : rule->backends) {
-        if (backend.weight != 0 && !from.apps.apps().contains(backend.app) &&
+        if (backend.is_used() && !from.apps.apps().contains(backend.app) &&
             from.routes.table().find(backend.app) == nullptr && route.conditions.empty()) {
           route.state = "Degraded";
           add_condition(route, "RouteBackendMissing",

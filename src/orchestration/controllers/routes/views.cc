@@ -69,7 +69,9 @@ std::string about_backend(const routing::HttpRoute& route, const routing::Backen
 Json backends_of(const routing::Rule& rule) {
   Json all = Json::array();
   for (const routing::Backend& one : rule.backends) {
-    all.push(Json::object({{"app", "/" + one.app}, {"port", one.port}, {"weight", one.weight}}));
+    Json backend =
+        Json::object({{"app", "/" + one.app}, {"port", one.port}, {"weight", one.weight}});
+    all.push(one.is_fallback ? backend.set("fallback", true) : backend);
   }
   return all;
 }
@@ -126,9 +128,8 @@ std::vector<std::string> warnings_of(const routing::HttpRoute& route, const Tabl
   }
   for (const auto& rule : route.rules) {
     for (const routing::Backend& backend : rule->backends) {
-      all.insert(backend.weight != 0 && is_judged(backend.app)
-                     ? about_backend(route, backend, table)
-                     : "");
+      all.insert(backend.is_used() && is_judged(backend.app) ? about_backend(route, backend, table)
+                                                             : "");
     }
   }
   all.erase("");
@@ -142,7 +143,7 @@ std::set<std::string> apps_of(const routing::HttpRoute& route) {
   }
   for (const auto& rule : route.rules) {
     for (const routing::Backend& backend : rule->backends) {
-      if (backend.weight != 0) {
+      if (backend.is_used()) {
         apps.insert(backend.app);
       }
     }
