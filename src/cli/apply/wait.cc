@@ -1,12 +1,14 @@
-// `synod wait`: until an apply has ended, an app is deployed and healthy, or a job's runs have
-// ended.
+// `synod wait`: until an apply has ended, an app is deployed and healthy, a job's runs have ended,
+// or any other object has no condition.
 #include <fmt/format.h>
+#include <algorithm>
 #include <set>
 
 #include "cli/apply/stored_apply.h"
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
 #include "cli/client/waiting.h"
+#include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
@@ -93,6 +95,48 @@ std::vector<std::string> apps_below(Session& session, const Target& target,
   return members;
 }
 
+// The first that is more than information.
+std::optional<Awaited> awaited_condition(const Json& object) {
+  for (const Json& one : object["conditions"].items()) {
+    if (one["severity"].as_string() != "info") {
+      return Awaited{std::nullopt, std::string(one["code"].as_string()),
+                     std::string(one["cause"].as_string())};
+    }
+  }
+  return std::nullopt;
+}
+
+// As `synod get` lists it. "conditions:shop" stands for all that degrade that namespace.
+Result<Awaited> look_at_object(Session& session, const Target& target, const std::string& kind,
+                               const std::string& name) {
+  constexpr std::string_view unfinished[] = {"Progressing", "Pending",  "Degraded", "Failing",
+                                             "Missing",     "Ordering", "Running",  "running"};
+  SYNOD_TRY_ASSIGN(
+      const Json listed,
+      ask_rights(session, target, "GET", "/synod/v1/objects/" + http::percent_encode(kind)));
+  const bool is_scope = kind.starts_with("condition");
+  for (const Json& object : listed["objects"].items()) {
+    const std::string path = plain_name(std::string(object["path"].as_string()));
+    const auto condition = awaited_condition(object);
+    const std::string state(object["state"].as_string());
+    if (is_scope && condition && object["conditions"].items().front()["degrades"].as_bool() &&
+        (name.empty() || (path + "/").starts_with(name + "/"))) {
+      return *condition;
+    }
+    if (!is_scope && plain_name(std::string(object["name"].as_string())) == name) {
+      const std::string summary(object["summary"].as_string());
+      if (state == "Failed" || state == "failed") {
+        return Awaited{false, state, summary};
+      }
+      const bool is_done = std::ranges::count(unfinished, state) == 0;
+      return condition.value_or(
+          Awaited{is_done ? std::optional(true) : std::nullopt, state, summary});
+    }
+  }
+  return is_scope ? Result<Awaited>(Awaited{true, "Healthy"})
+                  : Error{ErrorCode::not_found, fmt::format("there is no {} \"{}\"", kind, name)};
+}
+
 // An apply that has yet to reach the object comes first: its old version would look done.
 Result<Awaited> look_at(Session& session, const Target& target, const std::string& name,
                         std::set<std::string>& runs) {
@@ -100,6 +144,10 @@ Result<Awaited> look_at(Session& session, const Target& target, const std::strin
     SYNOD_TRY_ASSIGN(const Json apply, call_applies(session, target, "GET",
                                                     "/" + http::percent_encode(name) + "?step=0"));
     return awaited_apply(apply);
+  }
+  if (const std::size_t colon = name.find(':'); colon != std::string::npos) {
+    return look_at_object(session, target, name.substr(0, colon),
+                          plain_name(name.substr(colon + 1)));
   }
   const auto pending =
       call_applies(session, target, "GET", "?pending=" + http::percent_encode("/" + name));
@@ -142,6 +190,7 @@ int wait_for_one(Session& session, const Target& target, Waiting& waiting, const
   do {
     const auto now = look_at(session, target, name, runs);
     if (!now.ok() && (now.error().code == ErrorCode::not_found ||
+                      now.error().code == ErrorCode::invalid_argument ||
                       now.error().code == ErrorCode::permission_denied)) {
       const std::vector<std::string> members = apps_below(session, target, name);
       for (const std::string& member : members) {
@@ -150,7 +199,9 @@ int wait_for_one(Session& session, const Target& target, Waiting& waiting, const
           return exit;
         }
       }
-      return members.empty() ? fail("wait", now.error()) : exit_success;
+      return members.empty()
+                 ? fail("wait", now.error())
+                 : wait_for_one(session, target, waiting, "conditions:" + name, as_json);
     }
     last = now.ok() ? *now : Awaited{std::nullopt, "unknown", now.error().message};
     if (!as_json && !last.has_succeeded) {
@@ -177,7 +228,8 @@ int wait_main(const std::vector<std::string>& arguments) {
   add_target_flags(flags, &options);
   add_timeout_flag(flags, &limit);
   flags.rest("NAME", &names,
-             "an app, a namespace, a job, JOB/RUN, or the ID that `apply --detach` printed");
+             "an app, a namespace, a job, JOB/RUN, KIND:NAME as `get` lists it, or the ID that "
+             "`apply --detach` printed");
   flags.footer("Exit code: 0 all succeeded, 1 one failed or was rolled back, 4 timed out.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

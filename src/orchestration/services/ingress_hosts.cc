@@ -273,14 +273,6 @@ std::vector<std::string> IngressHosts::obstacles(const core::App& app) const {
   return found;
 }
 
-std::set<std::string> IngressHosts::routed_apps() const {
-  std::set<std::string> apps;
-  for (const auto& [name, record] : routes_.all()) {
-    apps.merge(routes::apps_of(record.route));
-  }
-  return apps;
-}
-
 // --- assignments
 
 http::Handler IngressHosts::at_leader(Work work) {

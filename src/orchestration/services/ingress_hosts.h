@@ -41,7 +41,6 @@ class IngressHosts final : public ExposureRules {
                                    const core::Deploy& change) const override;
   std::vector<std::string> warnings(const core::App& app) const override;
   std::vector<std::string> obstacles(const core::App& app) const override;
-  std::set<std::string> routed_apps() const override;
   std::string overlay_failure() const override { return ports_.overlay_failure(); }
   std::string firewall_failure() const override { return ports_.firewall_failure(); }
 

@@ -7,6 +7,7 @@
 
 #include "orchestration/conditions/catalog.h"
 #include "orchestration/controllers/routes/views.h"
+#include "orchestration/services/apply/prune.h"
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/metronome/job_problem.h"
 #include "platform/base/text/utc.h"
@@ -28,7 +29,7 @@ Objects app_objects(const Inventory& from) {
       const core::Census census = core::census_of(entry);
       all.push_back({name, access::place_of_app(name), core::to_string(entry.status.health.state),
                      fmt::format("{}/{} ready", census.ready, census.desired), entry.app.labels});
-      for (const std::string& other : entry.app.dependencies) {
+      for (const std::string& other : references_of(from.apps, entry)) {
         all.back().references.push_back("app" + access::place_of_app(other));
       }
     }
@@ -165,15 +166,16 @@ struct InventoryKind {
   std::string_view name;
   Objects (*list)(const Inventory&);
   bool has_conditions;
+  const char* one;  // in words
 };
 
 constexpr InventoryKind inventory_kinds[] = {
-    {"app", app_objects, false},
-    {"project", project_objects, false},
-    {"job", job_objects, true},
-    {"route", route_objects, true},
-    {"certificate", certificate_objects, true},
-    {"ensemble", ensemble_objects, true},
+    {"app", app_objects, false, "an app"},
+    {"project", project_objects, false, "a Compose project"},
+    {"job", job_objects, true, "a job"},
+    {"route", route_objects, true, "an HTTPRoute"},
+    {"certificate", certificate_objects, true, "a certificate"},
+    {"ensemble", ensemble_objects, true, "an ensemble"},
 };
 
 }  // namespace
@@ -203,6 +205,21 @@ conditions::Conditions Inventory::conditions() const {
     }
   }
   return all;
+}
+
+std::map<std::string, std::string> Inventory::referrers_of_apps() const {
+  constexpr std::string_view of_app = "app/";
+  std::map<std::string, std::string> referrers;
+  for (const InventoryKind& kind : inventory_kinds) {
+    for (const Object& object : kind.name == "app" ? Objects() : kind.list(*this)) {
+      for (const std::string& reference : object.references) {
+        if (reference.starts_with(of_app)) {
+          referrers.emplace(reference.substr(of_app.size()), kind.one);
+        }
+      }
+    }
+  }
+  return referrers;
 }
 
 void Inventory::serve(http::Router& router, const operations::FindLeader& leader) const {

@@ -30,6 +30,9 @@ struct Inventory {
 
   // Except those of apps, which the master derives from their status.
   conditions::Conditions conditions() const;
+  // By the name of an app, what refers to it: "an HTTPRoute". Apps do not count: they may be
+  // removed together.
+  std::map<std::string, std::string> referrers_of_apps() const;
   // For the master, which adds its own kinds and judges who may see what.
   void serve(http::Router& router, const operations::FindLeader& leader) const;
 };

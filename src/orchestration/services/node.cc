@@ -139,6 +139,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   api_.look_for_secrets_by(why_no);
   api_.show_pods_by(pods_);
   api_.check_exposure_by(hosts_);
+  api_.find_referrers_by([this] { return inventory_.referrers_of_apps(); });
   job_api_.look_for_secrets_by(why_no);
   api_.admit_by(
       [this](const auto& pass, const auto& app) { return definitions_.admit(pass, app); });

@@ -47,11 +47,7 @@ std::set<std::string> in_use(const core::Core& core, std::set<std::string> leavi
   while (!staying.empty() && !leaving.empty()) {
     const core::Core::Entry& user = *staying.back();
     staying.pop_back();
-    std::set<std::string> needs = core.catalog().needs(user.app.name);
-    if (user.former) {
-      needs.insert(user.former->dependencies.begin(), user.former->dependencies.end());
-    }
-    for (const std::string& need : needs) {
+    for (const std::string& need : references_of(core, user)) {
       // One that names a group is content with what stays of it, but not with nothing.
       std::vector<std::string> names(core::begin_below(leaving, need),
                                      core::end_below(leaving, need));
@@ -80,6 +76,14 @@ std::string apply_set_of(const json::Value& object, Faults* faults) {
                                         std::to_string(apply_set_size_max) + " bytes"});
   }
   return std::string(set.as_string());
+}
+
+std::set<std::string> references_of(const core::Core& core, const core::Core::Entry& entry) {
+  std::set<std::string> needs = core.catalog().needs(entry.app.name);
+  if (entry.former) {
+    needs.insert(entry.former->dependencies.begin(), entry.former->dependencies.end());
+  }
+  return needs;
 }
 
 std::string top_namespace_of(const std::string& path) {
@@ -122,7 +126,8 @@ void Pruning::report(const std::string& path, const char* action, const std::str
   reports_.push(is_in_use ? one.set("in_use", true) : one);
 }
 
-core::Deploy Pruning::prune_apps(const core::Core& core, const std::set<std::string>& routed) {
+core::Deploy Pruning::prune_apps(const core::Core& core,
+                                 const std::map<std::string, std::string>& referrers) {
   std::set<std::string> leaving;
   for (const auto& [name, entry] : core.apps()) {
     if (!core::is_shown(entry) || !selects("/" + name, entry.app.apply_set.name)) {
@@ -132,8 +137,8 @@ core::Deploy Pruning::prune_apps(const core::Core& core, const std::set<std::str
       report("/" + name, "keep", "it belongs to a Compose project");
     } else if (entry.app.global && entry.app.keeps == core::Keeps::volumes) {
       report("/" + name, "keep", "it has volumes");
-    } else if (routed.contains(name)) {
-      report("/" + name, "keep", "an HTTPRoute refers to it", true);
+    } else if (referrers.contains(name)) {
+      report("/" + name, "keep", referrers.at(name) + " refers to it", true);
     } else {
       leaving.insert(name);
     }

@@ -4,6 +4,7 @@
 // Threads  plain functions.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -32,9 +33,10 @@ class Pruning {
   void report(const std::string& path, const char* action, const std::string& why = "",
               bool is_in_use = false);
 
-  // Reports on all apps and pods, and returns the change that does it. `routed`: the names of
-  // the apps that HTTPRoutes need.
-  core::Deploy prune_apps(const core::Core& core, const std::set<std::string>& routed);
+  // Reports on all apps and pods, and returns the change that does it. `referrers`: by the name
+  // of an app, an object of another kind that needs it.
+  core::Deploy prune_apps(const core::Core& core,
+                          const std::map<std::string, std::string>& referrers);
 
   json::Value answer() const { return json::Value::object({{"pruned", reports_}}); }
 
@@ -49,6 +51,10 @@ class Pruning {
   std::optional<Paths> namespaces_;
   json::Value reports_ = json::Value::array();
 };
+
+// The apps and groups that an app refers to: by itself, by its groups, or by a version that still
+// serves.
+std::set<std::string> references_of(const core::Core& core, const core::Core::Entry& entry);
 
 // "/shop" of "/shop/eu/web"; "/" of "/web".
 std::string top_namespace_of(const std::string& path);

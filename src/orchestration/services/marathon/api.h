@@ -106,6 +106,9 @@ class Api {
   void show_pods_by(const Pods& pods) { pods_ = &pods; }
   // Borrows them.
   void check_exposure_by(const ExposureRules& rules) { exposure_ = &rules; }
+  using Referrers = std::function<std::map<std::string, std::string>()>;
+  // Inventory::referrers_of_apps().
+  void find_referrers_by(Referrers find) { referrers_ = std::move(find); }
   // A change of many apps is being read: what others change meanwhile would be forgotten by it.
   bool reads_change() const { return reading_ != 0; }
 
@@ -326,6 +329,7 @@ class Api {
   Admit admit_;
   const Pods* pods_ = nullptr;
   const ExposureRules* exposure_ = nullptr;
+  Referrers referrers_ = [] { return std::map<std::string, std::string>(); };
   Notes notes_;
   std::function<json::Value()> conditions_ = json::Value::array;
   std::map<std::string, std::int64_t> noted_changes_;  // by app: its changed_ms

@@ -402,8 +402,7 @@ void Api::prune(const http::Request& request, http::Responder responder) {
     responder.respond(json.ok() ? refusal(faults) : std::move(refused));
     return;
   }
-  core::Deploy change = pruning.prune_apps(
-      core_, exposure_ == nullptr ? std::set<std::string>() : exposure_->routed_apps());
+  core::Deploy change = pruning.prune_apps(core_, referrers_());
   const Success success = [told = pruning.answer()] { return answer(200, told); };
   if (flag(request, "dry_run") || (change.apps.empty() && change.removed.empty())) {
     responder.respond(success());

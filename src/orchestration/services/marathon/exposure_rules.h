@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -26,8 +25,6 @@ class ExposureRules {
   virtual std::vector<std::string> warnings(const core::App& app) const = 0;
   // What keeps callers from an app that exists. It may look at all apps.
   virtual std::vector<std::string> obstacles(const core::App& app) const = 0;
-  // The parents of HTTPRoutes, and those of their backends that get requests.
-  virtual std::set<std::string> routed_apps() const = 0;
   // Where the container overlay is broken; empty if nowhere.
   virtual std::string overlay_failure() const = 0;
   virtual std::string firewall_failure() const = 0;
