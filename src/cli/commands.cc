@@ -19,6 +19,7 @@ int cluster_main(const std::vector<std::string>& arguments);
 int complete_main(const std::vector<std::string>& arguments);
 int completion_main(const std::vector<std::string>& arguments);
 int compose_main(const std::vector<std::string>& arguments);
+int context_main(const std::vector<std::string>& arguments);
 int coordinator_main(const std::vector<std::string>& arguments);
 int data_main(const std::vector<std::string>& arguments);
 int dataplane_main(const std::vector<std::string>& arguments);
@@ -118,6 +119,7 @@ constexpr Command all_commands[] = {
     {"complete", complete_main},
     {"completion", completion_main},
     {"compose", compose_main},
+    {"context", context_main},
     {"coordinator", coordinator_main},
     {"data", data_main},
     {"dataplane", dataplane_main},

@@ -23,7 +23,7 @@ std::string_view equivalent_of(std::string_view command) {
       {"uncordon", "synod drain NODE --off"},
       {"cp", "synod files cp TASK:PATH DESTINATION"},
       {"cluster-info info server", "synod status"},
-      {"config context", "synod login --master HOST"},
+      {"config", "synod login --master HOST | synod context ls"},
       {"auth", "synod whoami | synod acl may USER PERMISSION PATH"},
       {"eval", "synod explain APP"},
       {"monitor", "synod events -f"},

@@ -54,10 +54,9 @@ int promote_app(Session& session, const Target& target, const ChangeOptions& opt
 
 using AppAction = int (*)(Session&, const Target&, const ChangeOptions&, const std::string&);
 
-int act_on_apps(const ChangeOptions& options, const std::vector<std::string>& names,
-                AppAction act) {
+int act_on_apps(const ChangeOptions& options, std::vector<std::string> names, AppAction act) {
   Session session;
-  const auto target = find_target(session, options.target);
+  const auto target = find_target_of(session, options.target, names);
   if (!target.ok()) {
     return fail(options.command, target.error());
   }
@@ -197,7 +196,7 @@ int scale_main(const std::vector<std::string>& arguments) {
                 "synod scale web 5");
   }
   Session session;
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, words, 1);
   if (!target.ok()) {
     return fail("scale", target.error());
   }

@@ -434,7 +434,7 @@ int explain_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   session.display_as(options.output);
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, names);
   if (!target.ok()) {
     return fail("explain", target.error());
   }

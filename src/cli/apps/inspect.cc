@@ -180,7 +180,7 @@ int inspect_main(const std::vector<std::string>& arguments) {
     return fail("inspect", Error{ErrorCode::invalid_argument, "missing argument APP"}, "synod ps");
   }
   Session session;
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, names);
   if (!target.ok()) {
     return fail("inspect", target.error());
   }

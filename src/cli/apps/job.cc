@@ -568,7 +568,7 @@ int job_main(const std::vector<std::string>& arguments) {
   } else if (verb != "run" || (job.cron.empty() && job.after.empty())) {
     summarize_as(job.target.output);
   }
-  const auto target = find_target(session, job.target);
+  const auto target = find_target_of(session, job.target, job_names_in(job.words));
   if (!target.ok()) {
     return fail("job", target.error());
   }

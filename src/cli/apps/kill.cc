@@ -198,7 +198,7 @@ int kill_main(const std::vector<std::string>& arguments) {
   }
   summarize_as(options.output);
   Session session;
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, names);
   if (!target.ok()) {
     return fail("kill", target.error());
   }

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "cli/apps/calls.h"
+#include "cli/client/named.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
@@ -261,7 +262,7 @@ int names_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   Session session;
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, wanted);
   if (!target.ok()) {
     return fail("names", target.error());
   }

@@ -10,6 +10,7 @@
 #include "cli/apps/foreground.h"
 #include "cli/client/json_summary.h"
 #include "cli/client/logs.h"
+#include "cli/client/named.h"
 #include "platform/base/text/base64.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
@@ -472,12 +473,13 @@ int run_main(const std::vector<std::string>& arguments) {
   if (options.name.empty()) {
     options.name = fresh_name(session);
   }
+  const auto target = find_target_of(session, target_options, {&options.name, 1});
+  options.name = plain_name(options.name);
   add_to_summary("app", options.name);
   const auto app = app_of(options);
   if (!app.ok()) {
     return told(app.error(), "synod run --help");
   }
-  const auto target = find_target(session, target_options);
   if (!target.ok()) {
     return told(target.error());
   }

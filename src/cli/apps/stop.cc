@@ -50,7 +50,7 @@ int for_each_app(const std::vector<std::string>& arguments, const std::string& c
     return fail(command, Error{ErrorCode::invalid_argument, "missing argument APP"}, "synod ps");
   }
   Session session;
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, names);
   if (!target.ok()) {
     return fail(command, target.error());
   }

@@ -173,7 +173,7 @@ int history_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   session.display_as(options.output);
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, names);
   if (!target.ok()) {
     return fail("history", target.error());
   }
@@ -230,7 +230,7 @@ int rollback_main(const std::vector<std::string>& arguments) {
                 "synod history web");
   }
   Session session;
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, words, 1);
   if (!target.ok()) {
     return fail("rollback", target.error());
   }

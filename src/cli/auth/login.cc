@@ -140,6 +140,17 @@ ClusterContext context_of(const Target& target, const Json& view) {
   return context;
 }
 
+// A login to another cluster replaces a named context only on request.
+Status keep_context(ClusterContext context) {
+  const ClusterContext before = read_context().value_or(ClusterContext());
+  const bool is_same = before.has_master(context.masters.front());
+  const std::string name =
+      is_same || !requested_context().empty() ? current_context() : default_context;
+  context.default_namespace = is_same ? before.default_namespace : "";
+  SYNOD_TRY(write_context(std::move(context), name));
+  return use_context(name);
+}
+
 Status keep_login(Session& session, const Target& target, const std::string& token) {
   const Json view = read_cluster_view(session, target).value_or({}).json;
   const ClusterContext context = context_of(target, view);
@@ -157,7 +168,7 @@ Status keep_login(Session& session, const Target& target, const std::string& tok
   if (target.file.has_value() || target.masters.empty()) {
     return {};
   }
-  SYNOD_TRY(write_context(context));
+  SYNOD_TRY(keep_context(context));
   std::fprintf(stderr, " commands now use %s wherever they find no local cluster\n",
                target.masters.front().c_str());
   return {};
@@ -261,7 +272,8 @@ int logout_main(const std::vector<std::string>& arguments) {
                                          ended.error()));
     }
   }
-  if (const auto context = read_context(); context && kept_proof(context->masters).token.empty()) {
+  if (const auto context = read_context(); context && current_context() == default_context &&
+                                           kept_proof(context->masters).token.empty()) {
     if (const Status removed = remove_context(); !removed.ok()) {
       return fail("logout", removed.error());
     }

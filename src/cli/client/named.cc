@@ -8,6 +8,7 @@
 #include "orchestration/services/core/names.h"
 #include "platform/base/nearest.h"
 #include "server/calls/services_client.h"
+#include "server/config/context_file.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -154,6 +155,26 @@ std::string plain_name(const std::string& typed) {
   const std::size_t first = std::min(typed.find_first_not_of('/'), typed.size());
   const std::size_t last = typed.find_last_not_of('/');
   return first == typed.size() ? "" : typed.substr(first, last + 1 - first);
+}
+
+std::string in_namespace(const std::string& space, const std::string& typed) {
+  const bool is_whole = typed.find_first_of("/:_") != std::string::npos ||
+                        typed.ends_with(".synod") ||
+                        (typed + ".").starts_with(job_id_of(space) + ".");
+  return space.empty() || typed.empty() || is_whole ? typed : space + "/" + typed;
+}
+
+std::string default_namespace(const Target& target) {
+  return target.is_of_context ? read_context().value_or(ClusterContext()).default_namespace : "";
+}
+
+Result<Target> find_target_of(Session& session, const TargetOptions& options,
+                              std::span<std::string> names, std::size_t count) {
+  SYNOD_TRY_ASSIGN(Target target, find_target(session, options));
+  for (std::string& name : names.first(std::min(count, names.size()))) {
+    name = in_namespace(default_namespace(target), name);
+  }
+  return target;
 }
 
 std::string job_id_of(const std::string& typed) {

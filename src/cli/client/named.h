@@ -8,6 +8,7 @@
 // Threads  The main thread only: they block, as all of Session does.
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,15 @@ namespace synod::cli {
 
 // "/team/web/" -> "team/web".
 std::string plain_name(const std::string& typed);
+
+// "web" is "shop/web" in a context with that namespace. Whole names stay: those with a slash, IDs
+// of tasks and applies, DNS names, the namespace itself, and its jobs ("shop.report").
+std::string in_namespace(const std::string& space, const std::string& typed);
+// Empty unless the target is that of a context which has one.
+std::string default_namespace(const Target& target);
+// find_target(), which also puts the first `count` of the `names` into that namespace.
+Result<Target> find_target_of(Session& session, const TargetOptions& options,
+                              std::span<std::string> names, std::size_t count = SIZE_MAX);
 
 // Jobs may be named like apps: "shop/report" -> "shop.report".
 std::string job_id_of(const std::string& typed);

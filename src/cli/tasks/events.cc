@@ -93,7 +93,7 @@ int events_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   session.display_as(options.output);
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, names);
   if (!target.ok()) {
     return fail("events", target.error());
   }

@@ -5,6 +5,7 @@
 
 #include <cstdio>
 
+#include "cli/client/named.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 
@@ -88,7 +89,7 @@ int exec_main(const std::vector<std::string>& arguments) {
                               "-t needs a terminal as standard input; leave it out"});
   }
   Session session;
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, words, 1);
   if (!target.ok()) {
     return fail("exec", target.error());
   }
@@ -109,7 +110,7 @@ int attach_main(const std::vector<std::string>& arguments) {
     return fail("attach", Error{ErrorCode::invalid_argument, "expected one task"}, "synod ps");
   }
   Session session;
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, names);
   if (!target.ok()) {
     return fail("attach", target.error());
   }

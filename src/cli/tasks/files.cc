@@ -9,6 +9,7 @@
 #include <fstream>
 #include <functional>
 
+#include "cli/client/named.h"
 #include "cli/client/task_agent.h"
 #include "orchestration/mesos/v1/agent.pb.h"
 #include "platform/machine/console.h"
@@ -184,7 +185,8 @@ int copy_main(Session& session, const Target& target, const std::vector<std::str
     return fail("files", Error{ErrorCode::invalid_argument, "cp copies out of a sandbox only"},
                 "synod files cp web.1:PATH TO");
   }
-  const auto sandbox = Sandbox::find(session, target, words[1].substr(0, colon));
+  const auto sandbox = Sandbox::find(
+      session, target, in_namespace(default_namespace(target), words[1].substr(0, colon)));
   if (!sandbox.ok()) {
     return fail("files", sandbox.error(), "synod ps");
   }
@@ -218,7 +220,7 @@ int files_main(const std::vector<std::string>& arguments) {
                 "synod files web.1 stdout");
   }
   Session session;
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, words, copies ? 0 : 1);
   if (!target.ok()) {
     return fail("files", target.error());
   }

@@ -351,7 +351,7 @@ int logs_main(const std::vector<std::string>& arguments) {
     return fail("logs", times.error());
   }
   options.times = *times;
-  const auto target = find_target(session, options.target);
+  const auto target = find_target_of(session, options.target, options.names);
   return target.ok() ? print_logs(session, *target, options) : fail("logs", target.error());
 }
 

@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "cli/client/end_task.h"
+#include "cli/client/named.h"
 #include "cli/client/task_agent.h"
 #include "platform/machine/console.h"
 #include "server/config/commands.h"
@@ -119,7 +120,7 @@ int top_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   session.display_as(options.output);
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, names);
   if (!target.ok()) {
     return fail("top", target.error());
   }

@@ -213,6 +213,15 @@ constexpr CommandInfo cluster_commands[] = {
     {"doctor", "", "check the cluster against the production checklist", "synod doctor"},
 };
 
+constexpr VerbInfo verbs_of_context[] = {
+    {"ls list", "", "list the contexts; `login --context NAME` makes one", "synod context ls"},
+    {"use", "NAME", "make a context the current one", "synod context use prod"},
+    {"namespace", "PATH", "set the namespace of short names; / is none",
+     "synod context namespace shop"},
+    {"copy", "NAME", "save the current context under another name", "synod context copy prod-pay"},
+    {"rm remove", "NAME", "delete a context; its login stays", "synod context rm prod"},
+};
+
 constexpr VerbInfo verbs_of_rights[] = {
     {"list ls", "", "list all grants", "synod acl list"},
     {"grant", "WHO PERMISSION PATH",
@@ -290,6 +299,8 @@ constexpr CommandInfo security_commands[] = {
      "synod login --master master.example.com"},
     {"logout", "", "remove the stored login; one made through the web console is revoked",
      "synod logout"},
+    {"context", "", "switch between clusters, and set a default namespace",
+     "synod context use prod", verbs_of_context, "ls"},
     {"whoami", "", "show your identity and permissions", "synod whoami"},
     {"rights acl", "", "manage access control (RBAC)", "synod acl grant @shop change /shop",
      verbs_of_rights, "list"},

@@ -234,6 +234,7 @@ void add_target_flags(Flags& flags, TargetOptions* options) {
   flags.text("master=ADDRESS", &options->master, "a master: HOST, HOST:PORT or its master.sock");
   flags.text("tls=FILE", &options->tls,
              "client key, certificate and CA in one file, for HTTPS (default: SYNOD_TLS)");
+  flags.text("context=NAME", &context_flag(), "a saved cluster: see synod context");
   flags.text("output=text|json", &options->output, "the output format");
   flags.set_common(false);
 }
@@ -351,6 +352,20 @@ Result<Target> target_of_context(Session& session, const TargetOptions& options,
   return target;
 }
 
+Result<Target> target_of_requested_context(Session& session, const TargetOptions& options) {
+  if (!context_flag().empty()) {
+    set_typed_flags("--context=" + context_flag());
+  }
+  SYNOD_TRY_ASSIGN(
+      Target target,
+      target_of_context(session, options,
+                        {ErrorCode::not_found, "there is no context \"" + requested_context() +
+                                                   "\"; see `synod context ls`"}));
+  // This machine's own certificate may be that of another cluster.
+  target.tls = options.tls.empty() ? read_context().value_or(ClusterContext()).tls : options.tls;
+  return target;
+}
+
 Result<Target> look_for_target(Session& session, const TargetOptions& options) {
   if (options.output != "text" && options.output != "json") {
     return Error{ErrorCode::invalid_argument,
@@ -372,6 +387,8 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
   }
   if (named) {
     set_typed_flags("--dir=" + options.directory);
+  } else if (!requested_context().empty()) {
+    return target_of_requested_context(session, options);
   }
   const char* of_environment = std::getenv("SYNOD_DIR");
   if (const auto task = named || of_environment != nullptr ? std::nullopt : around_task()) {
