@@ -19,10 +19,14 @@ int cluster_main(const std::vector<std::string>& arguments);
 int complete_main(const std::vector<std::string>& arguments);
 int completion_main(const std::vector<std::string>& arguments);
 int compose_main(const std::vector<std::string>& arguments);
+int connect_port_main(const std::vector<std::string>& arguments);
 int context_main(const std::vector<std::string>& arguments);
 int coordinator_main(const std::vector<std::string>& arguments);
+int cp_main(const std::vector<std::string>& arguments);
 int data_main(const std::vector<std::string>& arguments);
 int dataplane_main(const std::vector<std::string>& arguments);
+int debug_main(const std::vector<std::string>& arguments);
+int debug_config_main(const std::vector<std::string>& arguments);
 int doctor_main(const std::vector<std::string>& arguments);
 int ensemble_main(const std::vector<std::string>& arguments);
 int etcd_main(const std::vector<std::string>& arguments);
@@ -62,6 +66,7 @@ int node_backup_main(const std::vector<std::string>& arguments);
 int node_role_main(const std::vector<std::string>& arguments);
 int nodes_main(const std::vector<std::string>& arguments);
 int plan_main(const std::vector<std::string>& arguments);
+int port_forward_main(const std::vector<std::string>& arguments);
 int promote_main(const std::vector<std::string>& arguments);
 int ps_main(const std::vector<std::string>& arguments);
 int quota_main(const std::vector<std::string>& arguments);
@@ -119,10 +124,14 @@ constexpr Command all_commands[] = {
     {"complete", complete_main},
     {"completion", completion_main},
     {"compose", compose_main},
+    {"connect-port", connect_port_main},
     {"context", context_main},
     {"coordinator", coordinator_main},
+    {"cp", cp_main},
     {"data", data_main},
     {"dataplane", dataplane_main},
+    {"debug", debug_main},
+    {"debug-config", debug_config_main},
     {"doctor", doctor_main},
     {"down", down_main},
     {"drain", drain_main},
@@ -162,6 +171,7 @@ constexpr Command all_commands[] = {
     {"secure-node", secure_node_main},
     {"nodes", nodes_main},
     {"plan", plan_main},
+    {"port-forward", port_forward_main},
     {"promote", promote_main},
     {"ps", ps_main},
     {"quota", quota_main},

@@ -21,7 +21,7 @@ std::string_view equivalent_of(std::string_view command) {
        "promote APP"},
       {"cordon", "synod drain NODE   (it also moves the tasks)"},
       {"uncordon", "synod drain NODE --off"},
-      {"cp", "synod files cp TASK:PATH DESTINATION"},
+      {"autoscale", "synod apply FILE   (with the field autoscale)"},
       {"cluster-info info server", "synod status"},
       {"config", "synod login --master HOST | synod context ls"},
       {"auth", "synod whoami | synod acl may USER PERMISSION PATH"},

@@ -154,7 +154,8 @@ class Shells:
         task = self.task('web.1')
         for name in (task['id'], task['id'][:-2], 'once'):
             expect(name, self.exec(name, 'echo', 'here').stdout, b'here\n')
-        out = self.exec('web', 'true', code=125).stderr.decode()
+        expect('an app with replicas', self.exec('web', 'true').stderr, b' using web.1\n')
+        out = self.exec('we', 'true', code=125).stderr.decode()
         if 'web.1' not in out or 'web.2' not in out:
             raise Failed(f'an ambiguous name: {out}')
         if b'no task "none" runs' not in self.exec('none', 'true', code=125).stderr:

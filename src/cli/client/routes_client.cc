@@ -46,8 +46,10 @@ void print_winning_rule(const json::Value& found) {
     fmt::print(" redirect  {}\n", found["redirect"].as_string());
   }
   for (const json::Value& one : found["backends"].items()) {
-    fmt::print(" backend   {}:{}{}, weight {}\n", one["app"].as_string().substr(1),
-               one["port"].as_int(), found["target"].as_string(), one["weight"].as_int());
+    fmt::print(
+        " backend   {}:{}{}, {}\n", one["app"].as_string().substr(1), one["port"].as_int(),
+        found["target"].as_string(),
+        one["fallback"].as_bool() ? "fallback" : fmt::format("weight {}", one["weight"].as_int()));
   }
 }
 

@@ -1,6 +1,7 @@
 #include "cli/client/task_agent.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <functional>
 
 #include "cli/client/end_task.h"
@@ -159,6 +160,23 @@ Result<Json> find_task(Session& session, const Target& target, const std::string
     }
   }
   return with_nearest(session, target, typed, task.error());
+}
+
+Result<Json> find_any_task(Session& session, const Target& target, const std::string& typed) {
+  auto task = find_task(session, target, typed, Living::only);
+  if (task.ok() || task.error().code != ErrorCode::invalid_argument) {
+    return task;
+  }
+  Json::Array instances =
+      find_app(session, target, plain_name(typed)).value_or({})["tasks"].items();
+  std::ranges::stable_partition(instances, [](const Json& one) { return one["ready"].as_bool(); });
+  for (const Json& one : instances) {
+    if (const std::string id(one["task_id"].as_string()); !id.empty()) {
+      std::fprintf(stderr, " using %s\n", std::string(one["name"].as_string()).c_str());
+      return find_task(session, target, id, Living::only);
+    }
+  }
+  return task;
 }
 
 Error error_of_answer(int status, const std::string& text) {

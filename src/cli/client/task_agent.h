@@ -32,6 +32,9 @@ Result<json::Value> find_task(const ClusterView& view, const std::string& typed,
 Result<json::Value> find_task(Session& session, const Target& target, const std::string& typed,
                               Living living);
 
+// A live one. Of an app with several instances the first that runs, which it names on stderr.
+Result<json::Value> find_any_task(Session& session, const Target& target, const std::string& typed);
+
 class TaskAgent {
  public:
   // Finds the way there. unreachable says why there is none.

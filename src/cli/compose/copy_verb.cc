@@ -1,5 +1,7 @@
 // `synod compose cp`. The archive is made and unpacked inside the container, so that no link there
 // can lead to the machine's files. A stopped container's files are reached from a one-off.
+#include "cli/compose/copy_verb.h"
+
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -82,7 +84,7 @@ class Copier {
       : call_(std::move(call)), task_(std::move(task)), keeps_owners_(keeps_owners) {}
 
   // As root, like Docker, unless access control holds the caller to the container's user.
-  Status prepare() {
+  Status prepare(bool prefers_root = true) {
     if (scratch_.path().empty()) {
       return machine::last_error("make a temporary directory");
     }
@@ -90,7 +92,7 @@ class Copier {
       for (const char* user : {"0:0", ""}) {
         tar_ = tar;
         user_ = user;
-        if (has_directory("/")) {
+        if ((prefers_root || user_.empty()) && has_directory("/")) {
           return {};
         }
       }
@@ -292,6 +294,13 @@ class CopyVerb final : public ComposeVerb {
 
 std::unique_ptr<ComposeVerb> make_copy_verb(std::string_view name) {
   return name == "cp" ? std::make_unique<CopyVerb>() : nullptr;
+}
+
+Status copy_with_task(const TargetOptions& cluster, const std::string& task, bool uploads,
+                      const std::string& from, const std::string& to) {
+  Copier copier({.cluster = cluster}, task, false);
+  SYNOD_TRY(copier.prepare(false));
+  return uploads ? copier.copy_in({"", from}, {task, to}) : copier.copy_out({task, from}, to);
 }
 
 }  // namespace synod::cli

@@ -42,7 +42,7 @@ Conversation::Conversation(Session& session, const TaskAgent& agent, std::string
 
 Conversation::~Conversation() = default;
 
-Result<int> Conversation::run(const ConversationOptions& options) {
+Conversation::Call Conversation::launch_call(const ConversationOptions& options) {
   id_ = to_string(session_.lane().entropy().uuid());
   Call call;
   call.set_type(Call::LAUNCH_NESTED_CONTAINER_SESSION);
@@ -70,7 +70,44 @@ Result<int> Conversation::run(const ConversationOptions& options) {
     variable->set_name(name);
     variable->set_value(value);
   }
-  open(call, [this, options] {
+  return call;
+}
+
+void Conversation::relay(const std::vector<std::string>& command,
+                         std::unique_ptr<ports::Stream> connection,
+                         std::function<void(const Status&)> done) {
+  relayed_ = std::move(done);
+  connection_ = std::move(connection);
+  connection_->attach(session_.lane(), *this);
+  connection_->pause_reading();
+  open(launch_call({command}), [this] {
+    send_input();
+    connection_->resume_reading();
+  });
+}
+
+// To close sooner would cut a slow reader off.
+void Conversation::on_drained() { heard_all_ ? connection_->close() : output_->resume(); }
+
+void Conversation::on_closed(const Error& /*reason*/) {
+  output_.reset();
+  input_.reset();
+  relayed_(failed_ ? Status(*failed_) : Status());
+}
+
+bool Conversation::print(bool is_error, const std::string& data) {
+  if (connection_ == nullptr || is_error) {
+    return machine::Console::write(is_error ? STDERR_FILENO : STDOUT_FILENO, data);
+  }
+  connection_->write(data);
+  if (connection_->buffered() > input_unsent_max) {
+    output_->pause();
+  }
+  return true;
+}
+
+Result<int> Conversation::run(const ConversationOptions& options) {
+  open(launch_call(options), [this, options] {
     Call wait;
     wait.set_type(Call::WAIT_NESTED_CONTAINER);
     auto* id = wait.mutable_wait_nested_container()->mutable_container_id();
@@ -153,7 +190,11 @@ void Conversation::open(const Call& call, std::function<void()> begun) {
       failed_ = Error{ErrorCode::unreachable, "the agent is gone: " + end.error().message};
     }
     heard_all_ = true;
-    session_.machine().stop();
+    if (connection_ == nullptr) {
+      session_.machine().stop();
+    } else if (connection_->buffered() == 0) {
+      connection_->close();
+    }
   };
   session_.sign(agent_.endpoint(), &request);
   output_ = client_.stream(agent_.endpoint(), std::move(request), options, std::move(consumer));
@@ -166,9 +207,7 @@ void Conversation::take(ByteView piece) {
     ProcessIO io;
     if (mesos::decode_protobuf(record, io).ok() && io.type() == ProcessIO::DATA) {
       // Who has nobody to read it, as `| head`, ends with what wrote it.
-      if (!machine::Console::write(
-              io.data().type() == ProcessIO::Data::STDERR ? STDERR_FILENO : STDOUT_FILENO,
-              io.data().data())) {
+      if (!print(io.data().type() == ProcessIO::Data::STDERR, io.data().data())) {
         failed_ = Error{ErrorCode::io, "its output is no longer being read"};
         session_.machine().stop();
         return;
@@ -195,7 +234,9 @@ void Conversation::send_input() {
   consumer.on_head = [](const http::Response&) {};
   consumer.on_body = [](ByteView) {};
   consumer.on_end = [](const Status&) {};  // the output tells how the process fares
-  consumer.on_drained = [this] { console_.resume(); };
+  consumer.on_drained = [this] {
+    connection_ == nullptr ? console_.resume() : connection_->resume_reading();
+  };
   session_.sign(agent_.endpoint(), &request);
   input_ = client_.stream(agent_.endpoint(), std::move(request), options, std::move(consumer));
   Call first;
@@ -210,12 +251,15 @@ void Conversation::send_input() {
 
 // `call` holds what is said; the rest is the same each time.
 void Conversation::send(const Call& call) {
+  if (input_ == nullptr) {
+    return;
+  }
   Call whole = call;
   whole.set_type(Call::ATTACH_CONTAINER_INPUT);
   whole.mutable_attach_container_input()->set_type(Call::AttachContainerInput::PROCESS_IO);
   input_->write(mesos::encode_record(mesos::encode_protobuf(whole)));
   if (input_->unsent() > input_unsent_max) {
-    console_.pause();
+    connection_ == nullptr ? console_.pause() : connection_->pause_reading();
   }
 }
 

@@ -26,10 +26,10 @@ struct ConversationOptions {
   bool forwards_signals = false;  // the first SIGINT or SIGTERM goes to the command
 };
 
-class Conversation {
+class Conversation final : private ports::StreamHandler {
  public:
   Conversation(Session& session, const TaskAgent& agent, std::string container);
-  ~Conversation();
+  ~Conversation() override;
   Conversation(const Conversation&) = delete;
   Conversation& operator=(const Conversation&) = delete;
 
@@ -39,10 +39,21 @@ class Conversation {
   // What the task writes from now on, until it ends: its exit code. nullopt: interrupted, and the
   // task goes on.
   Result<std::optional<int>> listen();
+  // Runs the command with a connection as its input and output, and returns at once. `done` comes
+  // once that has closed, and must not destroy this object during the call.
+  void relay(const std::vector<std::string>& command, std::unique_ptr<ports::Stream> connection,
+             std::function<void(const Status&)> done);
 
  private:
   using Call = ::mesos::v1::agent::Call;
 
+  void on_bytes(ByteView bytes) override { send_typed(bytes); }
+  void on_eof() override { send_typed(""); }
+  void on_drained() override;
+  void on_closed(const Error& reason) override;
+
+  Call launch_call(const ConversationOptions& options);
+  bool print(bool is_error, const std::string& data);
   void open(const Call& call, std::function<void()> begun);
   void take(ByteView piece);
   void send_input();
@@ -60,6 +71,8 @@ class Conversation {
   std::string id_;  // of the command's own container in it
   http::Client client_;
   machine::Console console_;
+  std::unique_ptr<ports::Stream> connection_;  // in place of the console
+  std::function<void(const Status&)> relayed_;
   std::unique_ptr<http::Call> output_;
   std::unique_ptr<http::Call> input_;
   std::unique_ptr<http::Call> end_;

@@ -31,7 +31,7 @@ int exec_in(Session& session, const Target& target, const std::string& task_name
             const ConversationOptions& options) {
   // Every other code is the command's.
   const auto not_run = [](int /*told*/) { return static_cast<int>(exit_not_run); };
-  const auto task = find_task(session, target, task_name, Living::only);
+  const auto task = find_any_task(session, target, task_name);
   if (!task.ok()) {
     return not_run(fail("exec", task.error(), "synod ps"));
   }
@@ -72,8 +72,9 @@ int exec_main(const std::vector<std::string>& arguments) {
   add_target_flags(flags, &options);
   flags.toggle("interactive,-i", &wishes.interactive, "pass standard input to the command");
   flags.toggle("tty,-t", &wishes.terminal, "allocate a terminal, for shells and editors");
-  flags.command_line("TASK", &words,
-                     "web.1, a task ID or a prefix of one; then the command and its arguments");
+  flags.command_line(
+      "TASK", &words,
+      "an app, web.1, a task ID or a prefix of one; then the command and its arguments");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

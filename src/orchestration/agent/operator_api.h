@@ -99,10 +99,11 @@ class OperatorApi {
 
   // operator_containers.cc
   void launch_session(const Call& call, Caller caller);
+  void launch_with_image(const Call& call, Caller caller);
   void launch_beside(const Call& call, Caller caller);
   void spawn_session(const Call& call, Caller caller,
                      const std::map<std::string, std::string>& environment);
-  Result<ports::ProcessSpec> plan_of(const Call& call,
+  Result<ports::ProcessSpec> plan_of(const Call& call, const Caller& caller,
                                      const std::map<std::string, std::string>& environment) const;
   void attach_output(const Call& call, Caller caller);
   void attach_input(const http::Request& request, http::Responder responder);

@@ -142,6 +142,9 @@ void OperatorApi::launch_session(const Call& call, Caller caller) {
     return caller.say(
         404, "No container " + launch.container_id().parent().value() + " runs on this agent");
   }
+  if (launch.command().value() == containerizer::debug_command && caller.debug_image.empty()) {
+    return launch_with_image(call, std::move(caller));
+  }
   struct Kept {
     Call call;
     Caller caller;
@@ -174,6 +177,30 @@ void OperatorApi::launch_session(const Call& call, Caller caller) {
       });
 }
 
+void OperatorApi::launch_with_image(const Call& call, Caller caller) {
+  const auto& words = call.launch_nested_container_session().command().arguments();
+  const auto image = containerizer::parse_reference(words.size() > 1 ? words[1] : "",
+                                                    node_.launcher_->options().default_registry);
+  // A file would be read without the limits of the caller's namespace.
+  if (!image.ok() || !image->file.empty()) {
+    return caller.say(400, "a debug container needs an image of a registry");
+  }
+  const std::string holder = "debug-" + std::to_string(++talks_made_);
+  caller.image_hold = {
+      nullptr, scope_.wrap([this, holder](std::nullptr_t) { node_.images_->release(holder); })};
+  node_.images_->provide(
+      {*image, false, ""}, holder,
+      scope_.wrap([this, call, kept = std::make_shared<Caller>(std::move(caller))](
+                      const Result<Images::Provided>& provided) {
+        if (!provided.ok()) {
+          return kept->say(400, provided.error().message);
+        }
+        kept->debug_image =
+            containerizer::image_root_from_bundle(provided->image.id, provided->image.layers);
+        launch_session(call, std::move(*kept));
+      }));
+}
+
 // LAUNCH_CONTAINER and its older form: the same without anybody who follows it.
 void OperatorApi::launch_beside(const Call& call, Caller caller) {
   Call session;
@@ -202,7 +229,8 @@ void OperatorApi::launch_beside(const Call& call, Caller caller) {
 }
 
 Result<ports::ProcessSpec> OperatorApi::plan_of(
-    const Call& call, const std::map<std::string, std::string>& environment) const {
+    const Call& call, const Caller& caller,
+    const std::map<std::string, std::string>& environment) const {
   const auto& launch = call.launch_nested_container_session();
   const core::Executor* executor = executor_of(launch.container_id().parent().value());
   if (executor == nullptr) {
@@ -236,9 +264,10 @@ Result<ports::ProcessSpec> OperatorApi::plan_of(
     terminal = ports::TerminalSize{static_cast<std::uint16_t>(size.rows()),
                                    static_cast<std::uint16_t>(size.columns())};
   }
-  return containerizer::plan_session(node_.launcher_->options(), request,
-                                     {session_name(launch.container_id()), launch.command(),
-                                      terminal, environment, process_of(*executor)});
+  return containerizer::plan_session(
+      node_.launcher_->options(), request,
+      {session_name(launch.container_id()), launch.command(), terminal, environment,
+       process_of(*executor), caller.debug_image});
 }
 
 void OperatorApi::spawn_session(const Call& call, Caller caller,
@@ -247,7 +276,7 @@ void OperatorApi::spawn_session(const Call& call, Caller caller,
   if (sessions_.contains(name)) {
     return caller.say(409, "There is a container " + name + " already");
   }
-  const auto spec = plan_of(call, environment);
+  const auto spec = plan_of(call, caller, environment);
   if (!spec.ok()) {
     return caller.say(spec.error().code == ErrorCode::not_found ? 404 : 400, spec.error().message);
   }
@@ -284,6 +313,7 @@ void OperatorApi::spawn_session(const Call& call, Caller caller,
           kept->caller.responder.stream(ProcessOutput::head(kept->caller.encoding)),
           kept->caller.encoding));
     }
+    kept->session->when_over([hold = std::move(kept->caller.image_hold)] {});
     sessions_[name] = std::move(kept->session);
     order_.push_back(name);
     forget_old_sessions();

@@ -14,6 +14,8 @@ struct OperatorApi::Caller {
   mesos::Encoding encoding = mesos::Encoding::json;  // of the answer, or of its records
   bool is_answered_at_once = false;                  // else it follows what it has started
   bool is_held_to_task = false;                      // a master has allowed it one task only
+  std::string debug_image = {};                      // as in SessionWish
+  std::shared_ptr<void> image_hold = {};             // the image stays as long as this does
 
   void answer(const Response& response) {
     http::Response whole;

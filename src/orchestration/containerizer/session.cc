@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/containerizer/debugging/tools.h"
 #include "orchestration/containerizer/lend_tar.sh.h"
 #include "orchestration/containerizer/userns/setup.h"
 #include "orchestration/mesos/task_setup.h"
@@ -133,7 +134,12 @@ Result<ports::ProcessSpec> plan_session(const Options& options, const Request& t
   spec.env = of_task->container ? of_task->process.env : of_command(task, wish.environment);
   spec.env[session_variable] = wish.id;
   spec.env[session_agent_variable] = task.key.agent_id;
-  if (of_task->container) {
+  if (spec.argv.front() == connect_command || spec.argv.front() == debug_command) {
+    SYNOD_TRY_ASSIGN(spec.argv, tool_arguments(options, task, *of_task, wish, spec.argv));
+    if (of_task->container) {
+      return spec;
+    }
+  } else if (of_task->container) {
     SYNOD_TRY(enter_container(options, task, wish, spec));
     const Container& container = *of_task->container;
     if (container.userns != Container::Userns::none) {

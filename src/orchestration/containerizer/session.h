@@ -23,6 +23,7 @@ struct SessionWish {
   // A process of the task: without a container the command sees the same files, also those that
   // tell it names of apps.
   std::int64_t beside = 0;
+  std::string debug_image = {};  // as image_root_from_bundle() names it
 };
 
 // In place of a program in a container: sends its first process the signal that follows; runs the
@@ -30,6 +31,11 @@ struct SessionWish {
 inline constexpr char signal_command[] = "synod:signal";
 inline constexpr char held_command[] = "synod:main";
 inline constexpr char tar_command[] = "synod:tar";
+// Connects its input and output to the task's port that follows. With one more word it only checks
+// that this is allowed.
+inline constexpr char connect_command[] = "synod:connect";
+// Followed by an image and a command, which runs in a second container in the task's namespaces.
+inline constexpr char debug_command[] = "synod:debug";
 
 // invalid_argument, unsupported: what of the wish cannot be given, by name.
 Result<ports::ProcessSpec> plan_session(const Options& options, const Request& task,

@@ -45,6 +45,16 @@ std::string subject_of(const mesos::v1::master::Call& call) {
   }
 }
 
+// Which of `port-forward`, `debug` and `cp` it is. A user's own command may hold secrets.
+std::string tool_of(const mesos::v1::agent::Call& call) {
+  const auto& command = call.launch_nested_container_session().command();
+  const std::string first = command.arguments_size() > 1 ? command.arguments(1).substr(0, 200) : "";
+  return command.value() == "synod:connect" ? " port-forward " + first
+         : command.value() == "synod:debug" ? " debug " + first
+         : command.value() == "synod:tar"   ? " cp"
+                                            : "";
+}
+
 }  // namespace
 
 http::Action operator_action(const http::Request& request) {
@@ -72,6 +82,7 @@ http::Action relayed_action(const http::Request& request) {
     } else {  // programs know the lines of `synod exec` by a "did" that ends with the path
       action.subject = type + (action.subject.empty() ? "" : " " + action.subject);
     }
+    action.subject += tool_of(call);
   }
   return action;
 }
