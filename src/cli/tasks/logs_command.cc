@@ -7,6 +7,7 @@
 
 #include "cli/client/named.h"
 #include "cli/tasks/last_lines.h"
+#include "cli/tasks/local_logs.h"
 #include "cli/tasks/log_subject.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
@@ -239,10 +240,25 @@ class MergedLogStream final : public LogStream {
   Instant polled_ = session_.lane().now();
 };
 
+// The command fails all the same: instances on other nodes are missing.
+int fail_with_local_logs(const Target& target, const LogsOptions& options, Error error) {
+  const bool is_local =
+      !target.is_of_context && options.target.zk.empty() && options.target.master.empty();
+  const bool is_plain = !options.as_json() && !options.previous && !options.prefix_of &&
+                        !options.times.are_shown && !options.times.since_ms;
+  if ((error.code == ErrorCode::unreachable || error.code == ErrorCode::timed_out) && is_local &&
+      is_plain &&
+      print_local_logs(target, plain_name(options.names.front()), options.only, options.tail)) {
+    std::fflush(stdout);
+    return fail("logs", with_context("these are only the logs on this machine", std::move(error)));
+  }
+  return fail("logs", error, "synod ps");
+}
+
 int print_logs(Session& session, const Target& target, const LogsOptions& options) {
   LogSubject subject(session, target, options.names.front());
   if (const Status found = subject.find(); !found.ok()) {
-    return fail("logs", found.error(), "synod ps");
+    return fail_with_local_logs(target, options, found.error());
   }
   AgentBook agents(session, target);
   Printer printer(session, options, subject, agents);
