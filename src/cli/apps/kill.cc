@@ -138,11 +138,15 @@ int end_named(Session& session, const Target& target, const std::string& typed,
   if (!named.ok()) {
     return fail("kill", named.error(), "synod ps");
   }
-  // Of another framework's task. It may as well be a mistyped app, or one that is deleted already.
   if (named->kind == Named::Kind::task && named->is_by_prefix && typed_command("kill") != "kill") {
-    return fail("kill",
-                Error{ErrorCode::not_found, "there is no app, job or task \"" + typed + "\""},
-                "synod kill " + named->task_id);
+    // A plain word may as well be a mistyped app, or one that is deleted already.
+    if (name.find_first_of("0123456789") == std::string::npos) {
+      return fail("kill",
+                  Error{ErrorCode::not_found, "there is no app, job or task \"" + typed + "\""},
+                  "synod kill " + named->task_id);
+    }
+    fmt::print(stderr, " warning: {} is taken for the task {}; use `kill` for tasks\n", typed,
+               named->task_id);
   }
   if (named->kind == Named::Kind::job) {
     return fail("kill", Error{ErrorCode::invalid_argument, named->name + " is a job"},

@@ -44,6 +44,18 @@ constexpr Duration extended_timeout_max = Duration::seconds(40);
 // How long a change of leader may take: the session of a silent one, and the answer of the next.
 constexpr Duration master_patience = Duration::seconds(8);
 constexpr Duration master_pause = Duration::millis(30);
+constexpr char quorum_path[] = "/synod/v1/quorum";
+
+// A master without a quorum is alive, but will not finish a change.
+http::Request probe_beside(const http::Request& request) {
+  http::Request probe;
+  const bool changes = request.method != "GET" && request.target.starts_with("/synod/v1/");
+  probe.target = changes ? quorum_path : "/health";
+  if (changes && request.headers.has("Authorization")) {
+    probe.headers.set("Authorization", std::string(request.headers.get("Authorization")));
+  }
+  return probe;
+}
 // The whole state of a large cluster, from our own masters.
 constexpr std::size_t document_size_bytes_max = 256 << 20;
 constexpr json::Limits document_limits{.size_bytes_max = document_size_bytes_max,
@@ -116,6 +128,7 @@ Result<http::Response> Session::call(const std::string& host_port, http::Request
   options.connect_timeout = timeout;
   options.body_size_bytes_max = document_size_bytes_max;
   sign(to, &request);
+  const http::Request health = probe_beside(request);
   const std::string what = request.method + " " + ports::to_string(to) + request.target;
   std::optional<http::Client> plain;
   http::Client& client = ports::is_socket_path(to.host) && tls_.enabled()
@@ -130,10 +143,8 @@ Result<http::Response> Session::call(const std::string& host_port, http::Request
   LivenessProbe liveness(
       lane(), timeout,
       [&] {
-        http::Request health;
-        health.target = "/health";
-        probe = client.request(to, std::move(health), {}, [&](const Result<http::Response>& got) {
-          if (got.ok()) {
+        probe = client.request(to, health, {}, [&](const Result<http::Response>& got) {
+          if (got.ok() && json::parse(got->body).value_or({})["trouble"].as_string().empty()) {
             liveness.restart();
           }
         });
@@ -509,16 +520,16 @@ Result<http::Response> ask_each(Session& session, const Target& target,
 }
 
 // A master without a quorum still redirects to the last leader, whose silence explains nothing.
-Error explained_by_quorum(Session& session, const Target& target, Error error) {
+std::optional<Error> explained_by_quorum(Session& session, const Target& target,
+                                         const Error& error) {
   for (const std::string& master : target.masters) {
-    if (const auto answer = session.get(master, "/synod/v1/quorum", Duration::seconds(3));
-        answer.ok()) {
+    if (const auto answer = session.get(master, quorum_path, Duration::seconds(3)); answer.ok()) {
       const std::string trouble((*answer)["trouble"].as_string());
-      error.message = trouble.empty() ? error.message : trouble + ".\n " + error.message;
-      break;
+      return trouble.empty() ? std::nullopt
+                             : std::optional(Error{error.code, trouble + ".\n " + error.message});
     }
   }
-  return error;
+  return std::nullopt;
 }
 
 Result<http::Response> ask_until_answered(Session& session, const Target& target,
@@ -532,6 +543,11 @@ Result<http::Response> ask_until_answered(Session& session, const Target& target
     const bool was_unknown = attempts->is_unknown;
     auto response = ask_each(session, target, request, timeout, attempts);
     if (attempts->is_unknown && !was_unknown) {
+      if (auto lost = !response.ok() && deadline->has_passed()
+                          ? explained_by_quorum(session, target, response.error())
+                          : std::nullopt) {
+        return *std::move(lost);
+      }
       deadline.emplace(session.deadline(master_patience));  // a silent leader has used it up
     }
     if (response.ok()) {
@@ -544,7 +560,7 @@ Result<http::Response> ask_until_answered(Session& session, const Target& target
       return is_own ? not_running(target, response.error().message) : response.error();
     }
     if (deadline->has_passed()) {
-      return explained_by_quorum(session, target, response.error());
+      return explained_by_quorum(session, target, response.error()).value_or(response.error());
     }
     if (!told && ::isatty(STDERR_FILENO) != 0) {
       told = true;
