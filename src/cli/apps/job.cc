@@ -502,6 +502,11 @@ std::optional<int> job_usage_error(const JobFlags& flags) {
   return std::nullopt;
 }
 
+std::span<std::string> job_names_in(std::span<std::string> words) {
+  const auto rest = words.subspan(1);
+  return words[0] == "rm" ? rest : rest.first(words[0] == "apply" || rest.empty() ? 0 : 1);
+}
+
 JobFlags job_flags_of(const std::string& verb, const std::string& name, bool as_json) {
   JobFlags flags;
   flags.words = {verb, name};
