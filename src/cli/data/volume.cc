@@ -110,7 +110,7 @@ Status remove_by_name(Session& session, const Target& target, const VolumeFlags&
       SYNOD_TRY_ASSIGN(
           const json::Value marked,
           remove_stored_volume(session, target, agent_id, is_directory ? name : "volumes/" + name));
-      fmt::print(" {} is given up; {} {}\n", name, flags.agent,
+      fmt::print(" {} is no longer used; {} {}\n", name, flags.agent,
                  marked["copy"].as_string() == "deleting" ? "deletes it when it is back"
                                                           : "keeps its files");
       return {};

@@ -35,7 +35,8 @@ export function Because({ why, now, children }: { why: Why; now: number; childre
   return (
     <p class={`why ${why.level === 'bad' ? 'bad' : ''}`}>
       <b>because</b> {withLinks(why.text, why.links ?? [])}
-      {why.next ? `; ${stop(why.next + soon)}` : soon ? `. Next${soon}.` : /[.!?…]$/.test(why.text) ? '' : '.'}
+      {/[.!?…]$/.test(why.text) ? '' : '.'}
+      {why.next ? ` Next: ${stop(why.next + soon)}` : soon && ` Next${soon}.`}
       {children && <Fragment> {children}</Fragment>}
     </p>
   );

@@ -66,8 +66,8 @@ std::string way_to_give_up(const core::App& app, const core::Instance& instance)
              ? "discard the data and start elsewhere: synod volume rm VOLUME --agent " +
                    instance.home_name + " --yes"
              : "start elsewhere from a scheduled backup: synod backups restore " + app.name +
-                   " --lost --yes, or from a file: synod volume restore " + name +
-                   " FILE, or discard the data: synod volume rm " + name + " --yes";
+                   " --lost --yes. Or from a file: synod volume restore " + name +
+                   " FILE. Or discard the data: synod volume rm " + name + " --yes";
 }
 
 const std::string& name_of_home(const core::Instance& instance) {
@@ -77,12 +77,12 @@ const std::string& name_of_home(const core::Instance& instance) {
 Why why_home_unavailable(const Entry& entry, const core::Instance& instance) {
   const std::string& name = name_of_home(instance);
   Why why{"no_room", true, "its volumes are on " + name + ", which is not accepting tasks",
-          "starts there once it does; if it never will, make sure that its old task no longer runs "
-          "there (power the node off), then " +
+          "starts there once it does. If the node is lost for good, power it off, so that the old "
+          "task cannot run. Then " +
               way_to_give_up(entry.app, instance)};
   if (entry.app.replaces_lost_after != Duration()) {
     const Duration wait = std::max(entry.app.replaces_lost_after, entry.app.stops_after);
-    why.next = "starts there once it does; if the node is lost for " +
+    why.next = "starts there once it does. If the node is lost for " +
                std::to_string(wait.millis() / 1000) +
                " s while most other instances are healthy, it is replaced with empty volumes";
   }

@@ -288,12 +288,12 @@ TEST_F(WhyTest, an_instance_waits_where_its_volumes_are) {
   instance.since = around_.now;
   EXPECT_EQ(why(), "no_offer: its volumes are on a1; waiting for the next resource offer | ");
   around_.now = around_.now + Duration::seconds(60);
-  EXPECT_EQ(why(),
-            "no_room: its volumes are on a1, which is not accepting tasks | starts there once it "
-            "does; if it never will, make sure that its old task no longer runs there (power the "
-            "node off), then start elsewhere from a scheduled backup: synod backups restore web "
-            "--lost --yes, or from a file: synod volume restore web.1 "
-            "FILE, or discard the data: synod volume rm web.1 --yes");
+  EXPECT_EQ(
+      why(),
+      "no_room: its volumes are on a1, which is not accepting tasks | starts there once it "
+      "does. If the node is lost for good, power it off, so that the old task cannot run. Then "
+      "start elsewhere from a scheduled backup: synod backups restore web --lost --yes. Or from a "
+      "file: synod volume restore web.1 FILE. Or discard the data: synod volume rm web.1 --yes");
   offered("S1", placement::Insufficient{"cpus", 100, 50});
   EXPECT_EQ(why(),
             "no_room: its volumes are on a1, and a1 does not have 0.1 cpus free (it has 0.05) | "
