@@ -1,5 +1,6 @@
 // The drains, removals, volume operations and changes of ensembles that are under way.
 import { h } from 'preact';
+import { to } from '../route';
 import { capital } from '../words';
 import { useAsked } from './page';
 
@@ -21,7 +22,11 @@ export function Operations() {
   }
   return (
     <section aria-label="Operations">
-      <h2>Operations</h2>
+      <h2>
+        <a class="link" href={to.objects('operation')}>
+          Operations
+        </a>
+      </h2>
       {running.map((one) => (
         <p key={`${one.kind} ${one.id}`} class="wraps">
           {capital(one.kind)} of <b>{one.target}</b>

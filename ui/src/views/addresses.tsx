@@ -11,6 +11,7 @@ import { Because, Instances, Name, Waiting } from '../parts/marks';
 import { Ranked } from '../parts/order';
 import { Asked, desk, useAsked, useRedraw } from '../parts/page';
 import { Column, Table } from '../parts/table';
+import { RoutesOf } from '../parts/routes';
 import { to } from '../route';
 import { age, capital, inLetters, stop } from '../words';
 
@@ -146,6 +147,7 @@ function Middle({ app }: { app: Addressed }) {
             </dd>
           </Fragment>
         )}
+        <RoutesOf app={appOf(app)} term="route" />
         <dt>ready</dt>
         <dd>
           <Answers app={app} />

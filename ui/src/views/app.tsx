@@ -17,7 +17,9 @@ import { More } from '../parts/menu';
 import { useAsked, whoSaid } from '../parts/page';
 import { Plot } from '../parts/plot';
 import { Protection } from '../parts/protection';
+import { RoutesOf } from '../parts/routes';
 import { Run, RunMarks, RunPanel, withoutLastLine } from '../parts/runs';
+import { Scaling } from '../parts/scaling';
 import { DeploymentOutcome, StatusLine } from '../parts/status';
 import { Storage } from '../parts/storage';
 import { Column, Table } from '../parts/table';
@@ -200,6 +202,8 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
             </dd>
           </Fragment>
         )}
+        <RoutesOf app={app.name} term="Route" />
+        <Scaling definition={more} />
         {checks.length > 0 && (
           <Fragment>
             <dt>Health check</dt>

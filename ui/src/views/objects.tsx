@@ -28,9 +28,26 @@ function cancelPath({ name, state, labels }: Listed): string {
     apply: `applies/${id}`,
     volume: `volume-operations/${id}`,
     drain: `drains/${id}`,
+    compose: `projects/operations/${id}`,
+    upgrade: 'upgrade',
   };
   const path = paths[labels.kind.split(' ')[0]];
   return path && state === 'running' ? `/synod/v1/${path}` : '';
+}
+
+function ApplySteps({ id, stamp }: { id: string; stamp: string }) {
+  const path = `/synod/v1/applies/${encodeURIComponent(id)}`;
+  const steps = useAsked<{ steps: { paths: string[]; state: string }[] }>(path, stamp).value?.steps ?? [];
+  return (
+    <details>
+      <summary>Steps</summary>
+      {steps.map((step, at) => (
+        <p key={at}>
+          {step.paths.join(', ')}: {step.state}
+        </p>
+      ))}
+    </details>
+  );
 }
 
 function Details({ kind, one }: { kind: string; one: Listed }) {
@@ -38,6 +55,7 @@ function Details({ kind, one }: { kind: string; one: Listed }) {
   return (
     <div class="wraps">
       {kind !== 'condition' && one.summary}
+      {kind === 'operation' && one.labels.kind === 'apply' && <ApplySteps id={one.name} stamp={one.summary} />}
       {one.conditions.map((condition) => (
         <ConditionLine key={condition.code} condition={condition} />
       ))}
@@ -56,7 +74,7 @@ function Details({ kind, one }: { kind: string; one: Listed }) {
         <Act
           small
           label="Cancel"
-          right={one.labels.kind === 'drain' ? 'change_cluster' : 'change_apps'}
+          right={['drain', 'upgrade'].includes(one.labels.kind) ? 'change_cluster' : 'change_apps'}
           at={one.path}
           text="Ends the operation"
           question={() => ({

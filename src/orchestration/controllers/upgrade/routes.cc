@@ -57,7 +57,9 @@ void add_routes(const master::ExtensionHost& host, const nodes::Controller& node
       }
       work(request, nodes::reply_to(std::move(to)));
     };
-    host.router.add(method, path, need, host.on_leader(handler));
+    const bool is_for_console = std::string_view(method) == "DELETE";
+    host.router.add(method, path, need,
+                    (is_for_console ? host.relayed_to_leader : host.on_leader)(handler));
   };
   const access::Need own{access::Right::own, access::Where::root};
   const std::string piece = std::string(package_route) + "/{id}/{offset}";
