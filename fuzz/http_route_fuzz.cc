@@ -1,5 +1,6 @@
 // An HTTPRoute, then a line feed and the target of a request.
 #include "fuzz/fuzz.h"
+#include "network/routing/paths.h"
 #include "network/routing/rule_list.h"
 
 namespace synod::fuzz {
@@ -20,6 +21,8 @@ void one(ByteView input) {
     list.add(entry);
   }
   const std::string_view target = input.substr(std::min(end + 1, input.size()));
+  SYNOD_CHECK(routing::with_upper_case_escapes(target).size() == target.size() &&
+              routing::lenient_path(target).find("//") == std::string::npos);
   if (const routing::Entry* found = list.find({target});
       found != nullptr && target.starts_with('/')) {
     const std::string changed = changed_target(found->rule->url, *found->match, target);
@@ -33,6 +36,7 @@ std::vector<Bytes> seeds() {
 "spec":{"parentRefs":[{"name":"g"}],"hostnames":["*.a.b"],"rules":[{"timeouts":{"request":"1m5s"},
 "matches":[{"path":{"value":"/a"},"queryParams":[{"name":"q","value":"1"}]}],"filters":[{"type":
 "URLRewrite","urlRewrite":{"path":{"type":"ReplacePrefixMatch","replacePrefixMatch":"/"}}}],
+"allowFrom":["10.0.0.0/8"],"fallbackRef":{"name":"/c/d","port":80},
 "backendRefs":[{"name":"b","port":80,"weight":3}],"retry":{"codes":[503]}}]}}
 /a/b?p&q=1)"};
 }

@@ -1,4 +1,5 @@
 // `synod cp`: files to and from a running task.
+#include "cli/client/json_summary.h"
 #include "cli/client/named.h"
 #include "cli/client/task_agent.h"
 #include "cli/compose/copy_verb.h"
@@ -35,6 +36,9 @@ int cp_main(const std::vector<std::string>& arguments) {
   if (words.size() != 2 || names_path_in_task(words[0]) == names_path_in_task(words[1])) {
     return fail("cp", {ErrorCode::invalid_argument, "expected one TASK:PATH and one local path"},
                 "synod cp ./app.conf web.1:/tmp/");
+  }
+  if (words[1] != "-") {
+    summarize_as(options.output);
   }
   const bool uploads = names_path_in_task(words[1]);
   std::string& remote = words[uploads ? 1 : 0];

@@ -276,6 +276,11 @@ class Kinds:
         self.lists(r'site Compose project, 3 services \| Healthy \| 2, 1 completed ')
         self.page.find('link', '^site$').click()
         self.lists(r'site/db .* of 200 MiB ', r'site/migrate .* completed ', r'site/web .*\| \d+ MiB ')
+        for verb, running in ('Stop', 0), ('Start', 1):
+            self.press(verb)
+            self.press(f'{verb} site')
+            wait_for(verb, lambda: self.get('/v2/apps/site/web')['app']['tasksRunning'] == running and
+                     'compose' not in self.cluster.run('get', 'operations').stdout, 60, 0.3)
         self.open('#/apps/site/web', '^web 1 running')
         self.page.says('site_pages at /pages', 15)
         self.open('#/change/site/web', '^Edit web')

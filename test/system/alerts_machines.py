@@ -1,6 +1,7 @@
 """Faults of whole machines make a real Prometheus fire, which finds its targets by itself."""
 import json
 import sys
+import time
 from typing import Any
 
 from machines import faults, prometheus, sandbox
@@ -36,10 +37,20 @@ def test(rig: Any, check: Any) -> None:
         said = rig.synod('status', code=3, timeout=120)
         demand('no quorum' in said and rig[3].address in said and 'cluster recover' in said, said)
 
+    def a_change_fails_promptly() -> None:
+        began = time.monotonic()
+        out = rig.laptop.attempt('synod rights grant ann see /pay')
+        demand('no quorum' in out.stderr and time.monotonic() - began < 30, out.stderr)
+
+    def local_logs_are_read() -> None:
+        out = rig[2].attempt('synod logs box --tail 1')
+        demand(set(out.stdout.split()) == {'second'} and 'on this machine' in out.stderr, out)
+
     rig.up()
     rig.synod('ingress enable')
     rig.apply(apps.WEB, {**apps.DATABASE, 'constraints': [['hostname', 'CLUSTER', 'h1']]},
-              {'id': '/box', 'cmd': 'sleep 5400', 'instances': 3, 'networks': [{'mode': 'container/bridge'}],
+              {'id': '/box', 'cmd': 'echo first; echo second; sleep 5400', 'instances': 3,
+               'networks': [{'mode': 'container/bridge'}],
                'container': {'type': 'DOCKER', 'docker': {'image': 'busybox'}}})
     apps.web_answers(rig[2])
     monitor = prometheus.Prometheus(rig)
@@ -68,6 +79,8 @@ def test(rig: Any, check: Any) -> None:
     check('the agents are scraped through the next leader', has, 'sum(max by (instance) (up{job="synod-agent"})) == 2')
     check('logs names the lost node', lambda: demand('h1' in rig.laptop.attempt('synod logs shop/db').stderr, 'no'))
     faults.power_cut(rig, 'h3')
+    check('a change fails promptly', a_change_fails_promptly)
+    check('local logs are read', local_logs_are_read)
     check('status on a laptop names the lost quorum', status_names_the_quorum)
     check('SynodNoLeadingMaster fires', has, 'ALERTS{alertname="SynodNoLeadingMaster"}')
 

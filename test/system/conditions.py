@@ -7,7 +7,6 @@ import signal
 import subprocess
 import sys
 import threading
-import time
 import urllib.request
 from typing import Any
 
@@ -71,7 +70,8 @@ def objects(cluster: Cluster) -> None:
     demand(names(cluster, 'nodes') == ['a1'], 'the nodes')
     for kind in 'jobs', 'projects', 'routes', 'certificates', 'ensembles', 'volumes', 'backups', 'operations':
         demand(names(cluster, kind) == [], kind)
-    for wrong in ['get', 'pods'], ['get', 'apps', '-l', 'a in (b)'], ['alerts', 'enable', 'ftp://127.0.0.1/']:
+    for wrong in (['get', 'pods'], ['get', 'apps', '-l', 'a in (b)'], ['alerts', 'enable', 'ftp://127.0.0.1/'],
+                  ['wait', 'pod:a']):
         demand(cluster.run(*wrong, check=False).returncode == 2, wrong)
     demand('shop/web: Healthy' in cluster.run('wait', '/shop').stdout, 'wait takes no namespace')
 
@@ -87,10 +87,14 @@ def a_route_without_its_backend(cluster: Cluster) -> None:
     with urllib.request.urlopen(f'http://{status["leader"]["master"]["address"]}/metrics', timeout=30) as answer:
         demand(b'{code="RouteBackendMissing",severity="critical",kind="route",object="shop/site"} 1' in answer.read(),
                'it is no series')
+    for name in 'route:shop/site', 'shop':
+        waited = cluster.run('wait', name, '--timeout=1s', check=False)
+        demand(waited.returncode == 4 and 'RouteBackendMissing' in waited.stdout, waited)
     Receiver.status = 204
     until('the stored alert', lambda: 'shop/site' in cluster.run('alerts').stdout)
     kill_leader(cluster, 'masters')
     apply(cluster, app('/shop/gone', portDefinitions=[{'port': 80, 'name': 'http'}]))
+    cluster.run('wait', 'route:shop/site', 'node:a1')
     until('its end', lambda: 'resolved' in Receiver.told)
     demand(Receiver.told == ['firing', 'resolved'], Receiver.told)
     demand('no webhook' in cluster.run('alerts', 'disable').stdout, 'it stays')
@@ -128,6 +132,11 @@ def two_runs_of_which_one_fails(cluster: Cluster) -> None:
     demand('status 47' in cluster.run('events', 'shop/report').stdout, 'the failed run is no event')
 
 
+def stored_events(cluster: Cluster) -> str:
+    return ''.join(cluster.run('zk', 'get', f'/mesos.rights/{name}').stdout
+                   for name in cluster.run('zk', 'ls', '/mesos.rights').stdout.split() if name.startswith('events-'))
+
+
 def events(cluster: Cluster) -> None:
     def listed() -> str:
         return cluster.run('events', 'shop', '--tail=500').stdout
@@ -135,7 +144,8 @@ def events(cluster: Cluster) -> None:
         apply(cluster, app('/shop/web', env={'V': '2'}))
     demand(listed().count('changed env.V') == 1, listed())
     before = set(listed().splitlines())
-    time.sleep(10)  # several intervals of saving, which nothing announces
+    newest = json.loads(cluster.run('events', 'shop/web', '--tail=1', '-o', 'json').stdout)
+    until('their storage', lambda: str(newest['at_ms']) in stored_events(cluster))
     kill_leader(cluster, 'schedulers')
     cluster.run('scale', 'shop/web', '2')
     until('the stored events', lambda: before <= set(listed().splitlines()) and listed().count('changed env.V') == 1)

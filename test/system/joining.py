@@ -113,6 +113,7 @@ def run(machines: Machines) -> None:
     first = machines.switch.address(1)
     out = machines.join(1, '--first', first)
     expect('the first', out, rf'created a cluster   agent {first}:5051')
+    expect('its limits', out, 'warning: without --secure')
     auth = expect('how others join', out, r'--auth (digest:super:\w+)')[1]
     expect('its page', out, 'https://' if 'SYNOD_TLS' in machines.environment[1] else 'http://')
     print('one machine begins a cluster', flush=True)

@@ -25,6 +25,7 @@ ROWS = '''
 validate web.json; ? plan web.json; apply web.json > state; apply next.json; promote shop/web; rollback shop/web
 apply --detach db.json job.json > id; wait {id} > state; apply --cancel {id}; wait shop/web db; events; events shop
 history shop/web; inspect shop/web; scale shop/web 2; restart shop/web; stop shop/web; stop shop/web; start shop/web
+cp shop/web.1:stdout copied
 start shop/web; ps; explain shop/web; logs shop/web; top; files shop/web.1; names; ? plan --lose a1
 run --cpus 0.01 --mem 32 -- sleep 900 > app; kill {app}.1; delete {app}
 job apply job.json; job ls; job show nightly; job run nightly --detach > run; job history nightly; job stop nightly
@@ -53,10 +54,12 @@ secret set /shop/s; secret set /shop/s; secret back /shop/s; secret list; secret
 rights grant ann change /shop; rights list; rights who change /shop; rights may ann change /shop
 rights limit /shop root=yes; rights revoke ann /shop; rights provider none; whoami; audit; ? tls ls
 rights rehearse; rights rehearsed; rights open; user remove ann; help; ? login; ? logout
+context ls; ? context use a; ? context namespace a; ? context copy a; ? context rm a
 rights on --admin bob
 '''
 NOT_WALKED = {
     'exec': 'passes on the output of a task', 'attach': 'passes on the output of a task',
+    'debug': 'passes on the output of a command', 'port-forward': 'does not end',
     'compose': "prints as Docker's does", 'zk watch': 'does not end', 'data': 'needs a stopped server',
     'leave': 'needs a joined machine', 'cluster restore': 'needs a joined machine',
     'cluster recover': 'needs a joined machine', 'tls': 'only ls takes the flag',

@@ -346,7 +346,7 @@ int apply_files(const std::vector<std::string>& arguments, OtherFormat& other) {
   flags.rest("FILE", &files, files_help);
   flags.footer(
       "All files are checked first. Without --atomic, apps are then deployed one after another:\n"
-      "dependencies first, then in the order of the files, and jobs last. The first failure stops\n"
+      "dependencies first, then in the order of the files, and jobs last. A final failure stops\n"
       "the apply. Otherwise it continues without this command.\n"
       "Exit code: 0 succeeded or paused, 1 failed or rolled back, 2 invalid, 4 timed out.");
   if (const auto exit = flags.parse(arguments)) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "network/routing/paths.h"
 #include "network/routing/retry_budget.h"
 #include "network/routing/rule_list.h"
 #include "platform/base/prng.h"
@@ -22,6 +23,38 @@ HttpRoute with_rules(const std::string& rules, Problems* problems) {
       problems);
 }
 
+TEST(HttpRoute, reaches_any_app_by_any_spelling_of_a_path) {
+  Problems problems;
+  const HttpRoute route = with_rules(
+      "{matches: [{path: {value: /%7Eann}}, {path: {type: Exact, value: /caf%C3%a9}}], "
+      "timeouts: {request: 0s}, backendRefs: [{name: /web, port: 1}, {name: site/api, port: 1}]}",
+      &problems);
+  ASSERT_TRUE(problems.empty());
+  EXPECT_EQ(route.rules[0]->backends[0].app, "web");
+  EXPECT_EQ(route.rules[0]->backends[1].app, "default/site/api");
+  EXPECT_TRUE(route.rules[0]->has_no_timeout);
+  RuleList list;
+  for (const Entry& entry : entries_of(route)) {
+    list.add(entry);
+  }
+  for (const char* target : {"/~ann/x", "/caf%c3%a9", "/caf%C3%A9?a"}) {
+    EXPECT_NE(list.find({target}), nullptr) << target;
+  }
+}
+
+TEST(HttpRoute, a_lenient_reading_undoes_every_disguise_of_a_path) {
+  constexpr const char* separators[] = {"/",   "//",    "%2f",   "%2F/", "\\",
+                                        "%5c", ";a=b/", "/.%2f", "%3B/"};
+  Prng prng(1);
+  for (int round = 0; round < 500; ++round) {
+    std::string path = "/";
+    for (const char* segment : {"a", "caf%C3%A9", "%", ""}) {
+      path.append(separators[prng.below(std::size(separators))]).append(segment);
+    }
+    EXPECT_EQ(lenient_path(path), "/a/caf%C3%A9/%") << path;
+  }
+}
+
 TEST(HttpRoute, names_what_it_rejects) {
   const std::pair<std::string, std::string> cases[] = {
       {"sessionPersistence: {}", "sessionPersistence"},
@@ -37,6 +70,11 @@ TEST(HttpRoute, names_what_it_rejects) {
       {"backendRefs: [{name: b}]", "backendRefs(0)/port"},
       {"backendRefs: [{name: b, port: 80, weight: 0.5}]", "backendRefs(0)/weight"},
       {"backendRefs: [{name: ../b, port: 80}]", "backendRefs(0)/name"},
+      {"backendRefs: [{name: /b, namespace: c, port: 80}]", "backendRefs(0)/namespace"},
+      {"backendRefs: [{name: b//c, port: 80}]", "backendRefs(0)/name"},
+      {"allowFrom: []", "allowFrom"},
+      {"allowFrom: [10.0.0.1/8]", "allowFrom(0)"},
+      {"fallbackRef: {name: b, port: 80}", "fallbackRef"},
       {"timeouts: {request: 1.5s}", "timeouts/request"},
       {"timeouts: {request: 1s, backendRequest: 1m}", "timeouts/backendRequest"},
   };

@@ -3,7 +3,7 @@ import contextlib
 import re
 import time
 
-from cluster import Failed
+from cluster import Failed, wait_for
 from machines.checks import demand
 from machines.days import workloads
 
@@ -20,9 +20,16 @@ def outages(day):
             and (client.failing_since or time.monotonic()) < time.monotonic() - OUTAGE_SECONDS}
 
 
+def await_next_attempts(clients):
+    """So that they notice if the outage has just ended."""
+    now = time.monotonic()
+    with contextlib.suppress(Failed):  # one that hangs still fails
+        wait_for('the clients', lambda: all(one.done.is_set() or one.attempts[-1][0] > now for one in clients), 30, 0.2)
+
+
 def somebody_is_told(day):
     if before := outages(day):
-        time.sleep(12)  # as below
+        await_next_attempts(before)
         alerts = day.prometheus.alerts(OUTAGE_SECONDS) - UNRELATED_ALERTS
         day.note(f'alerts: {sorted(alerts)}')
         for client in set() if alerts else before & outages(day):
@@ -33,7 +40,7 @@ def status_tells_the_truth(day):
     if before := outages(day):
         with contextlib.suppress(Failed):  # no answer is no lie
             if day.rig.ask('status')['health']['state'] == 'Healthy':
-                time.sleep(12)  # two timeouts of a client: if the outage has just ended, it notices
+                await_next_attempts(before)
                 for client in before & outages(day):
                     day.report('status', f'Healthy, though for {OUTAGE_SECONDS} s {client.errors[-1]}')
         time.sleep(2)

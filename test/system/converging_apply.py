@@ -1,0 +1,107 @@
+"""An apply waits only for what has changed or is needed; and a job's attempts are counted."""
+import argparse
+import json
+import os
+import sys
+import tempfile
+from typing import Any
+
+from cluster import Cluster, Failed
+from conditions import app, demand, kill_leader, until
+
+CHECKED = [{'protocol': 'COMMAND', 'command': {'value': 'test -e up'}, 'intervalSeconds': 1, 'delaySeconds': 0}]
+
+
+def service(name: str, version: str = '1', first: str = 'true', **more: Any) -> dict[str, Any]:
+    return app(name, cmd=f'{first} && touch up && exec sleep 900', env={'V': version}, healthChecks=CHECKED,
+               taskKillGracePeriodSeconds=0, **more)
+
+
+def apply(cluster: Cluster, *objects: Any, code: int = 0, timeout: str = '40s') -> str:
+    with open(path := f'{cluster.directory}/apps.json', 'w') as f:
+        json.dump(objects, f)
+    out = cluster.run('apply', '--timeout', timeout, path, check=False, timeout=150)
+    demand(out.returncode == code, out)
+    return str(out.stdout + out.stderr)
+
+
+def version(cluster: Cluster, name: str) -> str:
+    return str(json.loads(cluster.run('inspect', name, '-o', 'json').stdout)['env']['V'])
+
+
+def an_unchanged_app_without_its_node(cluster: Cluster, _: str) -> None:
+    db, needs = service('/a/db', constraints=[['name', 'IS', 'a2']]), {'dependencies': ['/a/db']}
+    apply(cluster, db, service('/a/api', **needs), service('/a/fix'))
+    cluster.run('drain', '--now', 'a2')
+    try:
+        said = apply(cluster, db, service('/a/api', **needs), service('/a/fix', '2'))
+        demand('a/db is unchanged' in said and 'rollback' not in said and version(cluster, 'a/fix') == '2', said)
+        apply(cluster, db, service('/a/api', '2', **needs), code=4, timeout='3s')
+        demand(version(cluster, 'a/api') == '1', 'a dependent does not wait')
+    finally:
+        cluster.run('drain', '--off', 'a2')
+    until('the dependent', lambda: version(cluster, 'a/api') == '2')
+
+
+def an_unchanged_app_that_crashes(cluster: Cluster, shared: str) -> None:
+    old = service('/b/old', first=f'test ! -e {shared}/broken')
+    apply(cluster, old, service('/b/fix'))
+    os.mkdir(f'{shared}/broken')
+    cluster.run('kill', 'b/old.1')
+    until('its crash loop', lambda: 'CrashLoop' in cluster.run('explain', 'b/old').stdout)
+    said = apply(cluster, old, service('/b/fix', '2'), code=1)
+    demand(version(cluster, 'b/fix') == '2' and 'rollback' not in said, said)
+    cluster.run('delete', 'b/old')
+
+
+def crashes_are_not_final(cluster: Cluster, shared: str) -> None:
+    apply(cluster, service('/c/api'), service('/c/web'))
+    apply(cluster, service('/c/api', '2', f'! mkdir {shared}/crashed'), service('/c/web', '2'))
+    for _ in range(2):
+        apply(cluster, service('/c/api', '3', f'test -e {shared}/never'), service('/c/web', '3'), code=1)
+        demand(version(cluster, 'c/web') == '2', 'changed apps do not keep their order')
+    cluster.run('rollback', 'c/api')
+    demand(version(cluster, 'c/web') == '2', 'the rest is applied after a rollback')
+
+
+def a_held_canary_holds_its_dependents(cluster: Cluster, _: str) -> None:
+    def release(number: str) -> str:
+        canary = {'canary': {'weight': [20], 'seconds': 1, 'hold': True}}
+        return apply(cluster, service('/d/api', number, upgradeStrategy=canary),
+                     service('/d/front', number, dependencies=['/d/api']))
+    release('1')
+    demand('d/front waits for the promotion' in (said := release('2')), said)
+    cluster.run('rollback', 'd/api')
+    release('3')
+    kill_leader(cluster, 'schedulers')
+    demand(version(cluster, 'd/front') == '1', 'it does not wait')
+    cluster.run('promote', 'd/api')
+    until('the dependent', lambda: version(cluster, 'd/front') == '3')
+
+
+def attempts_of_a_job(cluster: Cluster, shared: str) -> None:
+    demand('takes no count' in cluster.run('job', 'run', 'once', '--retry=3', '--', 'true').stderr, 'no warning')
+    out = cluster.run('job', 'run', 'thrice', '--max-attempts=3', '--', f'echo >>{shared}/tries; exit 1', check=False)
+    demand(out.returncode == 1 and os.path.getsize(f'{shared}/tries') == 3, out)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser()
+    parser.add_argument('--synod', required=True)
+    failures = 0
+    with Cluster(parser.parse_args().synod, coordinators=1, masters=1, agents=2, services=2) as cluster, \
+            tempfile.TemporaryDirectory() as shared:
+        os.chmod(shared, 0o777)
+        for check in (an_unchanged_app_without_its_node, an_unchanged_app_that_crashes, crashes_are_not_final,
+                      a_held_canary_holds_its_dependents, attempts_of_a_job):
+            try:
+                check(cluster, shared)
+                print(f' right: {check.__name__}', flush=True)
+            except Failed as error:
+                failures += 1
+                print(f' wrong: {check.__name__}: {error}', flush=True)
+    return failures
+
+
+if __name__ == '__main__':
+    sys.exit(main())

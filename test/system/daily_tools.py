@@ -1,0 +1,141 @@
+"""A team's user works from the laptop with contexts, port-forward, cp, debug and routes, and another team cannot."""
+import json
+import shutil
+import sys
+from typing import Any
+
+from compose_rig import image_of
+from machines import sandbox
+from machines.checks import demand, eventually
+from machines.manual import apps
+
+# It listens on its own loopback, which nothing but a forwarded port reaches.
+BOX = {'id': '/shop/box', 'networks': [{'mode': 'container/bridge'}], 'taskKillGracePeriodSeconds': 0,
+       'cmd': 'mkdir -p /www; echo inside >/www/index.html; busybox nc -ll -p 7 -e cat & '
+              'exec busybox httpd -f -p 127.0.0.1:81 -h /www',
+       'container': {'type': 'DOCKER', 'docker': {'image': 'busybox'}}}
+ON_HOST = {**BOX, 'id': '/shop/host', 'networks': [{'mode': 'host'}], 'portDefinitions': [{'port': 80}],
+           'cmd': 'echo host >/index.html; exec busybox httpd -f -p $PORT0 -h /'}
+TOOLS = ['port-forward /shop/box :81', 'cp /shop/box:/www got', 'cp /etc/hosts /shop/box:/www/',
+         'debug /shop/box -- true']
+ECHO = r"""perl -MIO::Socket::INET -e '$s = IO::Socket::INET->new(shift) or die; $/ = \65536;
+if (fork) { print while <$s> } else { print $s $_ while <STDIN>; shutdown $s, 1 }'"""
+
+
+def ann(rig: Any, script: str, has: str = '', code: int = 0) -> str:
+    printed: str = rig.laptop.shell(script, 'ann', code=code)
+    demand(has in printed, printed)
+    return printed
+
+
+def forwarding(words: str, script: str) -> str:
+    """The script finds the local address in $at."""
+    return (f'rm -f out; mkfifo out; synod port-forward {words} >out & trap "kill $! 2>/dev/null || :" EXIT; '
+            f'read -r _ at _ <out; {script}')
+
+
+def denied(rig: Any, user: str, words: str) -> None:
+    for tool in TOOLS:
+        out = rig.laptop.attempt(f'synod {tool}', user, timeout=30)
+        demand(out.returncode not in (0, 124) and words in out.stderr, f'{tool}: {out.returncode} {out.stderr}')
+
+
+def contexts(rig: Any) -> None:
+    ann(rig, 'synod context copy work; synod context use work; synod context namespace shop', '/shop')
+    ann(rig, 'synod run --foreground -- echo it ran', 'it ran')
+    ann(rig, 'synod scale web 2; synod wait web; synod logs web.1; synod exec web -- true', 'using shop/web.1')
+    ann(rig, 'synod job run once -- true; synod job ls; synod job rm shop.once', 'shop.once')
+    ann(rig, 'synod explain web --context default', 'did you mean shop/web', 1)
+    ann(rig, 'SYNOD_CONTEXT=none synod ps', 'no context "none"', 1)
+    ann(rig, 'synod context copy ../out', 'name', 2)
+    rig.laptop.shell('synod context namespace shop; synod explain web', 'pia', code=1)
+    rig.laptop.shell(f'echo {rig.tokens["admin"]} | synod login --context prod --master {rig[1].address} '
+                     '--tls /etc/authority.pem; synod context | grep "[*] *prod"; synod ps')
+
+
+def ports(rig: Any) -> None:
+    ann(rig, forwarding('box :81', 'curl -sSZ "$at/?[1-8]" | grep -c inside'), '8')
+    ann(rig, forwarding('web :80', 'curl -sS $at'), 'shop_web.1')
+    ann(rig, forwarding('host :80', 'curl -sS $at'), 'host')
+    ann(rig, 'head -c 20000000 /dev/urandom >large; ' + forwarding('box :7', f'{ECHO} $at <large | cmp - large'))
+    ann(rig, forwarding('box :82', 'curl -s $at || kill -0 $!'), 'accepts no connection')
+    ann(rig, 'synod port-forward host :5051', 'not among its ports', 2)
+    ann(rig, 'synod port-forward box 80:70000', 'is not PORT', 2)
+
+
+def copies(rig: Any) -> None:
+    ann(rig, 'mkdir -p tree/in; head -c 3000000 /dev/urandom >"tree/in/a b"')
+    for place in 'box:/www/tree', 'web.1:tree':
+        ann(rig, f'rm -rf back; synod cp tree {place}; synod cp {place} back; diff -r tree back')
+    ann(rig, 'synod cp box:/none .', 'none', 1)
+    ann(rig, 'synod cp tree web:tree', 'ambiguous', 2)
+
+
+def debugs(rig: Any) -> None:
+    powers = 'busybox grep -hE "^(Uid|CapEff|Seccomp:| )" /proc/self/status /proc/self/uid_map'
+    for task in 'box', 'host':
+        demand(ann(rig, f'synod debug {task} -- {powers} 2>/dev/null') == ann(rig, f'synod exec {task} -- {powers}'),
+               'it has other powers than the task')
+    ann(rig, 'synod exec box -- busybox rm -r /bin; synod debug box -- busybox ps', 'httpd')
+    ann(rig, 'synod debug box -- busybox wget -qO- 127.0.0.1:81', 'inside')
+    ann(rig, 'echo "touch /tmp/x && cat /proc/1/root/www/index.html; exit 7" | synod debug box', 'inside', 7)
+    ann(rig, 'script -qec "synod debug -it box -- busybox tty" /dev/null', '/dev/pts/')
+    ann(rig, 'synod debug web.1 -- true', 'no container', 127)
+    ann(rig, 'synod debug box --image none -- true', 'none', 125)
+    ann(rig, 'mkfifo up; synod debug box -- sh -c "echo; exec sleep 4321" >up & read -r _ <up; kill -9 $!')
+    eventually(lambda: demand(not rig.running('sleep 4321'), 'it outlives its client'))
+    demand('synod-debug' not in rig[1].shell('cat /proc/mounts'), 'a mount is left')
+    demand(rig.ask('explain shop/box')['status']['restarts'] == 0, 'the task was disturbed')
+
+
+def routes(rig: Any) -> None:
+    def route(space: str, *rules: Any) -> None:
+        rig.laptop.write('/srv/route.json', json.dumps({
+            'apiVersion': 'gateway.networking.k8s.io/v1', 'kind': 'HTTPRoute',
+            'metadata': {'name': 'site', 'namespace': space},
+            'spec': {'parentRefs': [{'name': 'external'}], 'hostnames': ['web.example.com'], 'rules': rules}}))
+
+    def gets(machine: Any, path: str, has: str) -> None:
+        curl = f'curl -s -H Host:web.example.com -H X-Forwarded-For:{rig.laptop.address} "{rig[1].address}{path}"'
+        eventually(lambda: demand(has in (body := machine.shell(curl)), f'{path}: {body}'), 20)
+    web = {'backendRefs': [{'name': 'web', 'port': 80}]}
+    rig.apply({**apps.WEB, 'id': '/shop/pages/sorry', 'instances': 1, 'labels': {}}, user='ann')
+    route('pay', {**web, 'fallbackRef': {'name': '/shop/pages/sorry', 'port': 80}})
+    out = rig.laptop.attempt('synod apply /srv/route.json', 'pia')
+    demand(out.returncode != 0 and '/shop/pages/sorry' in out.stderr, out.stderr)
+    route('shop', {**web, 'matches': [{'path': {'value': '/admin'}}], 'allowFrom': [rig.laptop.address]},
+          {**web, 'fallbackRef': {'name': 'pages/sorry', 'port': 80}})
+    ann(rig, 'synod apply /srv/route.json; synod wait route:shop/site')
+    for path in '/admin/x', '//admin', '/Admin;a':
+        gets(rig[1], path, 'may not use')
+        gets(rig.laptop, path, 'shop_web')
+    gets(rig[1], '/', 'shop_web')
+    ann(rig, 'synod stop web')
+    gets(rig[1], '/', 'sorry')
+
+
+def audited(rig: Any) -> None:
+    lines = [line for line in rig.synod('audit /shop').splitlines() if ' ann ' in line]
+    for words in 'port-forward 81', 'debug busybox', ' cp', 'apply/routes':
+        demand(any(words in line for line in lines), f'no {words} in {lines[-8:]}')
+
+
+def revoked(rig: Any) -> None:
+    revoke = f'SYNOD_TOKEN={rig.tokens["admin"]} synod acl revoke ann /shop'
+    ann(rig, forwarding('box :81', f'curl -sS $at; {revoke}; curl -s $at || wait $! || echo it has ended'), 'has ended')
+
+
+def test(rig: Any, check: Any) -> None:
+    rig.up(control=1)
+    rig.registry.push('library/busybox', 'latest', image_of(
+        {f'/bin/{name}': f'file:{shutil.which("busybox")}' for name in ('sh', 'busybox')}))
+    rig.apply({**apps.WEB, 'instances': 1}, BOX, ON_HOST, user='ann')
+    check('`change` is not enough', denied, rig, 'ann', 'enter')
+    rig.synod('acl grant ann enter /shop; synod acl grant pia enter /pay')
+    check('another team is denied', denied, rig, 'pia', 'no task')
+    for part in contexts, ports, copies, debugs, routes, audited, revoked:
+        check(part.__name__, part, rig)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
