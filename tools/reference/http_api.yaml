@@ -151,7 +151,9 @@ schemas:
     state!: running|paused|succeeded|failed|superseded|cancelled
     message!: string
     author!: string
-    steps!: [{kind: string, paths: [string], state: string, deployment: string, warnings: [string]}]
+    steps!: [{kind: string, paths: [string], state: string, deployment: string, warnings: [string], unready: boolean,
+              assessed: boolean}]
+    crash_loop: boolean
     pruned!: [object]
     rejection: object
   ZnodeWritten: {path!: string, version: integer}
@@ -488,6 +490,8 @@ groups:
       kind: string A kind of objects, such as `app` or `condition`.
       selector: string Labels, such as `a=b,c!=d,e,!f`.
       address: string A coordinator's client address.
+      tasks: string Beginnings of task IDs, separated by commas.
+      id: string The app's path without the first slash.
     routes:
       GET /synod/v1/objects/{kind}:
         at: {master: see, scheduler: read /}
@@ -500,6 +504,13 @@ groups:
         does: Set the webhook
         body: {url!: string Where alerts are posted., delay_s: integer How long a condition must last or be absent.}
       DELETE /synod/v1/alerts: {at: {master: own /}, does: Remove the webhook}
+      GET /synod/v1/cpu-usage:
+        {internal: true, at: {master: read /}, does: List the CPU time of tasks, query: [tasks]}
+      GET /synod/v1/autoscalers/{id}:
+        at: {scheduler: see}
+        does: Get an app's last decision of autoscaling
+        note: It needs `read` on the app.
+        gives: {200: {instances!: integer, reason!: string, message!: string, decided_at_ms!: integer}}
       GET /synod/v1/quorum: {at: {master: see}, does: Say why the coordinators have no quorum}
       GET /synod/v1/monitoring/targets: {at: {master: see /}, does: List the servers for Prometheus}
       GET /synod/v1/monitoring/coordinators/{address}:

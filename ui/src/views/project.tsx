@@ -23,7 +23,7 @@ function ProjectActions({ group, services }: { group: string; services: App[] })
           text={`As synod compose ${verb}`}
           question={() => ({
             title: `${capital(verb)} ${name}`,
-            text: `This applies to ${plural(ids.length, 'service')}. Their volumes stay.`,
+            text: `This applies to ${plural(ids.length, 'service')}. Their volumes, configs and secrets stay.`,
             go: `${capital(verb)} ${name}`,
             danger: verb !== 'start',
             run: async () => {
