@@ -1,7 +1,10 @@
 """An apply waits only for what has changed or is needed; and a job's attempts are counted."""
 import argparse
+import contextlib
 import json
 import os
+import re
+import signal
 import sys
 import tempfile
 from typing import Any
@@ -25,6 +28,12 @@ def apply(cluster: Cluster, *objects: Any, code: int = 0, timeout: str = '40s') 
     return str(out.stdout + out.stderr)
 
 
+def command_of(pid: int) -> str:
+    with contextlib.suppress(OSError), open(f'/proc/{pid}/cmdline') as f:
+        return f.read()
+    return ''
+
+
 def version(cluster: Cluster, name: str) -> str:
     return str(json.loads(cluster.run('inspect', name, '-o', 'json').stdout)['env']['V'])
 
@@ -41,6 +50,19 @@ def an_unchanged_app_without_its_node(cluster: Cluster, _: str) -> None:
     finally:
         cluster.run('drain', '--off', 'a2')
     until('the dependent', lambda: version(cluster, 'a/api') == '2')
+
+
+def an_unchanged_ensemble_without_a_member(cluster: Cluster, _: str) -> None:
+    ensemble = {'id': '/e/zk', 'ensemble': {'members': 3}, 'cpus': 0.01, 'mem': 64, 'disk': 64}
+    apply(cluster, ensemble, timeout='120s')
+    member = next(pid for pid in cluster.processes_left() if re.search('coordinator.*/a3/', command_of(pid)))
+    os.kill(member, signal.SIGSTOP)
+    try:
+        until('its loss', lambda: 'Degraded' in cluster.run('get', 'ensembles').stdout)
+        demand('e/zk is unchanged' in (said := apply(cluster, ensemble, service('/e/fix'))), said)
+    finally:
+        os.kill(member, signal.SIGCONT)
+    cluster.run('ensemble', 'delete', '--wipe', 'e/zk')
 
 
 def an_unchanged_app_that_crashes(cluster: Cluster, shared: str) -> None:
@@ -89,11 +111,11 @@ def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
     failures = 0
-    with Cluster(parser.parse_args().synod, coordinators=1, masters=1, agents=2, services=2) as cluster, \
+    with Cluster(parser.parse_args().synod, coordinators=1, masters=1, agents=3, services=2) as cluster, \
             tempfile.TemporaryDirectory() as shared:
         os.chmod(shared, 0o777)
         for check in (an_unchanged_app_without_its_node, an_unchanged_app_that_crashes, crashes_are_not_final,
-                      a_held_canary_holds_its_dependents, attempts_of_a_job):
+                      a_held_canary_holds_its_dependents, attempts_of_a_job, an_unchanged_ensemble_without_a_member):
             try:
                 check(cluster, shared)
                 print(f' right: {check.__name__}', flush=True)

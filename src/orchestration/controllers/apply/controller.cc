@@ -177,7 +177,8 @@ void ApplyController::observe(const std::string& id, ports::Scope& scope,
   const Apply& apply = entry.record.apply;
   entry.rollouts.clear();
   for (const std::size_t step : watched_steps(apply.status)) {
-    if (apply.steps[step].kind == Kind::ensemble) {  // it never pauses, so it is the last
+    // It never pauses, so it is the last.
+    if (apply.steps[step].kind == Kind::ensemble && !entry.degraded_ensembles.contains(step)) {
       entry.call = operations::call_locally(
           routes_, ensemble_query_of(entry.record, step),
           scope.wrap([&entry, step, done](const http::Response& response) {
@@ -216,6 +217,9 @@ operations::Action ApplyController::call(Entry& entry, std::string name, http::R
                     if (field == "Warning") {
                       entry.warnings[entry.record.apply.status.current].push_back(value);
                     }
+                  }
+                  if (entry.record.apply.steps.size() > 1 && is_only_degraded(body)) {
+                    entry.degraded_ensembles.insert(entry.record.apply.status.current);
                   }
                   for (Json one : body["pruned"].items()) {
                     entry.record.pruned.push(one.set("kind", path.ends_with("jobs")     ? "job"

@@ -26,7 +26,8 @@ class ApplyController final : public operations::Controller {
     std::shared_ptr<void> call = {};
     std::string postponed = {};  // why its current request was answered with 503
     Instant changed_at = {};
-    bool is_hold_confirmed = false;  // the held step is known to change something
+    std::set<std::size_t> degraded_ensembles = {};  // steps that are not waited for
+    bool is_hold_confirmed = false;                 // the held step is known to change something
   };
 
   // `routes`: the scheduler's, which judge the caller that a request's pass names.

@@ -26,7 +26,8 @@ Json step_view(const ApplyController::Entry& entry, std::size_t index) {
        {"paths", Json::Array(step.paths.begin(), step.paths.end())},
        {"state", step_state(apply.status, index)},
        {"deployment", deployment_of(entry.record, index)},
-       {"unready", apply.status.unready.contains(index)},
+       {"unready",
+        apply.status.unready.contains(index) || entry.degraded_ensembles.contains(index)},
        {"assessed", index != apply.status.current || entry.rollouts.contains(index)},
        {"warnings", warnings == entry.warnings.end()
                         ? Json::Array()

@@ -165,6 +165,13 @@ bool would_change_nothing(const services::core::Core& core, const Record& record
          !services::changes_instances(objects.items().front(), entry->second.app);
 }
 
+bool is_only_degraded(const Json& ensemble) {
+  const std::string_view state = ensemble["state"].as_string();
+  return ensemble["unchanged"].as_bool() && (state == "Degraded" || state == "Pending") &&
+         std::ranges::any_of(ensemble["members"].items(),
+                             [](const Json& one) { return one["role"].as_string() == "leader"; });
+}
+
 Rollout rollout_of_ensemble(const Step& step, const http::Response& response) {
   const Json ensemble = json::parse(response.body).value_or({});
   const std::string_view refusal = ensemble["refusal"].as_string();

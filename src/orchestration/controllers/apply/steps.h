@@ -18,6 +18,8 @@ std::string deployment_of(const Record& record, std::size_t step);
 Rollout rollout_of_apps(const services::core::Core& core, const Record& record, std::size_t step);
 // Of a step that is not submitted yet.
 bool would_change_nothing(const services::core::Core& core, const Record& record, std::size_t step);
+// By the answer to its submission: it is unchanged, lacks a member, and still serves.
+bool is_only_degraded(const json::Value& ensemble);
 Rollout rollout_of_ensemble(const Step& step, const http::Response& response);
 
 }  // namespace synod::applies

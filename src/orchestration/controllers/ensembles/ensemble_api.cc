@@ -472,9 +472,12 @@ void EnsembleApi::remove(const std::string& name, const http::Request& request,
 
 void EnsembleApi::store(const ensembles::Ensemble& ensemble, int status,
                         http::Responder responder) {
-  controller_.store(ensemble, [this, status, name = ensemble.name,
+  const auto known = controller_.all().find(ensemble.name);
+  const bool is_same = known != controller_.all().end() && known->second.record == ensemble;
+  controller_.store(ensemble, [this, status, is_same, name = ensemble.name,
                                to = std::make_shared<http::Responder>(std::move(responder))] {
-    to->respond(answer(status, ensemble_view(controller_.all().at(name))));
+    to->respond(
+        answer(status, ensemble_view(controller_.all().at(name)).set("unchanged", is_same)));
   });
 }
 
