@@ -23,9 +23,11 @@ def every_critical_code_is_caused() -> None:
 
 
 def test(rig: Any, check: Any) -> None:
-    def fires(code: str) -> None:
+    def fires(code: str, own_rule: str = '') -> None:
+        alert = f'ALERTS{{alertname="{own_rule}"}}' if own_rule else f'ALERTS{{code="{code}"}}'
+        both = f'last_over_time({alert}[10m]) and on () last_over_time(synod_condition{{code="{code}"}}[10m])'
         check(f'{code} fires', eventually,
-              lambda: demand(code in monitor.alerts(600), f'only {monitor.alerts()} fire'), 90, 2)
+              lambda: demand(monitor.query(both), f'only {monitor.alerts()} fire'), 90, 2)
 
     def configure(*lines: str) -> None:
         node.write('/etc/synod/joined.cfg', settings + ''.join(f'{line}\n' for line in lines))
@@ -57,7 +59,7 @@ def test(rig: Any, check: Any) -> None:
     configure('synod.etcd.quota=1M', 'synod.stateLimit=4M', 'enforceQuota=true')
     rig.wait_until_healthy()
     node.attempt('for i in $(seq 15); do synod keys set /k$i $(printf %0100000d 0) || break; done')
-    fires('EtcdNoSpace')
+    fires('EtcdNoSpace', 'SynodEtcdNoSpace')
     node.attempt('for i in $(seq 60); do synod zk create -c /full/$i $(printf %0100000d 0) || break; done')
     fires('StateFull')
     node.shell('synod zk rm -r /full')
@@ -69,12 +71,14 @@ def test(rig: Any, check: Any) -> None:
     fires('CertificateProblem')
     fires('CertificateExpiry')
     fires('CertificateRenewal')
+    faults.clock(rig, 'h1', str(31 * DAY))
+    fires('CertificateClock')
     faults.clock(rig, 'h1', '0')
 
     as_super = '--auth "digest:$(cat /etc/synod/joined.super)"'
     node.shell(f'synod zk quota /mesos.synod --hard-bytes 1 {as_super}')
     node.attempt('synod drain --keep h1', timeout=10)
-    fires('StateNotWritten')
+    fires('StateNotWritten', 'SynodClusterStateWritesFailing')
     node.shell(f'synod zk quota /mesos.synod --delete {as_super}')
 
     node.shell('systemctl kill --kill-whom=main --signal=STOP synod-agent')

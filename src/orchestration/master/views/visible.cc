@@ -312,7 +312,11 @@ Moment as_seen(const access::Pass& pass, Moment moment) {
     };
     std::erase_if(apps->others, is_hidden);
     std::erase_if(moment.problems, is_hidden);
-    moment.warnings.clear();
+    // Prometheus has only `see`, and must learn of them. Their texts may name a repository.
+    moment.warnings.resize(sees.holds("/") ? moment.warnings.size() : 0);
+    for (Extension::Warning& one : moment.warnings) {
+      one = {one.id, "there is a warning of the kind " + one.id, "Its details need `read` on /."};
+    }
     moment.apps = std::move(apps);
   }
   return moment;
