@@ -298,7 +298,9 @@ std::unique_ptr<ComposeVerb> make_copy_verb(std::string_view name) {
 
 Status copy_with_task(const TargetOptions& cluster, const std::string& task, bool uploads,
                       const std::string& from, const std::string& to) {
-  Copier copier({.cluster = cluster}, task, false);
+  ComposeCall call;
+  call.cluster = cluster;
+  Copier copier(call, task, false);
   SYNOD_TRY(copier.prepare(false));
   return uploads ? copier.copy_in({"", from}, {task, to}) : copier.copy_out({task, from}, to);
 }

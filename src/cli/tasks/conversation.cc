@@ -80,7 +80,7 @@ void Conversation::relay(const std::vector<std::string>& command,
   connection_ = std::move(connection);
   connection_->attach(session_.lane(), *this);
   connection_->pause_reading();
-  open(launch_call({command}), [this] {
+  open(launch_call({command, false, false, {}}), [this] {
     send_input();
     connection_->resume_reading();
   });

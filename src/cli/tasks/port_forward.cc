@@ -66,7 +66,7 @@ class PortForwarder {
     const std::string port = std::to_string(remote);
     SYNOD_TRY_ASSIGN(const int checked,
                      Conversation(session_, agent_, container_)
-                         .run({{containerizer::connect_command, port, "check"}}));
+                         .run({{containerizer::connect_command, port, "check"}, false, false, {}}));
     if (checked != 0) {
       return Error{ErrorCode::unsupported,
                    "its agent cannot forward ports; that needs release 0.8.0"};

@@ -22,9 +22,12 @@ bool holds_port(const Request& request, std::uint16_t port) {
 }
 
 std::vector<std::string> entering(const Options& options, const Request& task, const char* verb) {
-  return {"/bin/sh",       "-c",
-          enter_task_sh,   verb,
-          options.runtime, bundle_directory(options.work_dir, task.key.container_id),
+  return {"/bin/sh",
+          "-c",
+          debugging_enter_task_sh,
+          verb,
+          options.runtime,
+          bundle_directory(options.work_dir, task.key.container_id),
           options.program};
 }
 

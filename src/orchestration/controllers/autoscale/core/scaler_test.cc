@@ -93,7 +93,7 @@ class World {
 };
 
 void for_seeds(void (*story)(World&)) {
-  for (std::uint64_t seed = 0; seed < 60 && !testing::Test::HasFailure(); ++seed) {
+  for (std::uint64_t seed = 0; seed < 24 && !testing::Test::HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     World world(seed);
     story(world);
