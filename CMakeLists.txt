@@ -119,6 +119,7 @@ endif()
 
 # The folders, floor by floor (docs/internals/design.md, section 2).
 set(SYNOD_PURE_FOLDERS
+  orchestration/controllers/autoscale/core
   orchestration/controllers/apply/core
   orchestration/content
   orchestration/controllers/projects/core orchestration/services/view
@@ -153,6 +154,7 @@ set(SYNOD_FOLDERS
   orchestration/controllers/apply/core orchestration/controllers/routes
   orchestration/controllers/certificates/core orchestration/controllers/certificates
   orchestration/controllers/apply
+  orchestration/controllers/autoscale/core orchestration/controllers/autoscale
   orchestration/controllers/projects/core orchestration/controllers/projects
   orchestration/controllers/content
   orchestration/controllers/upgrade/core orchestration/controllers/upgrade orchestration/controllers/health

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <functional>
 
+#include "cli/apps/explain.h"
 #include "cli/apps/unreachable_tasks.h"
 #include "cli/client/named.h"
 #include "cli/client/waiting.h"
@@ -53,10 +54,9 @@ int promote_app(Session& session, const Target& target, const ChangeOptions& opt
 
 using AppAction = int (*)(Session&, const Target&, const ChangeOptions&, const std::string&);
 
-int act_on_apps(const ChangeOptions& options, const std::vector<std::string>& names,
-                AppAction act) {
+int act_on_apps(const ChangeOptions& options, std::vector<std::string> names, AppAction act) {
   Session session;
-  const auto target = find_target(session, options.target);
+  const auto target = find_target_of(session, options.target, names);
   if (!target.ok()) {
     return fail(options.command, target.error());
   }
@@ -196,7 +196,7 @@ int scale_main(const std::vector<std::string>& arguments) {
                 "synod scale web 5");
   }
   Session session;
-  const auto target = find_target(session, options);
+  const auto target = find_target_of(session, options, words, 1);
   if (!target.ok()) {
     return fail("scale", target.error());
   }
@@ -205,6 +205,10 @@ int scale_main(const std::vector<std::string>& arguments) {
     return fail("scale", app.error().error, app.error().advice);
   }
   const std::int64_t count = std::stoll(words[1]);
+  if (count != 0 && !autoscale_decision(session, *target, *app).is_null()) {
+    std::fputs(" warning: autoscaling will change this count again; set autoscale.min instead\n",
+               stderr);
+  }
   const int exit = change_app(session, *target, change, *app, Json::object({{"instances", count}}));
   if (exit == exit_success && count == 0) {
     warn_of_unreachable_tasks(session, *target, {*app});

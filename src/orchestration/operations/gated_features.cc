@@ -74,6 +74,14 @@ bool has_stack_label(const json::Value& labels) {
          has_value(labels["compose.portable"]);
 }
 
+bool has_items(const json::Value& list) { return !list.items().empty(); }
+
+bool names_app_id(const json::Value& backends) {
+  return std::ranges::any_of(backends.items(), [](const json::Value& one) {
+    return one["name"].as_string().find('/') != std::string_view::npos;
+  });
+}
+
 struct GatedFeature {
   UsedFeature feature;
   std::string_view path;   // empty: wherever apps and jobs are defined
@@ -88,6 +96,8 @@ constexpr GatedFeature gated_features[] = {
     {{"a portable project, a template or an ipv4_address", "0.8.0"}, "", "labels", has_stack_label},
     {{"an uploaded image", "0.8.0"}, "", "image", is_stored_image},
     {{"a registry login", "0.8.0"}, "", "container", pulls_with_login},
+    {{"autoscale", "0.8.0"}, "", "autoscale"},
+    {{"a job's maxAttempts", "0.8.0"}, "", "run.restart.maxAttempts"},
     {{"minAvailable", "0.7.0"}, "", "minAvailable"},
     {{"primaryCheck", "0.7.0"}, "", "primaryCheck"},
     {{"storage.replicas", "0.8.0"}, "", "labels", names_replicas},
@@ -98,6 +108,9 @@ constexpr GatedFeature gated_features[] = {
     {{"a job's stopAfterSeconds", "0.7.0"}, "", "run.stopAfterSeconds"},
     {{"a schedule with + or |", "0.7.0"}, "", "cron", combines_days},
     {{"a network volume", "0.7.0"}, "", "parameters", mounts_network_volume},
+    {{"allowFrom", "0.8.0"}, "/synod/v1/apply/routes", "allowFrom", has_items},
+    {{"fallbackRef", "0.8.0"}, "/synod/v1/apply/routes", "fallbackRef"},
+    {{"a backend's ID", "0.8.0"}, "/synod/v1/apply/routes", "backendRefs", names_app_id},
     {{"an HTTPRoute", "0.7.0"}, "/synod/v1/apply/routes", ""},
     {{"a cron expression for backups", "0.8.0"}, "/synod/v1/backups", "cron"},
     {{"the verification of backups", "0.8.0"}, "/synod/v1/backups", "verify_every_s"},

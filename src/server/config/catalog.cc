@@ -132,6 +132,12 @@ constexpr CommandInfo debugging_commands[] = {
      "synod events\nsynod events -f web"},
     {"exec", "TASK [--] COMMAND...", "run a command in a running task",
      "synod exec -it web.1 -- sh"},
+    {"debug", "TASK [-- COMMAND...]", "run a container with tools in a task's namespaces",
+     "synod debug web.1\nsynod debug web --image nicolaka/netshoot -- ss -tn"},
+    {"port-forward", "TASK [LOCAL:]PORT...", "forward local ports to a task",
+     "synod port-forward web 8080:80"},
+    {"cp", "SOURCE DESTINATION", "copy files to or from a running task",
+     "synod cp web.1:/etc/nginx ./nginx\nsynod cp ./dump.sql db:/tmp/"},
     {"attach", "TASK", "stream a task's output until it exits", "synod attach web.1"},
     {"top", "[TASK]", "show the CPU and memory usage of tasks, or one task's processes",
      "synod top\nsynod top web.1"},
@@ -223,6 +229,15 @@ constexpr CommandInfo cluster_commands[] = {
     {"doctor", "", "check the cluster against the production checklist", "synod doctor"},
 };
 
+constexpr VerbInfo verbs_of_context[] = {
+    {"ls list", "", "list the contexts; `login --context NAME` makes one", "synod context ls"},
+    {"use", "NAME", "make a context the current one", "synod context use prod"},
+    {"namespace", "PATH", "set the namespace of short names; / is none",
+     "synod context namespace shop"},
+    {"copy", "NAME", "save the current context under another name", "synod context copy prod-pay"},
+    {"rm remove", "NAME", "delete a context; its login stays", "synod context rm prod"},
+};
+
 constexpr VerbInfo verbs_of_rights[] = {
     {"list ls", "", "list all grants", "synod acl list"},
     {"grant", "WHO PERMISSION PATH",
@@ -300,6 +315,8 @@ constexpr CommandInfo security_commands[] = {
      "synod login --master master.example.com"},
     {"logout", "", "remove the stored login; one made through the web console is revoked",
      "synod logout"},
+    {"context", "", "switch between clusters, and set a default namespace",
+     "synod context use prod", verbs_of_context, "ls"},
     {"whoami", "", "show your identity and permissions", "synod whoami"},
     {"rights acl", "", "manage access control (RBAC)", "synod acl grant @shop change /shop",
      verbs_of_rights, "list"},
