@@ -671,6 +671,8 @@ int plan_project(Session& session, const Target& target, const OpenProject& open
        {std::pair("--stack", open.flags.is_stack), std::pair("--spread", open.flags.spreads),
         std::pair("--isolate-networks", open.flags.isolates_networks),
         std::pair("--leave-data", open.flags.leaves_data),
+        std::pair("--replicate", open.flags.replicates),
+        std::pair("--end-replicate", open.flags.ends_replication),
         std::pair("--portable", open.flags.is_portable),
         std::pair("--with-registry-auth", open.flags.sends_logins)}) {
     if (is_given) {

@@ -89,7 +89,16 @@ Status check_data_is_here(Session& session, const Target& target, std::set<std::
 
 Status choose_portability(Session& session, const Target& target, const json::Value::Array& apps,
                           OpenProject* open) {
-  bool is_portable = open->was_portable || open->flags.is_portable;
+  const bool was_replicated = std::ranges::any_of(apps, [open](const json::Value& app) {
+    return is_of_project(app, *open) && !app["labels"][compose::replicated_label].is_null();
+  });
+  open->project.is_replicated =
+      open->flags.replicates || (was_replicated && !open->flags.ends_replication);
+  const bool has_driver = std::ranges::any_of(
+      open->project.model["volumes"].children,
+      [](const compose::Node& volume) { return volume["driver"].text == "replicated"; });
+  bool is_portable =
+      open->was_portable || open->flags.is_portable || open->project.is_replicated || has_driver;
   if (!is_portable && compose::needs_its_machine(open->project, !open->why_a_stack.empty())) {
     SYNOD_TRY_ASSIGN(is_portable, is_outside_cluster(session, target));
   }

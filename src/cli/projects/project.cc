@@ -51,6 +51,10 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
     flags.toggle("portable", &project->is_portable,
                  "from now on, upload the project's files and built images, so that it runs on any "
                  "node (default on a machine that is no node)");
+    flags.toggle("replicate", &project->replicates,
+                 "from now on, keep a second copy of the project's volumes; implies --portable");
+    flags.toggle("end-replicate", &project->ends_replication,
+                 "undo --replicate; existing copies stay until `synod volume replicate --off`");
     flags.list("overwrite=PATH", &project->overwritten,
                "replace the data in this volume of a portable project with the local files");
     flags.list("move-port=FROM=TO", &project->moved_ports,
@@ -74,7 +78,7 @@ Status reject_project_flags(const Flags& flags) {
   for (const std::string name :
        {"project-name", "group", "profile", "env-file", "stack", "spread", "remove-orphans",
         "volumes", "isolate-networks", "leave-data", "set-limits", "portable", "overwrite",
-        "move-port", "with-registry-auth"}) {
+        "replicate", "end-replicate", "move-port", "with-registry-auth"}) {
     if (flags.given().contains(name)) {
       return Error{ErrorCode::invalid_argument, "--" + name + " needs a Compose file"};
     }

@@ -28,6 +28,8 @@ struct ProjectFlags {
   bool leaves_data = false;
   bool sets_limits = false;
   bool is_portable = false;
+  bool replicates = false;
+  bool ends_replication = false;
   bool sends_logins = false;
   std::vector<std::string> moved_ports;  // "80=10080"
   std::vector<std::string> overwritten;  // paths of a portable project

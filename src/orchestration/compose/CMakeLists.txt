@@ -1,3 +1,3 @@
 synod_folder(compose LINKS synod_base synod_json synod_yaml)
 target_sources(synod_compose PRIVATE deployed/added_volumes.cc deployed/containers.cc deployed/directories.cc
-  deployed/identity.cc deployed/roles.cc portable/paths.cc)
+  deployed/identity.cc deployed/roles.cc portable/paths.cc portable/replication.cc)

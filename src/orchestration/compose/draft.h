@@ -61,5 +61,6 @@ void add_storage(Draft* draft);         // storage.cc: mounts, secrets, configs
 void add_networking(Draft* draft);      // networking.cc: network, names, ports
 void add_lifecycle(Draft* draft);       // lifecycle.cc: restarts, checks, dependencies, updates
 void add_scheduling(Draft* draft);      // scheduling.cc: instances, resources, constraints
+void add_replication(Draft* draft);     // portable/replication.cc
 
 }  // namespace synod::compose

@@ -305,7 +305,7 @@ constexpr Key rows[] = {
     {"volumes", named, honored,
      "[Named volumes](volumes.md#named-volumes), called `PROJECT_NAME`."},
     {"volumes.*", section},
-    {"volumes.*.driver", text, honored, "`local`."},
+    {"volumes.*.driver", text, honored, "`local`, or `replicated` for a second copy."},
     {"volumes.*.driver_opts", pairs, honored,
      "`o: bind` with a `device` is a bind mount. `type: tmpfs` starts empty, for one container. "
      "`nfs`, `nfs4` and `cifs` are [network volumes](volumes.md#network-volumes)."},

@@ -52,7 +52,8 @@ struct Project {
   // Those of them that were inserted somewhere.
   Variables inserted;
   std::vector<std::string> warnings;
-  bool is_portable = false;  // see portable/paths.h
+  bool is_portable = false;    // see portable/paths.h
+  bool is_replicated = false;  // all of its volumes
 };
 
 Result<Project> load(const Files& files, const LoadOptions& options);

@@ -35,6 +35,9 @@ Node with_full_source(const Project& project, const Node& service, Node mount) {
     mount.set("type", "network");
   } else {
     mount.set("source", volume["name"].text);
+    if (volume["driver"].text == "replicated") {
+      mount.set("replicated", "true");
+    }
     expand_volume_name(project.name + "_" + service.key, &mount);
     mount.set("type", is_true(volume["labels"][disposable_label]) ? "disposable" : "volume");
   }

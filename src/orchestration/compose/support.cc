@@ -46,8 +46,11 @@ void judge_resources(const Node& model, Verdicts* verdicts) {
     }
   }
   for (const Node& volume : model["volumes"].children) {
-    if (!volume["driver"].text.empty() && volume["driver"].text != "local") {
-      verdicts->reject(volume["driver"], "volumes." + volume.key + ".driver", "must be local");
+    const std::string& driver = volume["driver"].text;
+    if (!driver.empty() && driver != "local" &&
+        (driver != "replicated" || !volume["driver_opts"].children.empty())) {
+      verdicts->reject(volume["driver"], "volumes." + volume.key + ".driver",
+                       "must be local, or replicated without driver_opts");
     }
     const Node& options = volume["driver_opts"];
     const std::string& type = options["type"].text;

@@ -29,6 +29,7 @@ Json finished_app(Draft* draft) {
   add_networking(draft);
   add_lifecycle(draft);
   add_scheduling(draft);
+  add_replication(draft);
   add_container_identity(draft);
   follow_network_owner(draft);
   add_registry_login(draft);

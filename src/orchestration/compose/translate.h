@@ -39,6 +39,7 @@ inline constexpr char once_label[] = "compose.once";
 inline constexpr char renewed_label[] = "compose.renewed";
 inline constexpr char moved_ports_label[] = "compose.moved_ports";  // "80=10080,..."
 inline constexpr char portable_label[] = "compose.portable";
+inline constexpr char replicated_label[] = "compose.replicated";
 
 // What a volume is filled from.
 struct Seed {

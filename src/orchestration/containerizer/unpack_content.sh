@@ -74,6 +74,8 @@ apply_seed() {
 # Fills the volume $3 from the object $1, whose fingerprint is $2, unless a container has changed
 # anything in it. $4 is its record.
 seed() {
+  # A replicated volume is a link to another file system.
+  [ ! -L "$3" ] || set -- "$1" "$2" "$(realpath -m -- "$3")" "$4"
   volume=$3 record=$4 stage=${3%/*}/.seed-${3##*/} identity=$(identity_of "$3")
   ready=$stage/ready-$identity old=$stage/old-$identity
   exec 8<"$volume" && flock 8

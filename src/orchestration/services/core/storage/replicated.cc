@@ -40,7 +40,7 @@ std::string why_not_replicable(const App& app) {
          : writes_to(app, volumes::Kind::anonymous) ? "it has an anonymous volume; give that a name"
          : writes_to(app, volumes::Kind::directory) ? "it writes to a directory of its node"
          : app.labels.contains(pin_label) && !app.labels.contains(one_off_label)
-             ? "it is pinned to its node; deploy it with --portable"
+             ? "it is pinned to its node; its project must be portable, and span machines"
          : needs_own_agent(app) && app.instances > 1 ? "each of its instances has its own volumes"
                                                      : "";
 }
