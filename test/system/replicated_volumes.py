@@ -66,6 +66,7 @@ def agent_restart(rig, db):
 
 def drain(rig, db):
     primary, standby = db.copies()
+    demand('is replicated' in (said := rig.synod(f'volume move shop/db {standby.address}', code=1)), said)
     rig.synod(f'drain {primary.address}', timeout=200)
     db.writes(standby)
     rig.synod(f'drain --off {primary.address}')

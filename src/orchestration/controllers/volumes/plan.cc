@@ -557,12 +557,31 @@ class Planner {
   bool moves_instances_ = false;
 };
 
+// A copy on any other node would be a second volume, which no task would use.
+Status check_replicated(const Situation& situation, const Operation& operation) {
+  const volumes::Replicated& all = situation.core.volumes().replicated();
+  for (const Part& part : operation.parts) {
+    const auto found = all.find(
+        {part.name_space.empty() ? volumes::namespace_of(operation.place) : part.name_space,
+         part.name});
+    if (found != all.end() && !part.to_agent.empty() && part.to_agent != found->second.primary.id) {
+      return Error{ErrorCode::busy,
+                   part.name + " is replicated, and its primary copy is on " +
+                       found->second.primary.name +
+                       ". Use `synod volume promote`, or first `synod volume replicate --off`"};
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Operation> plan(const Situation& situation, const std::vector<Site>& sites,
                        Abilities abilities) {
   if (!sites.empty()) {
-    return Planner(situation, sites, abilities).run();
+    SYNOD_TRY_ASSIGN(Operation planned, Planner(situation, sites, abilities).run());
+    SYNOD_TRY(check_replicated(situation, planned));
+    return planned;
   }
   Operation nothing;
   nothing.kind = situation.request.kind;
