@@ -108,6 +108,7 @@ int get_main(const std::vector<std::string>& arguments) {
   flags.toggle("watch,-w", &given.watches, "keep printing the objects that change");
   flags.rest("KIND", &given.words,
              "conditions, nodes, apps, jobs, projects, routes, certificates, ensembles, volumes, "
+             "replicas, "
              "backups or operations; then a name or namespace");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

@@ -162,6 +162,8 @@ bool is_unresolved(const Inventory& from, const std::string& id) {
   });
 }
 
+Objects replica_objects(const Inventory& from) { return replicas::objects_of(from.replicated); }
+
 struct InventoryKind {
   std::string_view name;
   Objects (*list)(const Inventory&);
@@ -176,6 +178,7 @@ constexpr InventoryKind inventory_kinds[] = {
     {"route", route_objects, true, "an HTTPRoute"},
     {"certificate", certificate_objects, true, "a certificate"},
     {"ensemble", ensemble_objects, true, "an ensemble"},
+    {"replica", replica_objects, true, "a replicated volume"},
 };
 
 }  // namespace

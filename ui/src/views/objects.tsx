@@ -19,7 +19,7 @@ interface Listed {
   conditions: Condition[];
 }
 
-const kinds = 'condition node app job project route certificate ensemble volume backup operation'.split(' ');
+const kinds = 'condition node app job project route certificate ensemble volume replica backup operation'.split(' ');
 
 // '' for those that only their own command or page can end.
 function cancelPath({ name, state, labels }: Listed): string {

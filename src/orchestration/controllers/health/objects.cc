@@ -122,6 +122,7 @@ constexpr Kind kinds[] = {
     {"route", scheduler_rows, &Sources::of_scheduler, "/synod/v1/objects/route"},
     {"certificate", scheduler_rows, &Sources::of_scheduler, "/synod/v1/objects/certificate"},
     {"ensemble", scheduler_rows, &Sources::of_scheduler, "/synod/v1/objects/ensemble"},
+    {"replica", scheduler_rows, &Sources::of_scheduler, "/synod/v1/objects/replica"},
     {"volume", volume_rows, &Sources::of_scheduler, "/synod/v1/volumes", access::Right::read},
     {"backup", backup_rows, &Sources::of_master, "/synod/v1/backups", access::Right::read},
     {"operation", operation_rows, &Sources::of_master, "/synod/v1/operations"},

@@ -11,7 +11,7 @@
 namespace synod::services::replicas {
 
 // views.cc
-conditions::Conditions conditions_of(const Controller& controller);
+conditions::Conditions conditions_of(const Controller& controller);  // of apps that wait for it
 std::vector<conditions::Object> objects_of(const Controller& controller);
 json::Value row_of(const Controller& controller, const Tracked& one);
 void write_metrics(const Controller& controller, http::MetricsWriter& out);

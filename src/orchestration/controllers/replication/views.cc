@@ -117,9 +117,6 @@ std::vector<conditions::Object> objects_of(const Controller& controller) {
 
 conditions::Conditions conditions_of(const Controller& controller) {
   conditions::Conditions all;
-  for (const conditions::Object& object : objects_of(controller)) {
-    all.insert(all.end(), object.conditions.begin(), object.conditions.end());
-  }
   for (const auto& [app, why] : controller.unreplicated()) {
     all.push_back(conditions::make(
         "VolumeNotReplicated", fmt::format("the volumes of {} are not replicated: {}", app, why),
