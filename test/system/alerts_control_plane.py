@@ -18,7 +18,8 @@ def every_critical_code_is_caused() -> None:
         with open(os.path.join(prometheus.ROOT, path), encoding='utf-8') as f:
             return f.read()
     codes = re.findall(r'"(\w+)", "\w+", critical', read('src/orchestration/conditions/catalog.cc'))
-    caused = ' '.join(re.findall(r"fires\(('.*)", read('test/system/alerts_machines.py') + read(__file__)))
+    tests = 'test/system/alerts_machines.py', 'test/system/replicated_volumes.py', __file__
+    caused = ' '.join(re.findall(r"fires\(('.*)", ''.join(map(read, tests))))
     demand(codes and not (missing := [code for code in codes if f"{code}'" not in caused]), missing)
 
 

@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """Replicated volumes of a team, on three workers with the real DRBD. CHECKS=a,b in the environment picks some."""
+import json
 import os
 import re
 import sys
 
-from machines import faults, sandbox
+from machines import faults, prometheus, sandbox
 from machines.checks import demand, eventually
 from machines.ledger import Ledger
 
@@ -102,11 +103,14 @@ def backup(rig, db):
 
 
 def both_lose_power(rig, db):
+    def fires(code):
+        eventually(lambda: demand(code in monitor.alerts(), f'{code} does not fire'))
+    monitor = prometheus.Prometheus(rig)
     primary, standby = db.copies()
     faults.power_cut(rig, f'{primary},{standby}')
     standby.power_on()
     shows(standby, 'cs:StandAlone ro:Secondary/Unknown ds:Consistent/')
-    eventually(lambda: demand('ReplicaUnavailable' in rig.synod('get conditions'), 'there is no condition'))
+    fires('ReplicaUnavailable')
     demand('--lose-data' in rig.synod(f'volume promote shop/db {standby.address}', code=1), 'it names no risk')
     primary.power_on()
     db.writes(db.copies()[0])
@@ -137,6 +141,15 @@ def conversion(rig, db):
     db.writes(standby)
 
 
+def shutdown(rig, db):
+    (primary, standby), path = db.copies(), '/var/lib/synod/agent/volumes/db/unflushed'
+    primary.write(path, 'text')
+    primary.power_off()
+    db.writes(standby)
+    primary.power_on()
+    demand(standby.read(path) == 'text', 'a write that was not flushed is lost')
+
+
 def removal(rig, db):
     primary = db.copies()[0]
     rig.synod(f'delete shop/db; synod volume rm db --agent {primary.address} --yes')
@@ -145,8 +158,34 @@ def removal(rig, db):
         demand(not (left := guest.shell('losetup; find /var/lib/synod/agent -path "*/replicas/*"')), left)
 
 
+def compose_project(rig, _):
+    """On the host's network, because this kernel has no NAT."""
+    site = Ledger(rig, '/shop/site')
+    app, service = site.app(), {'image': 'busybox', 'network_mode': 'host', 'stop_grace_period': '0s'}
+    rig.laptop.write('/srv/site/uploads/log', ' first\n')
+    site.acknowledged['first'] = 0, ''
+    rig.laptop.write('/srv/site/compose.yaml', json.dumps({'services': {
+        'store': {**service, 'command': ['sh', '-c', app['cmd']], 'environment': app['env'],
+                  'volumes': ['./uploads:/data']},
+        'web': {**service, 'command': ['sh', '-c', 'sleep 9000'], 'deploy': {'replicas': 3}}}}).replace('$', '$$'))
+    compose = 'cd /srv/site; synod compose --group /shop/site'
+    rig.laptop.shell(f'{compose} --spread up -d --replicate', 'ann', 400)
+    primary, standby = site.copies()
+    site.writes(primary)
+    rig.laptop.shell(f'{compose} --spread up -d', 'ann', 200)
+    demand(site.starts == 1, 'an unchanged project was restarted')
+    primary.lose_power()
+    print(f'            no write for {site.writes(standby):.1f} s')
+    log = rig[1].shell('journalctl -u synod-services -o cat')
+    demand(re.search(r'site/web.* was lost', log), 'the stateless service was not replaced')
+    primary.power_on()
+    site.copies()
+    rig.laptop.shell(f'{compose} down; {compose} --spread up -d', 'ann', 400)
+    site.writes(standby)
+
+
 CHECKS = (power_cut, partition, agent_restart, drain, failed_disk, growth, backup, both_lose_power, lost_standby,
-          conversion, removal)
+          conversion, shutdown, removal, compose_project)
 
 
 def test(rig, check):
@@ -158,4 +197,5 @@ def test(rig, check):
 
 
 if __name__ == '__main__':
+    prometheus.download()
     sys.exit(sandbox.main(test, kernel='packaged'))
