@@ -9,4 +9,5 @@ include("${PROJECT_SOURCE_DIR}/cmake/shell_scripts.cmake")
 synod_shell_scripts(synod_containerizer host_firewall.sh fill_volume.sh mount_share.sh keep_layer.sh lend_tar.sh apparmor.sh outer_network.sh
   forward_probe.sh share_network.sh unmapped_owners.sh hand_over.sh)
 target_sources(synod_containerizer PRIVATE content/mounting.cc)
-synod_shell_scripts(synod_containerizer content_sum.sh read_object.sh unpack_content.sh)synod_shell_scripts(synod_containerizer debugging/enter_task.sh)
+synod_shell_scripts(synod_containerizer content_sum.sh read_object.sh unpack_content.sh)
+synod_shell_scripts(synod_containerizer debugging/enter_task.sh)
