@@ -37,6 +37,7 @@ def creation(rig, db):
 
 def power_cut(rig, db):
     primary, standby = db.copies()
+    demand(' only ' not in (said := rig.synod(f'plan --lose {primary}')), said)
     primary.lose_power()
     seconds = db.writes(standby)
     print(f'            no write for {seconds:.1f} s')

@@ -99,6 +99,9 @@ Result<bool> plan_loss(const TargetOptions& options, const std::string& lost) {
     }
   }
   for (const json::Value& volume : loss["volumes"].items()) {
+    if (volume["has_standby"].as_bool()) {
+      continue;
+    }
     print_loss_line(fmt::format("the volume {} exists only on {}", volume["name"].as_string(),
                                 volume["agent"].as_string()));
   }

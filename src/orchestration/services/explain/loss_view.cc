@@ -169,10 +169,15 @@ json::Value volumes_at_risk_view(const core::Core& core, const std::set<std::str
   json::Value rows = json::Value::array();
   for (const std::string& agent : agents) {
     for (const auto& [volume, has_owner] : core::volumes_at_risk(core, agent)) {
+      const auto copies = core.volumes().replicated().find({volume->name_space, volume->name});
+      const bool has_standby = copies != core.volumes().replicated().end() &&
+                               !copies->second.standby.id.empty() &&
+                               !agents.contains(copies->second.standby.id);
       if (sees(volume->name_space.substr(volume->name_space.empty() ? 0 : 1))) {
         rows.push(json::Value::object({{"name", volume->name},
                                        {"agent", volume->node.name},
                                        {"owner", has_owner ? volume->owner.name : ""},
+                                       {"has_standby", has_standby},
                                        {"in_use", has_owner}}));
       }
     }

@@ -169,9 +169,13 @@ void LossForecast::displace(const Entry& entry) {
   if (!ensemble.empty() && !losses_.back().ensembles.contains(ensemble)) {
     count_members(ensemble);
   }
+  const volumes::Replication* copies = core::replication_of(core_, entry.app);
+  const bool has_standby =
+      copies != nullptr && !copies->standby.id.empty() && !lost().contains(copies->standby.id);
   // The other members of a quorum have the same data.
   const bool has_only_copy =
-      entry.app.keeps == core::Keeps::volumes && !is_replaced_empty(entry, lost()) &&
+      !has_standby && entry.app.keeps == core::Keeps::volumes &&
+      !is_replaced_empty(entry, lost()) &&
       (ensemble.empty() || !losses_.back().ensembles.at(ensemble).keeps_quorum());
   AppLoss loss;
   Queue queue;
