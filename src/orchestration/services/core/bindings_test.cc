@@ -198,6 +198,17 @@ TEST_F(VolumeBindings, apps_that_need_one_port_each_have_their_own_volume_of_a_n
   EXPECT_EQ(where("two"), own);
 }
 
+TEST_F(VolumeBindings, a_reader_waits_with_its_writer_for_the_restore_of_a_lost_volume) {
+  start(on("a3", writer("db")));
+  lose("a3");
+  change(volumes::NodesSeen{{{"a1", true}, {"a2", true}}});
+  start(reader("web"));
+  EXPECT_EQ(where("web"), "");
+  change(volumes::Placed{{.name = "data", .node = {"a2", "a2"}}, "a3"});
+  pass(1);
+  EXPECT_EQ(where("web"), "1@a2");
+}
+
 // Two writers and a reader for each of two volumes, against a model of the disks.
 class VolumeHistory : public VolumeBindings {
  public:

@@ -150,6 +150,26 @@ bool is_in_use(const Core& core, const volumes::Volume& volume) {
   });
 }
 
+// Its writer waits for a restore. A reader that started meanwhile would stay on an empty volume.
+const volumes::Volume* lost_input(const Core& core, const volumes::Binding& binding) {
+  for (const volumes::Claim& claim : binding.claims) {
+    volumes::Catalog::Found copies = core.volumes().named(claim.name);
+    std::erase_if(copies, [&](const volumes::Volume* one) {
+      return !one->is_written || !volumes::is_visible(*one, binding.user.place);
+    });
+    if (claim.writes || std::ranges::any_of(copies, &volumes::Volume::is_live)) {
+      continue;
+    }
+    for (const volumes::Volume* one : copies) {
+      if (one->state == volumes::State::lost && is_in_use(core, *one) &&
+          binding.allows(one->node)) {
+        return one;
+      }
+    }
+  }
+  return nullptr;
+}
+
 // By the records of a scheduler that had no catalog.
 void adopt_volumes(const Core::Entry& entry, volumes::Catalog& catalog) {
   for (const auto& [index, instance] : entry.instances) {
@@ -240,14 +260,15 @@ const volumes::Volume* bound_volume(const Core& core, const App& app, std::uint3
            !(spreads && entry != nullptr && has_sibling_on(*entry, index, node.id));
   };
   const std::vector<volumes::Claim> claims = recorded_claims(app);
-  return volumes::bind(
-      core.volumes(),
-      {.user = user_of(app, index),
-       .claims = claims,
-       .allows = allows,
-       .has_siblings = has_siblings,
-       .takes_over = entry == nullptr || !entry->without_volumes.contains(place_of(index)),
-       .follows_as_reader = !spreads && !(has_siblings && app.keeps == Keeps::volumes)});
+  const volumes::Binding binding{
+      .user = user_of(app, index),
+      .claims = claims,
+      .allows = allows,
+      .has_siblings = has_siblings,
+      .takes_over = entry == nullptr || !entry->without_volumes.contains(place_of(index)),
+      .follows_as_reader = !spreads && !(has_siblings && app.keeps == Keeps::volumes)};
+  const volumes::Volume* bound = volumes::bind(core.volumes(), binding);
+  return bound == nullptr && binding.follows_as_reader ? lost_input(core, binding) : bound;
 }
 
 const volumes::Volume* bound_volume(const Core& core, const Core::Entry& entry,
