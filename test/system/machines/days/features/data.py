@@ -57,6 +57,7 @@ class Binds(Feature):
             'command': ['sh', '-c', workloads.serve('/script', 80)], 'labels': {'ingress': 'pages.example.com'},
             'volumes': ['./data:/seed', './script:/script:ro']}}}))
         node.write('/srv/wiki/data/file', '')
+        node.copy('/srv/wiki', self.rig.laptop)
         day.insist('synod acl limit /wiki root=yes host_paths=/srv/wiki')
         eventually(lambda: node.shell(f'cd /srv/wiki; SYNOD_TOKEN={self.rig.tokens["admin"]} synod compose up -d'))
         node.disk.flush()
@@ -70,4 +71,4 @@ class Binds(Feature):
         self.day.type(f'synod volume move wiki {host} --yes')
 
     def remove(self):
-        self.day.insist('synod compose -p wiki down')
+        self.day.insist('synod compose -f /srv/wiki/compose.yaml down')
