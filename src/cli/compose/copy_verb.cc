@@ -98,7 +98,7 @@ class Copier {
       }
     }
     return Error{ErrorCode::unsupported,
-                 "cp needs the permission for exec, and `tar` on the agent or in the container"};
+                 "cp needs the permission `enter`, and `tar` on the agent or in the container"};
   }
 
   Status copy_out(const CopyEnd& from, const std::string& to) {

@@ -137,7 +137,7 @@ Result<ports::ProcessSpec> plan_session(const Options& options, const Request& t
   if (spec.argv.front() == connect_command || spec.argv.front() == debug_command) {
     SYNOD_TRY_ASSIGN(spec.argv, tool_arguments(options, task, *of_task, wish, spec.argv));
     if (of_task->container) {
-      return spec;
+      return spec;  // the tool enters it by itself
     }
   } else if (of_task->container) {
     SYNOD_TRY(enter_container(options, task, wish, spec));

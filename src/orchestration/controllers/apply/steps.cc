@@ -81,11 +81,14 @@ Rollout rollout_of_app(const services::core::Core& core, const std::string& name
                ? Rollout{Phase::failed, name + ": " + health.cause.message}
                : Rollout{Phase::succeeded};
   }
-  return {.phase = state == "paused" ? Phase::paused : Phase::running,
-          .message = message,
-          .is_crash_looping = health.cause.reason == services::core::reasons::crash_loop &&
-                              part.find("failure") != nullptr && !part["auto_revert"].as_bool() &&
-                              !part["retries"].as_bool()};
+  if (const Json* failure = part.find("failure");
+      failure != nullptr && health.cause.reason == services::core::reasons::crash_loop &&
+      !part["auto_revert"].as_bool() && !part["retries"].as_bool()) {
+    return {.message = fmt::format("{} failed repeatedly: {}", (*failure)["instance"].as_string(),
+                                   (*failure)["message"].as_string()),
+            .is_crash_looping = true};
+  }
+  return {state == "paused" ? Phase::paused : Phase::running, message};
 }
 
 Rollout rollout_of_unchanged(const services::core::Core& core, const std::string& name,
