@@ -56,6 +56,17 @@ def partition(rig, db):
     db.writes(db.copies()[0])
 
 
+def second_team(rig, db):
+    """Its volume has the same name."""
+    standby, other = db.copies()[1], Ledger(rig, '/pay/db')
+    app = other.app(cpus=0.05, mem=64, constraints=[['name', 'IS', str(standby)]])
+    rig.laptop.write('/srv/other.json', json.dumps(app))
+    rig.synod('apply --detach /srv/other.json', user='pia')
+    eventually(lambda: demand('is taken' in (said := rig.laptop.attempt('synod explain pay/db').stdout), said))
+    rig.synod(f'delete pay/db; synod volume promote shop/db {standby.address}', timeout=200)
+    db.writes(standby)
+
+
 def agent_restart(rig, db):
     primary, starts = db.copies()[0], db.starts
     primary.shell('systemctl stop synod-agent')
@@ -185,8 +196,8 @@ def compose_project(rig, _):
     site.writes(standby)
 
 
-CHECKS = (power_cut, partition, agent_restart, drain, failed_disk, growth, backup, both_lose_power, lost_standby,
-          conversion, shutdown, removal, compose_project)
+CHECKS = (power_cut, partition, second_team, agent_restart, drain, failed_disk, growth, backup, both_lose_power,
+          lost_standby, conversion, shutdown, removal, compose_project)
 
 
 def test(rig, check):

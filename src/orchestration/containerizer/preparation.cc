@@ -23,6 +23,7 @@ namespace {
 constexpr char claim_script[] = R"sh(
 claim() {
   name=${1##*/}
+  [ -e "$1" ] || [ ! -L "$1" ] || refuse "the name $name is taken by a replicated volume here"
   mkdir -p -- "${1%/*}" "${2%/*}" && exec 8>>"$2" && flock 8 ||
     refuse "the namespace of the volume $name cannot be recorded"
   if [ ! -e "$1" ]; then
@@ -64,6 +65,7 @@ rename_former() {
 }
 record_owner() {
   record=$1/meta/volume_owners/$2
+  [ -e "$1/volumes/$2" ] || [ ! -L "$1/volumes/$2" ] || return 0
   if [ -e "$1/volumes/$2" ]; then
     space=$(cat "$1/meta/volume_namespaces/$2" 2>/dev/null)
     [ -n "$5" ] && [ ! -s "$record" ] && [ "${space:-$4}" = "$4" ] || return 0

@@ -146,7 +146,12 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   api_.find_referrers_by([this] { return inventory_.referrers_of_apps(); });
   job_api_.look_for_secrets_by(why_no);
   api_.admit_by([this](const auto& pass, const auto& app) {
-    const std::string why = replicas_.why_not(app);
+    // Such apps do not share their volumes' names, as those of a namespace do.
+    const bool is_outside =
+        doors_.are_on() && core::asks_for_replicas(app) && core::volume_namespace_of(app) == "/";
+    const std::string why =
+        is_outside ? "with access control, only apps in a namespace can have replicated volumes"
+                   : replicas_.why_not(app);
     return why.empty() ? definitions_.admit(pass, app) : why;
   });
   job_api_.admit_by(

@@ -45,7 +45,10 @@ swap_with() {
 exec 8<"$parent"
 flock 8 2>/dev/null || true
 [ -d "$upload" ]
-if [ ! -e "$volume" ]; then
+if [ ! -e "$volume" ] && [ -L "$volume" ]; then
+  echo "the name $name is taken by a replicated volume, which is not mounted here" >&2
+  exit 1
+elif [ ! -e "$volume" ]; then
   record_owners
   mv -T -- "$upload" "$volume"
 elif [ -n "$only_own" ] && [ "$(cat "meta/volume_namespaces/$name" 2>/dev/null)" != "$namespace" ]; then

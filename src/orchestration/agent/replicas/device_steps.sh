@@ -108,7 +108,7 @@ step_link() {
       rm -f -- "meta/volume_namespaces/$name" "meta/volume_owners/$name"
     fi
     load "meta/volume_namespaces/$name" /
-    [ "$value" != / ] || [ "$SPACE" = / ] || echo "$SPACE" >"meta/volume_namespaces/$name"
+    [ "$value" = "$SPACE" ] || [ "$SPACE" = / ] || echo "$SPACE" >"meta/volume_namespaces/$name"
   done
   echo "$VOLUMES" >"$run/links"
 }

@@ -37,6 +37,9 @@ std::vector<const Tracked*> visible_resources(const Controller& controller,
 
 // The volumes of a namespace are shared by all of its apps.
 Status check_right(const access::Pass& pass, const std::string& name_space) {
+  if (name_space == "/" && !pass.is_to_all()) {
+    return rejected("with access control, only apps in a namespace can have replicated volumes");
+  }
   const auto no = pass.judge(access::Right::change, name_space);
   return no ? Status(Error{ErrorCode::permission_denied, no->text}) : Status();
 }

@@ -30,6 +30,14 @@ std::set<std::string> volumes_of(const Users& users) {
   return names;
 }
 
+// A standby's names are not in the catalog.
+bool is_name_reserved(const std::vector<const Resource*>& records, const Resource& own,
+                      const std::string& node, const std::string& name) {
+  return std::ranges::any_of(records, [&](const Resource* other) {
+    return other->id != own.id && other->volumes.contains(name) && other->nodes().contains(node);
+  });
+}
+
 bool has_room(const placement::Node& node, const Users& users) {
   std::int64_t cpus = 0;
   std::int64_t mem = 0;
@@ -138,6 +146,14 @@ Result<std::string> Planner::add_volumes(const Users& group, Resource* record) c
         record->volumes[name] = Content::to_import;
         data_nodes.insert(local->node.id);
       }
+      for (const replication::Member& node : {record->primary, record->standby}) {
+        const bool is_source =
+            node == record->primary && record->volumes[name] == Content::to_import;
+        if (is_name_reserved(records, *record, node.id, name) ||
+            (!is_source && core.volumes().find({node.id, name}) != nullptr)) {
+          return impossible(node.name + " has another volume named " + name);
+        }
+      }
     }
   }
   data_nodes.erase("");
@@ -210,8 +226,9 @@ std::string Planner::why_unfit(const Resource& record, const placement::Node& no
     return fmt::format("its disk has no {} MiB to spare", record.size_mib);
   }
   for (const auto& [name, content] : record.volumes) {
-    if (core.volumes().find({node.id, name}) != nullptr &&
-        (content != Content::to_import || !record.primary.id.empty())) {
+    if (is_name_reserved(records, record, node.id, name) ||
+        (core.volumes().find({node.id, name}) != nullptr &&
+         (content != Content::to_import || !record.primary.id.empty()))) {
       return "it has another volume named " + name;
     }
   }

@@ -113,8 +113,9 @@ void decide_copies(Resource& record, const Observation& seen, Bug bug) {
 
 void follow_files(Resource& record, const Files& files, const Observation& seen) {
   std::erase_if(record.volumes, [&](const auto& one) {
-    return one.second == Content::ready && files.removed.contains(one.first) &&
-           !seen.used.contains(one.first);
+    return !seen.used.contains(one.first) &&
+           (one.second == Content::to_create ||
+            (one.second == Content::ready && files.removed.contains(one.first)));
   });
   for (auto& [name, content] : record.volumes) {
     content = files.volumes.contains(name)                                ? Content::ready
@@ -161,7 +162,8 @@ Decision decide(const Resource& record, const Observation& seen, Bug bug) {
   const bool is_mounted =
       seen.primary && is_working(seen.primary) && seen.primary->files.is_mounted;
   if (record.stage == Stage::creating) {
-    const bool is_made = is_mounted && is_standby_useful(record, seen);
+    const bool is_made = is_mounted && is_standby_useful(record, seen) &&
+                         seen.primary->setup.links == record.names();
     next.stage = record.is_ending                   ? Stage::deleting
                  : is_made                          ? Stage::serving
                  : seen.unchanged >= stage_patience ? Stage::deleting

@@ -194,6 +194,7 @@ class Simulation {
                      since(agents_[record_.standby.id].valid_at), since(changed_at_)};
     useful_at_ = is_standby_useful(record_, seen) ? now_ : useful_at_;
     seen.standby_useless = since(useful_at_);
+    seen.used = {"data"};
     seen.wants_switch = leaving_ == record_.primary.id;
     for (const auto& [id, agent] : agents_) {
       if (id != record_.primary.id && id != record_.standby.id && now_ - agent.reported_at < 60) {
