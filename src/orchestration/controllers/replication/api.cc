@@ -105,8 +105,9 @@ Next promote(Controller& controller, const Tracked& one, const std::string& agen
   }
   const bool is_down =
       one.is_in_doubt || controller.now() - one.available_at > Duration::seconds(20);
-  const bool is_complete = record.stage != Stage::creating && record.stage != Stage::exporting &&
-                           record.names(replication::Content::to_import).empty();
+  const bool is_complete = record.names(replication::Content::to_import).empty()
+                               ? record.stage != Stage::creating
+                               : is_down && !record.names(replication::Content::ready).empty();
   if (agent == record.primary.id &&
       (!is_down || (record.sync == replication::Sync::stale && !one.is_in_doubt))) {
     return std::optional<Resource>();

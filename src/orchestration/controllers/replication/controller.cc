@@ -374,9 +374,6 @@ void Controller::observe_users(Tracked& one) {
                       "image=" + http::percent_encode(core::reference_of(entry->app.image)));
     }
   }
-  for (const std::string& name : record.names()) {
-    seen.has_users |= core_.volumes().locked_nodes(name).contains(record.primary.id);
-  }
   const auto is = [&](const replication::Member& member, placement::Availability wanted) {
     return nodes_ != nullptr && nodes_->asked_at > one.changed_at &&
            now() - nodes_->asked_at < Duration::seconds(5) &&
@@ -390,6 +387,12 @@ void Controller::observe_users(Tracked& one) {
   seen.wants_switch = now() < one.switches_until ||
                       (may_leave && is(record.primary, placement::Availability::drained) &&
                        is(record.standby, placement::Availability::active));
+  for (const std::string& name : record.names()) {
+    if (core_.volumes().locked_nodes(name).contains(record.primary.id)) {
+      seen.has_users = true;
+      seen.wants_switch = seen.may_import = false;
+    }
+  }
 }
 
 bool Controller::has_no_copy(const Tracked& one, const std::string& agent) const {

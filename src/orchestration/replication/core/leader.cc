@@ -47,8 +47,8 @@ void finish_fencing(Resource& record, const Observation& seen, Bug bug) {
 
 bool can_take_over(const Resource& record, const Observation& seen, Bug bug) {
   return (record.sync == Sync::current || bug == Bug::promotes_while_syncing) &&
-         is_up_to_date(seen.standby) && record.names(Content::to_import).empty() &&
-         record.stage != Stage::exporting;
+         is_up_to_date(seen.standby) && record.stage != Stage::importing &&
+         (record.names(Content::to_import).empty() || !record.names(Content::ready).empty());
 }
 
 // It works through the standby's disk, so its tasks can still stop in order.
@@ -208,6 +208,9 @@ bool is_available(const Resource& record, const Observation& seen, const std::st
 Resource forced_onto(Resource record, const std::string& node) {
   if (record.standby.id == node) {
     std::swap(record.primary, record.standby);
+    // These stay local volumes of the former primary.
+    std::erase_if(record.volumes, [](const auto& one) { return one.second == Content::to_import; });
+    record.stage = Stage::serving;
   }
   record.sync = Sync::stale;
   record.survivor = Survivor::none;
