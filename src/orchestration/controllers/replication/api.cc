@@ -81,6 +81,15 @@ Next end_replication(const Controller& controller, const Tracked& one, bool lose
   const NodeReport* node = controller.links().report(record.primary.id);
   if (controller.now() - one.available_at > Duration::seconds(20) &&
       record.stage != Stage::creating) {
+    for (const replication::Member& member : {record.primary, record.standby}) {
+      const NodeReport* report = controller.links().report(member.id);
+      if (report != nullptr && report->copies.contains(record.id) &&
+          (one.is_in_doubt ||
+           report->copies.at(record.id).device.disk >= replication::Disk::outdated) &&
+          report->copies.at(record.id).error.empty()) {
+        return rejected(member.name + " still has a copy: use `synod volume promote`");
+      }
+    }
     record.stage = Stage::deleting;
     return loses_data ? Next(std::optional(record))
                       : rejected("no copy is available. To delete both copies, pass --lose-data");

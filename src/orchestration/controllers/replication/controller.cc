@@ -307,7 +307,8 @@ void Controller::adopt_from(const std::string& agent, const NodeReport& report) 
     const bool is_taken = std::ranges::any_of(record.names(), [&](const std::string& name) {
       return core_.volumes().replicated().contains({record.name_space, name});
     });
-    if (!is_taken && record.stage != Stage::deleting &&
+    if (!is_taken && may_be_restored(record, callbacks_.zxid_epoch()) &&
+        record.stage != Stage::deleting &&
         (record.primary.id == agent || record.standby.id == agent)) {
       all_.try_emplace(id, Tracked{record, now(), {}, true});
     }

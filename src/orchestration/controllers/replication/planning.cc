@@ -213,6 +213,11 @@ std::string Planner::why_unfit(const Resource& record, const placement::Node& no
     return report->address == record.primary.host ? "it is on the primary's machine"
                                                   : "it takes no tasks";
   }
+  if (const auto copy = report->copies.find(record.id);
+      node.id == record.standby.id && copy != report->copies.end() &&
+      copy->second.device.disk > replication::Disk::failed) {
+    return "its old copy is better than a new one";
+  }
   std::int64_t free_mib = report->free_mib;
   for (const Resource* other : records) {  // that it has yet to allocate
     const auto copy = report->copies.find(other->id);
