@@ -6,9 +6,10 @@ is_replicated() { [ -L "$1" ] && case $(readlink -- "$1") in /run/drbd-synod/*) 
 # Ends the script if $1 is one. The empty directory tells the app scheduler that this was intended.
 remove_if_replicated() {
   is_replicated "$1" || return 0
-  data=$(realpath -qe -- "$1") || exit 0
+  data=$(realpath -m -- "$1")
   removed=${data%/*/*}/removed/${data##*/}
-  mv -T -- "$data" "$removed" && find "$removed" -xdev -mindepth 1 -delete && sync -f -- "$removed"
+  [ -d "$removed" ] || mv -T -- "$data" "$removed" || { echo "the replicated volume is not mounted here" >&2 && exit 1; }
+  find "$removed" -xdev -mindepth 1 -delete && sync -f -- "$removed"
   exit
 }
 
@@ -17,6 +18,11 @@ exchange_replicated() {
   data=$(realpath -e -- "$2")
   staged=${data%/*}/.restore
   rm -rf -- "$staged"
+  needed=$(du -sm -- "$1" | cut -f1)
+  if [ "$needed" -ge "$(df -m --output=avail -- "$data" | tail -n 1)" ]; then
+    echo "the replicated volume needs $needed MiB of free space for this; raise the label storage.size" >&2
+    exit 1
+  fi
   cp -aT -- "$1" "$staged" || { rm -rf -- "$staged" && exit 1; }
   rm -rf --one-file-system -- "$1"
   cp -aT -- "$data" "$1"
