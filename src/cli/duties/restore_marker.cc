@@ -12,6 +12,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <tuple>
 
 #include "orchestration/mesos/restore_step.h"
 #include "platform/machine/posix/descriptor.h"
