@@ -13,8 +13,13 @@ using Field = std::optional<std::string>;
 // Each type of container reads only its own part.
 Field of_the_other_type(const v1::ContainerInfo& container) {
   if (container.type() == v1::ContainerInfo::DOCKER) {
-    return container.mesos().has_image() ? Field("mesos.image in a container of type DOCKER")
-                                         : std::nullopt;
+    // DockerInfo has no field for a registry's login.
+    const auto& image = container.mesos().image().docker();
+    const bool is_login = image.config().type() == v1::Secret::REFERENCE &&
+                          image.name() == container.docker().image();
+    return container.mesos().has_image() && !is_login
+               ? Field("mesos.image in a container of type DOCKER")
+               : std::nullopt;
   }
   const v1::ContainerInfo::DockerInfo& docker = container.docker();
   const bool says_more = docker.network() != v1::ContainerInfo::DockerInfo::HOST ||
