@@ -176,6 +176,12 @@ void add_mounts(Draft* draft, Json* files, Json* secrets) {
                     "only a service's bind mounts and named volumes can be shared");
     }
   }
+  for (const Node& mount : draft->service["volumes"].children) {
+    const Node& labels = draft->project.model["volumes"][mount["source"].text]["labels"];
+    if (labels.children.size() > (labels[disposable_label].is_null() ? 0U : 1U)) {
+      draft->ignore("volumes.labels");
+    }
+  }
   Json volumes = Json::array();
   for (const Node& mount : mounts_of(draft->project, draft->service)) {
     const std::string& type = mount["type"].text;
