@@ -435,6 +435,13 @@ class Follower {
   bool told_ = false;
 };
 
+void add_container_flags(Flags& flags, RunOptions& options) {
+  flags.text("image=IMAGE", &options.image,
+             "the container image: from a registry (alpine, host:5000/app:1.2) or ./FILE.tar");
+  flags.list("volume=HOST:CONTAINER[:ro]", &options.volumes,
+             "mount a host path into the container; may be repeated");
+}
+
 }  // namespace
 
 int run_main(const std::vector<std::string>& arguments) {
@@ -457,10 +464,7 @@ int run_main(const std::vector<std::string>& arguments) {
              "a label, such as ingress=shop.example.com; may be repeated");
   flags.list("secret=NAME=PATH", &options.secrets,
              "set the environment variable NAME to a secret's value; may be repeated");
-  flags.text("image=IMAGE", &options.image,
-             "the container image: from a registry (alpine, host:5000/app:1.2) or ./FILE.tar");
-  flags.list("volume=HOST:CONTAINER[:ro]", &options.volumes,
-             "mount a host path into the container; may be repeated");
+  add_container_flags(flags, options);
   flags.list("file=FILE[:PATH]", &options.files,
              "send a local file along: into the working directory, or with an image to /NAME; may "
              "be repeated");
@@ -500,11 +504,9 @@ int run_main(const std::vector<std::string>& arguments) {
   if (!target.ok()) {
     return told(target.error());
   }
-  if (const Status uploaded = upload_image_file(session, *target, options.image, &*app);
-      !uploaded.ok()) {
-    return told(uploaded.error());
-  }
-  if (const Status posted = post_app(session, *target, *app); !posted.ok()) {
+  const Status uploaded = upload_image_file(session, *target, options.image, &*app);
+  if (const Status posted = uploaded.ok() ? post_app(session, *target, *app) : uploaded;
+      !posted.ok()) {
     return told(posted.error());
   }
   return options.foreground ? run_in_foreground(session, *target, options.name)

@@ -185,8 +185,7 @@ int services_main(const std::vector<std::string>& arguments) {
   flags.text("zk=URL", &zk, "coordinators and the masters' path: zk://host:port,.../mesos");
   flags.text("ip=IP", &ip, "address to listen on; 0.0.0.0 is all");
   flags.number("port", &port, "port to listen on");
-  flags.number("content_quota_mib", &options.content_quota_mib,
-               "MiB of built images and project files that each namespace may store");
+  flags.number("content_quota_mib", &options.content_quota_mib, "MiB of uploads per namespace");
   flags.text("hostname=HOST", &hostname, "hostname to advertise (default: the address)");
   add_path_flags(flags, paths);
   add_tls_flag(flags, &tls_file);
