@@ -71,7 +71,7 @@ def a_link_does_not_lead_out(rig, _):
 
 def an_image_file_belongs_to_its_namespace(rig, site):
     said = site.shell('skopeo copy -q docker://busybox docker-archive:../image.tar; '
-                      'synod run --name shop/file --image ../image.tar -- sleep 9999')
+                      'synod run --name shop/file --image ../image.tar -- sh -c "sleep 9999"')
     expect_in(said, 'uploaded')
     image = re.search(r'store\.synod/shop@sha256:\w+', site.shell('synod exec shop/file -- sh -c set'))[0]
     refused = rig.laptop.attempt(f'synod run --name pay/file --image {image} -- sleep 9999', 'pia')
@@ -119,6 +119,7 @@ def it_outlives_a_power_cut(rig, site):
 def test(rig, check):
     rig.up(control=1, workers=3)
     rig.synod('acl limit /shop ports+=8001')
+    rig.synod('acl grant @shop enter /shop')
     rig.laptop.shell('install -d -o ann /srv/shop')
     run_checks(check, (files_travel, an_unchanged_up_uploads_and_restarts_nothing, only_unchanged_volumes_are_refreshed,
                        data_outlives_down_and_a_change_of_mounts, a_link_does_not_lead_out,

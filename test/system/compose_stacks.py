@@ -34,6 +34,7 @@ def echoes(address):
 
 def port_53_is_published(rig):
     project = Project(rig, 'shop/dns')
+    rig[2].shell(f'nft add rule inet filter input ip saddr {rig[1].address} udp dport 31000-32000 accept')
     for mode, nodes in ('host', [rig[2]]), ('ingress', rig.nodes):
         ports = [{'published': 53, 'target': target, 'protocol': protocol, 'mode': mode}
                  for target, protocol in ((7777, 'udp'), (80, 'tcp'))]
@@ -166,6 +167,7 @@ def test(rig, check):
         rig.registry.push(f'library/{name}', 'latest', image)
     rig.up(control=1, workers=1)
     rig.synod('acl limit /shop ports+=53,80,8002,10080')
+    rig.synod('acl grant @shop enter /shop')
     run_checks(check, (port_53_is_published, a_servers_port_is_named_with_its_remedy,
                        a_container_follows_the_owner_of_its_network, a_fixed_address_and_logs_at_the_socket,
                        a_deployment_carries_its_login, a_stack_has_templates_labels_and_shared_secrets,

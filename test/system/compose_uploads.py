@@ -5,7 +5,6 @@
 
 Needs root; 77 without, or where images cannot be run.
 """
-import contextlib
 import glob
 import http.server
 import os
@@ -101,20 +100,6 @@ def an_unfinished_upload_changes_nothing(day: Day) -> None:
     compose('down')
 
 
-@contextlib.contextmanager
-def small_quota(cluster: Cluster):
-    scheduler = cluster.of_role('services')[0]
-    os.kill(scheduler['pid'], 9)
-    wait_for('its end', lambda: scheduler['pid'] not in cluster.processes_left())
-    with open(f'{cluster.directory}/logs/scheduler.log', 'wb') as log, subprocess.Popen(
-            [*scheduler['command'], '--content_quota_mib=120'], stderr=log) as process:
-        try:
-            wait_for('the scheduler', lambda: cluster.run('ps', check=False).returncode == 0)
-            yield
-        finally:
-            process.kill()
-
-
 def main() -> int:
     options = parse_options()
     enter_network()
@@ -122,15 +107,15 @@ def main() -> int:
         print('skipped: not root')
         return SKIPPED
     hub = Hub()
+    os.environ['SYNOD_SERVICES_CONTENT_QUOTA_MIB'] = '120'
     try:
         hub.push('box', image_of(busybox_files(hub.directory), Cmd=['serve']))
         with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=1) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):
                 print(f'skipped: {why_not}')
                 return SKIPPED
-            with small_quota(cluster):
-                run_checks(options, Day(cluster, hub), a_built_image_needs_no_local_archive, a_built_image_is_pushed,
-                           an_unfinished_upload_changes_nothing)
+            run_checks(options, Day(cluster, hub), a_built_image_needs_no_local_archive, a_built_image_is_pushed,
+                       an_unfinished_upload_changes_nothing)
     finally:
         hub.close()
     return 0
