@@ -51,7 +51,10 @@ Status ContentFiles::check_room(const std::string& name_space, std::uint64_t byt
                                 std::uint64_t quota) {
   if (!used_.contains(name_space)) {
     SYNOD_TRY(disk_.make_directories(directory_));
-    SYNOD_TRY(disk_.make_own_directory(directory_, ports::Disk::Passage::closed));
+    if (const Status own = disk_.make_own_directory(directory_, ports::Disk::Passage::closed);
+        !own.ok() && own.error().code != ErrorCode::unsupported) {  // a disk without users
+      return own.error();
+    }
     std::uint64_t used = 0;
     for (const std::string& folder : {index_path({name_space, ""}), chunk_path(name_space, "")}) {
       SYNOD_TRY(disk_.make_directories(folder.substr(0, folder.size() - 1)));
