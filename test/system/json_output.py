@@ -32,6 +32,7 @@ job pause nightly; job resume nightly; job run once -- true > run; job run later
 job rm nightly once later
 volume ls; volume backup db db.tar; volume restore db db.tar --yes; ? volume move db a2; volume rm db --yes
 ? volume import named db.tar; delete --wipe db
+nodes label a1 disk=ssd > changed; nodes label a1
 status; nodes; nodes ls; ? doctor; rebalance --dry-run; rebalance; rebalance --auto off; drain a1; drain a1 --off
 ? cluster upgrade; get nodes; alerts status; alerts enable http://127.0.0.1:9/ --delay 1h; alerts disable
 ? cluster secure
