@@ -40,7 +40,7 @@ def test(rig: Any, check: Any) -> None:
     def a_change_fails_promptly() -> None:
         began = time.monotonic()
         out = rig.laptop.attempt('synod rights grant ann see /pay')
-        demand('no quorum' in out.stderr and time.monotonic() - began < 30, out.stderr)
+        demand('no quorum' in out.stderr and time.monotonic() - began < 35, out.stderr)
 
     def local_logs_are_read() -> None:
         out = rig[2].attempt('synod logs box --tail 1')

@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 import urllib.request
 from typing import Any
 
@@ -133,8 +134,11 @@ def two_runs_of_which_one_fails(cluster: Cluster) -> None:
 
 
 def stored_events(cluster: Cluster) -> str:
-    return ''.join(cluster.run('zk', 'get', f'/mesos.rights/{name}').stdout
-                   for name in cluster.run('zk', 'ls', '/mesos.rights').stdout.split() if name.startswith('events-'))
+    with open(f'{cluster.directory}/registry') as f:
+        auth = '--auth=digest:' + f.read().removeprefix('zk://').split('@')[0]
+    znodes = cluster.run('zk', 'ls', '/mesos.rights', auth).stdout.split()
+    return ''.join(cluster.run('zk', 'get', f'/mesos.rights/{name}', auth).stdout
+                   for name in znodes if name.startswith('events-'))
 
 
 def events(cluster: Cluster) -> None:
@@ -158,12 +162,28 @@ def a_budget_blocks_a_preemption(cluster: Cluster) -> None:
     until('the reason', lambda: 'low has a lower priority' in cluster.run('explain', 'high', check=False).stdout)
 
 
+def without_a_quorum(cluster: Cluster) -> None:
+    apply(cluster, app('/shop/talk', cmd='echo first; echo second; sleep 900'))
+    coordinator, = cluster.of_role('coordinator')
+    os.kill(coordinator['pid'], signal.SIGSTOP)
+    try:
+        began = time.monotonic()
+        out = cluster.run('rights', 'grant', 'ann', 'see', '/shop', check=False, timeout=120)
+        print(f'        a change failed after {time.monotonic() - began:.0f} s')
+        demand(out.returncode != 0 and 'no quorum' in out.stderr, out)
+        out = until('the end of the leaders', lambda: (
+            logs := cluster.run('logs', 'shop/talk', '--tail=1', check=False, timeout=180)).returncode and logs)
+        demand(out.stdout == 'second\n' and 'on this machine' in out.stderr, out)
+    finally:
+        os.kill(coordinator['pid'], signal.SIGCONT)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
     with Cluster(parser.parse_args().synod, coordinators=1, masters=2, agents=1, services=2) as cluster:
         for check in (objects, a_route_without_its_backend, a_half_applied_release, two_runs_of_which_one_fails,
-                      events, a_budget_blocks_a_preemption):
+                      events, a_budget_blocks_a_preemption, without_a_quorum):
             check(cluster)
             print(f' right: {check.__name__}', flush=True)
     return 0

@@ -240,25 +240,36 @@ class MergedLogStream final : public LogStream {
   Instant polled_ = session_.lane().now();
 };
 
-// The command fails all the same: instances on other nodes are missing.
-int fail_with_local_logs(const Target& target, const LogsOptions& options, Error error) {
+// The exit code, if no master answers and this machine has some of the logs. It is that of a
+// failure: instances on other nodes are missing. Each kind of name would wait for its own timeout,
+// so this comes before the search.
+std::optional<int> print_without_master(Session& session, const Target& target,
+                                        const LogsOptions& options) {
   const bool is_local =
       !target.is_of_context && options.target.zk.empty() && options.target.master.empty();
-  const bool is_plain = !options.as_json() && !options.previous && !options.prefix_of &&
-                        !options.times.are_shown && !options.times.since_ms;
-  if ((error.code == ErrorCode::unreachable || error.code == ErrorCode::timed_out) && is_local &&
-      is_plain &&
-      print_local_logs(target, plain_name(options.names.front()), options.only, options.tail)) {
-    std::fflush(stdout);
-    return fail("logs", with_context("these are only the logs on this machine", std::move(error)));
+  const bool is_plain = !options.as_json() && !options.follow && !options.previous &&
+                        !options.prefix_of && !options.times.are_shown && !options.times.since_ms;
+  if (!is_local || !is_plain) {
+    return std::nullopt;
   }
-  return fail("logs", error, "synod ps");
+  const auto servers = ask_master(session, target, "/synod/v1/cluster?servers_only=true");
+  if (servers.ok() ||
+      (servers.error().code != ErrorCode::unreachable &&
+       servers.error().code != ErrorCode::timed_out) ||
+      !print_local_logs(target, plain_name(options.names.front()), options.only, options.tail)) {
+    return std::nullopt;
+  }
+  std::fflush(stdout);
+  return fail("logs", with_context("these are only the logs on this machine", servers.error()));
 }
 
 int print_logs(Session& session, const Target& target, const LogsOptions& options) {
+  if (const auto exit = print_without_master(session, target, options)) {
+    return *exit;
+  }
   LogSubject subject(session, target, options.names.front());
   if (const Status found = subject.find(); !found.ok()) {
-    return fail_with_local_logs(target, options, found.error());
+    return fail("logs", found.error(), "synod ps");
   }
   AgentBook agents(session, target);
   Printer printer(session, options, subject, agents);

@@ -52,7 +52,7 @@ Note relocation_note(const App& app, const Instance& instance) {
   return {app.name,
           instance.index,
           is_wiped ? "wiped" : "moved",
-          is_wiped ? "its volumes are discarded, as requested"
+          is_wiped ? "its volumes were discarded, as requested"
                    : "its volumes are on " + instance.home_name + " now",
           "",
           ""};
