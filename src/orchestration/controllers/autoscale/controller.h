@@ -16,6 +16,7 @@
 #include "platform/access/seal.h"
 #include "platform/http/client.h"
 #include "platform/json/value.h"
+#include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
 
 namespace synod::autoscale {
