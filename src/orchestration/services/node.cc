@@ -139,7 +139,6 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   api_.look_for_secrets_by(why_no);
   api_.show_pods_by(pods_);
   api_.check_exposure_by(hosts_);
-  api_.find_referrers_by([this] { return inventory_.referrers_of_apps(); });
   job_api_.look_for_secrets_by(why_no);
   api_.admit_by(
       [this](const auto& pass, const auto& app) { return definitions_.admit(pass, app); });
@@ -194,6 +193,7 @@ void Node::add_routes() {
       certificate_sources().secrets.read);
   hosts_.also_report(std::bind_front(certificates::problems_of_app, std::cref(certificates_)));
   inventory_.serve(router_, [this] { return leader_status(); });
+  api_.find_referrers_by([this] { return inventory_.referrers_of_apps(); });
   api_.also_report([this] { return to_json(inventory_.conditions()); });
   rebalancing_.serve(router_);
   autoscaler_.serve(router_, [this] { return leader_status(); });
