@@ -210,4 +210,4 @@ def test(rig, check):
 
 if __name__ == '__main__':
     prometheus.download()
-    sys.exit(sandbox.main(test, kernel='packaged'))
+    sys.exit(sandbox.main(test, guests=True))
