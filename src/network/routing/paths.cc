@@ -1,5 +1,6 @@
 #include "network/routing/paths.h"
 
+#include <fmt/format.h>
 #include <charconv>
 
 #include "platform/base/text/strings.h"
@@ -19,6 +20,16 @@ std::string replace_escapes(std::string_view path, const Replace& replace) {
         std::from_chars(escape.begin() + 1, escape.end(), code, 16).ptr == escape.end();
     result += is_escape ? replace(escape, static_cast<char>(code)) : std::string(1, path.front());
     path.remove_prefix(is_escape ? 3 : 1);
+  }
+  return result;
+}
+
+// Rules can only spell these bytes as escapes.
+std::string escape_non_ascii(std::string_view path) {
+  std::string result;
+  for (const char c : path) {
+    const auto code = static_cast<unsigned char>(c);
+    result += code < 0x80 ? std::string(1, c) : fmt::format("%{:02X}", code);
   }
   return result;
 }
@@ -46,7 +57,7 @@ std::string lenient_path(std::string_view path) {
   std::string result;
   for (const std::string_view segment : text::fields(decoded, "/\\")) {
     if (const auto name = segment.substr(0, segment.find(';')); !name.empty() && name != ".") {
-      result.append("/").append(name);
+      result.append("/").append(escape_non_ascii(name));
     }
   }
   return result.empty() ? "/" : result;

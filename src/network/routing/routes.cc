@@ -155,11 +155,20 @@ const Entry* Routes::find(std::string_view host, const Request& request) const {
 bool Routes::admits(std::string_view host, const Request& request, std::string_view client) const {
   const std::string_view path = request.target.substr(0, request.target.find('?'));
   const std::string lenient = lenient_path(path);
-  const std::string spellings[] = {std::string(path), lenient, text::to_lower(lenient)};
+  const std::string lower = text::to_lower(lenient);
+  const std::string spellings[] = {std::string(path), lenient, lower, lenient + "/", lower + "/"};
+  const Entry* literal = find(host, request);
+  // A rule that spells the path out, such as an open /Hooks, is an exception to broader ones.
+  const auto counts = [literal](const Entry* entry) {
+    return literal == nullptr || entry == literal ||
+           ((literal->match == nullptr || !literal->match->is_exact) &&
+            entry->path.size() >= literal->path.size());
+  };
   return std::ranges::all_of(spellings, [&](const std::string& spelling) {
     const std::string target = spelling + std::string(request.target.substr(path.size()));
     const Entry* entry = find(host, {target, request.method, request.headers, request.is_https});
-    return entry == nullptr || entry->rule == nullptr || routing::admits(*entry->rule, client);
+    return entry == nullptr || entry->rule == nullptr || !counts(entry) ||
+           routing::admits(*entry->rule, client);
   });
 }
 

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "network/names/core/route_labels.h"
+#include "network/routing/http_route.h"
+#include "platform/yaml/yaml.h"
 
 namespace synod::routing {
 namespace {
@@ -19,6 +21,37 @@ names::core::App app(const std::string& name, std::map<std::string, std::string>
 std::string found(const Routes& routes, const std::string& host, const std::string& target) {
   const Route* route = routes.find(host, {target});
   return route == nullptr ? "-" : route->app + ":" + std::to_string(route->port);
+}
+
+bool admits_outsider(const std::string& rules, const std::string& target) {
+  const auto items = cli::parse_yaml(
+      "[{number: 1, route: {apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, "
+      "metadata: {name: a}, spec: {parentRefs: [{name: external}], hostnames: [a.example.com], "
+      "rules: [" +
+      rules + "]}}}]");
+  Routes routes;
+  routes.put(app(std::string(route_row_prefix) + "default/a",
+                 {{names::core::routes_label, json::to_string(items->front())}}));
+  return routes.admits("a.example.com", {target}, "192.0.2.1");
+}
+
+TEST(Routes, AnAllowListCoversOtherSpellings) {
+  const std::string rules =
+      "{matches: [{path: {type: Exact, value: /stats/}}, {path: {value: /caf%C3%A9}}, "
+      "{path: {value: /admin}}], allowFrom: [10.0.0.0/8]}, {name: open}";
+  for (const char* target : {"/stats/", "//stats/", "/stats//", "/caf\xc3\xa9/x", "//ADMIN;a/x"}) {
+    EXPECT_FALSE(admits_outsider(rules, target)) << target;
+  }
+  EXPECT_TRUE(admits_outsider(rules, "/stats/x"));
+}
+
+TEST(Routes, AnOpenPathIsAnExceptionToABroaderAllowList) {
+  const std::string rules =
+      "{matches: [{path: {type: Exact, value: /ping/}}, {path: {value: /Hooks}}]}, "
+      "{allowFrom: [10.0.0.0/8]}";
+  EXPECT_TRUE(admits_outsider(rules, "/ping/"));
+  EXPECT_TRUE(admits_outsider(rules, "/Hooks/a"));
+  EXPECT_FALSE(admits_outsider(rules, "/hooks/a"));
 }
 
 TEST(Routes, TheLongestPathAndTheExactHostWin) {
