@@ -10,6 +10,7 @@
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/session.h"
 #include "orchestration/containerizer/userns/setup.h"
+#include "orchestration/content/object.h"
 
 namespace synod::agent {
 
@@ -181,8 +182,8 @@ void OperatorApi::launch_with_image(const Call& call, Caller caller) {
   const auto& words = call.launch_nested_container_session().command().arguments();
   const auto image = containerizer::parse_reference(words.size() > 1 ? words[1] : "",
                                                     node_.launcher_->options().default_registry);
-  // A file would be read without the limits of the caller's namespace.
-  if (!image.ok() || !image->file.empty()) {
+  // A file or an upload would be read without the limits of the caller's namespace.
+  if (!image.ok() || !image->file.empty() || image->host == content::store_host) {
     return caller.say(400, "a debug container needs an image of a registry");
   }
   const std::string holder = "debug-" + std::to_string(++talks_made_);
