@@ -63,6 +63,9 @@ class MountRewriter {
   }
 
   void find_volumes() {
+    for (auto& [path, is_one_file] : volumes_) {  // a missing file was taken for a directory
+      is_one_file = is_one_file || is_file(path);
+    }
     std::set<std::string> written;  // parents first
     for (const Node& service : project_.model["services"].children) {
       for (const Node& mount : service["volumes"].children) {

@@ -130,7 +130,9 @@ void take_success(const Step& step, const Json& body, Operation* operation, Proj
       operation->deployment = body["deploymentId"].as_string();
       project.spans = request.spans;
       project.is_portable = !request.volume_paths.is_null();
-      project.volume_paths.merge(volume_paths_from(request.volume_paths));
+      for (const auto& [path, is_file] : volume_paths_from(request.volume_paths)) {
+        project.volume_paths[path] = is_file;
+      }
       project.may_have_volumes = true;
       return request.deploy.clear();
     case Kind::await_deployment:
