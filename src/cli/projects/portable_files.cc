@@ -9,6 +9,7 @@
 #include "cli/projects/survey.h"
 #include "orchestration/compose/deployed/directories.h"
 #include "orchestration/compose/scalars.h"
+#include "orchestration/compose/service.h"
 #include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/parameters.h"
 #include "platform/base/text/strings.h"
@@ -27,9 +28,11 @@ std::string as_glob(std::string_view literal) {
   return pattern;
 }
 
-// That of its deployed apps, which would restart for another.
-compose::Seed deployed_seed(const OpenProject& open, const json::Value::Array& apps,
-                            const std::string& volume) {
+// Before a fingerprint, so that no files equal it and their volume counts as changed.
+constexpr char converted_mark[] = "0-";
+
+// What the `mount` parameters of the project's apps say.
+containerizer::Container deployed_mounts(const OpenProject& open, const json::Value::Array& apps) {
   containerizer::Container container;
   for (const json::Value& app : apps) {
     for (const json::Value& one : app["container"]["docker"]["parameters"].items()) {
@@ -39,6 +42,37 @@ compose::Seed deployed_seed(const OpenProject& open, const json::Value::Array& a
       }
     }
   }
+  return container;
+}
+
+// A refresh replaces a volume's entries. Whoever has mounted one would write to a deleted file.
+bool is_part_mounted_by_others(const OpenProject& open, json::Value::Array apps,
+                               const std::set<std::string>& services, const std::string& volume) {
+  std::erase_if(apps, [&](const json::Value& app) {
+    return services.empty() || std::ranges::any_of(services, [&](const std::string& name) {
+             return app["id"].as_string() == open.group + "/" + compose::id_of(name);
+           });
+  });
+  return std::ranges::any_of(deployed_mounts(open, apps).mounts, [&volume](const auto& mount) {
+    return mount.source == volume && !mount.subpath.empty();
+  });
+}
+
+bool is_empty_local_directory(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::is_directory(path, error) && std::filesystem::is_empty(path, error);
+}
+
+// Whether containers may have written the local files, through bind mounts.
+bool is_being_converted(const OpenProject& open) {
+  return !open.unconverted.empty() ||
+         (!open.was_portable && !open.flags.leaves_data && !open.directories.members().empty());
+}
+
+// That of its deployed apps, which would restart for another.
+compose::Seed deployed_seed(const OpenProject& open, const json::Value::Array& apps,
+                            const std::string& volume) {
+  const containerizer::Container container = deployed_mounts(open, apps);
   const auto need =
       std::ranges::find(container.objects, volume, &containerizer::ContentNeed::volume);
   return need == container.objects.end() ? compose::Seed()
@@ -199,7 +233,8 @@ Status PortableFiles::add_upload(const std::string& path) {
 
 // Returns what happens to it.
 Result<std::string> PortableFiles::scan_volume(const std::string& path,
-                                               const json::Value::Array& apps) {
+                                               const json::Value::Array& apps,
+                                               const std::set<std::string>& services) {
   const compose::PortablePath& one = open_.paths.at(path);
   http::Request request;
   request.target =
@@ -218,7 +253,13 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   const bool overwrites =
       std::ranges::count(open_.flags.overwritten, local_path(path),
                          [this](const std::string& given) { return local_path(given); }) != 0;
-  const bool may_fill = state == "new" || state == "unchanged";
+  // In a fresh checkout it is only a mount point.
+  if (state != "new" && !overwrites && is_empty_local_directory(local_path(path))) {
+    return std::string("keeps its data");
+  }
+  const bool may_fill =
+      state == "new" ||
+      (state == "unchanged" && !is_part_mounted_by_others(open_, apps, services, one.volume));
   if (!may_fill && !overwrites && !open_.unconverted.empty() && seed.object.empty()) {
     return Error{ErrorCode::busy,
                  fmt::format("both {0} and the volume {1} have data. Nothing was changed; "
@@ -231,11 +272,16 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
     return std::string("keeps its data");
   }
   if (!may_fill && !overwrites) {
-    return fmt::format(
-        "keeps its data, because {}; `synod compose up --overwrite {}` replaces it",
-        state == "changed" ? "a container has changed it" : "its node does not answer", path);
+    return fmt::format("keeps its data, because {}; `synod compose up --overwrite {}` replaces it",
+                       state == "unchanged" ? "only some of its services are being deployed"
+                       : state != "changed" ? "its node is busy or does not answer"
+                       : seed.sum.starts_with(converted_mark) ? "it was a bind mount"
+                                                              : "a container has changed it",
+                       path);
   }
-  seed.sum = sum;
+  const bool is_converted =
+      is_being_converted(open_) || (may_fill && seed.sum.starts_with(converted_mark));
+  seed.sum = (is_converted ? converted_mark : "") + sum;
   SYNOD_TRY(add_upload(path));
   if (!may_fill) {
     overwritten_.insert(path);
@@ -276,7 +322,7 @@ Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::s
                  ? "read-only, replicated in the content store"
                  : "an empty directory, because it does not exist here";
     } else if (one.kind == PathKind::volume) {
-      SYNOD_TRY_ASSIGN(const std::string fate, scan_volume(path, apps));
+      SYNOD_TRY_ASSIGN(const std::string fate, scan_volume(path, apps, services));
       line = fmt::format("the volume {} (one node; back it up) {}", one.volume, fate);
     } else if (one.kind == PathKind::of_one_node) {
       line = fmt::format("a host path, not replicated; it ties {} to one node",

@@ -36,7 +36,8 @@ class PortableFiles {
   std::string local_path(const std::string& path) const;
   std::vector<std::string> archiver(const std::string& path) const;
   Result<std::string> fingerprint(const std::string& path) const;
-  Result<std::string> scan_volume(const std::string& path, const json::Value::Array& apps);
+  Result<std::string> scan_volume(const std::string& path, const json::Value::Array& apps,
+                                  const std::set<std::string>& services);
   Status add_upload(const std::string& path);
   Status check_overwritten_paths() const;
 
