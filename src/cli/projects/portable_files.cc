@@ -323,7 +323,10 @@ Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::s
                  : "an empty directory, because it does not exist here";
     } else if (one.kind == PathKind::volume) {
       SYNOD_TRY_ASSIGN(const std::string fate, scan_volume(path, apps, services));
-      line = fmt::format("the volume {} (one node; back it up) {}", one.volume, fate);
+      line = fmt::format("the volume {} ({}) {}", one.volume,
+                         open_.project.is_replicated ? "two copies; their traffic is not encrypted"
+                                                     : "one node; back it up",
+                         fate);
     } else if (one.kind == PathKind::of_one_node) {
       line = fmt::format("a host path, not replicated; it ties {} to one node",
                          fmt::join(one.services, ", "));
