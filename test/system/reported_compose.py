@@ -48,7 +48,9 @@ def anonymous_volumes_last_until_down_removes_them(p: Projects) -> None:
     names = [word for word in p.synod('volume', 'ls').split() if word.startswith('unnamed_db.')]
     expect('volumes that are listed', len(names), 4)
     expect_in(p.c.run('volume', 'rm', names[0], '--agent=a1', '--yes', check=False).stderr, 'a running task uses')
-    expect_in(p.synod('volume', 'backup', 'unnamed/db', f'{p.hub.directory}/empty.tar', code=1), 'cannot be copied')
+    p.synod('volume', 'backup', 'unnamed/db', f'{p.hub.directory}/db.tar')
+    with open(f'{p.hub.directory}/db.tar', encoding='latin-1') as backup:
+        expect_in(backup.read(), 'rows1', 'rows2', 'more1', 'more2')
     p.down('unnamed')
     p.apply('unnamed', text % 2)
     expect('after down', files(), written)
