@@ -540,6 +540,7 @@ groups:
       id: string The name of an ensemble or app, or the ID of an operation or transfer.
       app: string Only the volumes of this app.
       sizes: boolean `false` leaves out the sizes, and waits for no silent agent.
+      target: string An app, project, volume or id.
       agent_id: string The volume's agent.
       volume: string The volume's `path`.
       group: string Keep the volume if it belongs to another Compose project than this.
