@@ -76,6 +76,28 @@ http::Handler with_current_secrets(const std::unique_ptr<rights::Keeper>& keeper
   };
 }
 
+auto admission_of_apps(const rights::Doors& doors, const replicas::Controller& replicated,
+                       DefinitionBudget& budget) {
+  return [&](const access::Pass& pass, const core::App& app) -> std::string {
+    // Such apps do not share their volumes' names, as those of a namespace do.
+    if (doors.are_on() && core::asks_for_replicas(app) && core::volume_namespace_of(app) == "/") {
+      return "with access control, only apps in a namespace can have replicated volumes";
+    }
+    const std::string why = replicated.why_not(app);
+    return why.empty() ? budget.admit(pass, app) : why;
+  };
+}
+
+LinkOptions link_options_of(const NodeOptions& options, access::Voucher vouch) {
+  LinkOptions link;
+  link.user = options.user;
+  link.hostname = options.advertised.host;
+  link.web_url = http::scheme_of(options.tls) + ports::to_string(options.advertised);
+  link.tls = options.tls;
+  link.vouch = std::move(vouch);
+  return link;
+}
+
 }  // namespace
 
 Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& processes,
@@ -144,15 +166,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   api_.show_pods_by(pods_);
   api_.check_exposure_by(hosts_);
   job_api_.look_for_secrets_by(why_no);
-  api_.admit_by([this](const auto& pass, const auto& app) {
-    // Such apps do not share their volumes' names, as those of a namespace do.
-    const bool is_outside =
-        doors_.are_on() && core::asks_for_replicas(app) && core::volume_namespace_of(app) == "/";
-    const std::string why =
-        is_outside ? "with access control, only apps in a namespace can have replicated volumes"
-                   : replicas_.why_not(app);
-    return why.empty() ? definitions_.admit(pass, app) : why;
-  });
+  api_.admit_by(admission_of_apps(doors_, replicas_, definitions_));
   job_api_.admit_by(
       [this](const auto& pass, const auto& job) { return definitions_.admit(pass, job); });
 }
@@ -502,12 +516,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
                    content.framework_id.empty() ? "new" : content.framework_id);
   leads_ = true;
   stored_framework_id_ = content.framework_id;
-  LinkOptions link;
-  link.user = options_.user;
-  link.hostname = options_.advertised.host;
-  link.web_url = http::scheme_of(options_.tls) + ports::to_string(options_.advertised);
-  link.tls = options_.tls;
-  link.vouch = doors_.voucher();
+  LinkOptions link = link_options_of(options_, doors_.voucher());
   LinkCallbacks callbacks;
   callbacks.hear = [this](const core::Event& event) { hear_master(event); };
   callbacks.named = [this](const std::string& id, std::function<void()> stored) {

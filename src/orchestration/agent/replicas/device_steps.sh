@@ -204,7 +204,7 @@ print_setup() {
 }
 
 umask 066
-[ -d "$run" ] && [ -d "$home" ] || mkdir -p -- "$run" "$home"
+if [ ! -d "$run" ] || [ ! -d "$home" ]; then mkdir -p -- "$run" "$home"; fi
 # A step of the previous agent may still run.
 exec 9>"$run/device.lock"
 flock 9
