@@ -34,8 +34,11 @@ exec /bin/sh -c 'umount -l /mnt; exec /sbin/init'
 """
 UNIT = '[Service]\nUser=root\nExecStart=/usr/bin/python3 -S /etc/guest_commands.py\n'
 # Its processes are the host's, and would go on with the host's kernel if their own one ended alone.
-CONFINED = ('unshare', '--pid', '--mount-proc', '--kill-child', 'sh', '-ec', 'mount -o remount,bind,ro /; exec "$@"',
-            'sh')
+CONFINED = ('unshare', '--pid', '--mount-proc', '--kill-child', 'sh', '-ec', """
+umount -lq "$TMPDIR"/../*/root || true  # it must not hold the other machines' disks
+mount -o remount,bind,ro /
+exec "$@"
+""", 'sh')
 
 
 @dataclasses.dataclass
