@@ -24,11 +24,11 @@ def every_critical_code_is_caused() -> None:
 
 
 def test(rig: Any, check: Any) -> None:
-    def fires(code: str, own_rule: str = '') -> None:
+    def fires(code: str, own_rule: str = '', within: int = 90) -> None:
         alert = f'ALERTS{{alertname="{own_rule}"}}' if own_rule else f'ALERTS{{code="{code}"}}'
         both = f'last_over_time({alert}[10m]) and on () last_over_time(synod_condition{{code="{code}"}}[10m])'
         check(f'{code} fires', eventually,
-              lambda: demand(monitor.query(both), f'only {monitor.alerts()} fire'), 90, 2)
+              lambda: demand(monitor.query(both), f'only {monitor.alerts()} fire'), within, 2)
 
     def configure(*lines: str) -> None:
         node.write('/etc/synod/joined.cfg', settings + ''.join(f'{line}\n' for line in lines))
@@ -83,7 +83,7 @@ def test(rig: Any, check: Any) -> None:
     node.shell(f'synod zk quota /mesos.synod --delete {as_super}')
 
     node.shell('systemctl kill --kill-whom=main --signal=STOP synod-agent')
-    fires('NoAgents')
+    fires('NoAgents', within=210)  # when most agents are silent, a master waits two minutes
 
 
 sys.exit(sandbox.main(test) if prometheus.download() else sandbox.SKIPPED)
