@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include ""
 #include "cli/client/waiting.h"
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"

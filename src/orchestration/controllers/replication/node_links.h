@@ -10,6 +10,7 @@
 #include "orchestration/replication/messages.h"
 #include "platform/access/seal.h"
 #include "platform/http/client.h"
+#include "platform/ports/lane.h"
 
 namespace synod::services::replicas {
 
