@@ -59,7 +59,7 @@ def partition(rig, db):
 def second_team(rig, db):
     """Its volume has the same name."""
     standby, other = db.copies()[1], Ledger(rig, '/pay/db')
-    app = other.app(cpus=0.05, mem=64, constraints=[['name', 'IS', str(standby)]])
+    app = other.app(cpus=0.05, mem=64, constraints=[['hostname', 'LIKE', f'{standby}|{standby.address}']])
     rig.laptop.write('/srv/other.json', json.dumps(app))
     rig.synod('apply --detach /srv/other.json', user='pia')
     eventually(lambda: demand('is taken' in (said := rig.laptop.attempt('synod explain pay/db').stdout), said))
