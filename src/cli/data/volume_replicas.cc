@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include ""
 #include "cli/client/waiting.h"
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"
@@ -110,11 +109,11 @@ Status change_replication(Session& session, const Target& target, const json::Va
       }
     }
     if (request["replicate"] == json::Value(false)) {
-      print_step(name + " is no longer replicated");
+      fmt::print(" {} is no longer replicated\n", name);
     } else if (!was_deleted) {
-      print_step(
-          http::printable(fmt::format("{}: the primary copy is on {}, and the standby on {}", name,
-                                      row["primary"].as_string(), row["standby"].as_string())));
+      fmt::print(" {}\n", http::printable(fmt::format(
+                              "{}: the primary copy is on {}, and the standby on {}", name,
+                              row["primary"].as_string(), row["standby"].as_string())));
     }
   }
   return {};
