@@ -160,8 +160,11 @@ void Node::open_when_free(ports::Lane& journal_lane, ports::Disk& disk, const Op
     if (is_told) {
       SYNOD_TRY_ASSIGN(result->open_to, ports::read_file(disk, open_to, open_to_size_max));
     }
-    result->labels =
-        ports::read_file(disk, node_labels_file(options.work_dir), 64 << 10).value_or({});
+    const std::string labels = node_labels_file(options.work_dir);
+    SYNOD_TRY_ASSIGN(const bool has_labels, disk.exists(labels));
+    if (has_labels) {
+      SYNOD_TRY_ASSIGN(result->labels, ports::read_file(disk, labels, 64 << 10));
+    }
     const std::string keys = containerizer::executor_key_file(options.work_dir);
     SYNOD_TRY_ASSIGN(const bool has_keys, disk.exists(keys));
     if (has_keys) {
