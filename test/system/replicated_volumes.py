@@ -172,7 +172,7 @@ def removal(rig, db):
 
 def compose_project(rig, _):
     """On the host's network, because this kernel has no NAT."""
-    site = Ledger(rig, '/shop/site')
+    site = Ledger(rig, '/shop/site/store')
     app, service = site.app(), {'image': 'busybox', 'network_mode': 'host', 'stop_grace_period': '0s'}
     rig.laptop.write('/srv/site/uploads/log', ' first\n')
     site.acknowledged['first'] = 0, ''

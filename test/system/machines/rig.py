@@ -95,7 +95,7 @@ class Rig:
         at_once(discard_one, machines)
 
     def end(self):
-        at_once(Machine.end, list(self.machines.values()))
+        at_once(lambda machine: machine.end(), list(self.machines.values()))
 
     # ---- the cluster
 
