@@ -599,7 +599,8 @@ void Node::on_master(const std::optional<election::Leader>& leader) {
 // its tasks.
 void Node::follow_master() {
   if (link_ != nullptr) {
-    link_->set_master(silent_ ? std::nullopt : master_address_);
+    link_->set_silent(silent_);
+    link_->set_master(master_address_);
   }
 }
 

@@ -85,6 +85,24 @@ void SchedulerLink::set_master(std::optional<ports::HostPort> master) {
   }
 }
 
+void SchedulerLink::set_silent(bool is_silent) {
+  constexpr Duration held_for_max = Duration::seconds(30);
+  if (std::exchange(is_silent_, is_silent) == is_silent) {
+    return;
+  }
+  lane_.cancel(retry_timer_);
+  if (!subscribed()) {
+    lose();
+    subscribe();
+  } else if (is_silent) {
+    retry_timer_ = lane_.after(held_for_max, scope_.wrap([this] { lose(); }));
+  } else {
+    for (auto& [call, options] : std::exchange(held_, {})) {
+      post(std::move(call), std::move(options));
+    }
+  }
+}
+
 void SchedulerLink::set_role(const std::string& role) {
   if (role == role_) {
     return;
@@ -128,7 +146,7 @@ void SchedulerLink::describe(Message* message) const {
 }
 
 void SchedulerLink::subscribe() {
-  if (!master_ || is_storing_id_) {
+  if (!master_ || is_storing_id_ || is_silent_) {
     return;
   }
   if (framework_id_.empty() && !has_looked_) {
@@ -304,6 +322,7 @@ void SchedulerLink::on_ended(const mesosclient::Ending& ending) {
 
 // Forgets the subscription; the core hears of it once.
 void SchedulerLink::lose() {
+  held_.clear();
   subscription_.cut();
   folders_.clear();
   refused_folders_.clear();
@@ -363,7 +382,7 @@ void SchedulerLink::perform(const core::Effect& effect) {
   }
   const auto* decline = std::get_if<core::Decline>(&effect);
   if (Bytes* last = subscription_.last_unsent(); decline != nullptr && last != nullptr &&
-                                                 declined_for_ == decline->refuse &&
+                                                 !is_silent_ && declined_for_ == decline->refuse &&
                                                  last->size() < declined_size_max) {
     *last += *call;  // messages that follow one another are read as one, lists joined
     return;
@@ -424,6 +443,10 @@ void SchedulerLink::join_role(const std::string& folder) {
 }
 
 void SchedulerLink::post(Bytes call, mesosclient::PostOptions options) {
+  if (is_silent_) {
+    held_.emplace_back(std::move(call), std::move(options));
+    return;
+  }
   const auto posted = [this](mesosclient::Outcome outcome, const std::string& why) {
     if (outcome == mesosclient::Outcome::refused) {
       lane_.log().warning("services", "the master rejected a call: {}", why);

@@ -60,6 +60,9 @@ class SchedulerLink {
 
   // The leading master, as the detector sees it; none stops trying.
   void set_master(std::optional<ports::HostPort> master);
+  // While leadership is not confirmed it does not subscribe, and its calls wait. A subscription
+  // outlasts a short silence: on slow disks, each write of a record can cause one.
+  void set_silent(bool is_silent);
   // Known from the records; empty for a new framework, or if they are lost: then the master is
   // asked for the one before, whose tasks run on. Before the first set_master().
   void set_framework_id(const std::string& id) { framework_id_ = id; }
@@ -116,6 +119,8 @@ class SchedulerLink {
   bool taking_ = false;
   std::size_t taken_at_once_ = 0;  // pieces, in this turn of the Lane
   bool paused_ = false;
+  bool is_silent_ = false;
+  std::vector<std::pair<Bytes, mesosclient::PostOptions>> held_;  // calls, while it is silent
   std::optional<Duration> declined_for_;      // by the last call in the queue, if that is a DECLINE
   std::map<std::string, std::string> hosts_;  // agent id -> hostname, for $HOST
   Backoff backoff_;
