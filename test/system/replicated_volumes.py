@@ -9,7 +9,7 @@ from machines import faults, prometheus, sandbox
 from machines.checks import demand, eventually
 from machines.ledger import Ledger
 
-LABELS = {'storage.replicas': '2', 'storage.size': '128'}
+LABELS = {'synod.storage.replicas': '2', 'synod.storage.size': '128'}
 FAILOVER_SECONDS = 15
 
 

@@ -55,7 +55,7 @@ constexpr Type types[] = {
     {"CertificateClock", "certificate", warning, false, ""},
     {"EnsembleUnhealthy", "ensemble", warning, false, "See: synod ensemble show {}"},
     {"VolumeNotReplicated", "volume", warning, true,
-     "Remove the cause, or the label storage.replicas."},
+     "Remove the cause, or the label synod.storage.replicas."},
     {"ReplicaDegraded", "replica", warning, true, "See: synod volume ls"},
     {"ReplicaUnavailable", "replica", critical, true,
      "Start both nodes. If one is lost for good: synod volume promote {} NODE --lose-data"},

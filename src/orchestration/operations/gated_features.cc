@@ -66,7 +66,7 @@ bool names_restore_command(const json::Value& labels) {
 }
 
 bool names_replicas(const json::Value& labels) {
-  return labels["storage.replicas"].as_string() == "2";
+  return labels["synod.storage.replicas"].as_string() == "2";
 }
 
 bool has_stack_label(const json::Value& labels) {
@@ -100,7 +100,7 @@ constexpr GatedFeature gated_features[] = {
     {{"a job's maxAttempts", "0.8.0"}, "", "run.restart.maxAttempts"},
     {{"minAvailable", "0.7.0"}, "", "minAvailable"},
     {{"primaryCheck", "0.7.0"}, "", "primaryCheck"},
-    {{"storage.replicas", "0.8.0"}, "", "labels", names_replicas},
+    {{"synod.storage.replicas", "0.8.0"}, "", "labels", names_replicas},
     {{"replicated volumes", "0.8.0"}, "/synod/v1/stored-volumes/replicated", "replicate"},
     {{"replaceAfterSeconds", "0.8.0"}, "", "replaceAfterSeconds"},
     {{"replaceLostAfterSeconds", "0.7.0"}, "", "replaceLostAfterSeconds"},

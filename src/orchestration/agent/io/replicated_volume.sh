@@ -20,7 +20,7 @@ exchange_replicated() {
   rm -rf -- "$staged"
   needed=$(du -sm -- "$1" | cut -f1)
   if [ "$needed" -ge "$(df -m --output=avail -- "$data" | tail -n 1)" ]; then
-    echo "the replicated volume needs $needed MiB of free space for this; raise the label storage.size" >&2
+    echo "the replicated volume needs $needed MiB of free space for this; raise the label synod.storage.size" >&2
     exit 1
   fi
   cp -aT -- "$1" "$staged" || { rm -rf -- "$staged" && exit 1; }

@@ -17,8 +17,8 @@ void add_replication(Draft* draft) {
   };
   const Json& app = draft->app;
   if (std::ranges::any_of(mounts, is_replicated)) {
-    if (std::as_const(draft->labels)["storage.replicas"].is_null()) {
-      draft->labels.set("storage.replicas", "2");
+    if (std::as_const(draft->labels)["synod.storage.replicas"].is_null()) {
+      draft->labels.set("synod.storage.replicas", "2");
     }
   } else if (is_for_all && !is_global(draft->service) && !app["stableIdentity"].as_bool() &&
              std::ranges::none_of(mounts, may_hold_state)) {

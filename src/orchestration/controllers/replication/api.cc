@@ -73,8 +73,9 @@ Next end_replication(const Controller& controller, const Tracked& one, bool lose
   Resource record = one.record;
   for (const core::Core::Entry* user : controller.users_of(record)) {
     if (!user->removed && core::asks_for_replicas(user->app)) {
-      return rejected(user->app.name +
-                      " asks for replication: first deploy it without the label storage.replicas");
+      return rejected(
+          user->app.name +
+          " asks for replication: first deploy it without the label synod.storage.replicas");
     }
   }
   const auto& primary = one.seen.primary;

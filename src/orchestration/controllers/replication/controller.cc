@@ -95,14 +95,15 @@ std::string Controller::why_not(const core::App& app) const {
                                [&](const auto& name) { return record.volumes.contains(name); });
   };
   const std::string unfit = core::why_not_replicable(app);
-  const std::string why = asks && label->second != "2" ? "the label storage.replicas must be 1 or 2"
-                          : size_mib_of(app) < 0
-                              ? "the label storage.size must be a number of MiB from 64 to 1048576"
-                          : !unfit.empty() ? unfit
-                          : names.empty()  ? "it has no named volume"
-                          : std::ranges::count_if(all_, holds_one) > 1
-                              ? "it mounts volumes that are replicated separately"
-                              : "";
+  const std::string why =
+      asks && label->second != "2" ? "the label synod.storage.replicas must be 1 or 2"
+      : size_mib_of(app) < 0
+          ? "the label synod.storage.size must be a number of MiB from 64 to 1048576"
+      : !unfit.empty() ? unfit
+      : names.empty()  ? "it has no named volume"
+      : std::ranges::count_if(all_, holds_one) > 1
+          ? "it mounts volumes that are replicated separately"
+          : "";
   return why.empty() ? "" : app.name + " cannot have replicated volumes: " + why;
 }
 

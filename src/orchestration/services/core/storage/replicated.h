@@ -7,8 +7,8 @@
 
 namespace synod::services::core {
 
-inline constexpr char replicas_label[] = "storage.replicas";
-inline constexpr char replica_size_label[] = "storage.size";  // MiB
+inline constexpr char replicas_label[] = "synod.storage.replicas";
+inline constexpr char replica_size_label[] = "synod.storage.size";  // MiB
 
 bool asks_for_replicas(const App& app);
 std::string volume_namespace_of(const App& app);
