@@ -442,7 +442,7 @@ void Core::answer_with(std::uint64_t serial, std::uint64_t request) {
 
 void Core::write_records(Effects& effects) {
   while (!unwritten_.empty() && work_left_ > 0) {
-    effects.push_back(next_store(apps_.at(unwritten_.extract(unwritten_.begin()).value())));
+    effects.emplace_back(next_store(apps_.at(unwritten_.extract(unwritten_.begin()).value())));
   }
   // A status goes with the next record; it gets one of its own only if none is due.
   while (!dirty_statuses_.empty() && work_left_ > 0) {
@@ -458,8 +458,8 @@ void Core::write_records(Effects& effects) {
 }
 
 Store Core::next_store(Entry& entry) {
-  Store store;
-  Record& record = store.record = record_of(entry);
+  Store store{.record = record_of(entry)};
+  const Record& record = store.record;
   entry.tracking.is_dirty = false;
   add_instances(entry, sizes_, &store);
   entry.writing = store.serial = std::exchange(entry.next_record, 0);

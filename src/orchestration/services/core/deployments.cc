@@ -438,12 +438,12 @@ void Core::remember(const std::string& app, const App* before, std::int64_t at_m
                     std::uint64_t request, Effects& effects) {
   StorePast past{next_document(), app, std::nullopt, {at_ms, std::nullopt}};
   if (before != nullptr) {
-    past.before = Then{before->changed_ms, *before};
+    past.before.emplace(Then{before->changed_ms, std::nullopt}).app = *before;
   }
   if (now != nullptr) {
     past.now.app = *now;
   }
-  effects.push_back(std::move(past));
+  effects.emplace_back(std::move(past));
   answer_with(document_, request);
 }
 
