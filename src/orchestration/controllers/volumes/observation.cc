@@ -47,6 +47,14 @@ bool is_unplanned_user(const Operation& operation, const Mounter& one) {
          });
 }
 
+// Its launch fails until the operation has brought the volume to its node.
+bool lacks_volume(const core::Core& core, const Operation& operation, const Mounter& one) {
+  return std::ranges::any_of(operation.parts, [&](const Part& part) {
+    return one.agent_id == part.to_agent && one.mounts(part.name) &&
+           core.volumes().find({part.to_agent, part.name}) == nullptr;
+  });
+}
+
 void find_unplanned_users(const core::Core& core, const Operation& operation, View* view) {
   const auto is_affected = [&operation](const volumes::Claim& claim) {
     return (claim.writes || claim.kind == volumes::Kind::named) &&
@@ -61,7 +69,9 @@ void find_unplanned_users(const core::Core& core, const Operation& operation, Vi
       if (is_unplanned_user(operation, one)) {
         const bool is_shown = !operation.is_restricted ||
                               access::top_of(one.place) == access::top_of(operation.place);
-        (one.ends_by_itself ? view->running_job : view->new_user) =
+        const bool ends = one.ends_by_itself || (instance.phase != core::Phase::running &&
+                                                 lacks_volume(core, operation, one));
+        (ends ? view->running_job : view->new_user) =
             is_shown ? core::shown_name(entry.app) : "an app of another namespace";
       }
     }
