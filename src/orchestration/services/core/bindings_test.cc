@@ -148,6 +148,22 @@ TEST_F(VolumeBindings, the_records_of_a_leader_without_a_catalog_win) {
   EXPECT_EQ(where("db"), "1@a2");
 }
 
+TEST_F(VolumeBindings, a_restored_cluster_does_not_create_a_volume_that_has_moved) {
+  App db = on("a1", writer("db"));
+  start(db);
+  next_catalog_.is_outdated = true;
+  fail_over();
+  EXPECT_TRUE(volumes::must_exist(core_.volumes(), {"a1", "data"}));
+  db.instances = 0;
+  start(db);
+  next_catalog_.is_outdated = true;
+  fail_over();
+  change(volumes::Listed{{"a1", "a1"}, core_.volumes().revision(), {}});
+  db.instances = 1;
+  start(db);
+  EXPECT_THAT(launches_["db"].back().existing, testing::ElementsAre("data"));
+}
+
 TEST_F(VolumeBindings, a_run_does_not_succeed_without_its_data) {
   App run = on("a1", writer("job.dump-1", "dumps"));
   run.labels["synod.job"] = "dump";

@@ -170,15 +170,22 @@ const volumes::Volume* lost_input(const Core& core, const volumes::Binding& bind
   return nullptr;
 }
 
-// By the records of a scheduler that had no catalog.
-void adopt_volumes(const Core::Entry& entry, volumes::Catalog& catalog) {
+// By the records of a scheduler that had no catalog, or of a restored cluster. Where the catalog
+// agrees with them (`current`), a volume that has left its node since must not be created again.
+void adopt_volumes(const Core::Entry& entry, const std::set<volumes::Key>& current,
+                   volumes::Catalog& catalog) {
   for (const auto& [index, instance] : entry.instances) {
     const App& app = Core::ran(entry, instance);
     const volumes::Node node = instance.task_id.empty()
                                    ? volumes::Node{instance.home, instance.home_name}
                                    : volumes::Node{instance.agent_id, instance.agent_name};
-    if (!node.id.empty()) {
-      catalog.use(user_of(app, index), recorded_claims(app), node, volumes::State::unverified);
+    if (node.id.empty()) {
+      continue;
+    }
+    for (const volumes::Claim& claim : recorded_claims(app)) {
+      catalog.use(user_of(app, index), {&claim, 1}, node,
+                  current.contains({node.id, claim.name}) ? volumes::State::current
+                                                          : volumes::State::unverified);
     }
   }
 }
@@ -414,9 +421,15 @@ std::vector<volumes::Change> expected_volumes(const App& app, const volumes::Nod
 void load_volumes(const Lead& event, std::map<std::string, Core::Entry>& apps,
                   volumes::Catalog& catalog) {
   catalog.load(event.volumes, std::to_string(event.epoch) + "-" + event.token);
+  std::set<volumes::Key> current;
+  for (const volumes::Volume& volume : event.volumes.volumes) {
+    if (volume.state == volumes::State::current) {
+      current.insert(volume.key());
+    }
+  }
   for (auto& [name, entry] : apps) {
     if (event.volumes.is_outdated && !entry.app.claims.empty()) {
-      adopt_volumes(entry, catalog);
+      adopt_volumes(entry, current, catalog);
     }
     entry.untraced_version = is_untraced(entry, catalog) ? entry.app.version : 0;
   }
