@@ -202,7 +202,8 @@ class Node : public election::ElectionHandler {
       {std::bind_front(&AgentSnapshots::get, &snapshots_),
        [this](const core::Event& event) { submit(event); },
        [this] { return leader_status().leads; },
-       [this] { return election_->client().last_zxid().value() >> 32; }}};
+       [this] { return election_->client().last_zxid().value() >> 32; },
+       [this](const auto& done) { volume_inventory_.list_nodes(done); }}};
   JobKeeper jobs_;
   JobApi job_api_;
   EnsembleController ensembles_{operations_, network_, core_, ensemble_callbacks()};

@@ -23,6 +23,13 @@ bool needs_controller(const core::App& app) {
   return core::asks_for_replicas(app) || app.replaces_silent_after != Duration();
 }
 
+bool holds_any(const Resource& record, const std::string& name_space,
+               const std::set<std::string>& names) {
+  return record.stage != Stage::deleting && record.name_space == name_space &&
+         std::ranges::any_of(names,
+                             [&](const auto& name) { return record.volumes.contains(name); });
+}
+
 std::string why_not_created(const Tracked& one) {
   const Resource& record = one.record;
   for (const auto& [copy, member] :
@@ -40,19 +47,20 @@ std::string why_not_created(const Tracked& one) {
 void Controller::lead(operations::Store& store, const std::vector<Bytes>& records) {
   store_ = &store;
   for (const Bytes& text : records) {
-    if (const auto record = replication::resource_from(json::parse(text).value_or({}));
-        record.ok()) {
+    const json::Value stored = json::parse(text).value_or({});
+    if (const auto record = replication::resource_from(stored); record.ok()) {
       all_.emplace(record->id, Tracked{*record, now()});
-    } else {
+    } else if (!search_.load(stored)) {
       lane_.log().error("replicas", "a record is ignored: {}", record.error().message);
     }
   }
   Events events;
   publish(&events);  // before the first offer
   std::ranges::for_each(events, callbacks_.submit);
-  if (!all_.empty() || std::ranges::any_of(core_.apps(), [](const auto& one) {
-        return needs_controller(one.second.app);
-      })) {
+  search_.lead(store, callbacks_.zxid_epoch());
+  if (!all_.empty() || search_.is_active() ||
+      std::ranges::any_of(core_.apps(),
+                          [](const auto& one) { return needs_controller(one.second.app); })) {
     wake();
   }
 }
@@ -65,6 +73,14 @@ void Controller::see(const core::Effect& effect) {
 }
 
 void Controller::hear(const core::Event& event, std::optional<core::Event>* narrowed) {
+  if (const auto* offers = std::get_if<core::Offers>(&event)) {
+    for (const core::Offer& offer : offers->offers) {
+      search_.see_node(offer.agent_id, offer.agent_name);
+    }
+    if (search_.is_active()) {
+      wake();
+    }
+  }
   if (!is_awake_) {
     return;
   }
@@ -89,10 +105,7 @@ std::string Controller::why_not(const core::App& app) const {
   }
   const std::set<std::string> names = core::named_volumes_of(app);
   const auto holds_one = [&](const auto& one) {
-    const Resource& record = one.second.record;
-    return record.stage != Stage::deleting && record.name_space == core::volume_namespace_of(app) &&
-           std::ranges::any_of(names,
-                               [&](const auto& name) { return record.volumes.contains(name); });
+    return holds_any(one.second.record, core::volume_namespace_of(app), names);
   };
   const std::string unfit = core::why_not_replicable(app);
   const std::string why =
@@ -135,6 +148,8 @@ Result<Resource> Controller::plan(const core::App& app) {
     if (one.storing || one.is_in_doubt || one.record.is_ending) {
       return Error{ErrorCode::busy, "its replicated volumes are being changed"};
     }
+  } else if (!record->names(replication::Content::to_create).empty()) {
+    SYNOD_TRY(search_.check_nothing_is_hidden());
   }
   return record;
 }
@@ -193,13 +208,18 @@ void Controller::round() {
     enlist_apps();
   }
   Polls polls;
+  search(&polls);
   survey(&polls);
   Events events;
   std::set<std::string> stopped;
+  Planner quotas = planner();
   for (auto& [id, one] : all_) {
-    observe(one);
+    observe(one, quotas.size_mib_allowed(one.record));
     if (!one.storing) {
       one.is_in_doubt ? resolve_doubt(one) : advance(one);
+      if (one.storing) {
+        quotas.records = planner().records;
+      }
     }
     const bool is_changing = now() - one.changed_at < Duration::seconds(10);
     for (const std::string& agent : one.record.nodes()) {
@@ -227,7 +247,8 @@ void Controller::round() {
   suspend_users(core_, stopped, now(), &events);
   links_.poll(polls);
   std::ranges::for_each(events, callbacks_.submit);
-  if (!polls.empty() || !wanting_.empty() || !impatient_.empty() || now() < surveys_until_) {
+  if (!polls.empty() || search_.is_active() || !wanting_.empty() || !impatient_.empty() ||
+      now() < surveys_until_) {
     wake();
   }
 }
@@ -301,22 +322,40 @@ void Controller::survey(Polls* polls) {
   }
 }
 
-// After a restore of the cluster, only its nodes may know a resource.
+void Controller::search(Polls* polls) {
+  for (const std::string& agent : search_.review(now(), polls)) {
+    adopt_from(agent, *links_.report(agent));
+  }
+  if (std::ranges::none_of(all_, [](const auto& one) { return one.second.is_in_doubt; })) {
+    search_.end_if_all_answered();
+  }
+  std::erase_if(superseded_, [&](const auto& one) {
+    const std::string& agent = one.second.primary.id;
+    (*polls)[agent].at_least_every(Duration::seconds(10));
+    return links_.report(agent) != nullptr && !links_.report(agent)->copies.contains(one.first);
+  });
+}
+
 void Controller::adopt_from(const std::string& agent, const NodeReport& report) {
   for (const auto& [id, found] : report.records) {
     const Resource& record = found;
-    const bool is_taken = std::ranges::any_of(record.names(), [&](const std::string& name) {
-      return core_.volumes().replicated().contains({record.name_space, name});
-    });
-    if (!is_taken && may_be_restored(record, callbacks_.zxid_epoch()) &&
-        record.stage != Stage::deleting &&
-        (record.primary.id == agent || record.standby.id == agent)) {
+    if (all_.contains(id) || !may_be_restored(record, callbacks_.zxid_epoch()) ||
+        record.stage == Stage::deleting ||
+        (record.primary.id != agent && record.standby.id != agent)) {
+      continue;
+    }
+    const auto has_its_volume = [&record](const auto& other) {
+      return holds_any(other.second.record, record.name_space, record.names());
+    };
+    if (std::ranges::any_of(all_, has_its_volume)) {
+      superseded_.emplace(id, record);
+    } else {
       all_.try_emplace(id, Tracked{record, now(), {}, true});
     }
   }
 }
 
-void Controller::observe(Tracked& one) {
+void Controller::observe(Tracked& one, std::int64_t quota_mib) {
   const Resource& record = one.record;
   replication::Observation& seen = one.seen = {};
   one.is_in_doubt |= may_be_restored(record, callbacks_.zxid_epoch());
@@ -346,7 +385,7 @@ void Controller::observe(Tracked& one) {
     one.available_at = now();
   }
   seen.may_import = now() >= one.imports_at;
-  seen.size_mib_allowed = std::min(record.size_mib + free_mib, planner().size_mib_allowed(record));
+  seen.size_mib_allowed = std::min(record.size_mib + free_mib, quota_mib);
   one.no_spare.clear();
   const bool has_just_returned = links_.report(record.standby.id) != nullptr &&
                                  links_.answering_for(record.standby.id) < Duration::seconds(60);

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "orchestration/controllers/replication/planning.h"
+#include "orchestration/controllers/replication/restore_search.h"
 #include "orchestration/controllers/replication/silent_nodes.h"
 #include "orchestration/operations/store.h"
 #include "orchestration/replication/core/leader.h"
@@ -36,6 +37,7 @@ class Controller {
     std::function<void(const core::Event&)> submit;
     std::function<bool()> leads;
     std::function<std::int64_t()> zxid_epoch;
+    RestoreSearch::ListNodes all_nodes;
   };
   using Done = std::function<void()>;
 
@@ -60,6 +62,8 @@ class Controller {
   Instant now() const { return lane_.now(); }
   const std::map<std::string, Tracked>& all() const { return all_; }
   const std::map<std::string, std::string>& unreplicated() const { return unreplicated_; }
+  // By id: found after a restore, when their volumes had been created again. They are left alone.
+  const std::map<std::string, replication::Resource>& superseded() const { return superseded_; }
   Users users_of(const replication::Resource& record) const;
 
  private:
@@ -68,8 +72,9 @@ class Controller {
   void scan_apps();
   void enlist_apps();
   void survey(Polls* polls);
+  void search(Polls* polls);
   void adopt_from(const std::string& agent, const NodeReport& report);
-  void observe(Tracked& one);
+  void observe(Tracked& one, std::int64_t quota_mib);
   void observe_users(Tracked& one);
   void advance(Tracked& one);
   void resolve_doubt(Tracked& one);
@@ -85,6 +90,8 @@ class Controller {
   operations::Store* store_ = nullptr;
   std::map<std::string, Tracked> all_;
   SilentNodes silent_{links_};
+  RestoreSearch search_{links_, callbacks_.all_nodes};
+  std::map<std::string, replication::Resource> superseded_;
   // As of the last scan.
   std::uint64_t scanned_revision_ = UINT64_MAX;
   UserIndex index_;

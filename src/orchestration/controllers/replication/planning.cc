@@ -218,6 +218,12 @@ std::string Planner::why_unfit(const Resource& record, const placement::Node& no
       copy->second.device.disk > replication::Disk::failed) {
     return "its old copy is better than a new one";
   }
+  if (std::ranges::any_of(records, [&](const Resource* other) {  // only after a restore
+        return other->number == record.number && other->id != record.id &&
+               other->nodes().contains(node.id);
+      })) {
+    return fmt::format("another replicated volume has its port {}", record.number);
+  }
   std::int64_t free_mib = report->free_mib;
   for (const Resource* other : records) {  // that it has yet to allocate
     const auto copy = report->copies.find(other->id);

@@ -112,6 +112,14 @@ std::vector<conditions::Object> objects_of(const Controller& controller) {
     }
     all.push_back(std::move(object));
   }
+  for (const auto& [id, record] : controller.superseded()) {
+    const std::string text =
+        fmt::format("{} has other data for {}, from before the restore, in replicas/{}",
+                    record.primary.name, volume_names(record), id);
+    all.push_back({id, record.name_space, "Superseded", text});
+    all.back().conditions.push_back(
+        conditions::make("ReplicaDegraded", text, id, record.name_space));
+  }
   return all;
 }
 

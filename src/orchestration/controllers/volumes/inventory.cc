@@ -50,6 +50,22 @@ void Inventory::look(const std::function<void(Result<Facts>)>& done) {
   });
 }
 
+void Inventory::list_nodes(
+    const std::function<void(const std::map<std::string, std::string>&)>& done) {
+  agents_.look([done](const Result<Facts>& facts) {
+    if (!facts.ok()) {
+      return;
+    }
+    std::map<std::string, std::string> names;
+    for (const AgentFacts& agent : facts->agents) {
+      if (agent.state != "gone") {
+        names[agent.id] = agent.name;
+      }
+    }
+    done(names);
+  });
+}
+
 void Inventory::list(Facts facts, const std::set<std::string>& ids,
                      const std::function<void(Facts)>& done) {
   agents_.list(std::move(facts), ids, [this, done, as_of = core_.volumes().revision()](Facts all) {

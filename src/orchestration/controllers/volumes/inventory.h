@@ -18,6 +18,8 @@ class Inventory {
   void hear(const core::Event& event);
   // As those of Agents.
   void look(const std::function<void(Result<Facts>)>& done);
+  // Their names by id. It does not call back if the master fails.
+  void list_nodes(const std::function<void(const std::map<std::string, std::string>&)>& done);
   void list(Facts facts, const std::set<std::string>& ids, const std::function<void(Facts)>& done);
   // nullopt: it is gone.
   void mark(const volumes::Key& key, std::optional<volumes::State> state);

@@ -6,7 +6,6 @@ namespace synod::replication {
 namespace {
 
 constexpr int zxid_epoch_shift = 24;
-constexpr std::int64_t zxid_epochs_skipped = 256;
 constexpr Duration connect_patience = Duration::seconds(10);
 // The machine works, and its agent may only be restarting.
 constexpr Duration connected_failover_after = Duration::seconds(60);

@@ -49,6 +49,7 @@ Resource forced_onto(Resource record, const std::string& node);
 
 // A recovery or restore of the cluster skips 256 zxid epochs, and may bring back an old record.
 // A record's epoch has the zxid epoch in its upper part, so that this shows.
+inline constexpr std::int64_t zxid_epochs_skipped = 256;
 std::int64_t next_epoch(const Resource& record, std::int64_t zxid_epoch);
 bool may_be_restored(const Resource& record, std::int64_t zxid_epoch);
 // Before ordinary elections add up to that gap.
