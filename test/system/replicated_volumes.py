@@ -144,6 +144,13 @@ def lost_standby(rig, db):
 def conversion(rig, db):
     primary = db.copies()[0]
     rig.apply(db.app(labels={}), user='ann')
+    primary.shell('ln -s /bin/false /usr/local/bin/cp')
+    try:
+        said = rig.synod('volume replicate shop/db --off --timeout 60s', user='ann', code=1)
+        demand('stays replicated' in said, said)
+        db.writes(primary)
+    finally:
+        primary.shell('rm /usr/local/bin/cp')
     rig.synod('volume replicate shop/db --off', user='ann', timeout=300)
     db.writes(primary)
     eventually(lambda: demand(not rig.ask('volume ls')['replicated'], 'its copies stay'))

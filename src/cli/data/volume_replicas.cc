@@ -98,6 +98,10 @@ Status change_replication(Session& session, const Target& target, const json::Va
           (request["replicate"].as_bool() && (state == "Failed" || state == "Full"))) {
         return Error{ErrorCode::io, name + ": " + state_in_words(row)};
       }
+      if (request["replicate"] == json::Value(false) && !row["ending"].as_bool()) {
+        return Error{ErrorCode::io, name + " stays replicated, because the local copy failed: " +
+                                        http::printable(row["export_failure"].as_string())};
+      }
       waiting.tell(name, state, state_in_words(row));
       if (!waiting.goes_on()) {
         return Error{ErrorCode::timed_out, "the change continues; see `synod volume ls`"};

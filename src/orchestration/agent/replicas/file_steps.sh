@@ -83,14 +83,22 @@ step_import_volumes() {
   done
 }
 
+needs_export() { [ -d "$top/volumes/$1" ] && { is_own_link "$1" || [ ! -e "volumes/$1" ]; }; }
+
+# All are copied before the first link is replaced, so that a failed copy changes nothing.
 step_export_volumes() {
   is_mounted
+  copies=volumes/.export-$ID
+  mkdir -p -- "$copies"
+  trap 'rm -rf --one-file-system -- "$copies"' EXIT
   for name in $VOLUMES; do
-    if [ -d "$top/volumes/$name" ] && { is_own_link "$name" || [ ! -e "volumes/$name" ]; }; then
-      copy_and_verify "$top/volumes/$name" "volumes/.export-$ID"
-      rm -f -- "volumes/$name"
-      mv -T -- "volumes/.export-$ID" "volumes/$name"
-    fi
+    if needs_export "$name"; then copy_and_verify "$top/volumes/$name" "$copies/$name"; fi
+  done
+  head -n 1 -- "$home/record.json" | grep -qF '"stage":"exporting"' || fail "the conversion was cancelled"
+  for name in $VOLUMES; do
+    needs_export "$name" || continue
+    rm -f -- "volumes/$name"
+    mv -T -- "$copies/$name" "volumes/$name"
   done
   sync -f volumes
   : >"$run/exported"

@@ -91,13 +91,19 @@ void Replica::finish(Step step, std::int64_t epoch, const Result<Bytes>& output)
   }
   const auto failed =
       std::ranges::find_if(attempts_, [](const auto& one) { return !one.second.error.empty(); });
-  copy_.error = failed == attempts_.end() ? "" : failed->second.error;
+  if (failed != attempts_.end() || !copy_.files.has_failed_copy) {
+    copy_.error = failed == attempts_.end() ? "" : failed->second.error;
+  }
   if (!state.ok()) {
     host_.lane.log().warning("replicas", "{}: {} failed: {}", record_.id, to_string(step),
                              state.error().message);
     if (step == Step::import_volumes) {
       copy_.files.is_copying = false;
       copy_.files.has_failed_copy = true;
+    } else if (step == Step::export_volumes) {
+      copy_.files.has_failed_copy = true;
+      copy_.files.volumes.clear();  // until an inspection shows which are still linked
+      inspect_at_.reset();
     }
     // It may have been done in part.
     copy_.setup.is_open |= step == Step::open;

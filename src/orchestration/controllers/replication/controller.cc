@@ -467,6 +467,8 @@ void Controller::advance(Tracked& one) {
     const bool has_failed = one.seen.primary->files.has_failed_copy;
     one.failure = has_failed ? one.seen.primary->error : "";
     one.imports_at = now() + Duration::seconds(has_failed ? 3600 : 0);
+  } else if (record.is_ending && !next.is_ending && one.seen.primary) {
+    one.export_failure = one.seen.primary->error;
   }
   if (next != record || needs_new_epoch(record, callbacks_.zxid_epoch())) {
     store(next);

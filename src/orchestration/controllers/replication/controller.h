@@ -26,7 +26,8 @@ struct Tracked {
   Instant available_at = changed_at;
   Instant switches_until = {};
   Instant imports_at = {};
-  std::string failure = {};   // of its creation or import
+  std::string failure = {};  // of its creation or import
+  std::string export_failure = {};
   std::string no_spare = {};  // why not
 };
 

@@ -164,6 +164,8 @@ json::Value row_of(const Controller& controller, const Tracked& one) {
         one.seen.primary ? json::Value(one.seen.primary->files.used_mib) : json::Value()},
        {"mounted", one.seen.primary && one.seen.primary->setup.is_open},
        {"deleted", record.stage == Stage::deleting},
+       {"ending", record.is_ending},
+       {"export_failure", one.export_failure},
        {"synced_percent", synced_percent(one)},
        {"state", summary.state},
        {"message", summary.message}});

@@ -131,6 +131,9 @@ void follow_files(Resource& record, const Files& files, const Observation& seen)
   }
   if (record.volumes.empty() || (record.stage == Stage::exporting && files.is_exported)) {
     record.stage = Stage::deleting;
+  } else if (is_export_abandoned(record, files)) {
+    record.stage = Stage::serving;
+    record.is_ending = false;
   } else if (record.stage == Stage::importing &&
              (record.names(Content::to_import).empty() || files.has_failed_copy)) {
     record.stage = Stage::serving;

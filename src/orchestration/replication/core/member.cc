@@ -161,7 +161,9 @@ Steps file_steps(const Resource& record, const std::string& self, const Copy& co
   };
   const bool is_redundant = record.sync == Sync::current && copy.device.link == Link::connected;
   return steps_if({
-      {record.stage == Stage::exporting && !files.is_exported, Step::export_volumes},
+      {record.stage == Stage::exporting && !files.is_exported &&
+           !is_export_abandoned(record, files),
+       Step::export_volumes},
       {record.stage != Stage::exporting && lacks(Content::to_create), Step::make_volumes},
       {record.stage == Stage::importing && lacks(Content::to_import) && !files.has_failed_copy,
        Step::import_volumes},

@@ -1,5 +1,7 @@
 #include "orchestration/replication/core/resource.h"
 
+#include <algorithm>
+
 namespace synod::replication {
 
 std::set<std::string> Resource::names() const {
@@ -20,6 +22,11 @@ std::set<std::string> Resource::nodes() const {
   std::set<std::string> all = former;
   all.insert({primary.id, standby.id});
   return all;
+}
+
+bool is_export_abandoned(const Resource& record, const Files& files) {
+  return record.stage == Stage::exporting && files.has_failed_copy &&
+         std::ranges::includes(files.volumes, record.names(Content::ready));
 }
 
 }  // namespace synod::replication

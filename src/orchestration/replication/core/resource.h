@@ -110,6 +110,9 @@ struct Copy {
   std::string error = {};  // of a step that keeps failing
 };
 
+// The export has failed before it replaced any volume, so they can stay replicated.
+bool is_export_abandoned(const Resource& record, const Files& files);
+
 // Faults that the simulation must find.
 enum class Bug : std::uint8_t {
   none,
