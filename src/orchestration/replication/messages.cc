@@ -84,7 +84,8 @@ Value to_json(const Resource& record) {
                         {"former", list_of(record.former)},
                         {"volumes", std::move(volumes)},
                         {"size_mib", record.size_mib},
-                        {"ending", record.is_ending}});
+                        {"ending", record.is_ending},
+                        {"synchronous", list_of(record.synchronous)}});
 }
 
 Result<Resource> resource_from(const Value& json) {
@@ -97,7 +98,8 @@ Result<Resource> resource_from(const Value& json) {
                   .standby = member_from(json["standby"]),
                   .former = names_in(json["former"]),
                   .size_mib = json["size_mib"].as_int(),
-                  .is_ending = json["ending"].as_bool()};
+                  .is_ending = json["ending"].as_bool(),
+                  .synchronous = names_in(json["synchronous"])};
   bool is_valid = json["format"].as_int() == 1 && is_plain_name(record.id) && record.epoch > 0 &&
                   record.epoch < INT64_MAX / 2 && record.name_space.starts_with('/') &&
                   record.number >= first_number && record.number < first_number + numbers &&

@@ -24,6 +24,7 @@ exchange_replicated() {
     exit 1
   fi
   cp -aT -- "$1" "$staged" || { rm -rf -- "$staged" && exit 1; }
+  [ ! -e "${data%/*/*}/synchronous-${data##*/}" ] || chattr -Rf +S "$staged" || true # it fails for links
   rm -rf --one-file-system -- "$1"
   cp -aT -- "$data" "$1"
   sync -f -- "$staged" "$1"

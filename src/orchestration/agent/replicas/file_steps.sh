@@ -16,6 +16,24 @@ is_own_link() { [ "$(readlink -- "volumes/$1")" = "$run/live/$1" ]; }
 
 step_inspect() { :; }
 
+# ext4 flushes each write to a file with the attribute S, and new files inherit it. The volume's own
+# directory comes last, because it tells whether this was done.
+set_attributes() {
+  for name in $VOLUMES; do
+    path=$top/volumes/$name marker=$top/synchronous-$name
+    case " ${SYNCHRONOUS-} " in
+      *" $name "*)
+        attributes=$(lsattr -d -- "$path") || continue
+        case ${attributes%% *} in *S*) continue ;; esac
+        touch -- "$marker" && change=+S
+        ;;
+      *) [ -e "$marker" ] && change=-S ;;
+    esac || continue
+    find "$path" -xdev -depth '(' -type f -o -type d ')' -execdir chattr -f "$change" {} +
+    [ "$change" = +S ] || rm -- "$marker"
+  done
+}
+
 step_format() {
   if [ ! -e "$home/formatted" ]; then
     # Both copies are zeros. The layout is that of a large file system, because it will grow.
@@ -151,4 +169,9 @@ umask 066
 exec 9>"$run/files.lock"
 flock 9
 "step_$1" >&2
-if is_mounted; then print_files; else printf '{}'; fi
+if is_mounted; then
+  set_attributes >&2 || true
+  print_files
+else
+  printf '{}'
+fi

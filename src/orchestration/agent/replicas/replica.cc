@@ -133,6 +133,7 @@ Replica::Variables Replica::variables() const {
           {"SECRET", record_.secret},
           {"SPACE", record_.name_space},
           {"VOLUMES", words(record_.names())},
+          {"SYNCHRONOUS", words(record_.synchronous)},
           {"CREATES", words(record_.names(Content::to_create))},
           {"IMPORTS", is_primary ? words(record_.names(Content::to_import)) : ""},
           {"RECORD", json::to_string(to_json(record_))}};

@@ -114,6 +114,7 @@ class MountRewriter {
       by_volume_[made.volume] = volume;
       project_.model.member("volumes").member(made.volume).set("name", made.volume);
       mount.set("source", made.volume);
+      mount.set("project_path", volume);
     }
     return mount;
   }

@@ -4,6 +4,22 @@
 #include "orchestration/compose/service.h"
 
 namespace synod::compose {
+namespace {
+
+// Web apps keep uploads there, and seldom flush them before they answer.
+void make_project_paths_synchronous(const std::vector<Node>& mounts, Json* labels) {
+  std::string names;
+  for (const Node& mount : mounts) {
+    if (!mount["project_path"].text.empty() && !is_true(mount["read_only"])) {
+      names += (names.empty() ? "" : ",") + mount["source"].text;
+    }
+  }
+  if (!names.empty() && std::as_const(*labels)["synod.storage.synchronous"].is_null()) {
+    labels->set("synod.storage.synchronous", names);
+  }
+}
+
+}  // namespace
 
 void add_replication(Draft* draft) {
   const std::vector<Node> mounts = mounts_of(draft->project, draft->service);
@@ -20,6 +36,7 @@ void add_replication(Draft* draft) {
     if (std::as_const(draft->labels)["synod.storage.replicas"].is_null()) {
       draft->labels.set("synod.storage.replicas", "2");
     }
+    make_project_paths_synchronous(mounts, &draft->labels);
   } else if (is_for_all && !is_global(draft->service) && !app["stableIdentity"].as_bool() &&
              std::ranges::none_of(mounts, may_hold_state)) {
     draft->app.set("unreachableStrategy",

@@ -459,6 +459,7 @@ void Controller::advance(Tracked& one) {
   auto [next, stops_users] = decide(record, one.seen);
   one.stops_users = stops_users || (one.stops_users && next != record);
   std::erase_if(next.former, is_clean);
+  next.synchronous = synchronous_volumes(next, users_of(next));
   if (record.stage == Stage::creating && next.stage == Stage::deleting && !record.is_ending) {
     one.failure = why_not_created(one);
     failures_[record.primary.id] += 1;

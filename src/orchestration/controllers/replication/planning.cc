@@ -156,6 +156,8 @@ Result<std::string> Planner::add_volumes(const Users& group, Resource* record) c
       }
     }
   }
+  record->synchronous =
+      synchronous_volumes(*record, users.of(core, record->name_space, record->names()));
   data_nodes.erase("");
   if (data_nodes.size() > 1) {
     return impossible("its volumes have data on several nodes; see `synod volume ls`");

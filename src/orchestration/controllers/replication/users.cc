@@ -2,10 +2,13 @@
 
 #include <algorithm>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::services::replicas {
 namespace {
 
 constexpr char replication_suspension[] = "replication";
+constexpr char synchronous_label[] = "synod.storage.synchronous";
 
 // It leaves no other data behind.
 bool can_follow(const core::App& app, const replication::Resource& record) {
@@ -58,6 +61,27 @@ Users UserIndex::of(const core::Core& core, const std::string& name_space,
     }
   }
   return users;
+}
+
+std::set<std::string> synchronous_volumes(const replication::Resource& record, const Users& users) {
+  std::set<std::string> unused = record.synchronous;
+  std::set<std::string> names;
+  for (const core::Core::Entry* entry : users) {
+    const auto label = entry->app.labels.find(synchronous_label);
+    const auto listed =
+        text::split(label == entry->app.labels.end() ? std::string_view() : label->second, ',');
+    for (const std::string& name : core::named_volumes_of(entry->app)) {
+      unused.erase(name);
+      if (std::ranges::any_of(listed, [&name](std::string_view one) {
+            return one == "*" || text::trim(one) == name;
+          })) {
+        names.insert(name);
+      }
+    }
+  }
+  names.merge(unused);
+  std::erase_if(names, [&](const std::string& name) { return !record.volumes.contains(name); });
+  return names;
 }
 
 core::Update lost_with_its_node(const core::Instance& instance, Instant now, std::string why) {

@@ -24,6 +24,9 @@ class UserIndex {
   std::map<std::pair<std::string, std::string>, std::set<std::string>> apps_;
 };
 
+// By their label. A volume that no app mounts stays as it is.
+std::set<std::string> synchronous_volumes(const replication::Resource& record, const Users& users);
+
 core::Update lost_with_its_node(const core::Instance& instance, Instant now, std::string why);
 
 void follow_primary(const core::Core& core, const replication::Resource& record, const Users& users,

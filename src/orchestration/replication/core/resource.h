@@ -53,7 +53,8 @@ struct Resource {
   std::set<std::string> former = {};  // nodes that still have to delete a copy
   std::map<std::string, Content> volumes = {};
   std::int64_t size_mib = 0;
-  bool is_ending = false;  // its volumes are to become local ones
+  bool is_ending = false;                  // its volumes are to become local ones
+  std::set<std::string> synchronous = {};  // volumes in which every write is flushed
 
   std::set<std::string> names() const;
   std::set<std::string> names(Content content) const;
