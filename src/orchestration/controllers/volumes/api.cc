@@ -146,11 +146,12 @@ void VolumeApi::serve(http::Router& router) {
 
 void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
   const std::string only = query_of(request, "app");
-  if (const auto entry = core_.apps().find(only);
-      !only.empty() &&
-      (entry == core_.apps().end() ||
-       (!is_stateful(entry->second) && core::recorded_claims(entry->second.app).empty()) ||
-       !request.pass.may(access::Right::read, "/" + only))) {
+  const auto entry = core_.apps().find(only);
+  const bool has_volumes =
+      entry == core_.apps().end()
+          ? !core_.volumes().owned_by({volumes::Owner::Kind::project, only}).empty()
+          : is_stateful(entry->second) || !core::recorded_claims(entry->second.app).empty();
+  if (!only.empty() && (!has_volumes || !request.pass.may(access::Right::read, "/" + only))) {
     return to->respond(
         failure_response({ErrorCode::not_found, "there is no app \"" + only + "\" with volumes"}));
   }

@@ -125,7 +125,7 @@ class Listing {
     }
     listed_.insert({agent, stored == nullptr ? volume.path : stored->path});
     const std::string& place = mounter.place;
-    if ((!only_.empty() && only_ != mounter.app) || !may_read(place)) {
+    if ((!only_.empty() && !core::is_within(mounter.app, only_)) || !may_read(place)) {
       return;
     }
     const bool has_owner = stored != nullptr && owner_of(*stored) != "/";
@@ -168,7 +168,9 @@ class Listing {
 
   bool is_asked_for(const std::string& name) const {
     const auto entry = situation_.core.apps().find(only_);
+    const volumes::Owner project{volumes::Owner::Kind::project, only_};
     return only_.empty() ||
+           std::ranges::count(catalog_.named(name), project, &volumes::Volume::owner) != 0 ||
            (entry != situation_.core.apps().end() &&
             std::ranges::count(entry->second.app.claims, name, &volumes::Claim::name) != 0);
   }
