@@ -20,6 +20,11 @@ SCALED = app('/shop/web', **{**WEB, 'instances': 1, 'taskKillGracePeriodSeconds'
                              'autoscale': {'max': 12, 'requestsPerSecond': 4, 'scaleDownAfterSeconds': 15}})
 # Uses a fixed share of a CPU while the file exists.
 BURNER = "exec perl -e 'while (1) { $end = times + 0.03; 1 while -e q(FILE) && times < $end; select $a, $a, $a, .3 }'"
+# Each request costs 8 ms of CPU time.
+WORKER = '''exec perl -MSocket -MTime::HiRes=clock -e '$SIG{PIPE} = "IGNORE"; socket S, PF_INET, SOCK_STREAM, 0;
+bind S, sockaddr_in($ENV{PORT0}, INADDR_ANY) or die; listen S, 64; while (accept C, S) { sysread C, $_, 9999;
+$end = clock() + .008; 1 while /example/ && clock() < $end;
+print C "HTTP/1.1 200 OK\\r\\nConnection: close\\r\\nContent-Length: 0\\r\\n\\r\\n"; close C }' '''
 
 
 class Load(threading.Thread):
@@ -105,11 +110,38 @@ def by_cpu(cluster: Cluster) -> None:
     wait_for('its end', lambda: 'autoscale' not in state(cluster, 'pay/work'))
 
 
+def by_tenfold_cpu(cluster: Cluster) -> None:
+    """The load needs 0.024 CPUs and then 0.24, and an instance is meant to use 0.03."""
+    apply(cluster, {**SCALED, 'cmd': WORKER, 'cpus': 0.1, 'autoscale': {'max': 12, 'cpuPercent': 30}})
+    with load_on(cluster) as load:
+        wait_for('the first load', lambda: load.statuses.count(200) > 24, 60, 0.5)
+        first = decides(cluster, 'Steady')
+        load.rate, began = 30, time.monotonic()
+        wait_for('a tenfold load', lambda: state(cluster)['status']['ready'] >= 8, 90, 1)
+        took = time.monotonic() - began
+        print(f'        from {first} to 8 ready instances in {took:.0f} s')
+        demand(first <= 2 and took < 30, cluster.run('events', 'shop/web').stdout)
+
+
+def with_a_lost_node(cluster: Cluster) -> None:
+    """An app that is whole and starts later shows that the time has passed."""
+    idle = {'instances': 2, 'cpus': 0.1, 'autoscale': {'max': 2, 'cpuPercent': 90, 'scaleDownAfterSeconds': 20}}
+    apply(cluster, app('/pair', **idle, constraints=[['name', 'UNIQUE']]))
+    cluster.run('drain', '--now', 'a2')
+    apply(cluster, app('/clock', **idle))
+    wait_for('a whole window', lambda: state(cluster, 'clock')['instances'] == 1, 90, 1)
+    demand(state(cluster, 'pair')['instances'] == 2, 'it shrinks although an instance is missing')
+    cluster.run('drain', '--off', 'a2')
+    wait_for('the minimum', lambda: state(cluster, 'pair')['instances'] == 1, 90, 1)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
-    with Cluster(parser.parse_args().synod, coordinators=1, masters=2, agents=2, services=2) as cluster:
-        for check in by_requests, by_cpu:
+    parser.add_argument('--timed', action='store_true', help='only the check that demands a time')
+    options = parser.parse_args()
+    with Cluster(options.synod, coordinators=1, masters=2, agents=2, services=2) as cluster:
+        for check in [by_tenfold_cpu] if options.timed else [by_requests, by_cpu, with_a_lost_node]:
             check(cluster)
             print(f' right: {check.__name__}', flush=True)
     return 0

@@ -78,6 +78,8 @@ class Scaler {
   Series requests_;
   Series recent_;  // demands
   Series peaks_;   // of the window: each is higher than all later ones
+  // How many instances have run at once, and so are missed. At first all are assumed to have.
+  std::size_t expected_ = SIZE_MAX;
   Instant calm_since_;
   std::optional<Observation> last_;
 };

@@ -139,6 +139,31 @@ TEST(Scaler, keeps_its_invariants_through_failovers_silence_rollouts_and_quotas)
   });
 }
 
+// The count of an idle app after two windows in which only some of its instances run.
+std::uint32_t count_when_idle(Scaler& scaler, Observation& seen, int running) {
+  for (int second = 0; second < 120; ++second) {
+    seen.now = seen.now + Duration::seconds(1);
+    seen.tasks.clear();
+    for (int i = 0; i < running; ++i) {
+      seen.tasks.push_back({std::to_string(i), true, CpuSample{second, 0}});
+    }
+    seen.instances = scaler.decide(seen).instances;
+  }
+  return seen.instances;
+}
+
+TEST(Scaler, lost_instances_are_missing_data_but_those_that_never_ran_are_not) {
+  for (const std::uint32_t cpu_percent : {0U, 50U}) {
+    Scaler scaler;
+    Observation seen{{},  {1, 10, cpu_percent, 50 - cpu_percent, 60}, 4, 10, 1000, 1000, false,
+                     true};
+    EXPECT_EQ(count_when_idle(scaler, seen, 2), 4U);
+    EXPECT_EQ(count_when_idle(scaler, seen, 4), 1U);
+    seen.instances = 8;
+    EXPECT_EQ(count_when_idle(scaler, seen, 2), 1U);
+  }
+}
+
 TEST(Scaler, a_surge_and_starting_instances_are_no_load) {
   Scaler scaler;
   Observation seen{{}, {1, 10, 50}, 1, 10, 1000, 1000, true, true};
