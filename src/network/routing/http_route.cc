@@ -14,6 +14,7 @@ namespace {
 
 // The sizes in this file are those of the Gateway API's schema.
 constexpr std::size_t list_max = 16;
+constexpr std::size_t matches_max = 64;
 constexpr std::size_t route_size_max = 64 << 10;
 constexpr std::size_t route_entries_max = 2048;
 
@@ -186,11 +187,10 @@ std::string read_backend_app(const FieldReader& field, const std::string& space)
 void read_ingress_fields(const FieldReader& field, const std::string& space, const HttpRoute& route,
                          Rule* rule) {
   for (const FieldReader& one : field["allowFrom"].items(256)) {
-    const std::string written = one.text(64);
-    const auto range = names::core::parse_ip_range(
-        written.find('/') == std::string::npos ? written + "/32" : written);
-    one.check(range.has_value(), "must be an IPv4 address, or a range such as 10.0.0.0/8");
-    rule->allowed_clients.push_back(range.value_or(names::core::IpRange()));
+    const auto range = text::parse_ip_prefix(one.text(64));
+    one.check(range && !range->has_host_bits(),
+              "must be an IP address, or a range such as 10.0.0.0/8 or 2001:db8::/32");
+    rule->allowed_clients.push_back(range.value_or(text::IpPrefix()));
   }
   field["allowFrom"].check(!field["allowFrom"].is_set() || !rule->allowed_clients.empty(),
                            "must not be empty");
@@ -211,7 +211,7 @@ Rule read_rule(const FieldReader& field, const std::string& space, const HttpRou
               "fallbackRef"});
   Rule rule;
   rule.name = field["name"].name();
-  for (const FieldReader& match : field["matches"].items(64)) {
+  for (const FieldReader& match : field["matches"].items(matches_max)) {
     rule.matches.push_back(read_match(match));
   }
   rule.matches.resize(std::max<std::size_t>(rule.matches.size(), 1));
@@ -246,6 +246,44 @@ void read_parent(const FieldReader& field, const std::string& space, HttpRoute* 
   route->gateways.push_back({name, section.empty()     ? Listener::any
                                    : section == "http" ? Listener::http
                                                        : Listener::https});
+}
+
+// The paths that have an allow list, and all above them. It stops once no route can hold them.
+std::set<std::string> restricted_paths(const json::Value& rules) {
+  std::set<std::string> paths;
+  for (const json::Value& rule : rules.items()) {
+    if (rule["allowFrom"].is_null()) {
+      continue;
+    }
+    paths.insert("/");
+    for (const json::Value& match : rule["matches"].items()) {
+      std::string path = decode_unreserved(std::string(match["path"]["value"].as_string()));
+      while (path.starts_with('/') && paths.size() <= list_max * matches_max &&
+             paths.insert(path).second) {
+        path.erase(path.rfind('/'));
+      }
+    }
+  }
+  return paths;
+}
+
+// What 0.7.0 reads in place of a route with `allowFrom`, which it would ignore: rules without a
+// backend. It matches "//admin" at "/", so the parent paths are closed too. Null for other routes.
+json::Value closed_form_of(const json::Value& object) {
+  using Json = json::Value;
+  const std::set<std::string> paths = restricted_paths(object["spec"]["rules"]);
+  if (paths.empty()) {
+    return {};
+  }
+  Json rules = Json::array();
+  for (auto path = paths.begin(); path != paths.end();) {
+    Json matches = Json::array();
+    for (; path != paths.end() && matches.items().size() < matches_max; ++path) {
+      matches.push(Json::object({{"path", Json::object({{"value", *path}})}}));
+    }
+    rules.push(Json::object({{"name", "closed-for-allow-from"}, {"matches", matches}}));
+  }
+  return essence_of(object).set("spec", Json(object["spec"]).set("rules", rules));
 }
 
 }  // namespace
@@ -296,6 +334,12 @@ HttpRoute read_http_route(const json::Value& object, Problems* problems) {
   spec.check(matches * (route.gateways.size() * route.hosts.size() + route.services.size()) <=
                  route_entries_max,
              "may have at most 2048 combinations of a parent, a host and a match");
+  if (const json::Value closed = problems->empty() ? closed_form_of(object) : json::Value();
+      !closed.is_null()) {
+    Problems too_large;
+    read_http_route(closed, &too_large);
+    spec.check(too_large.empty(), "has too many paths with allowFrom, counting their parent paths");
+  }
   return route;
 }
 
@@ -312,7 +356,24 @@ json::Value essence_of(const json::Value& object) {
 }
 
 json::Value table_item(const json::Value& essence, std::int64_t number) {
-  return json::Value::object({{"number", number}, {"route", essence}});
+  const json::Value closed = closed_form_of(essence);
+  // With a negative number it takes precedence over labels, which have 0.
+  return closed.is_null()
+             ? json::Value::object({{"number", number}, {"route", essence}})
+             : json::Value::object(
+                   {{"number", -number},
+                    {"route", closed},
+                    {"restricted", json::Value::object({{"number", number}, {"route", essence}})}});
+}
+
+const json::Value& current_form_of(const json::Value& item) {
+  const json::Value* restricted = item.find("restricted");
+  return restricted == nullptr ? item : *restricted;
+}
+
+std::size_t stored_size_of(const json::Value& essence) {
+  const json::Value closed = closed_form_of(essence);
+  return json::to_string(essence).size() + (closed.is_null() ? 0 : json::to_string(closed).size());
 }
 
 std::vector<HttpRoute> routes_in(const names::core::App& row) {
@@ -320,7 +381,8 @@ std::vector<HttpRoute> routes_in(const names::core::App& row) {
   const auto label = row.labels.find(names::core::routes_label);
   const json::Value items =
       label == row.labels.end() ? json::Value() : json::parse(label->second).value_or({});
-  for (const json::Value& item : items.items()) {
+  for (const json::Value& stored : items.items()) {
+    const json::Value& item = current_form_of(stored);
     Problems problems;
     HttpRoute route = read_http_route(item["route"], &problems);
     route.number = item["number"].as_int();

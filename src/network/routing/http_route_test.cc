@@ -72,6 +72,7 @@ TEST(HttpRoute, names_what_it_rejects) {
       {"backendRefs: [{name: ../b, port: 80}]", "backendRefs(0)/name"},
       {"backendRefs: [{name: /b, namespace: c, port: 80}]", "backendRefs(0)/namespace"},
       {"backendRefs: [{name: b//c, port: 80}]", "backendRefs(0)/name"},
+      {"allowFrom: ['2001:db8::1/32']", "allowFrom(0)"},
       {"allowFrom: []", "allowFrom"},
       {"allowFrom: [10.0.0.1/8]", "allowFrom(0)"},
       {"fallbackRef: {name: b, port: 80}", "fallbackRef"},

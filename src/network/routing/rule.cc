@@ -31,10 +31,11 @@ const Backend* fallback_of(const Rule& rule) {
 bool admits(const Rule& rule, std::string_view client_address) {
   constexpr std::string_view mapped = "::ffff:";
   client_address.remove_prefix(client_address.starts_with(mapped) ? mapped.size() : 0);
+  const text::IpAddress address =
+      text::parse_ip_address(client_address).value_or(text::IpAddress());
   return rule.allowed_clients.empty() ||
-         std::ranges::any_of(rule.allowed_clients, [client_address](const auto& range) {
-           return range.contains(client_address);
-         });
+         std::ranges::any_of(rule.allowed_clients,
+                             [&address](const auto& range) { return range.contains(address); });
 }
 
 std::optional<std::size_t> port_index(const names::core::App* app, std::uint32_t number) {

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "network/names/core/ip_range.h"
 #include "network/names/core/types.h"
 #include "platform/base/instant.h"
+#include "platform/base/text/ip_prefix.h"
 
 namespace synod::routing {
 
@@ -70,7 +70,7 @@ struct Rule {
   Duration request_timeout;  // zero: none
   Duration backend_timeout;
   bool has_no_timeout = false;  // it says so, and the ingress's own does not apply either
-  std::vector<names::core::IpRange> allowed_clients;  // empty: all
+  std::vector<text::IpPrefix> allowed_clients;  // empty: all
   Retry retry;
   mutable std::uint32_t turn = 0;  // each thread has its own rules
 };

@@ -149,7 +149,7 @@ class RouteApi {
         }
       }
     }
-    record.size = json::to_string(record.definition).size();
+    record.size = routing::stored_size_of(record.definition);
     for (const std::string& why : {registry_.why_no_room(record), conflict_(pass, record.route)}) {
       if (!why.empty()) {
         return refusal(422, why);

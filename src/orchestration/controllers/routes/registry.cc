@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "network/names/core/host_claims.h"
 #include "network/names/core/route_labels.h"
@@ -41,9 +42,11 @@ std::vector<std::string> Registry::lead(operations::Store& store,
   for (const auto& [znode, text] : znodes) {
     const json::Value json = json::parse(text).value_or({});
     routing::Problems problems;
-    Record record{routing::read_route_or_issuer(json["route"], &problems), json["route"],
-                  std::string(json["set"].as_string()), json::to_string(json["route"]).size()};
-    record.route.number = json["number"].as_int();
+    const json::Value& route = routing::current_form_of(json)["route"];
+    Record record{routing::read_route_or_issuer(route, &problems), route,
+                  std::string(json["set"].as_string()), routing::stored_size_of(route)};
+    // 0.7.0 keeps the sign of a closed route when it replaces one.
+    record.route.number = std::abs(json["number"].as_int());
     last_number_ = std::max(last_number_, record.route.number);
     json["format"].as_int() == 1 && problems.empty() ? take(std::move(record), &rows)
                                                      : unreadable.push_back(znode);
