@@ -22,6 +22,40 @@ const Entry* best_in(const std::vector<const RuleList*>& lists, const Request& r
   return best;
 }
 
+// 0 if the path lies below none of them.
+std::size_t longest_prefix(std::span<const std::string> prefixes, std::string_view path) {
+  std::size_t longest = 0;
+  for (const std::string& one : prefixes) {
+    if (one == "/" || one == path || (path.starts_with(one) && path[one.size()] == '/')) {
+      longest = std::max(longest, one.size());
+    }
+  }
+  return longest;
+}
+
+// The length of each matching path, and the index of its label.
+std::vector<std::pair<std::size_t, std::size_t>> excess_matches(const core::ExcessRoutes& routes,
+                                                                const std::string& host,
+                                                                std::string_view path) {
+  using Host = core::ExcessRoutes::Host;
+  const auto there = std::ranges::equal_range(routes.hosts, host, {}, &Host::name);
+  const auto at = [&there](std::string_view prefix) {
+    return std::ranges::equal_range(there, prefix, std::less(), &Host::path);
+  };
+  std::vector<std::pair<std::size_t, std::size_t>> found;
+  for (const Host& one : at("")) {
+    found.emplace_back(longest_prefix(routes.labels[one.label].paths, path), one.label);
+  }
+  for (std::size_t size = 1; !there.empty() && size <= path.size(); ++size) {
+    if (size == 1 || size == path.size() || path[size] == '/') {
+      for (const Host& one : at(path.substr(0, size))) {
+        found.emplace_back(size, one.label);
+      }
+    }
+  }
+  return found;
+}
+
 }  // namespace
 
 bool Routes::is_in_group(const std::vector<std::string>& groups) const {
@@ -54,10 +88,17 @@ void Routes::put(const core::App& app) {
   }
   remove(app.name);
   if (!app.name.starts_with(route_row_prefix)) {
-    for (const Route& route : core::exposure_of(app).routes) {
+    Excess excess;
+    for (const Route& route : core::exposure_of(app, &excess.routes).routes) {
       if (is_in_group(route.groups)) {
         add(app.name, {route.host}, {Entry{route}});
       }
+    }
+    for (const auto& label : excess.routes.labels) {
+      excess.entries.push_back({label.route});
+    }
+    if (!excess.entries.empty()) {
+      excess_[app.name] = std::move(excess);
     }
     return;
   }
@@ -81,6 +122,7 @@ void Routes::remove(const std::string& app) {
   if (app == core::host_owners_row) {
     owners_.clear();
   }
+  excess_.erase(app);
   const auto places = paths_of_.extract(app);
   if (places.empty()) {
     return;
@@ -107,8 +149,32 @@ void Routes::clear() {
   may_deny_ = false;
   by_host_.clear();
   lists_.clear();
+  excess_.clear();
   paths_of_.clear();
   owners_.clear();
+}
+
+// These were never checked for conflicts, so they get only what no other namespace holds.
+const Entry* Routes::find_excess(const std::vector<std::string>& hosts, const Request& request,
+                                 const std::set<std::string_view>& holders) const {
+  const std::string_view path = request.target.substr(0, request.target.find('?'));
+  const Entry* best = nullptr;
+  std::size_t longest = 0;
+  for (auto host = hosts.begin(); best == nullptr && *host != "*"; ++host) {
+    for (const auto& [app, excess] : excess_) {
+      if (!core::may_serve(owners_, hosts.front(), app) || !core::may_serve(owners_, *host, app) ||
+          (!holders.empty() && !holders.contains(core::namespace_of(app)))) {
+        continue;
+      }
+      for (const auto& [size, label] : excess_matches(excess.routes, *host, path)) {
+        if (size > longest && is_in_group(excess.entries[label].groups)) {
+          longest = size;
+          best = &excess.entries[label];
+        }
+      }
+    }
+  }
+  return best;
 }
 
 const Entry* Routes::find(std::string_view host, const Request& request) const {
@@ -126,6 +192,9 @@ const Entry* Routes::find(std::string_view host, const Request& request) const {
   names.emplace_back("*");
   std::set<std::string_view> holders;  // the namespaces at the nearest name that has routes
   for (const std::string& name : names) {
+    if (const Entry* found = name == "*" ? find_excess(names, request, holders) : nullptr) {
+      return found;
+    }
     const auto there = by_host_.find(name);
     if (there == by_host_.end()) {
       continue;

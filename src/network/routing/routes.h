@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "network/names/core/excess_routes.h"
 #include "network/names/core/exposure.h"
 #include "network/names/core/host_claims.h"
 #include "network/routing/rule_list.h"
@@ -46,7 +47,13 @@ class Routes {
 
  private:
   using Hosts = std::set<std::string>;
+  struct Excess {
+    names::core::ExcessRoutes routes;
+    std::vector<Entry> entries = {};  // one for each label
+  };
 
+  const Entry* find_excess(const std::vector<std::string>& hosts, const Request& request,
+                           const std::set<std::string_view>& holders) const;
   bool is_in_group(const std::vector<std::string>& groups) const;
   void add(const std::string& row, const Hosts& hosts, std::vector<Entry> entries);
 
@@ -54,6 +61,7 @@ class Routes {
   std::map<Hosts, RuleList> lists_;
   std::map<std::string, std::vector<const RuleList*>> by_host_;
   std::map<std::string, std::map<Hosts, std::set<std::string>>> paths_of_;  // by row
+  std::map<std::string, Excess> excess_;                                    // by app
   names::core::HostOwners owners_;
   bool may_deny_ = false;
 };

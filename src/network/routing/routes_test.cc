@@ -23,7 +23,8 @@ std::string found(const Routes& routes, const std::string& host, const std::stri
   return route == nullptr ? "-" : route->app + ":" + std::to_string(route->port);
 }
 
-bool admits_outsider(const std::string& rules, const std::string& target) {
+bool admits_outsider(const std::string& rules, const std::string& target,
+                     const char* client = "192.0.2.1") {
   const auto items = cli::parse_yaml(
       "[{number: 1, route: {apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, "
       "metadata: {name: a}, spec: {parentRefs: [{name: external}], hostnames: [a.example.com], "
@@ -32,7 +33,7 @@ bool admits_outsider(const std::string& rules, const std::string& target) {
   Routes routes;
   routes.put(app(std::string(route_row_prefix) + "default/a",
                  {{names::core::routes_label, json::to_string(items->front())}}));
-  return routes.admits("a.example.com", {target}, "192.0.2.1");
+  return routes.admits("a.example.com", {target}, client);
 }
 
 TEST(Routes, AnAllowListCoversOtherSpellings) {
@@ -52,6 +53,37 @@ TEST(Routes, AnOpenPathIsAnExceptionToABroaderAllowList) {
   EXPECT_TRUE(admits_outsider(rules, "/ping/"));
   EXPECT_TRUE(admits_outsider(rules, "/Hooks/a"));
   EXPECT_FALSE(admits_outsider(rules, "/hooks/a"));
+}
+
+TEST(Routes, AnAllowListTakesBothFamilies) {
+  const std::string rules = "{allowFrom: ['2001:db8:8000::/33', '::1', 10.0.0.0/8]}";
+  for (const char* client : {"2001:db8:ffff::7", "::1", "10.1.2.3", "::ffff:10.1.2.3"}) {
+    EXPECT_TRUE(admits_outsider(rules, "/", client)) << client;
+  }
+  for (const char* client : {"2001:db8:7fff::7", "::2", "a00::", "32.1.13.184", "unknown", ""}) {
+    EXPECT_FALSE(admits_outsider(rules, "/", client)) << client;
+  }
+}
+
+TEST(Routes, ThoseBeyondTheLimitAreServedButTakeNoHostOfOthers) {
+  std::string hosts;
+  for (int i = 0; i < 20'002; ++i) {
+    hosts += "h" + std::to_string(i) + ".example.com,";
+  }
+  Routes routes;
+  routes.put(app("pay/web", {{"ingress", "*.pay.test/only"}}));
+  routes.put(app("a/web", {{"ingress", hosts + "www.pay.test,*.a.test/api"},
+                           {"HAPROXY_1_VHOST", "b.test"},
+                           {"HAPROXY_1_PATH", "/x,/y"},
+                           {"HAPROXY_1_AUTH", "user:secret"}}));
+  EXPECT_EQ(found(routes, "h20000.example.com", "/"), "a/web:0");
+  EXPECT_EQ(found(routes, "www.a.test", "/api/1"), "a/web:0");
+  EXPECT_EQ(found(routes, "www.a.test", "/apis"), "-");
+  EXPECT_EQ(found(routes, "www.pay.test", "/"), "-");
+  ASSERT_EQ(found(routes, "b.test", "/y?z"), "a/web:1");
+  EXPECT_TRUE(routes.find("b.test", {"/y"})->is_blocked);
+  routes.remove("a/web");
+  EXPECT_EQ(found(routes, "b.test", "/y"), "-");
 }
 
 TEST(Routes, TheLongestPathAndTheExactHostWin) {

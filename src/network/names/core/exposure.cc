@@ -4,7 +4,9 @@
 #include <initializer_list>
 #include <optional>
 #include <set>
+#include <utility>
 
+#include "network/names/core/excess_routes.h"
 #include "platform/base/service_limits.h"
 #include "platform/base/text/strings.h"
 
@@ -67,7 +69,8 @@ bool is_harmless_haproxy_option(std::string_view option) {
 
 class LabelReader {
  public:
-  explicit LabelReader(const App& app) : app_(app) {}
+  // `excess` may be null.
+  LabelReader(const App& app, ExcessRoutes* excess) : app_(app), excess_(excess) {}
 
   Exposure read() && {
     add_own_routes();
@@ -77,12 +80,19 @@ class LabelReader {
     for (const auto& [name, value] : app_.labels) {
       if (name.starts_with("discovery")) {
         check_discovery_label(name, value);
-      } else if (!result_.routes.empty()) {  // else they are for another proxy alone
+      } else if (!first_hosts_.empty()) {  // else they are for another proxy alone
         check_proxy_label(name, value);
       }
     }
     for (Route& route : result_.routes) {
-      route.is_blocked = blocked_.contains(std::nullopt) || blocked_.contains(route.port);
+      route.is_blocked = is_blocked(route);
+    }
+    if (excess_ != nullptr) {
+      for (ExcessRoutes::Label& label : excess_->labels) {
+        label.route.is_blocked = is_blocked(label.route);
+      }
+      std::ranges::sort(excess_->hosts);
+      excess_->hosts.erase(std::ranges::unique(excess_->hosts).begin(), excess_->hosts.end());
     }
     return std::move(result_);
   }
@@ -112,7 +122,31 @@ class LabelReader {
 
   bool is_full() const { return routes_size_ > limits::app_routes.value; }
 
+  bool is_done() const { return is_full() && excess_ == nullptr; }
+  bool is_blocked(const Route& route) const {
+    return blocked_.contains(std::nullopt) || blocked_.contains(route.port);
+  }
+
+  // Without `paths`, the route's own.
+  void add_excess(const std::string& label, const Route& route,
+                  const std::vector<std::string>& paths) {
+    if (!is_full() || excess_ == nullptr || !is_route_host(route.host)) {
+      return;
+    }
+    if (std::exchange(last_excess_label_, label) != label) {
+      excess_->labels.push_back(
+          {{"", "", app_.name, route.port, route.is_https_only, false, route.groups}, paths});
+      first_hosts_.try_emplace(std::nullopt, route.host);
+      first_hosts_.try_emplace(route.port, route.host);
+    }
+    excess_->hosts.push_back(
+        {route.host, paths.empty() ? route.path : "", excess_->labels.size() - 1});
+  }
+
   void add(const std::string& label, const Route& route) {
+    if (is_full()) {
+      return;
+    }
     std::size_t bytes = route.host.size() + route.path.size();
     for (const std::string& group : route.groups) {
       bytes += sizeof(std::string) + group.size();
@@ -120,7 +154,7 @@ class LabelReader {
     routes_size_ += 1 + bytes / 256;
     if (is_full()) {
       warn("only the first " + std::to_string(result_.routes.size()) +
-           " routes are served: " + limits::past(limits::app_routes));
+           " routes reserve their hosts and get certificates: " + limits::past(limits::app_routes));
     } else if (is_route_host(route.host)) {
       result_.routes.emplace_back(route).app = app_.name;
       first_hosts_.try_emplace(std::nullopt, route.host);
@@ -139,7 +173,7 @@ class LabelReader {
     route.port = find("ingress.port") ? port_named(value_of("ingress.port")).value_or(0) : 0;
     route.is_https_only = value_of("ingress.https") == "only";
     for (const std::string& item : items) {
-      if (is_full()) {
+      if (is_done()) {
         return;
       }
       if (item.find("://") != std::string::npos) {
@@ -154,13 +188,14 @@ class LabelReader {
       route.host = plain_host(item.substr(0, slash));
       route.path = route_path(item.substr(slash));
       add("ingress", route);
+      add_excess("ingress", route, {});
     }
   }
 
   void add_haproxy_routes(std::size_t port) {
     const std::string prefix = std::string(haproxy_prefix) + std::to_string(port) + "_";
     const auto hosts = list_items(value_of(prefix + "VHOST"));
-    if (hosts.empty() || is_full()) {
+    if (hosts.empty() || is_done()) {
       return;
     }
     if (const std::string* enabled = find(prefix + "ENABLED");
@@ -174,6 +209,10 @@ class LabelReader {
                           value_of("ingress.https") == "only";
     const std::string group_label = find(prefix + "GROUP") ? prefix + "GROUP" : "HAPROXY_GROUP";
     if (const std::string* groups = find(group_label)) {
+      // Each port repeats the app's groups.
+      if (constexpr std::size_t size_max = 256; is_full() && groups->size() > size_max) {
+        return;
+      }
       route.groups = list_items(*groups);
       if (route.groups.empty()) {
         return warn("the ingress does not serve " + hosts[0] + ": " + group_label + " is empty");
@@ -192,15 +231,15 @@ class LabelReader {
       paths.resize(paths_max);
       warn("only the first 16 paths of label " + prefix + "PATH are served");
     }
-    for (const std::string& host : hosts) {
-      for (const std::string& path : paths) {
-        if (is_full()) {
-          return;
-        }
-        route.host = plain_host(host);
-        route.path = route_path(path);
-        add(prefix + "VHOST", route);
+    std::ranges::transform(paths, paths.begin(), route_path);
+    const std::string label = prefix + "VHOST";
+    for (auto host = hosts.begin(); host != hosts.end() && !is_done(); ++host) {
+      route.host = plain_host(*host);
+      for (auto path = paths.begin(); path != paths.end() && !is_full(); ++path) {
+        route.path = *path;
+        add(label, route);
       }
+      add_excess(label, route, paths);
     }
   }
 
@@ -314,6 +353,8 @@ class LabelReader {
   }
 
   const App& app_;
+  ExcessRoutes* const excess_;
+  std::string last_excess_label_;
   Exposure result_;
   std::size_t routes_size_ = 0;
   // By port; nullopt stands for all.
@@ -323,7 +364,11 @@ class LabelReader {
 
 }  // namespace
 
-Exposure exposure_of(const App& app) { return LabelReader(app).read(); }
+Exposure exposure_of(const App& app) { return exposure_of(app, nullptr); }
+
+Exposure exposure_of(const App& app, ExcessRoutes* excess) {
+  return LabelReader(app, excess).read();
+}
 
 std::string plain_host(std::string_view host) {
   const std::size_t port = host.rfind(':');
