@@ -101,6 +101,20 @@ def a_route_without_its_backend(cluster: Cluster) -> None:
     demand('no webhook' in cluster.run('alerts', 'disable').stdout, 'it stays')
 
 
+def wait_names_the_conditions_of_an_app(cluster: Cluster) -> None:
+    def waited() -> Any:
+        out = cluster.run('wait', 'huge', '--timeout=1s', '-o', 'json', check=False)
+        demand(out.returncode == 4, out)
+        return json.loads(out.stdout)
+    apply(cluster, app('/huge', cpus=10000), flags=('--detach',))
+    result = until('its condition', lambda: (one := waited()).get('conditions') and one)
+    listed, = json.loads(cluster.run('get', 'apps', 'huge', '-o', 'json').stdout)['objects']
+    demand((result['state'], result['conditions']) == (listed['state'], listed['conditions']), (result, listed))
+    apply(cluster, app('/huge'))
+    demand(json.loads(cluster.run('wait', 'huge', '-o', 'json').stdout)['conditions'] == [], 'a condition stays')
+    cluster.run('delete', 'huge')
+
+
 def a_half_applied_release(cluster: Cluster) -> None:
     second = app('/pay/db', env={'V': '2'}, dependencies=['/pay/first'])
     apply(cluster, app('/pay/first', cmd='exit 3', upgradeStrategy={'progressDeadlineSeconds': 2},
@@ -183,7 +197,7 @@ def main() -> int:
     parser.add_argument('--synod', required=True)
     with Cluster(parser.parse_args().synod, coordinators=1, masters=2, agents=1, services=2) as cluster:
         for check in (objects, a_route_without_its_backend, a_half_applied_release, two_runs_of_which_one_fails,
-                      events, a_budget_blocks_a_preemption, without_a_quorum):
+                      wait_names_the_conditions_of_an_app, events, a_budget_blocks_a_preemption, without_a_quorum):
             check(cluster)
             print(f' right: {check.__name__}', flush=True)
     return 0

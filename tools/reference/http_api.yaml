@@ -505,6 +505,7 @@ groups:
     parameters:
       kind: string A kind of objects, such as `app` or `condition`.
       selector: string Labels, such as `a=b,c!=d,e,!f`.
+      name: string Only the object of this name.
       address: string A coordinator's client address.
       tasks: string Beginnings of task IDs, separated by commas.
       id: string The app's path without the first slash.
@@ -513,7 +514,7 @@ groups:
         at: {master: see, scheduler: read /}
         does: List objects with their conditions
         note: An app scheduler lists only its own kinds, and takes no selector.
-        query: [selector]
+        query: [selector, name]
       GET /synod/v1/alerts: {at: {master: own /}, does: Show the webhook and its alerts}
       PUT /synod/v1/alerts:
         at: {master: own /}

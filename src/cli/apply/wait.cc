@@ -22,6 +22,7 @@ struct Awaited {
   std::optional<bool> has_succeeded;  // nullopt: not yet known
   std::string state;
   std::string message = {};
+  Json conditions = Json::array();
 };
 
 Awaited awaited_apply(const Json& apply) {
@@ -32,23 +33,6 @@ Awaited awaited_apply(const Json& apply) {
   return {
       state == "running" || state == "paused" ? std::nullopt : std::optional(state == "succeeded"),
       state, std::string(apply["message"].as_string())};
-}
-
-Awaited awaited_app(const Json& app) {
-  const Json& deployment = app["last_deployment"];
-  const std::string_view rollout = deployment["state"].as_string();
-  if (const Json* reverted = deployment.find("reverts")) {
-    return {false, "rolled_back", std::string((*reverted)["message"].as_string())};
-  }
-  Awaited now{std::nullopt, std::string(app["status"]["state"].as_string()),
-              std::string(app["status"]["message"].as_string())};
-  if (rollout != "running" && rollout != "paused" &&
-      (now.state == "Healthy" || now.state == "Stopped")) {
-    now.has_succeeded = true;
-  } else if (now.state == "Failed" || rollout == "failed") {
-    now.has_succeeded = false;
-  }
-  return now;
 }
 
 // `runs`: those that were active at any look.
@@ -100,17 +84,54 @@ std::optional<Awaited> awaited_condition(const Json& object) {
   for (const Json& one : object["conditions"].items()) {
     if (one["severity"].as_string() != "info") {
       return Awaited{std::nullopt, std::string(one["code"].as_string()),
-                     std::string(one["cause"].as_string())};
+                     std::string(one["cause"].as_string()), object["conditions"]};
     }
   }
   return std::nullopt;
 }
 
+Awaited awaited_object(const Json& object) {
+  constexpr std::string_view unfinished[] = {"Progressing", "Pending",  "Degraded", "Failing",
+                                             "Missing",     "Ordering", "Running",  "running"};
+  const std::string state(object["state"].as_string());
+  const std::string summary(object["summary"].as_string());
+  if (state == "Failed" || state == "failed") {
+    return {false, state, summary, object["conditions"].items()};
+  }
+  const bool is_done = !state.empty() && std::ranges::count(unfinished, state) == 0;
+  return awaited_condition(object).value_or(
+      Awaited{is_done ? std::optional(true) : std::nullopt, state, summary});
+}
+
+// Its deployment must be over, and it is judged like any other object.
+Awaited awaited_app(Session& session, const Target& target, const Json& app) {
+  const Json& deployment = app["last_deployment"];
+  const std::string_view rollout = deployment["state"].as_string();
+  if (const Json* reverted = deployment.find("reverts")) {
+    return {false, "rolled_back", std::string((*reverted)["message"].as_string())};
+  }
+  const Json listed =
+      ask_rights(session, target, "GET",
+                 "/synod/v1/objects/app?name=" + http::percent_encode(app["name"].as_string()))
+          .value_or({});
+  const Json::Array& objects = listed["objects"].items();
+  const Json& object = objects.empty() ? app["status"] : objects.front();  // 0.7.0 lists none
+  Awaited now = awaited_object(object);
+  // Programs read these two as the app's status.
+  now.state = object["state"].as_string();
+  now.message =
+      object["state"] == app["status"]["state"] ? app["status"]["message"].as_string() : "";
+  if (now.has_succeeded == true && (rollout == "running" || rollout == "paused")) {
+    now.has_succeeded.reset();
+  } else if (rollout == "failed" && now.state != "Healthy" && now.state != "Stopped") {
+    now.has_succeeded = false;
+  }
+  return now;
+}
+
 // As `synod get` lists it. "conditions:shop" stands for all that degrade that namespace.
 Result<Awaited> look_at_object(Session& session, const Target& target, const std::string& kind,
                                const std::string& name) {
-  constexpr std::string_view unfinished[] = {"Progressing", "Pending",  "Degraded", "Failing",
-                                             "Missing",     "Ordering", "Running",  "running"};
   SYNOD_TRY_ASSIGN(
       const Json listed,
       ask_rights(session, target, "GET", "/synod/v1/objects/" + http::percent_encode(kind)));
@@ -118,19 +139,12 @@ Result<Awaited> look_at_object(Session& session, const Target& target, const std
   for (const Json& object : listed["objects"].items()) {
     const std::string path = plain_name(std::string(object["path"].as_string()));
     const auto condition = awaited_condition(object);
-    const std::string state(object["state"].as_string());
     if (is_scope && condition && object["conditions"].items().front()["degrades"].as_bool() &&
         (name.empty() || (path + "/").starts_with(name + "/"))) {
       return *condition;
     }
     if (!is_scope && plain_name(std::string(object["name"].as_string())) == name) {
-      const std::string summary(object["summary"].as_string());
-      if (state == "Failed" || state == "failed") {
-        return Awaited{false, state, summary};
-      }
-      const bool is_done = std::ranges::count(unfinished, state) == 0;
-      return condition.value_or(
-          Awaited{is_done ? std::optional(true) : std::nullopt, state, summary});
+      return awaited_object(object);
     }
   }
   return is_scope ? Result<Awaited>(Awaited{true, "Healthy"})
@@ -168,7 +182,7 @@ Result<Awaited> look_at(Session& session, const Target& target, const std::strin
     }
   }
   if (app.ok() || app.error().code != ErrorCode::not_found) {
-    return app.ok() ? Result<Awaited>(awaited_app(*app)) : app.error();
+    return app.ok() ? Result<Awaited>(awaited_app(session, target, *app)) : app.error();
   }
   const auto job = find_job(session, target, job_id_of(name));
   if (!job.ok() && job.error().code == ErrorCode::not_found) {
@@ -208,11 +222,12 @@ int wait_for_one(Session& session, const Target& target, Waiting& waiting, const
       waiting.tell(name, last.state, last.message);
     }
   } while (!last.has_succeeded && waiting.goes_on());
-  fmt::print("{}\n", as_json
-                         ? json::to_string(Json::object(
-                               {{"name", name}, {"state", last.state}, {"message", last.message}}))
-                         : fmt::format(" {}: {}{}{}", name, last.state,
-                                       last.message.empty() ? "" : ": ", last.message));
+  fmt::print("{}\n", as_json ? json::to_string(Json::object({{"name", name},
+                                                             {"state", last.state},
+                                                             {"message", last.message},
+                                                             {"conditions", last.conditions}}))
+                             : fmt::format(" {}: {}{}{}", name, last.state,
+                                           last.message.empty() ? "" : ": ", last.message));
   return !last.has_succeeded   ? waiting.exit_code()
          : *last.has_succeeded ? exit_success
                                : exit_failed;

@@ -74,6 +74,9 @@ Objects route_objects(const Inventory& from) {
       route.references.push_back("app/" + app);
     }
     for (const auto& rule : record.route.rules) {
+      if (!rule->allowed_clients.empty()) {
+        route.labels["restricted"] = "true";
+      }
       for (const routing::Backend& backend : rule->backends) {
         if (backend.is_used() && !from.apps.apps().contains(backend.app) &&
             from.routes.table().find(backend.app) == nullptr && route.conditions.empty()) {
@@ -232,9 +235,12 @@ void Inventory::serve(http::Router& router, const operations::FindLeader& leader
     if (kind == std::end(inventory_kinds)) {
       return to.respond(http::error_response(404, "the app scheduler has no such kind"));
     }
+    const auto name = request.query.find("name");
     json::Value rows = json::Value::array();
     for (const Object& object : kind->list(*this)) {
-      rows.push(to_json(object));
+      if (name == request.query.end() || name->second == object.name) {
+        rows.push(to_json(object));
+      }
     }
     to.respond(http::json_response(
         200, json::to_string(json::Value::object({{"objects", std::move(rows)}}))));

@@ -129,7 +129,8 @@ constexpr Kind kinds[] = {
 };
 
 http::Response listing(const Kind& kind, const Json& listed, const master::Moment& whole,
-                       const access::Pass& pass, const std::string& selector) {
+                       const access::Pass& pass, const std::string& selector,
+                       const std::string& only) {
   const master::Moment moment = master::as_seen(pass, whole);
   std::map<std::string, conditions::Conditions> by_object;
   for (const auto& one : master::conditions_of(moment)) {
@@ -147,7 +148,8 @@ http::Response listing(const Kind& kind, const Json& listed, const master::Momen
     if (const auto found = by_object.find(field(row, "name")); found != by_object.end()) {
       row.set("conditions", to_json(found->second));
     }
-    if ((path.empty() || pass.may(kind.right, path)) &&
+    if ((only.empty() || only == field(row, "name")) &&
+        (path.empty() || pass.may(kind.right, path)) &&
         conditions::selects(selector, row["labels"])) {
       rows.push(std::move(row));
     }
@@ -165,6 +167,7 @@ void serve_objects(const master::ExtensionHost& host, Sources& sources) {
     const auto* const kind = std::ranges::find(kinds, name, &Kind::name);
     const std::string selector =
         request.query.contains("selector") ? request.query.at("selector") : "";
+    const std::string only = request.query.contains("name") ? request.query.at("name") : "";
     if (kind == std::end(kinds)) {
       std::string known;
       for (const Kind& one : kinds) {
@@ -175,17 +178,19 @@ void serve_objects(const master::ExtensionHost& host, Sources& sources) {
     if (!conditions::is_selector(selector)) {
       return to.respond(http::error_response(400, "a selector has the form a=b,c!=d,e,!f"));
     }
-    const Sources::Done answer = [&host, kind, selector, pass = request.pass,
+    const Sources::Done answer = [&host, kind, selector, only, pass = request.pass,
                                   reply =
                                       nodes::reply_to(std::move(to))](const Result<Json>& listed) {
       if (!listed.ok() && listed.error().code != ErrorCode::not_found) {
         return reply(http::error_response(503, listed.error().message));
       }
       host.assess([=](const master::Moment& moment) {
-        reply(listing(*kind, listed.ok() ? *listed : Json(), moment, pass, selector));
+        reply(listing(*kind, listed.ok() ? *listed : Json(), moment, pass, selector, only));
       });
     };
-    kind->source == nullptr ? answer(Json()) : (sources.*kind->source)(kind->route, answer);
+    const std::string query =
+        kind->rows == scheduler_rows && !only.empty() ? "?name=" + http::percent_encode(only) : "";
+    kind->source == nullptr ? answer(Json()) : (sources.*kind->source)(kind->route + query, answer);
   };
   host.router.add("GET", "/synod/v1/objects/{kind}", {access::Right::see, access::Where::behind},
                   host.relayed_to_leader(list));
