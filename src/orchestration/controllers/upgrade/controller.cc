@@ -21,6 +21,24 @@ operations::Claim voters_claim() {
   return {upgrade_node, "the upgrade of the cluster", {operations::cluster_voters_lock()}};
 }
 
+// Without an answer there are none: a broken app scheduler must not prevent its own rollback.
+std::string restricted_routes(const Result<Bytes>& listed) {
+  const json::Value routes = json::parse(listed.ok() ? *listed : "").value_or({});
+  std::string names;
+  for (const json::Value& route : routes["objects"].items()) {
+    if (!route["labels"]["restricted"].is_null()) {
+      names.append(names.empty() ? "" : ", ").append(route["name"].as_string());
+    }
+  }
+  return names;
+}
+
+// An upgrade that a master of 0.7.0 has begun knows no conditions.
+bool returns_to_0_7(const Upgrade& rollback, const Upgrade& last) {
+  return rollback.size == 0 ? !last.id.empty() && !last.known_conditions
+                            : rollback.file.find("_0.7.") != std::string::npos;
+}
+
 }  // namespace
 
 Controller::Controller(const master::ExtensionHost& host, const master::Options& options,
@@ -47,7 +65,20 @@ void Controller::show(const Reply& reply) {
 }
 
 void Controller::begin(const Upgrade& wanted, const Reply& reply) {
-  submit({[wanted, this](Upgrade& upgrade) { return check_start(wanted, upgrade); }, reply});
+  const auto start = [wanted, reply, this](const Result<Bytes>& routes) {
+    const auto change = [wanted, this,
+                         names = restricted_routes(routes)](Upgrade& upgrade) -> Status {
+      if (!names.empty() && returns_to_0_7(wanted, upgrade)) {
+        return Error{ErrorCode::refused,
+                     "0.7.0 cannot enforce allowFrom, and would close the hosts of these routes: " +
+                         names + ". Change or delete them first"};
+      }
+      return check_start(wanted, upgrade);
+    };
+    submit({change, reply});
+  };
+  wanted.is_rollback ? host_.post_to_apps("/synod/v1/objects/route", "", scope_.wrap(start))
+                     : start(Bytes());
 }
 
 Status Controller::check_start(const Upgrade& wanted, Upgrade& upgrade) const {

@@ -72,6 +72,7 @@ class Controller final : public operations::Controller, public master::Extension
   std::vector<Request> taken_;  // by the round under way
   operations::ZnodeStore store_;
   operations::Runner runner_;
+  ports::Scope scope_;
 };
 
 }  // namespace synod::upgrade
