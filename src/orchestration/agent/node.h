@@ -155,6 +155,7 @@ class Node {
   void measure_now();
   void measured(Measured result);
   void set_pressure();
+  void advertise_features();
   void on_executor_message(const core::ExecutorKey& key, const std::string& data);
 
   Options options_;
@@ -163,6 +164,8 @@ class Node {
   resources::Resources given_;        // by its flags and its machine
   resources::Attributes attributes_;  // with the labels
   resources::Attributes labels_;
+  resources::Attributes missing_features_;
+  Instant features_tried_at_;
   std::string hostname_;
   std::string boot_id_;
   std::string isolation_;  // what cgroups there are, in words

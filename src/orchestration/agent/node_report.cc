@@ -8,6 +8,7 @@
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/internal.h"
 #include "orchestration/mesos/v1.h"
+#include "orchestration/resources/features.h"
 #include "orchestration/resources/operations.h"
 #include "orchestration/translate/attributes.h"
 #include "orchestration/translate/resources.h"
@@ -47,7 +48,8 @@ v1::AgentInfo Node::agent_info() const {
   }
   translate::append_resources(total().value_or(given_), translate::Format::post_refinement,
                               *info.mutable_resources());
-  translate::append_attributes(attributes_, *info.mutable_attributes());
+  translate::append_attributes(with_labels(attributes_, missing_features_),
+                               *info.mutable_attributes());
   if (!options_.region.empty()) {
     auto& domain = *info.mutable_domain()->mutable_fault_domain();
     domain.mutable_region()->set_name(options_.region);
@@ -217,10 +219,38 @@ void Node::measured(Measured result) {
   }
   load_watch_->look();
   set_pressure();
+  if (options_.is_root) {
+    advertise_features();
+  }
   if (core_->registered() && last_.at - reported_at_ >= options_.report_interval) {
     send_usage();
   }
   measure_later();
+}
+
+void Node::advertise_features() {
+  constexpr Duration retry_interval = Duration::seconds(60);
+  constexpr std::size_t reason_size_max = 200;
+  resources::Attributes missing;
+  for (const auto& [name, reason] : {std::pair(resources::missing_images, images_->why_not()),
+                                     {resources::missing_bridge, networks_->why_not()}}) {
+    if (!reason.empty()) {
+      missing.push_back({name, reason.substr(0, reason_size_max)});
+    }
+  }
+  // Reasons may differ from trial to trial, which is not worth a registration.
+  constexpr auto by_name = &resources::Attribute::name;
+  if (!std::ranges::equal(missing, missing_features_, {}, by_name, by_name)) {
+    missing_features_ = std::move(missing);
+    features_tried_at_ = last_.at;
+    if (master_) {
+      step(core::MasterDetected{});
+    }
+  } else if (last_.at - features_tried_at_ >= retry_interval) {
+    features_tried_at_ = last_.at;
+    images_->repeat_failed_trial();
+    networks_->repeat_failed_trial();
+  }
 }
 
 void Node::set_pressure() {

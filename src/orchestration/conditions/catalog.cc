@@ -39,6 +39,8 @@ constexpr Type types[] = {
      "Start it. If it is gone for good: synod node remove {}"},
     {"AgentAcceptsNoTasks", "node", warning, true, "See: synod nodes"},
     {"DiskLow", "node", warning, false, "Free space on its disk."},
+    {"NodeLacksFeature", "node", info, false,
+     "Remove the cause. The node checks again every minute."},
     {"NodeUpgrading", "node", info, false,
      "Wait: it returns to its old release unless the new one works."},
     {"NodeRemoved", "node", info, false, ""},

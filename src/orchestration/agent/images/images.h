@@ -61,6 +61,13 @@ class Images {
   void start(const std::set<std::string>& running);
   // "can be run, by runc", "cannot be run: ..."; empty: it is not known yet.
   std::string in_words() const;
+  // Empty also while it is not known.
+  const std::string& why_not() const { return why_not_; }
+  void repeat_failed_trial() {
+    if (is_open_ && !why_not_.empty()) {
+      run_trial();
+    }
+  }
 
   // The image is the container's until it is released, beside others that it asks for. `done` comes
   // on a later turn.

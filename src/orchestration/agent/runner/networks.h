@@ -36,6 +36,13 @@ class Networks {
   // "host, none and bridge", perhaps with a warning; "host and none; bridge is not possible: ...";
   // empty: not known yet.
   std::string in_words() const;
+  // Empty also while it is not known.
+  const std::string& why_not() const { return why_not_; }
+  void repeat_failed_trial() {
+    if (is_open_ && !why_not_.empty()) {
+      ask([](const std::string&) {});
+    }
+  }
   // On a later turn, as soon as it is known: why there can be none; empty: there can.
   void ask(std::function<void(const std::string& why_not)> answer);
   // Runs the script that makes one for a group. Precondition: there can be any (ask).

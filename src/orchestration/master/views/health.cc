@@ -8,6 +8,7 @@
 #include "orchestration/conditions/catalog.h"
 #include "orchestration/master/views/overview_rows.h"
 #include "orchestration/master/views/why.h"
+#include "orchestration/resources/features.h"
 #include "platform/base/text/strings.h"
 #include "platform/http/prometheus.h"
 #include "platform/json/value.h"
@@ -86,6 +87,17 @@ std::string agents_closed(const core::View& view) {
                     : fmt::format("all {} agents are drained: nothing can start", all);
 }
 
+std::string first_missing_feature(const core::AgentView& agent) {
+  for (const resources::Attribute& one : agent.info->attributes) {
+    if (const auto* reason = std::get_if<std::string>(&one.value);
+        reason != nullptr && resources::is_missing_feature(one.name)) {
+      return fmt::format("{} {}: {}", name_of(agent), resources::missing_feature_text(one.name),
+                         *reason);
+    }
+  }
+  return "";
+}
+
 void check_agents(const core::View& view, const Reports& reports, Problems& problems) {
   for (const auto& agent : view.agents) {
     if (is_silent(*agent)) {
@@ -107,6 +119,7 @@ void check_agents(const core::View& view, const Reports& reports, Problems& prob
                    fmt::format("{} accepts no tasks: {}", name_of(*agent), agent->why_not),
                    name_of(*agent));
     }
+    problems.add("NodeLacksFeature", first_missing_feature(*agent), name_of(*agent));
     const AgentReport* report = reports.find(agent->id);
     if (report != nullptr && report->disk_free_percent < disk_free_percent_min) {
       problems.add("DiskLow",

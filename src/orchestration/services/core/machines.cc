@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/resources/features.h"
 #include "orchestration/services/core/names.h"
 
 namespace synod::services::core {
@@ -25,6 +26,19 @@ void Machines::offered(const Offer& offer) {
   const auto zone = offer.traits.find("@zone");
   machine.zone = zone == offer.traits.end() ? "" : zone->second;
   has_zones_ = has_zones_ || !machine.zone.empty();
+  const auto first = offer.traits.lower_bound(resources::missing_feature_prefix);
+  if (machine.failures.empty() && (first == offer.traits.end() ||
+                                   !first->first.starts_with(resources::missing_feature_prefix))) {
+    return;
+  }
+  // A missing feature is a failure under its own name, which lasts while it is advertised.
+  for (const char* feature : {resources::missing_images, resources::missing_bridge}) {
+    if (offer.traits.contains(feature)) {
+      machine.failures[feature] = {Instant::max(), Duration(), true};
+    } else {
+      machine.failures.erase(feature);
+    }
+  }
 }
 
 std::string Machines::zone_of(const std::string& agent) const {

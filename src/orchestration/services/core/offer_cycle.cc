@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/resources/features.h"
 #include "orchestration/services/core/requests.h"
 
 namespace synod::services::core {
@@ -43,7 +44,13 @@ std::optional<Need> Need::of(const App& app) {
       app.colocated || !reserved_role(app).empty()) {
     return std::nullopt;
   }
-  return need_of(app);
+  Need need = need_of(app);
+  // Where a container does not fit, a larger process may.
+  if (app.bridged || !app.container.empty()) {
+    need.scalars.add(resources::missing_bridge, app.bridged ? 1 : 0);
+    need.scalars.add(resources::missing_images, app.container.empty() ? 0 : 1);
+  }
+  return need;
 }
 
 Need need_of(const App& app) {

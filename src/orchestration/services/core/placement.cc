@@ -6,6 +6,7 @@
 // comes meanwhile has the next round.
 #include <algorithm>
 
+#include "orchestration/resources/features.h"
 #include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
@@ -64,13 +65,19 @@ void ask_at_home(const Core::Entry& entry, const Strays& strays, const Round& ro
 }
 
 placement::Request request_in(const Core& core, const InLine& in_line, const Core::Entry& entry,
-                              const Strays& strays) {
+                              const Strays& strays, Instant now) {
   placement::Request request =
       request_for(entry, entry.instances.at(in_line.looked_at), in_line.required.agent_id);
   for (const auto& [task, agent] : strays.of(in_line.app)) {
     request.shares_volumes_on.insert(agent);
   }
   request.shares_volumes_on.merge(locked_nodes(core, Core::definition(entry, in_line.looked_at)));
+  // If no agent has a feature, the launch fails with the agent's reason instead of waiting.
+  if (resources::is_missing_feature(request.resources.back().name)) {
+    std::erase_if(request.resources, [&](const resources::Quantity& one) {
+      return resources::is_missing_feature(one.name) && !core.machines().has_other(one.name, now);
+    });
+  }
   return request;
 }
 
@@ -218,7 +225,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     const App& app = definition(entry, in_line.looked_at);
     prepare_turn(*this, entry, &in_line);
     Instance& instance = entry.instances.at(in_line.looked_at);
-    const placement::Request request = request_in(*this, in_line, entry, strays_);
+    const placement::Request request = request_in(*this, in_line, entry, strays_, now);
     const placement::Query query{request, in_line.peers, occupancy_, matches_};
     const bool returns =
         returns_to_its_files(app, instance) && now < instance.until && !instance.nomination;
@@ -263,7 +270,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     prepare_turn(*this, entry, &in_line);
     const Instance& next = entry.instances.at(in_line.looked_at);
     work_left_ -= round->note_misfits(
-        {request_in(*this, in_line, entry, strays_), in_line.peers, occupancy_, matches_},
+        {request_in(*this, in_line, entry, strays_, now), in_line.peers, occupancy_, matches_},
         plain_need(definition(entry, next.index), next), &entry.tried);
     entry.tried.required_agent = in_line.required.name;
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/resources/features.h"
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/bindings.h"
@@ -29,6 +30,12 @@ bool needs_own_agent(const App& app) {
 placement::Request request_for(const App& app, const Instance& instance) {
   placement::Request request;
   request.resources = resources_of(app);
+  if (app.bridged) {
+    request.resources.push_back({resources::missing_bridge, 0});
+  }
+  if (!app.container.empty()) {
+    request.resources.push_back({resources::missing_images, 0});
+  }
   request.ports = host_ports_of(app);
   request.volumes = app.volumes;
   request.constraints = app.constraints;

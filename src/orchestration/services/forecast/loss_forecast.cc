@@ -357,7 +357,7 @@ void LossForecast::place(const Entry& entry, const core::Instance& instance, con
   Queue& queue = queues_.at(entry.app.name);
   const placement::Query query{request, queue.peers, occupancy_, core_.matches()};
   const bool is_plain = required.empty() && members == nullptr && core::Need::of(app);
-  const Size size(core::need_of(app), entry.app.priority);
+  const Size size(core::Need::of(app).value_or(core::need_of(app)), entry.app.priority);
   const bool is_hopeless = is_plain && hopeless_.contains(size);
   const auto free = is_hopeless ? std::nullopt : nodes_.select(query, avoidance).node;
   if (how == Attempt::by_preemption) {

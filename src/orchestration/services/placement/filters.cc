@@ -1,5 +1,7 @@
 #include "orchestration/services/placement/filters.h"
 
+#include "orchestration/resources/features.h"
+
 #include <algorithm>
 #include <array>
 
@@ -55,6 +57,18 @@ Verdict check_constraints(const Query& query, const Node& node) {
   const Constraint* unmet = first_unmet(query.request.constraints, *node.attributes,
                                         query.peers.by_constraint, query.matches);
   return unmet == nullptr ? Verdict() : ConstraintUnmet{*unmet};
+}
+
+// A request lists the features that it needs after its resources, with no amount.
+Verdict check_features(const Query& query, const Node& node) {
+  const auto& needs = query.request.resources;
+  for (auto one = needs.rbegin(); one != needs.rend() && resources::is_missing_feature(one->name);
+       ++one) {
+    if (const auto reason = node.attributes->find(one->name); reason != node.attributes->end()) {
+      return ConstraintUnmet{{one->name, Constraint::Operator::unlike, reason->second}};
+    }
+  }
+  return std::nullopt;
 }
 
 Verdict check_resources(const Query& query, const Node& node) {
@@ -126,7 +140,7 @@ Verdict check_ports(const Query& query, const Node& node) {
   return needed <= available ? Verdict() : TooFewPorts{needed, available};
 }
 
-constexpr std::array filters = {check_agent,     check_volumes, check_constraints,
+constexpr std::array filters = {check_agent,     check_volumes, check_constraints, check_features,
                                 check_resources, check_disks,   check_ports};
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orchestration/resources/features.h"
 #include "orchestration/resources/text.h"
 
 namespace synod::services::placement {
@@ -63,6 +64,9 @@ struct Sentence {
   }
   std::string operator()(const ConstraintUnmet& why) const {
     const Constraint& rule = why.constraint;
+    if (resources::is_missing_feature(rule.field)) {
+      return names() + " " + resources::missing_feature_text(rule.field) + " (" + rule.value + ")";
+    }
     return "its constraints (" + rule.field + " " + to_string(rule.op) +
            (rule.value.empty() ? "" : " " + rule.value) + ") exclude " + names();
   }
@@ -95,6 +99,10 @@ std::string summary_of(const Rejection& rejection) {
   }
   if (const auto* port = std::get_if<PortUnavailable>(&rejection)) {
     return "no agent has port " + std::to_string(port->port) + " free";
+  }
+  if (const auto* unmet = std::get_if<ConstraintUnmet>(&rejection);
+      unmet != nullptr && resources::is_missing_feature(unmet->constraint.field)) {
+    return std::string("an agent ") + resources::missing_feature_text(unmet->constraint.field);
   }
   return std::holds_alternative<NoMatchingDisk>(rejection)    ? "not enough disk"
          : std::holds_alternative<TooFewPorts>(rejection)     ? "not enough free ports"
