@@ -4,6 +4,7 @@
 
 #include <charconv>
 #include <list>
+#include <utility>
 
 #include "cli/client/named.h"
 #include "cli/tasks/conversation.h"
@@ -16,6 +17,7 @@ namespace synod::cli {
 namespace {
 
 constexpr std::size_t forwarded_connections_max = 64;
+constexpr Duration failover_patience = Duration::seconds(60);
 
 struct PortPair {
   std::uint16_t local = 0;  // 0: any
@@ -59,8 +61,13 @@ std::map<std::int64_t, std::int64_t> ports_by_service_port(Session& session, con
 
 class PortForwarder {
  public:
-  PortForwarder(Session& session, TaskAgent agent, std::string container)
-      : session_(session), agent_(std::move(agent)), container_(std::move(container)) {}
+  PortForwarder(Session& session, const Target& target, const json::Value& task, TaskAgent agent,
+                std::string container)
+      : session_(session),
+        target_(target),
+        task_(task),
+        agent_(std::move(agent)),
+        container_(std::move(container)) {}
 
   Result<ports::Address> listen(const ports::Address& at, std::int64_t remote) {
     const std::string port = std::to_string(remote);
@@ -79,32 +86,81 @@ class PortForwarder {
 
   // Until it is interrupted, or no further connection can succeed.
   Status run() {
-    while (end_.ok() && session_.turn()) {
+    while (!session_.interrupted()) {
+      if (accepted_.empty()) {
+        SYNOD_TRY(end_);
+        is_idle_ = true;
+        session_.turn();
+        is_idle_ = false;
+      } else if (const Status found = find_agent(); !found.ok()) {
+        return session_.interrupted() ? Status() : found;
+      } else {
+        for (auto& [port, connection] : std::exchange(accepted_, {})) {
+          relay(port, std::move(connection));
+        }
+      }
     }
-    return end_;
+    return {};
   }
 
  private:
-  void accept(const std::string& port, std::unique_ptr<ports::Stream> connection) {
-    if (open_.size() >= forwarded_connections_max) {
-      return fmt::print(stderr, " closed a connection: {} are open\n", open_.size());
+  // A blocking call would take a stop for an interrupt.
+  void wake() {
+    if (std::exchange(is_idle_, false)) {
+      session_.machine().stop();
     }
+  }
+
+  void accept(const std::string& port, std::unique_ptr<ports::Stream> connection) {
+    if (open_.size() + accepted_.size() >= forwarded_connections_max) {
+      return fmt::print(stderr, " closed a connection: {} are open\n", forwarded_connections_max);
+    }
+    accepted_.emplace_back(port, std::move(connection));
+    wake();
+  }
+
+  // The way to it leads through the leading master, which may have changed.
+  Status find_agent() {
+    const Instant deadline = session_.lane().now() + failover_patience;
+    auto found = agent_.container();
+    while (!found.ok()) {
+      const auto agent = TaskAgent::reach(session_, target_, task_);
+      agent_ = agent.ok() ? *agent : agent_;
+      found = agent.ok() ? agent_.container() : agent.error();
+      if (!found.ok() &&
+          (found.error().code == ErrorCode::permission_denied ||
+           (agent.ok() && found.error().code == ErrorCode::not_found) ||
+           session_.lane().now() > deadline || !session_.wait(Duration::millis(500)))) {
+        return found.error();
+      }
+    }
+    container_ = *found;
+    return {};
+  }
+
+  void relay(const std::string& port, std::unique_ptr<ports::Stream> connection) {
     const auto one = open_.emplace(open_.end(), session_, agent_, container_);
     one->relay({containerizer::connect_command, port}, std::move(connection),
                [this, one](const Status& relayed) {
                  session_.lane().post(scope_.wrap([this, one] { open_.erase(one); }));
-                 if (!relayed.ok()) {
+                 if (!relayed.ok() && relayed.error().code == ErrorCode::permission_denied) {
                    end_ = relayed;
-                   session_.machine().stop();
+                   wake();
+                 } else if (!relayed.ok()) {
+                   fmt::print(stderr, " lost a connection: {}\n", relayed.error().message);
                  }
                });
   }
 
   Session& session_;
-  const TaskAgent agent_;
-  const std::string container_;
+  const Target& target_;
+  const json::Value& task_;
+  TaskAgent agent_;
+  std::string container_;
   std::vector<std::unique_ptr<ports::Listener>> listeners_;
   std::list<Conversation> open_;
+  std::vector<std::pair<std::string, std::unique_ptr<ports::Stream>>> accepted_;
+  bool is_idle_ = false;
   Status end_;
   ports::Scope scope_;
 };
@@ -121,7 +177,7 @@ Status forward_ports(const TargetOptions& options, const std::string& address,
   SYNOD_TRY_ASSIGN(const TaskAgent agent, TaskAgent::reach(session, target, task));
   SYNOD_TRY_ASSIGN(const std::string container, agent.container());
   const auto known = ports_by_service_port(session, target, task);
-  PortForwarder forwarder(session, agent, container);
+  PortForwarder forwarder(session, target, task, agent, container);
   for (const PortPair& pair : pairs) {
     const std::int64_t remote = known.contains(pair.remote) ? known.at(pair.remote) : pair.remote;
     SYNOD_TRY_ASSIGN(const ports::Address at, forwarder.listen({address, pair.local}, remote));
