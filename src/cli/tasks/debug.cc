@@ -42,14 +42,14 @@ Status pull_beside(Session& session, const Target& target, const json::Value& ta
 
 int debug_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
-  ConversationOptions wishes;
+  ConversationOptions conversation;
   std::string image = "busybox";
   std::vector<std::string> words;
   Flags flags("debug");
   add_target_flags(flags, &options);
   flags.text("image=IMAGE", &image, "the image with the tools");
-  flags.toggle("interactive,-i", &wishes.interactive, "pass standard input to the command");
-  flags.toggle("tty,-t", &wishes.terminal, "allocate a terminal");
+  flags.toggle("interactive,-i", &conversation.interactive, "pass standard input to the command");
+  flags.toggle("tty,-t", &conversation.terminal, "allocate a terminal");
   flags.rest("TASK", &words, "an app, web.1 or a task ID; without a command, a shell is opened");
   const auto dashes = std::ranges::find(arguments, "--");
   if (const auto exit = flags.parse({arguments.begin(), dashes})) {
@@ -60,13 +60,13 @@ int debug_main(const std::vector<std::string>& arguments) {
                 {ErrorCode::invalid_argument, "expected one task, and a command only after --"},
                 "synod debug web.1 -- ps");
   }
-  wishes.command = {containerizer::debug_command, image};
+  conversation.command = {containerizer::debug_command, image};
   if (arguments.end() - dashes > 1) {
-    wishes.command.insert(wishes.command.end(), dashes + 1, arguments.end());
+    conversation.command.insert(conversation.command.end(), dashes + 1, arguments.end());
   } else {
-    wishes.command.emplace_back("sh");
-    wishes.interactive = true;
-    wishes.terminal = machine::Console::is_terminal(STDIN_FILENO);
+    conversation.command.emplace_back("sh");
+    conversation.interactive = true;
+    conversation.terminal = machine::Console::is_terminal(STDIN_FILENO);
   }
   Session session;
   const auto target = find_target_of(session, options, words);
@@ -76,7 +76,7 @@ int debug_main(const std::vector<std::string>& arguments) {
     fail("debug", pulled.error());
     return exit_not_run;
   }
-  return exec_in(session, *target, std::string((*task)["id"].as_string()), wishes);
+  return exec_in(session, *target, std::string((*task)["id"].as_string()), conversation);
 }
 
 }  // namespace synod::cli
