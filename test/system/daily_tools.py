@@ -63,6 +63,35 @@ def ports(rig: Any) -> None:
     ann(rig, 'synod port-forward box 80:70000', 'is not PORT', 2)
 
 
+def a_failover(rig: Any) -> None:
+    leader = next(one for one in rig.nodes if rig.ask('status')['leader']['master']['address'].startswith(one.address))
+    ann(rig, 'mkfifo said; synod port-forward box 8081:81 >said 2>errors </dev/null & echo $! >pid; read -r _ <said')
+    try:
+        ann(rig, 'curl -sS 127.0.0.1:8081', 'inside')
+        leader.shell('systemctl kill -s KILL synod-master; systemctl stop synod-master')
+        ann(rig, 'curl -sS 127.0.0.1:8081 || cat errors', 'inside')
+    finally:
+        ann(rig, 'kill $(cat pid) || :')
+        leader.shell('systemctl start synod-master')
+    rig.wait_until_healthy()
+    ann(rig, forwarding('web.1 :80', 'synod restart web; curl -s $at || wait $! || echo it has ended'), 'has ended')
+
+
+def watches(rig: Any) -> None:
+    lines = ann(rig, 'mkfifo rows; synod ps -w host >rows & exec <rows; trap "kill $!" EXIT; read -r _; read -r _; '
+                     'until_row() { while read -r row; do echo "$row"; case $row in $1) return; esac; done; }; '
+                     'synod scale host 2 >/dev/null; until_row "*host.2 *running*"; '
+                     'synod scale host 1 >/dev/null; until_row "*host.2 *gone*"', 'gone')
+    demand(lines.count('host.1') <= 2, f'it repeats what has not changed: {lines}')
+
+
+def runs_attached(rig: Any) -> None:
+    ann(rig, 'echo "echo \\$((6 * 7)); exit 7" | synod run -i --image busybox -- sh', '42', 7)
+    ann(rig, 'script -qec "synod run -it --image busybox -- busybox tty" /dev/null', '/dev/pts/')
+    ann(rig, 'synod run -i -- sh', 'need --image', 2)
+    eventually(lambda: demand('run-' not in ann(rig, 'synod get apps'), 'its app stays'))
+
+
 def copies(rig: Any) -> None:
     ann(rig, 'mkdir -p tree/in; head -c 3000000 /dev/urandom >"tree/in/a b"')
     for place in 'box:/www/tree', 'web.1:tree':
@@ -84,7 +113,7 @@ def debugs(rig: Any) -> None:
     ann(rig, 'synod debug box --image none -- true', 'none', 125)
     ann(rig, 'mkfifo up; synod debug box -- sh -c "echo; exec sleep 4321" >up & read -r _ <up; kill -9 $!')
     eventually(lambda: demand(not rig.running('sleep 4321'), 'it outlives its client'))
-    demand('synod-debug' not in rig[1].shell('cat /proc/mounts'), 'a mount is left')
+    demand(all('synod-debug' not in node.shell('cat /proc/mounts') for node in rig.nodes), 'a mount is left')
     demand(rig.ask('explain shop/box')['status']['restarts'] == 0, 'the task was disturbed')
 
 
@@ -103,13 +132,16 @@ def routes(rig: Any) -> None:
     route('pay', {**web, 'fallbackRef': {'name': '/shop/pages/sorry', 'port': 80}})
     out = rig.laptop.attempt('synod apply /srv/route.json', 'pia')
     demand(out.returncode != 0 and '/shop/pages/sorry' in out.stderr, out.stderr)
-    route('shop', {**web, 'matches': [{'path': {'value': '/admin'}}], 'allowFrom': [rig.laptop.address]},
+    route('shop', {**web, 'matches': [{'path': {'value': '/admin'}}], 'allowFrom': [rig.laptop.address, '::1']},
           {**web, 'fallbackRef': {'name': 'pages/sorry', 'port': 80}})
     ann(rig, 'synod apply /srv/route.json; synod wait route:shop/site')
     for path in '/admin/x', '//admin', '/Admin;a':
         gets(rig[1], path, 'may not use')
         gets(rig.laptop, path, 'shop_web')
     gets(rig[1], '/', 'shop_web')
+    rig[1].shell('ip address add fd00::2 dev lo nodad; systemd-run synod ingress --ip=:: --port=8088')
+    for address, has in ('[::1]', 'shop_web'), ('[fd00::2]', 'may not use'):
+        eventually(lambda: rig[1].shell(f'curl -gsS -H Host:web.example.com {address}:8088/admin | grep "{has}"'))
     ann(rig, 'synod stop web')
     gets(rig[1], '/', 'sorry')
 
@@ -126,14 +158,14 @@ def revoked(rig: Any) -> None:
 
 
 def test(rig: Any, check: Any) -> None:
-    rig.up(control=1)
+    rig.up()
     rig.registry.push('library/busybox', 'latest', image_of(
         {f'/bin/{name}': f'file:{shutil.which("busybox")}' for name in ('sh', 'busybox')}))
     rig.apply({**apps.WEB, 'instances': 1}, BOX, ON_HOST, user='ann')
     check('`change` is not enough', denied, rig, 'ann', 'enter')
     rig.synod('acl grant ann enter /shop; synod acl grant pia enter /pay')
     check('another team is denied', denied, rig, 'pia', 'no task')
-    for part in contexts, ports, copies, debugs, routes, audited, revoked:
+    for part in contexts, ports, a_failover, watches, runs_attached, copies, debugs, routes, audited, revoked:
         check(part.__name__, part, rig)
 
 

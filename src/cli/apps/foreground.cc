@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "cli/client/logs.h"
+#include "cli/tasks/exec.h"
+#include "orchestration/containerizer/session.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/typed.h"
@@ -24,7 +26,8 @@ class Run {
   Run(Session& session, const Target& target, std::string name)
       : session_(session), target_(target), name_(std::move(name)), agents_(session, target) {}
 
-  int wait() {
+  // `attach`, if given, takes over once its task runs.
+  int wait(const std::function<int()>& attach = {}) {
     while (true) {
       const auto app = find_app(session_, target_, name_);
       const Json& instances = app.ok() ? (*app)["tasks"] : none_;
@@ -32,6 +35,11 @@ class Run {
       const std::string phase(instance["phase"].as_string());
       read_launch(app.ok() ? newest_launch(*app, name_ + ".1") : Launch());
       print();
+      if (phase == "running" && attach) {
+        const int exit = attach();
+        remove();
+        return exit;
+      }
       if (phase == "finished" || phase == "failed") {
         return ended(phase == "finished", std::string(instance["last"].as_string()));
       }
@@ -70,15 +78,19 @@ class Run {
     return all;
   }
 
-  int ended(bool well, const std::string& words) {
-    const Instant patience = session_.lane().now() + last_words_patience;
-    while (!print() && session_.lane().now() < patience && session_.wait(foreground_interval)) {
-    }
+  void remove() {
     http::Request request;
     request.method = "DELETE";
     request.target = "/v2/apps/" + name_;
     const auto removed = call_services(session_, target_, std::move(request));
     (void)removed.ok();  // a finished run leaves nothing that matters
+  }
+
+  int ended(bool well, const std::string& words) {
+    const Instant patience = session_.lane().now() + last_words_patience;
+    while (!print() && session_.lane().now() < patience && session_.wait(foreground_interval)) {
+    }
+    remove();
     if (well) {
       return exit_success;
     }
@@ -107,6 +119,15 @@ class Run {
 
 int run_in_foreground(Session& session, const Target& target, const std::string& name) {
   return Run(session, target, name).wait();
+}
+
+int run_attached(Session& session, const Target& target, const std::string& name,
+                 ConversationOptions conversation) {
+  conversation.command = {containerizer::held_command};
+  conversation.forwards_signals = true;
+  return Run(session, target, name).wait([&] {
+    return exec_in(session, target, name + ".1", conversation);
+  });
 }
 
 }  // namespace synod::cli

@@ -1,5 +1,6 @@
 // `synod run`, `synod kill`: an app is wanted, and is wanted no longer.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <charconv>
@@ -42,6 +43,9 @@ struct RunOptions {
   std::vector<std::string> volumes;
   std::vector<std::string> files;
   std::vector<std::string> command;
+  ConversationOptions conversation;
+
+  bool is_attached() const { return conversation.interactive || conversation.terminal; }
 };
 
 constexpr Duration app_poll_interval = Duration::millis(25);
@@ -261,6 +265,12 @@ Result<Json> app_of(const RunOptions& options) {
   if (!options.image.empty()) {
     SYNOD_TRY_ASSIGN(Json container, container_of(options));
     SYNOD_TRY(add_ports(options, &app, &container));
+    if (options.is_attached()) {
+      const Json hold = Json::object({{"key", "hold"}, {"value", "true"}});
+      container.set("docker",
+                    Json(container["docker"]).set("parameters", Json::array().push(hold)));
+      app.set("taskKillGracePeriodSeconds", 0);
+    }
     app.set("container", std::move(container));
   } else if (!options.volumes.empty()) {
     return Error{ErrorCode::invalid_argument, "--volume needs --image"};
@@ -441,6 +451,25 @@ void add_container_flags(Flags& flags, RunOptions& options) {
              "the container image: from a registry (alpine, host:5000/app:1.2) or ./FILE.tar");
   flags.list("volume=HOST:CONTAINER[:ro]", &options.volumes,
              "mount a host path into the container; may be repeated");
+  flags.toggle("interactive,-i", &options.conversation.interactive,
+               "pass standard input to the container; implies --foreground");
+  flags.toggle("tty,-t", &options.conversation.terminal,
+               "allocate a terminal for the container; implies --foreground");
+}
+
+Status check_run_options(const RunOptions& options) {
+  if (options.instances < 0 || options.ports < 0) {
+    return Error{ErrorCode::invalid_argument, "--instances and --ports cannot be negative"};
+  }
+  if (options.is_attached() && (options.image.empty() || options.instances != 1)) {
+    return Error{ErrorCode::invalid_argument, "-i and -t need --image, and one instance"};
+  }
+  if (options.conversation.interactive && options.conversation.terminal &&
+      !machine::Console::is_terminal(STDIN_FILENO)) {
+    return Error{ErrorCode::invalid_argument,
+                 "-t needs a terminal as standard input; leave it out"};
+  }
+  return {};
 }
 
 }  // namespace
@@ -480,10 +509,10 @@ int run_main(const std::vector<std::string>& arguments) {
     return fail("run", Error{ErrorCode::invalid_argument, "no command given"},
                 "synod run --name web --ports 1 -- 'exec python3 -m http.server $PORT0'");
   }
-  if (options.instances < 0 || options.ports < 0) {
-    return fail("run",
-                Error{ErrorCode::invalid_argument, "--instances and --ports cannot be negative"});
+  if (const Status checked = check_run_options(options); !checked.ok()) {
+    return fail("run", checked.error());
   }
+  options.foreground |= options.is_attached();
   if (!options.foreground) {
     summarize_as(target_options.output);
   }
@@ -511,8 +540,9 @@ int run_main(const std::vector<std::string>& arguments) {
       !posted.ok()) {
     return told(posted.error());
   }
-  return options.foreground ? run_in_foreground(session, *target, options.name)
-                            : Follower(session, *target, options.name).follow();
+  return options.is_attached() ? run_attached(session, *target, options.name, options.conversation)
+         : options.foreground  ? run_in_foreground(session, *target, options.name)
+                               : Follower(session, *target, options.name).follow();
 }
 
 }  // namespace synod::cli

@@ -2,7 +2,9 @@
 #include <fmt/format.h>
 
 #include <cstdio>
+#include <map>
 #include <set>
+#include <utility>
 
 #include "cli/client/end_task.h"
 #include "cli/client/named.h"
@@ -103,7 +105,7 @@ void add_others(const ClusterView& view, const std::set<std::string>& listed,
   }
 }
 
-std::string task_table(const Json& apps, const ClusterView& view) {
+std::vector<std::vector<std::string>> task_rows(const Json& apps, const ClusterView& view) {
   std::vector<std::vector<std::string>> rows = {{"TASK", "STATE", "AGENT", "CPU", "MEM", "PORTS",
                                                  "RESTARTS", "AGE", "VERSION", "HEALTH", "LAST"}};
   std::set<std::string> listed;
@@ -122,7 +124,7 @@ std::string task_table(const Json& apps, const ClusterView& view) {
     }
   }
   add_others(view, listed, rows);
-  return table(rows);
+  return rows;
 }
 
 // Those that are named, or are in a namespace that is. not_found for a name that selects nothing.
@@ -160,6 +162,80 @@ Json tasks_of_apps(const Json& apps, const ClusterView& view) {
   return tasks;
 }
 
+struct TaskListing {
+  ClusterView view;
+  Json apps;
+  Status scheduler;
+
+  Json to_json() const { return Json::object({{"tasks", view.json["tasks"]}, {"apps", apps}}); }
+};
+
+Result<TaskListing> list_tasks(Session& session, const Target& target,
+                               const std::vector<std::string>& names) {
+  SYNOD_TRY_ASSIGN(ClusterView view, read_cluster_view(session, target));
+  const auto services = ask_services(session, target, "");
+  Json apps = services.ok() ? (*services)["apps"] : Json();
+  if (!names.empty()) {
+    auto selected = services.ok() ? selected_apps(apps, names) : services;
+    if (!selected.ok()) {
+      return with_nearest(session, target, names.front(), selected.error());
+    }
+    apps = std::move(*selected);
+    view.json.set("tasks", tasks_of_apps(apps, view));
+  }
+  return TaskListing{std::move(view), std::move(apps),
+                     services.ok() ? Status() : Status(services.error())};
+}
+
+// The lines of the rows that are not among `known`, which it replaces, and of the tasks that are
+// gone.
+std::string changed_task_lines(std::vector<std::vector<std::string>> rows,
+                               std::map<std::string, std::set<std::string>>& known) {
+  auto before = std::exchange(known, {});
+  const std::string all = table(rows);
+  const auto lines = text::split(all, '\n');
+  std::string changed;
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    std::string state;
+    for (std::size_t column = 0; column < rows[i].size(); ++column) {
+      const std::string& head = rows.front()[column];
+      state += head == "CPU" || head == "MEM" || head == "AGE" ? "" : rows[i][column] + " ";
+    }
+    if (!before[rows[i].front()].contains(state)) {
+      changed.append(lines[i]).append("\n");
+    }
+    known[rows[i].front()].insert(state);
+  }
+  for (const auto& [name, states] : before) {
+    changed += known.contains(name) ? "" : table({{name, "gone"}});
+  }
+  return changed;
+}
+
+int watch_tasks(Session& session, const Target& target, const std::vector<std::string>& names,
+                bool as_json, TaskListing listed) {
+  std::map<std::string, std::set<std::string>> known;
+  while (true) {
+    if (const std::string lines = changed_task_lines(task_rows(listed.apps, listed.view), known);
+        !lines.empty()) {
+      std::fputs((as_json ? json::to_string(listed.to_json()) + "\n" : lines).c_str(), stdout);
+    }
+    if (std::fflush(stdout) != 0 || !session.wait(Duration::seconds(1))) {
+      return exit_success;
+    }
+    auto next = list_tasks(session, target, names);
+    const Status read = next.ok() ? next->scheduler : Status(next.error());
+    if (next.ok() && (read.ok() || !listed.scheduler.ok())) {
+      listed = *std::move(next);
+    } else if (read.error().code == ErrorCode::permission_denied ||
+               read.error().code == ErrorCode::not_found) {
+      return fail("ps", read.error());
+    } else if (!session.interrupted()) {
+      fmt::print(stderr, "synod ps: {}; retrying\n", read.error().message);
+    }
+  }
+}
+
 }  // namespace
 
 std::string phase_of(const Json& instance, const Json& task) {
@@ -172,8 +248,10 @@ std::string phase_of(const Json& instance, const Json& task) {
 int ps_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::vector<std::string> names;
+  bool watches = false;
   Flags flags("ps");
   add_target_flags(flags, &options);
+  flags.toggle("watch,-w", &watches, "keep printing the tasks that change");
   flags.rest("APP", &names, "only the tasks of these apps or namespaces");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -184,29 +262,21 @@ int ps_main(const std::vector<std::string>& arguments) {
   if (!target.ok()) {
     return fail("ps", target.error());
   }
-  auto view = read_cluster_view(session, *target);
-  if (!view.ok()) {
-    return fail("ps", view.error());
+  auto listed = list_tasks(session, *target, names);
+  if (!listed.ok()) {
+    return fail("ps", listed.error());
   }
-  const auto services = ask_services(session, *target, "");
-  Json apps = services.ok() ? (*services)["apps"] : Json();
-  if (!names.empty()) {
-    auto selected = services.ok() ? selected_apps(apps, names) : services;
-    if (!selected.ok()) {
-      return fail("ps", with_nearest(session, *target, names.front(), selected.error()));
-    }
-    apps = std::move(*selected);
-    view->json.set("tasks", tasks_of_apps(apps, *view));
+  if (watches) {
+    return watch_tasks(session, *target, names, options.output == "json", *std::move(listed));
   }
   if (options.output == "json") {
-    const Json both = Json::object({{"tasks", view->json["tasks"]}, {"apps", apps}});
-    std::printf("%s\n", json::to_pretty_string(both).c_str());
+    std::printf("%s\n", json::to_pretty_string(listed->to_json()).c_str());
     return exit_success;
   }
-  std::fputs(task_table(apps, *view).c_str(), stdout);
-  if (!services.ok()) {
+  std::fputs(table(task_rows(listed->apps, listed->view)).c_str(), stdout);
+  if (!listed->scheduler.ok()) {
     std::fprintf(stderr, "synod ps: the app scheduler does not respond: %s\n",
-                 services.error().message.c_str());
+                 listed->scheduler.error().message.c_str());
   }
   return exit_success;
 }
