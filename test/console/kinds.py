@@ -24,6 +24,7 @@ sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), 'system')]
 from browser import CHROMIUM, Browser, BrowserFailed, Page  # noqa: E402
 from cluster import Cluster, Failed, wait_for, why_no_images  # noqa: E402
 from compose_rig import Hub, image_of  # noqa: E402
+from conditions import ROUTE, apply, names  # noqa: E402
 import front  # noqa: E402
 from image_registry import shell_files  # noqa: E402
 from images import SKIPPED, enter_network  # noqa: E402
@@ -286,6 +287,15 @@ class Kinds:
         self.open('#/change/site/web', '^Edit web')
         self.page.says('No changes.', 15)
         self.volumes_are_those_of_the_command('in use')
+        self.open('#/projects/site', '^site')
+        self.cluster.run('drain', '--keep', 'a1', 'a2', 'a3')
+        try:
+            self.press('Restart')
+            self.press('Restart site')
+            self.open('#/objects/operation', '^Operations$')
+            self.cancel_operation('compose')
+        finally:
+            self.cluster.run('drain', '--off', 'a1', 'a2', 'a3')
         self.cluster.run('down', '-f', project)
         self.volumes_are_those_of_the_command('no app')
         self.cluster.run('down', '-f', project, '-v')
@@ -344,6 +354,43 @@ class Kinds:
         finally:
             self.cluster.run('drain', '--off', db['agent'])
 
+    def routes_and_bounds(self) -> None:
+        self.create('shop/web', portDefinitions=[{'port': 80, 'name': 'http'}], minAvailable=1, instances=2,
+                    autoscale={'min': 2, 'max': 3, 'cpuPercent': 60, 'requestsPerSecond': 5})
+        self.apply(json.dumps({**ROUTE, 'spec': {**ROUTE['spec'], 'rules': [
+            {'backendRefs': [{'name': name, 'port': 80} for name in ('web', 'gone')]}]}}))
+        self.open('#/apps/shop/web', '^web . running')
+        for words in ('evictions leave 1 ready instance', 'shop/site for shop.example.com',
+                      '2 to 3 instances, at 60 % CPU and 5 requests a second each'):
+            self.page.says(words, 15)
+        self.page.find('link', '^shop/site$').click()
+        self.page.says('sends requests to shop/gone, which does not exist. Deploy that app', 15)
+        for kind in 'condition node app job project route certificate ensemble volume replica backup'.split():
+            self.page.run(f'[...document.querySelectorAll("nav.kinds a")].find((a) => /^{kind}/i.test(a.text)).click()')
+            self.page.find('heading', f'^{kind.title()}s$')
+            wait_for(f'the {kind}s of the command',
+                     lambda: [row[0] for row in self.rows(f'{kind.title()}s')] == names(self.cluster, kind), 20, 0.3)
+            self.page.says(next(iter(names(self.cluster, kind)), 'There are none.'), 15)
+        go(self.page, '#/addresses/shop/web')
+        self.page.says('shop/site for shop.example.com', 15)
+        self.cluster.run('delete', 'route:shop/site')
+
+    def cancel_operation(self, kind: str) -> None:
+        self.press('Cancel')
+        self.page.says(f'Cancel the {kind}', 15)
+        self.press('Cancel it')
+        wait_for('its end', lambda: ' running ' not in self.cluster.run('get', 'operations').stdout, 30, 0.3)
+
+    def an_apply_is_cancelled(self) -> None:
+        apply(self.cluster, {**SMALL, 'id': '/huge', 'cpus': 10000}, {**SMALL, 'id': '/late', 'dependencies': ['/huge']},
+              flags=('--detach',))
+        go(self.page, '#/')
+        self.page.find('link', '^Operations$').click()
+        self.page.wait('its steps', '''[...document.querySelectorAll('details')].some(
+            (one) => (one.open = true) && /huge: \\w+\\s+.late: \\w+/.test(one.innerText))''', 15)
+        self.cancel_operation('apply')
+        require('the rest is not applied', self.get('/v2/apps/late') is None)
+
     def yaml(self) -> None:
         self.open('#/new', '^New app$')
         self.press('YAML')
@@ -372,7 +419,8 @@ class Kinds:
     def all(self) -> list[Callable[[], None]]:
         return [self.ordinary_app, self.global_app_is_edited, self.global_app_is_not_stopped, self.completed_app,
                 self.member_offers_what_its_ensemble_does, self.memory_limit, self.compose_project, self.volumes,
-                self.an_app_that_is_down_is_not_called_healthy, self.drain_waits_for_replacements, self.yaml]
+                self.an_app_that_is_down_is_not_called_healthy, self.drain_waits_for_replacements, self.yaml,
+                self.routes_and_bounds, self.an_apply_is_cancelled]
 
 
 def passes(kinds: Kinds, check: Callable[[], None]) -> bool:
