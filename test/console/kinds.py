@@ -382,7 +382,8 @@ class Kinds:
         wait_for('its end', lambda: ' running ' not in self.cluster.run('get', 'operations').stdout, 30, 0.3)
 
     def an_apply_is_cancelled(self) -> None:
-        apply(self.cluster, {**SMALL, 'id': '/huge', 'cpus': 10000}, {**SMALL, 'id': '/late', 'dependencies': ['/huge']},
+        apply(self.cluster, {**SMALL, 'id': '/huge', 'cpus': 10000},
+              {**SMALL, 'id': '/late', 'dependencies': ['/huge']},
               flags=('--detach',))
         go(self.page, '#/')
         self.page.find('link', '^Operations$').click()

@@ -7,6 +7,7 @@ from typing import Any
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), 'system')]
 from browser import CHROMIUM, Browser  # noqa: E402
+import front  # noqa: E402
 from machines import sandbox  # noqa: E402
 from machines.checks import demand, eventually  # noqa: E402
 
@@ -14,8 +15,8 @@ from machines.checks import demand, eventually  # noqa: E402
 def is_cancelled(rig: Any) -> None:
     with Browser() as browser:
         page = browser.page()
-        page.call('Security.setIgnoreCertificateErrors', ignore=True)
-        page.open(f'https://{rig[1].address}:5050/#/objects/operation')
+        address = front.serve(f'{rig[1].address}:5050', authority=f'{rig.laptop.root}/etc/authority.pem')
+        page.open(f'http://{address}/#/objects/operation')
         page.find('textbox', '^Name$', 60).fill('admin')
         page.find('textbox', '^Password or token$').fill(rig.tokens['admin'])
         page.find('button', '^Sign in$').click()
