@@ -37,6 +37,7 @@ using Json = json::Value;
 
 // Many services exit until their database answers, and count on being restarted.
 constexpr Duration restarts_tolerated = Duration::seconds(60);
+constexpr Duration pause_min = Duration::seconds(120);
 
 // The app without the secrets that do not exist yet, which the scheduler would reject.
 Json without_secrets_at(const std::set<std::string>& paths, Json app) {
@@ -187,24 +188,46 @@ class Deployer {
     }
     SYNOD_TRY(files_.upload());
     SYNOD_TRY_ASSIGN(exited_, find_exited());
-    auto deployment = begin_deployment(operation);
-    // Its data is still in the bind mounts, unless the cluster has accepted the deployment.
-    if (!deployment.ok() && !open_.unconverted.empty()) {
-      fmt::print(stderr,
-                 " warning: the conversion may have left services stopped; repeat the command, or: "
-                 "synod compose start\n");
+    const projects::Names writers = files_.writers(survey_.apps);
+    Status ready = writers.empty() ? Status() : pause_and_scan_again(writers);
+    ready = ready.ok() ? files_.overwrite([&] {
+      return writers.empty() ? Status() : pause_.check_still_paused();
+    })
+                       : ready;
+    auto deployment = ready.ok() ? begin_deployment(operation) : ready.error();
+    // An unanswered request may yet be deployed. If it is not, the pause ends by itself.
+    if (!deployment.ok() && !writers.empty()) {
+      const bool restarts = (!ready.ok() || !operation.view()["rejection"].is_null()) &&
+                            pause_.submit({.project = open_.key(), .start = running(writers)}).ok();
+      fmt::print(stderr, " {}\n",
+                 restarts ? "the stopped services are being started again"
+                          : "warning: if services stay stopped, run: synod compose start");
     }
     return deployment;
   }
 
-  Result<std::string> begin_deployment(ProjectOperation& operation) {
-    if (!open_.unconverted.empty()) {  // only what has changed since the first upload is sent now
-      SYNOD_TRY(ProjectOperation(session_, target_, {}, as_json_)
-                    .run({.project = open_.key(), .stop = open_.unconverted}));
-      SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
-      SYNOD_TRY(files_.upload());
+  // Only what has changed since the first upload is sent now. If this process dies, the app
+  // scheduler starts the services again.
+  Status pause_and_scan_again(const projects::Names& writers) {
+    const Duration pause = pause_min + files_.time_spent() * 4;
+    SYNOD_TRY(pause_.run({.project = open_.key(),
+                          .stop = writers,
+                          .start = running(writers),
+                          .pause_seconds = pause.seconds()}));
+    const std::vector<std::string> announced = files_.lines();
+    SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
+    for (const std::string& line : files_.lines()) {
+      if (std::ranges::count(announced, line) == 0) {
+        say("  " + line);
+      }
     }
-    SYNOD_TRY(files_.overwrite());
+    if (!std::ranges::includes(writers, files_.writers(survey_.apps))) {
+      return Error{ErrorCode::busy, "more files have changed meanwhile; repeat the command"};
+    }
+    return files_.upload();
+  }
+
+  Result<std::string> begin_deployment(ProjectOperation& operation) {
     files_.describe(&site_);
     for (const std::string& service : exited_.whole) {
       say(service + " has exited, and is started again");
@@ -229,6 +252,7 @@ class Deployer {
     SYNOD_TRY(translate());
     const Status begun =
         operation.run(request(), {{"directory", open_.project.directory},
+                                  {"paused", std::string(pause_.view()["id"].as_string())},
                                   {"leaveData", open_.flags.leaves_data ? "true" : "false"}});
     if (const Json& rejection = operation.view()["rejection"]; !rejection.is_null()) {
       const auto response = http::json_response(static_cast<int>(rejection["status"].as_int()),
@@ -314,6 +338,15 @@ class Deployer {
   const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
  private:
+  projects::Names running(projects::Names ids) const {
+    for (const Json& app : survey_.apps) {
+      if (app["instances"].as_int() == 0) {
+        ids.erase(std::string(app["id"].as_string()));
+      }
+    }
+    return ids;
+  }
+
   Status check_conversion_is_whole() const {
     for (const std::string& id : open_.unconverted) {
       if (std::ranges::none_of(translation_.apps, [&id](const auto& one) {
@@ -571,6 +604,7 @@ class Deployer {
   const bool as_json_;
   const DeployChoices choices_;
   PortableFiles files_{session_, target_, open_};
+  ProjectOperation pause_{session_, target_, {}, as_json_};
   compose::Site site_;
   Survey survey_;
   compose::Translation translation_;

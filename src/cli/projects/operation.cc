@@ -34,7 +34,7 @@ Status ProjectOperation::run(const projects::Request& request,
   const bool is_denied = !response.ok() && response.error().code == ErrorCode::permission_denied;
   // Whoever may change only some of the project's apps may still stop and start these.
   if (is_denied && request.deploy.empty() && request.remove.empty() && request.secrets.empty() &&
-      !request.prunes) {
+      !request.prunes && request.pause_seconds == 0) {
     projects::Projects none;
     SYNOD_TRY_ASSIGN(const auto apps, list_apps(session_, target_));
     SYNOD_TRY_ASSIGN(local_, projects::begin(request, apps, &none));
@@ -52,6 +52,24 @@ Status ProjectOperation::run(const projects::Request& request,
   return outcome;
 }
 
+Status ProjectOperation::submit(const projects::Request& request) {
+  return take(
+      call({"POST", "/synod/v1/projects/operations", {}, json::to_string(to_json(request))}));
+}
+
+bool ProjectOperation::is_paused() const {
+  return view()["step"].as_string() == "pause" && view()["failure"].as_string().empty();
+}
+
+Status ProjectOperation::check_still_paused() {
+  SYNOD_TRY(take(
+      call({"GET", "/synod/v1/projects/operations/" + std::string(view()["id"].as_string())})));
+  return is_paused()
+             ? Status()
+             : Error{ErrorCode::busy,
+                     "its services were started while their files were copied; repeat the command"};
+}
+
 Status ProjectOperation::follow(bool past_deployment) {
   const std::string route =
       "/synod/v1/projects/operations/" + std::string(view()["id"].as_string());
@@ -62,7 +80,7 @@ Status ProjectOperation::follow(bool past_deployment) {
     }
     const std::string state(view()["state"].as_string());
     const std::string object(view()["object"].as_string());
-    if (!past_deployment && !view()["deployment"].as_string().empty()) {
+    if (is_paused() || (!past_deployment && !view()["deployment"].as_string().empty())) {
       return {};
     }
     if (state != "running") {

@@ -14,14 +14,18 @@ class ProjectOperation {
                    bool is_quiet = false)
       : session_(session), target_(target), limit_(limit), is_quiet_(is_quiet) {}
 
-  // Until it has ended, or its deployment has begun.
+  // Until it has ended, or its deployment or its pause has begun.
   Status run(const projects::Request& request, decltype(projects::Call::query) query = {});
   Status follow(bool past_deployment);
+  // Does not wait, so it also works after Ctrl-C.
+  Status submit(const projects::Request& request);
+  Status check_still_paused();
   const json::Value& view() const { return view_; }
 
  private:
   Result<http::Response> call(projects::Call call);
   Status take(const Result<http::Response>& response);
+  bool is_paused() const;
   Status advance_here(projects::Operation& operation);
 
   Session& session_;

@@ -10,6 +10,7 @@
 #include "orchestration/compose/deployed/directories.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
+#include "orchestration/compose/volume_names.h"
 #include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/parameters.h"
 #include "platform/base/text/strings.h"
@@ -45,17 +46,31 @@ containerizer::Container deployed_mounts(const OpenProject& open, const json::Va
   return container;
 }
 
-// A refresh replaces a volume's entries. Whoever has mounted one would write to a deleted file.
-bool is_part_mounted_by_others(const OpenProject& open, json::Value::Array apps,
-                               const std::set<std::string>& services, const std::string& volume) {
-  std::erase_if(apps, [&](const json::Value& app) {
-    return services.empty() || std::ranges::any_of(services, [&](const std::string& name) {
-             return app["id"].as_string() == open.group + "/" + compose::id_of(name);
-           });
+bool mounts_volume(const json::Value& app, const std::string& volume) {
+  return std::ranges::count(compose::volumes_of_app(app), volume) != 0;
+}
+
+// By an app that the deployment of `services` leaves alone; empty: of all.
+bool is_mounted_by_others(const OpenProject& open, const json::Value::Array& apps,
+                          const std::set<std::string>& services, const std::string& volume) {
+  return std::ranges::any_of(apps, [&](const json::Value& app) {
+    const std::string service(app["labels"][compose::service_label].as_string());
+    const bool is_deployed = app["id"].as_string() == open.group + "/" + compose::id_of(service) &&
+                             !open.project.model["services"][service].is_null() &&
+                             (services.empty() || services.contains(service));
+    return !is_deployed && mounts_volume(app, volume);
   });
-  return std::ranges::any_of(deployed_mounts(open, apps).mounts, [&volume](const auto& mount) {
-    return mount.source == volume && !mount.subpath.empty();
-  });
+}
+
+// Its `state`, and the `sum` of what it was filled from.
+Result<json::Value> compare_with_seed(Session& session, const Target& target,
+                                      const std::string& group, const std::string& volume) {
+  http::Request request;
+  request.target = "/synod/v1/content/volumes/" + volume + "?group=" + http::percent_encode(group);
+  SYNOD_TRY_ASSIGN(const http::Response answer,
+                   call_services(session, target, request, Duration::seconds(120)));
+  return answer.status == 200 ? json::parse(answer.body)
+                              : Error{ErrorCode::refused, volume + ": " + message_of(answer)};
 }
 
 bool is_empty_local_directory(const std::string& path) {
@@ -236,15 +251,8 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
                                                const json::Value::Array& apps,
                                                const std::set<std::string>& services) {
   const compose::PortablePath& one = open_.paths.at(path);
-  http::Request request;
-  request.target =
-      "/synod/v1/content/volumes/" + one.volume + "?group=" + http::percent_encode(open_.group);
-  SYNOD_TRY_ASSIGN(const http::Response answer,
-                   call_services(session_, target_, request, Duration::seconds(120)));
-  if (answer.status != 200) {
-    return Error{ErrorCode::refused, path + ": " + message_of(answer)};
-  }
-  SYNOD_TRY_ASSIGN(const json::Value found, json::parse(answer.body));
+  SYNOD_TRY_ASSIGN(const json::Value found,
+                   compare_with_seed(session_, target_, open_.group, one.volume));
   const std::string_view state = found["state"].as_string();
   compose::Seed& seed = seeds_[one.volume] = deployed_seed(open_, apps, one.volume);
   if (!DiskFiles().exists(local_path(path))) {
@@ -259,7 +267,7 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   }
   const bool may_fill =
       state == "new" ||
-      (state == "unchanged" && !is_part_mounted_by_others(open_, apps, services, one.volume));
+      (state == "unchanged" && !is_mounted_by_others(open_, apps, services, one.volume));
   if (!may_fill && !overwrites && !open_.unconverted.empty() && seed.object.empty()) {
     return Error{ErrorCode::busy,
                  fmt::format("both {0} and the volume {1} have data. Nothing was changed; "
@@ -283,7 +291,12 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
       is_being_converted(open_) || (may_fill && seed.sum.starts_with(converted_mark));
   seed.sum = (is_converted ? converted_mark : "") + sum;
   SYNOD_TRY(add_upload(path));
-  if (!may_fill) {
+  // An agent fills only a volume that is empty.
+  if (const std::string_view before = found["sum"].as_string();
+      may_fill && !before.empty() && before != sum) {
+    refreshed_.insert(one.volume);
+  }
+  if (!may_fill || refreshed_.contains(one.volume)) {
     overwritten_.insert(path);
   }
   return std::string(!may_fill        ? "is overwritten from here"
@@ -309,6 +322,8 @@ Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::s
   uploads_.clear();
   lines_.clear();
   overwritten_.clear();
+  refreshed_.clear();
+  const Instant began = session_.lane().now();
   for (const auto& [path, one] : open_.paths) {
     if (!services.empty() && std::ranges::none_of(one.services, [&](const auto& name) {
           return services.contains(name);
@@ -333,17 +348,32 @@ Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::s
     }
     lines_.push_back(fmt::format("{}: {}", path, line));
   }
+  time_spent_ = session_.lane().now() - began;
   return check_overwritten_paths();
 }
 
 Status PortableFiles::upload() {
+  const Instant began = session_.lane().now();
   for (auto& [path, upload] : uploads_) {
     SYNOD_TRY(upload.send(target_));
   }
+  time_spent_ = time_spent_ + (session_.lane().now() - began);
   return {};
 }
 
-Status PortableFiles::overwrite() {
+std::set<std::string> PortableFiles::writers(const json::Value::Array& apps) const {
+  std::set<std::string> ids;
+  for (const json::Value& app : apps) {
+    const std::string id(app["id"].as_string());
+    if (open_.unconverted.contains(id) ||
+        std::ranges::any_of(refreshed_, std::bind_front(mounts_volume, std::cref(app)))) {
+      ids.insert(id);
+    }
+  }
+  return ids;
+}
+
+Status PortableFiles::overwrite(const std::function<Status()>& confirm) {
   for (const std::string& path : overwritten_) {
     VolumeOperation operation(session_, target_, {});
     const auto send = [&operation](ByteView piece) -> Status {
@@ -355,6 +385,7 @@ Status PortableFiles::overwrite() {
                                                        {"volume", open_.paths.at(path).volume},
                                                        {"path", open_.group}}));
     done = done.ok() ? read_program(session_, archiver(path), send) : done;
+    done = done.ok() ? confirm() : done;
     SYNOD_TRY(operation.finish(done.ok() ? send({}) : done, ""));
   }
   return {};

@@ -25,8 +25,11 @@ class PortableFiles {
   // Reads the files that these services mount; empty: all. Changes nothing in the cluster.
   Status scan(const json::Value::Array& apps, const std::set<std::string>& services);
   Status upload();
-  // The volumes of --overwrite.
-  Status overwrite();
+  // The IDs of the apps that must stop before the files are scanned for the last time.
+  std::set<std::string> writers(const json::Value::Array& apps) const;
+  // Replaces the volumes that are refreshed or overwritten, each only if `confirm` succeeds.
+  Status overwrite(const std::function<Status()>& confirm);
+  Duration time_spent() const { return time_spent_; }
   // Gives the translation the objects that were read last.
   void describe(compose::Site* site) const;
   // One for each path: what it becomes, and what protects it.
@@ -47,7 +50,9 @@ class PortableFiles {
   std::map<std::string, Upload> uploads_;       // by path
   std::map<std::string, compose::Seed> seeds_;  // by volume
   std::set<std::string> overwritten_;           // paths
+  std::set<std::string> refreshed_;             // volumes
   std::vector<std::string> lines_;
+  Duration time_spent_;  // on scans and uploads
 };
 
 }  // namespace synod::cli

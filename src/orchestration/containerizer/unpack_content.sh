@@ -28,32 +28,24 @@ provide_tree() {
   exec 8<&-
 }
 
-move_entries() {
-  find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found -exec mv --backup=numbered -t "$2" -- {} +
-}
-
 record_seed() {
   mkdir -p -- "${record%/*}" && echo "$1 $identity" >"$record@new" && sync -- "$record@new" &&
     mv -T -- "$record@new" "$record" && sync -- "${record%/*}"
 }
 
-# The volume stays the same directory, because others may have it mounted. Its old files are
-# compared again once they are out of their reach.
 stage_seed() {
   mkdir -m 700 -- "$stage" && echo "$2" >"$stage/sum" && unpack "$1" "$stage/files" || return
   [ -z "$owner" ] || chmod o= -- "$stage/files" || return
-  mkdir -- "$old" && move_entries "$volume" "$old" || return
-  ! is_unchanged "$old" || { mv -T -- "$stage/files" "$ready" && sync -- "$stage"; }
+  ! is_empty "$volume" || { mv -T -- "$stage/files" "$ready" && sync -- "$stage"; }
 }
 
-# Completes or undoes what stage_seed has begun, also after a crash.
+# Completes or undoes what stage_seed has begun, also after a crash. The volume stays the same
+# directory, because others may have it mounted.
 settle_seed() {
   if [ -d "$ready" ]; then
-    move_entries "$ready" "$volume" && chown --reference="$ready" -- "$volume" &&
-      chmod --reference="$ready" -- "$volume" && sync -f -- "$volume" &&
-      record_seed "$(cat "$stage/sum")" && rm -rf -- "$old" && rm -rf -- "$ready" || return
-  elif [ -d "$old" ]; then
-    move_entries "$old" "$volume" && sync -f -- "$volume" || return
+    find "$ready" -mindepth 1 -maxdepth 1 ! -name lost+found -exec mv --backup=numbered -t "$volume" -- {} + &&
+      chown --reference="$ready" -- "$volume" && chmod --reference="$ready" -- "$volume" &&
+      sync -f -- "$volume" && record_seed "$(cat "$stage/sum")" && rm -rf -- "$ready" || return
   fi
   rm -rf -- "$stage"
 }
@@ -61,23 +53,23 @@ settle_seed() {
 apply_seed() {
   settle_seed || return
   read_seed "$volume" "$record"
-  if [ "${seeded_sum?}" = "$2" ]; then
+  if [ -n "${seeded_sum?}" ]; then
     return 0
-  elif is_unchanged "$volume"; then
+  elif is_empty "$volume"; then
     stage_seed "$1" "$2" || { settle_seed; return 1; }
     settle_seed
-  elif [ -z "$seeded_sum" ] || has_sum "$volume" "$2"; then
+  else
     record_seed "$2"
   fi
 }
 
-# Fills the volume $3 from the object $1, whose fingerprint is $2, unless a container has changed
-# anything in it. $4 is its record.
+# Fills the volume $3 from the object $1, whose fingerprint is $2, if it is new and empty. It never
+# removes a file. $4 is its record.
 seed() {
   # A replicated volume is a link to another file system.
   [ ! -L "$3" ] || set -- "$1" "$2" "$(realpath -m -- "$3")" "$4"
   volume=$3 record=$4 stage=${3%/*}/.seed-${3##*/} identity=$(identity_of "$3")
-  ready=$stage/ready-$identity old=$stage/old-$identity
+  ready=$stage/ready-$identity
   exec 8<"$volume" && flock 8
   why=$(apply_seed "$1" "$2" 2>&1) || refuse "the volume ${volume##*/} cannot be filled: $why"
   exec 8<&-

@@ -66,9 +66,7 @@ bool is_filled_already(ports::Disk& disk, const std::string& work_dir,
   }
   auto entries = disk.list(containerizer::volume_directory(work_dir, need.volume)).value_or({});
   std::erase(entries, "lost+found");
-  const auto record =
-      ports::read_file(disk, containerizer::seed_record(work_dir, need.volume), 4096);
-  return !entries.empty() && (!record.ok() || record->starts_with(need.sum));
+  return !entries.empty();
 }
 
 }  // namespace

@@ -59,7 +59,8 @@ std::string unpacked_content(const Container& container, const std::string& work
 std::string object_reader_script() { return read_object_sh; }
 
 std::string fingerprint_script() {
-  return std::string(content_sum_sh) + R"sh(echo "$(layout_sum "$@")-$(data_sum "$@")")sh";
+  return std::string(content_sum_sh) +
+         R"sh(echo "$(layout_sum "$@")-$(data_sum "$@")-$(mode_sum "$@")")sh";
 }
 
 std::string seed_state_script() {

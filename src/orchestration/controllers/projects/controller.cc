@@ -85,7 +85,7 @@ bool is_outdated(const ProjectController::Entry& entry, const services::core::Co
 
 const char* command_of(const Operation& operation) {
   const Request& request = operation.request;
-  if (!request.deploy.empty() || !operation.deployment.empty()) {
+  if (!request.deploy.empty() || !operation.deployment.empty() || request.pause_seconds != 0) {
     return "compose up";
   }
   return !request.restart.empty() ? "compose restart"
@@ -244,6 +244,14 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
                                 std::function<void()> stored) {
   if (!operations_.contains(id)) {
     const Key key = request.project;
+    if (const std::string pause = services::query_of(from, "paused"); !pause.empty()) {
+      const Entry* entry = find(pause);
+      if (entry == nullptr || entry->operation.request.project != key ||
+          !is_paused(entry->operation)) {
+        return Error{ErrorCode::busy,
+                     "its services were started while their files were copied; repeat the command"};
+      }
+    }
     const Json::Array apps = apps_for(request, from.pass);
     Projects changed = in_group(projects_, key.group);
     SYNOD_TRY_ASSIGN(Operation operation, projects::begin(std::move(request), apps, &changed));
@@ -344,6 +352,10 @@ operations::Decision ProjectController::decide(const std::string& id,
   if (operation.steps.empty()) {
     operations_.erase(id);
     return {.store = operations::Write{znode_of(id), std::nullopt}};
+  }
+  if (const Duration pause = Duration::seconds(operation.request.pause_seconds);
+      is_paused(operation) && age < pause) {
+    return {.again = pause - age};
   }
   if (const auto outcome = progress.outcomes.find(std::to_string(entry.calls));
       outcome == progress.outcomes.end() || !outcome->second.result) {

@@ -215,6 +215,9 @@ void add_lifecycle_steps(const json::Value::Array& apps, Operation* operation) {
       }
     }
   }
+  if (request.pause_seconds != 0 && !request.stop.empty()) {
+    operation->steps.push_back({Step::Kind::pause, request.stop.begin()->substr(1)});
+  }
   Names started = request.start;
   started.insert(request.restart.begin(), request.restart.end());
   const auto rounds = dependents_first(apps, started);

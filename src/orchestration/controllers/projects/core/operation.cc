@@ -336,15 +336,24 @@ void abort(Operation* operation, std::string why) {
   operation->failure = std::move(why);
 }
 
+bool is_paused(const Operation& operation) {
+  return !operation.steps.empty() && operation.steps.front().kind == Kind::pause &&
+         operation.failure.empty();
+}
+
 bool is_superseded(const Operation& earlier, const Request& later) {
   const auto is_deployed = [&](const std::string& id) {
     return app_with_id(earlier.request.deploy, id) != nullptr;
+  };
+  const auto is_taken_over = [&](const std::string& id) {
+    return names_in_lifecycle(later, id) || app_with_id(later.deploy, id) != nullptr;
   };
   const auto undoes_it = [&](const Step& step) {
     return (step.kind == Kind::deploy && later.deploy.empty() &&
             (std::ranges::any_of(later.remove, is_deployed) ||
              std::ranges::any_of(later.stop, is_deployed))) ||
            is_overruled(step, later) ||
+           (step.kind == Kind::pause && std::ranges::any_of(earlier.request.stop, is_taken_over)) ||
            (step.kind == Kind::remove_secret && later.secrets.contains(step.object) &&
             (!later.prunes || !later.deploy.empty())) ||
            std::ranges::any_of(later.deploy, [&](const Json& app) {

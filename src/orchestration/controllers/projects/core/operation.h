@@ -36,6 +36,8 @@ struct Request {
   json::Value moves = json::Value::object();
   bool no_dependencies = false;   // `deploy` waits for no app outside it
   json::Value volume_paths = {};  // of a portable project, as in its record; else null
+  // Between `stop` and `start`, for a client that copies their files and then deploys them.
+  std::int64_t pause_seconds = 0;
 };
 
 struct Step {
@@ -57,6 +59,7 @@ struct Step {
     check_ended,
     stop_app,
     await_stop,
+    pause,
     start_app,
     change_app,
     restart_app,
@@ -105,6 +108,8 @@ Call next_call(const Operation& operation);
 bool advance(Operation* operation, Projects* projects, int status, const json::Value& body);
 
 void abort(Operation* operation, std::string why);
+// Its apps are stopped, and have not run since.
+bool is_paused(const Operation& operation);
 bool is_superseded(const Operation& earlier, const Request& later);
 
 }  // namespace synod::projects
