@@ -520,6 +520,9 @@ class Deployer {
                             .no_dependencies = choices_.no_dependencies};
     if (open_.project.is_portable) {
       asked.volume_paths = projects::to_json(open_.volume_paths);
+      for (const std::string& path : open_.released_paths) {
+        asked.volume_paths.set(path, "content");
+      }
     }
     for (const compose::ServiceApp& one : translation_.apps) {
       asked.deploy.push_back(one.app);

@@ -134,6 +134,31 @@ Status check_data_is_here(Session& session, const Target& target, std::set<std::
                          *agents.begin())};
 }
 
+// A volume that is now only read, and has nothing of its own, need not tie its services to a node.
+Status release_unwritten_paths(Session& session, const Target& target,
+                               const json::Value::Array& apps, OpenProject* open) {
+  const auto paths_with = [open](const compose::VolumePaths& known) {
+    compose::Project copy = open->project;
+    return compose::make_portable(&copy, open->group, known, DiskFiles());
+  };
+  const compose::PortablePaths fresh = paths_with({});
+  for (const auto& [path, one] : paths_with(open->volume_paths)) {
+    const std::string here = compose::absolute_in(open->project.directory, path);
+    if (one.kind != PathKind::volume || !fresh.contains(path) || !fresh.at(path).inner.empty() ||
+        fresh.at(path).kind != PathKind::content || !DiskFiles().exists(here) ||
+        is_empty_local_directory(here) || is_mounted_by_others(*open, apps, {}, one.volume)) {
+      continue;
+    }
+    SYNOD_TRY_ASSIGN(const json::Value found,
+                     compare_with_seed(session, target, open->group, one.volume));
+    if (found["state"].as_string() == "unchanged" || found["state"].as_string() == "new") {
+      open->volume_paths.erase(path);
+      open->released_paths.insert(path);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Status choose_portability(Session& session, const Target& target, const json::Value::Array& apps,
@@ -154,6 +179,7 @@ Status choose_portability(Session& session, const Target& target, const json::Va
   if (!is_portable) {
     return {};
   }
+  SYNOD_TRY(release_unwritten_paths(session, target, apps, open));
   open->paths =
       compose::make_portable(&open->project, open->group, open->volume_paths, DiskFiles());
   for (const auto& [path, one] : open->paths) {

@@ -64,8 +64,9 @@ struct OpenProject {
   json::Value directories;  // of its record
   bool was_portable = false;
   compose::VolumePaths volume_paths;
-  compose::PortablePaths paths;       // if it is portable
-  std::set<std::string> unconverted;  // its apps that still write to what is to become a volume
+  std::set<std::string> released_paths;  // that were volumes until this deployment
+  compose::PortablePaths paths;          // if it is portable
+  std::set<std::string> unconverted;     // its apps that still write to what is to become a volume
 
   projects::Key key() const { return {group, project.name}; }
   compose::Site site() const { return {group, !why_a_stack.empty()}; }

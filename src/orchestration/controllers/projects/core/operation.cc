@@ -133,6 +133,9 @@ void take_success(const Step& step, const Json& body, Operation* operation, Proj
       for (const auto& [path, is_file] : volume_paths_from(request.volume_paths)) {
         project.volume_paths[path] = is_file;
       }
+      std::erase_if(project.volume_paths, [&request](const auto& one) {
+        return request.volume_paths[one.first].as_string() == "content";
+      });
       project.may_have_volumes = true;
       return request.deploy.clear();
     case Kind::await_deployment:
