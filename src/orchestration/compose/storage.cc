@@ -9,6 +9,7 @@
 #include "orchestration/compose/service.h"
 #include "orchestration/compose/volume_names.h"
 #include "platform/base/text/base64.h"
+#include "platform/base/text/time_zone_files.h"
 
 namespace synod::compose {
 namespace {
@@ -33,7 +34,9 @@ void add_bind(const Node& mount, Draft* draft, Json* volumes) {
   }
   // A missing source is not created where only reading is allowed.
   const bool only_reads = is_read_only && (!is_here || draft->files.exists(source));
-  draft->translation.privileges.host_paths.insert(source + (only_reads ? ":ro" : ""));
+  if (!only_reads || !text::is_time_zone_file(source)) {
+    draft->translation.privileges.host_paths.insert(source + (only_reads ? ":ro" : ""));
+  }
   const std::string& top = draft->project.directory;
   if (!is_read_only && top != "/" && source != top && is_within(top, source) &&
       (draft->files.is_directory(source) || !draft->files.exists(source))) {

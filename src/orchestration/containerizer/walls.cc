@@ -4,6 +4,7 @@
 
 #include "orchestration/containerizer/bundle.h"
 #include "orchestration/containerizer/confinement.h"
+#include "platform/base/text/time_zone_files.h"
 
 namespace synod::containerizer {
 namespace {
@@ -40,7 +41,8 @@ std::optional<std::string> user_beyond(const Walls& walls, const std::string& us
 }
 
 std::optional<std::string> mount_beyond(const Walls& walls, const Mount& mount) {
-  if (!is_of_host(mount) || access::covers(walls.host_paths, mount.source, mount.read_only)) {
+  if (!is_of_host(mount) || (mount.read_only && text::is_time_zone_file(mount.source)) ||
+      access::covers(walls.host_paths, mount.source, mount.read_only)) {
     return std::nullopt;
   }
   return beyond_walls(walls,

@@ -9,6 +9,7 @@
 #include "orchestration/compose/service.h"
 #include "platform/base/checksum.h"
 #include "platform/base/text/data_paths.h"
+#include "platform/base/text/time_zone_files.h"
 
 namespace synod::compose {
 namespace {
@@ -122,6 +123,9 @@ class MountRewriter {
   void rewrite(std::vector<Node>* mounts) {
     const std::vector<Node> written = *mounts;
     for (std::size_t i = 0; i < written.size(); ++i) {
+      if (is_bind(written[i]) && text::is_time_zone_file(written[i]["source"].text)) {
+        (*mounts)[i].set("read_only", "true");  // often forgotten, and writing needs a limit
+      }
       const std::string path = own_path(written[i]);
       // The translation rejects a source that is missing, and is not to be created.
       if (path.empty() || (!is_true(written[i]["bind"]["create_host_path"]) &&
