@@ -47,6 +47,8 @@ constexpr Type types[] = {
     {"AppDown", "app", critical, true, "See: synod explain {}"},
     {"NoPrimary", "app", critical, true, "See: synod explain {}"},
     {"AppUnhealthy", "app", warning, true, "See: synod explain {}"},
+    {"PortNotPublished", "app", warning, false,
+     "Free the port, or publish another: synod explain {}"},
     {"JobFailed", "job", warning, false, "See: synod logs {}"},
     {"JobBlocked", "job", warning, false, "See: synod job ls"},
     {"RouteBackendMissing", "route", critical, true,

@@ -202,6 +202,12 @@ conditions::Conditions Inventory::conditions() const {
           volume.id, "/"));
     }
   }
+  for (const auto& [path, why] : ports.unpublished()) {
+    if (const std::string app = path.substr(path.empty() ? 0 : 1); apps.apps().contains(app)) {
+      all.push_back(
+          conditions::make("PortNotPublished", fmt::format("{}: {}", app, why), app, path));
+    }
+  }
   for (const operations::Summary& one : applies.summaries()) {
     if (one.state == operations::Summary::State::failed && is_unresolved(*this, one.id)) {
       all.push_back(conditions::make(

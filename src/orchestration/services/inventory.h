@@ -17,6 +17,7 @@
 #include "orchestration/controllers/routes/registry.h"
 #include "orchestration/operations/leader_route.h"
 #include "orchestration/services/jobs/core.h"
+#include "orchestration/services/port_failures.h"
 
 namespace synod::services {
 
@@ -29,6 +30,7 @@ struct Inventory {
   const projects::ProjectController& projects;
   const applies::ApplyController& applies;
   const replicas::Controller& replicated;
+  const PortFailures& ports;
 
   // Except those of apps, which the master derives from their status.
   conditions::Conditions conditions() const;

@@ -230,8 +230,8 @@ class Node : public election::ElectionHandler {
                                             std::bind_front(&Node::serve_apply_step, this)};
   certificates::Controller certificates_{operations_, options_.certificate_tools,
                                          certificate_sources()};
-  const Inventory inventory_{core_,      jobs_.core(), hosts_.registry(), certificates_,
-                             ensembles_, projects_,    applies_,          replicas_};
+  const Inventory inventory_{core_,     jobs_.core(), hosts_.registry(), certificates_, ensembles_,
+                             projects_, applies_,     replicas_,         port_failures_};
   EventKeeper event_keeper_{lane_, locks_, api_.notes(),
                             [this] { return inventory_.conditions(); }};
   std::unique_ptr<http::Server> server_;

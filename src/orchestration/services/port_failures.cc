@@ -54,7 +54,7 @@ http::Response PortFailures::take(const http::Request& request) {
   const std::string_view machine = (*json)["machine"].as_string().substr(0, 253);
   for (const json::Value& failure : (*json)["failures"].items()) {
     if (report.by_app.size() < names::port_failures_max) {
-      report.by_app.emplace(
+      const auto words = report.by_app.emplace(
           failure["app"].as_string(),
           fmt::format("on {} requests to {} do not reach this app: {}", machine,
                       failure["address"].as_string(), failure["reason"].as_string()));
@@ -66,6 +66,8 @@ http::Response PortFailures::take(const http::Request& request) {
       }
       if (const std::string_view peer = failure["overlay_peer"].as_string(); !peer.empty()) {
         report.broken_paths.insert(fmt::format("from {} to {}", machine, peer.substr(0, 253)));
+      } else if (!failure["firewall"].as_bool()) {
+        report.unpublished.insert(*words);
       }
     }
   }
@@ -92,6 +94,16 @@ std::vector<std::string> PortFailures::of(const std::string& app) const {
     shown.push_back(fmt::format("{} more addresses are not open", texts.size() - shown_max));
   }
   return shown;
+}
+
+std::map<std::string, std::string> PortFailures::unpublished() const {
+  std::map<std::string, std::string> all;
+  for (const auto& [reporter, report] : reports_) {
+    if (report.expires > lane_.now()) {
+      all.insert(report.unpublished.begin(), report.unpublished.end());
+    }
+  }
+  return all;
 }
 
 std::string PortFailures::firewall_failure() const {

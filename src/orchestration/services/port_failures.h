@@ -24,6 +24,8 @@ class PortFailures {
   void serve(http::Router& router);
   // In words, the first few.
   std::vector<std::string> of(const std::string& app) const;
+  // By the path of an app, one of its ports that a node could not open, in words.
+  std::map<std::string, std::string> unpublished() const;
   // Between which machines the overlay fails, in words; empty if it works.
   std::string overlay_failure() const;
   // Likewise, of one machine whose firewall blocks its containers.
@@ -36,6 +38,7 @@ class PortFailures {
     std::set<std::string> broken_paths = {};  // of the overlay: "from A to B"
     std::string firewall = {};
     std::multimap<std::string, json::Value> closed = {};  // by app, as it was reported
+    std::map<std::string, std::string> unpublished = {};
   };
   http::Response closed_ports(const http::Request& request) const;
   http::Response take(const http::Request& request);
