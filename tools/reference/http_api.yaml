@@ -308,6 +308,10 @@ groups:
         {internal: true, at: {scheduler: read}, does: Plan where the services of a Compose project run, body: json}
       GET /synod/v1/closed-ports/{id}:
         {internal: true, at: {scheduler: read}, does: List the published ports of an app that nodes could not open}
+      GET /synod/v1/content/objects:
+        {internal: true, at: {scheduler: own /}, does: Count the copies of the objects that apps and jobs name}
+      GET /synod/v1/content/objects/{digest}:
+        {internal: true, at: {scheduler: own /}, does: Read the index of an object or a chunk, query: [group, chunk]}
       PUT /synod/v1/content/objects/{digest}:
         {internal: true, at: {scheduler: change}, does: Store the index of an object, query: [group], body: bytes,
          gives: {200: {missing!: [string], copies!: integer}}}

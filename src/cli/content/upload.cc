@@ -116,14 +116,15 @@ Status Upload::scan() {
 }
 
 // Outlasts a change of leader, and the loss of a node, in whose place the scheduler takes another.
-Result<json::Value> Upload::put(const Target& target, const std::string& path, ByteView body) {
+Result<json::Value> put_content(Session& session, const Target& target, const std::string& group,
+                                const std::string& path, ByteView body) {
   http::Request request;
   request.method = "PUT";
-  request.target = "/synod/v1/content/objects/" + path + "?group=" + http::percent_encode(group_);
+  request.target = "/synod/v1/content/objects/" + path + "?group=" + http::percent_encode(group);
   request.headers.set("Content-Type", "application/octet-stream");
   request.body = body;
-  for (const Instant end = session_.lane().now() + upload_patience;;) {
-    const auto answer = call_services(session_, target, request, Duration::seconds(60));
+  for (const Instant end = session.lane().now() + upload_patience;;) {
+    const auto answer = call_services(session, target, request, Duration::seconds(60));
     if (answer.ok() && answer->status == 200) {
       return json::parse(answer->body, {.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX});
     }
@@ -134,7 +135,7 @@ Result<json::Value> Upload::put(const Target& target, const std::string& path, B
     }
     const bool may_pass = answer.ok() ? answer->status == 409 || answer->status == 429
                                       : answer.error().code == ErrorCode::unreachable;
-    if (!may_pass || session_.lane().now() >= end || !session_.wait(Duration::millis(300))) {
+    if (!may_pass || session.lane().now() >= end || !session.wait(Duration::millis(300))) {
       return answer.ok() ? Error{ErrorCode::refused, message_of(*answer)} : answer.error();
     }
   }
@@ -154,7 +155,7 @@ Status Upload::send_chunks(const Target& target, const json::Value& missing) {
   Status sent = read(
       [&, path = object().digest + "/chunks/"](const std::string& digest, ByteView data) -> Status {
         if (present.emplace(digest, data.size()).second) {
-          SYNOD_TRY(put(target, path + digest, data));
+          SYNOD_TRY(put_content(session_, target, group_, path + digest, data));
           sent_ += data.size();
           progress.add(data.size());
         }
@@ -167,7 +168,8 @@ Status Upload::send_chunks(const Target& target, const json::Value& missing) {
 Status Upload::send(const Target& target) {
   Status status;
   for (int round = 0; round < upload_rounds_max && status.ok(); ++round) {
-    const auto answer = put(target, object().digest, content::to_text(index_));
+    const auto answer =
+        put_content(session_, target, group_, object().digest, content::to_text(index_));
     if (answer.ok() && (*answer)["missing"].items().empty()) {
       if (const std::int64_t copies = (*answer)["copies"].as_int(); sent_ != 0) {
         fmt::print(stderr, " uploaded {}: {}, stored on {} node{}\n", name_, megabytes(sent_),

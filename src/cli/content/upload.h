@@ -18,6 +18,10 @@ namespace synod::cli {
 Status read_program(Session& session, std::vector<std::string> command,
                     const std::function<Status(ByteView)>& take);
 
+// `path`: DIGEST for an object's index, or DIGEST/chunks/CHUNK.
+Result<json::Value> put_content(Session& session, const Target& target, const std::string& group,
+                                const std::string& path, ByteView body);
+
 class Upload {
  public:
   // `group`: where the caller may change apps. `name`: for messages.
@@ -36,7 +40,6 @@ class Upload {
 
  private:
   Status read(const std::function<Status(const std::string& digest, ByteView data)>& take);
-  Result<json::Value> put(const Target& target, const std::string& path, ByteView body);
   Status send_chunks(const Target& target, const json::Value& missing);
 
   Session& session_;

@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "cli/data/cluster_backup.h"
+#include "cli/duties/content_backup.h"
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
 #include "cli/duties/tar_stream.h"
@@ -27,7 +28,7 @@ Status read_back(Session& session, Repository& repository, const Snapshot& snaps
         registry_login(credentials_in(read_secret(repository.path_of(super_member))));
     SYNOD_TRY(open_backup(session.machine().disk(), repository.path_of(cluster_member),
                           credentials_in(login)));
-    return {};
+    return verify_content(repository, snapshot);
   }
   SYNOD_TRY_ASSIGN(const SavedCopy copy, open_copy(session, repository, snapshot));
   for (const auto& [file, read] : copy.volumes) {

@@ -8,6 +8,7 @@
 
 #include "cli/data/cluster_backup.h"
 #include "cli/duties/app_backup.h"
+#include "cli/duties/content_backup.h"
 #include "cli/duties/volume_restore.h"
 #include "server/config/flags.h"
 #include "server/config/secret_file.h"
@@ -39,8 +40,11 @@ class BackupRun {
       return json::Value::object({{"repository_id", id}});
     }
     SYNOD_TRY(stage_password(snapshots));
-    SYNOD_TRY(save_cluster());
+    SYNOD_TRY_ASSIGN(const SavedContent content, save_cluster(snapshots));
     SYNOD_TRY_ASSIGN(json::Value plan, plan_backups(session_, target_));
+    for (const auto& [path, what] : content.problems) {
+      plan.set("unprotected", json::Value(plan["unprotected"]).set(path, what));
+    }
     return order["plans"].as_bool() ? plan : run_without_jobs(order, plan);
   }
 
@@ -95,14 +99,17 @@ class BackupRun {
     return {};
   }
 
-  Status save_cluster() {
+  Result<SavedContent> save_cluster(const std::vector<Repository::Snapshot>& snapshots) {
     std::vector<std::string> arguments = {"cluster", "backup", repository_.path_of(cluster_member),
                                           "--auth=file://" + paths_.login};
     if (!paths_.has_units()) {
       arguments.push_back("--dir=" + paths_.directory);
     }
     SYNOD_TRY(run_synod(session_, std::move(arguments), {.limit = cluster_backup_time_max}));
-    return repository_.save(cluster_tag, {cluster_member, super_member});
+    SavedContent content = save_content(session_, target_, repository_, snapshots);
+    content.members.insert(content.members.begin(), {cluster_member, super_member});
+    SYNOD_TRY(repository_.save(cluster_tag, content.members));
+    return content;
   }
 
   Session& session_;

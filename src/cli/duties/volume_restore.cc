@@ -7,6 +7,7 @@
 #include "cli/client/waiting.h"
 #include "cli/data/volume_copy.h"
 #include "cli/duties/app_state.h"
+#include "cli/duties/content_backup.h"
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
 #include "cli/duties/tar_stream.h"
@@ -107,6 +108,8 @@ class VolumeRestore {
       failures += done.ok() ? "" : fmt::format("\n  {}: {}", name, done.error().message);
       return session_.interrupted() ? done : Status();
     };
+    SYNOD_TRY(
+        note("the content store", restore_content(session_, target_, source_, choice_, say_)));
     for (const std::string& project : whole_projects()) {
       SYNOD_TRY(note(project, restore_project(project)));
       std::erase_if(chosen_, [&](const auto& one) { return is_within_name(one.first, project); });

@@ -112,6 +112,14 @@ void Keeper::refresh(std::function<void()> then) {
       }));
 }
 
+std::set<Reference> Keeper::named_objects() const {
+  std::set<Reference> objects = sources_.named_by_jobs();
+  for (const auto& [object, agents] : users_.needs()) {
+    objects.insert(object);
+  }
+  return objects;
+}
+
 void Keeper::take(const services::forecast::Snapshot& snapshot) {
   using services::placement::Availability;
   Nodes before = std::exchange(nodes_, {});
@@ -179,7 +187,7 @@ void Keeper::act() {
     }
     is_listed = is_listed && (listing.has_failed || nodes_[agent].answers);
   }
-  if (is_listed) {
+  if (is_listed && users_.is_current()) {
     for (const auto& then : std::exchange(waiting_, {})) {
       then();
     }

@@ -47,6 +47,8 @@ class Keeper {
 
   // Calls back once all agents that are there now have listed their objects, or failed to.
   void refresh(std::function<void()> then);
+  // What apps and jobs name, in any kept version.
+  std::set<Reference> named_objects() const;
   const Nodes& nodes() const { return nodes_; }
   // Sends an object's index or, with `chunk`, one of its chunks. The answer to an index lists the
   // chunks that are missing.

@@ -114,7 +114,49 @@ class ContentRoutes {
     }
   }
 
+  void list(const http::Request&, http::Responder responder) {
+    keeper_.refresh([this, to = std::make_shared<http::Responder>(std::move(responder))] {
+      json::Value copies = json::Value::object();
+      for (const Reference& object : keeper_.named_objects()) {
+        copies.append_member(object.text(), static_cast<std::uint64_t>(holders_of(object).size()));
+      }
+      to->respond(services::answer(200, json::Value::object({{"copies", copies}})));
+    });
+  }
+
+  void download(const http::Request& request, http::Responder responder) {
+    const Reference object{namespace_of(query_of(request, "group")), request.params.at("digest")};
+    read_from(holders_of(object),
+              "?object=" + http::percent_encode(object.text()) +
+                  "&chunk=" + http::percent_encode(query_of(request, "chunk")),
+              std::make_shared<http::Responder>(std::move(responder)));
+  }
+
  private:
+  std::vector<std::string> holders_of(const Reference& object) const {
+    std::vector<std::string> agents;
+    for (const auto& [id, node] : keeper_.nodes()) {
+      if (node.answers && node.objects.contains(object)) {
+        agents.push_back(id);
+      }
+    }
+    return agents;
+  }
+
+  void read_from(std::vector<std::string> agents, const std::string& query,
+                 const std::shared_ptr<http::Responder>& to) {
+    if (agents.empty()) {
+      return to->respond(refusal(409, "No agent that answers has it"));
+    }
+    const std::string agent = std::move(agents.back());
+    agents.pop_back();
+    keeper_.ask(agent, "GET", query, {}, [this, agents, query, to](Result<Bytes> data) {
+      data.ok()
+          ? to->respond({200, {{"Content-Type", "application/octet-stream"}}, *std::move(data)})
+          : read_from(agents, query, to);
+    });
+  }
+
   Keeper& keeper_;
   const volumes::Catalog& catalog_;
   const std::uint64_t quota_;
@@ -143,6 +185,10 @@ void serve_content(http::Router& router, const operations::FindLeader& find, Kee
   on("PUT", chunks, Right::change, &ContentRoutes::upload);
   router.describe("PUT", chunks, http::read_only);  // the audit log has their object
   on("GET", "/synod/v1/content/volumes/{name}", Right::read, &ContentRoutes::tell_of_volume);
+  router.add("GET", "/synod/v1/content/objects", {Right::own, access::Where::root},
+             operations::leader_route(find, std::bind_front(&ContentRoutes::list, routes)));
+  router.add("GET", "/synod/v1/content/objects/{digest}", {Right::own, access::Where::root},
+             operations::leader_route(find, std::bind_front(&ContentRoutes::download, routes)));
 }
 
 }  // namespace synod::content
