@@ -37,6 +37,7 @@ class ContentStore {
              Done done);
   bool is_awaited_by(const std::string& container) const { return waits_.contains(container); }
   bool cancel(const std::string& container) { return waits_.erase(container) != 0; }
+  const std::shared_ptr<ContentFiles>& files() const { return files_; }
 
  private:
   struct Wait {

@@ -424,7 +424,8 @@ void ImagePull::try_again(const containerizer::PullFailure& failure, std::functi
       const std::string often = tries_ > 1 ? ", " + std::to_string(tries_) + " times" : "";
       const std::string more =
           failure.needs_login && !login_trouble_.empty() ? "; " + login_trouble_ : "";
-      return finish(Error{ErrorCode::not_found, failure.why + often + more});
+      return finish(Error{failure.passes ? ErrorCode::unreachable : ErrorCode::not_found,
+                          failure.why + often + more});
     }
     const Duration pause = Duration::seconds(1LL << (tries_ - 1));
     ports_.lane.log().info("agent", "image {}: {}; retrying in {}", wish_.reference.name,

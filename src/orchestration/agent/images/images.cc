@@ -106,6 +106,18 @@ std::string indexed_name(const containerizer::ImageWish& wish) {
              : wish.image.name + "#" + access::to_hex(access::sha256(wish.credentials));
 }
 
+std::optional<content::Reference> peer_key(const containerizer::ImageWish& wish,
+                                           const std::string& name_space) {
+  if (!wish.image.file.empty() || wish.image.host == content::store_host) {
+    return std::nullopt;
+  }
+  return content::parse_reference(
+      content::Reference{name_space, access::to_hex(access::sha256(indexed_name(wish)))}.text());
+}
+
+// No task can name it as its image.
+std::string indexed_key(const content::Reference& key) { return "~" + key.text(); }
+
 // "NAME@DIGEST" records what the tag NAME meant at its last pull.
 bool is_resolution(const std::string& indexed, const std::string& name) {
   return indexed.starts_with(name + "@sha256:");
@@ -137,7 +149,10 @@ Images::Images(const LauncherPorts& ports, ImagesOptions options, Removal& remov
       content_(ports,
                {options_.directory.substr(0, options_.directory.rfind('/')), options_.environment,
                 options_.stall_timeout},
-               removal) {}
+               removal),
+      peers_(ports, removal,
+             {options_.directory, options_.environment, content_.files(),
+              [this](const content::Reference& key) { return id_of(indexed_key(key)); }}) {}
 
 Images::~Images() = default;
 
@@ -262,23 +277,25 @@ std::string Images::in_words() const {
   return why_not_.empty() ? "can be run, by " + options_.runtime : "cannot be run: " + why_not_;
 }
 
-void Images::provide(const containerizer::ImageWish& wish, const std::string& container,
-                     Done done) {
+void Images::provide(const containerizer::ImageWish& wish, const std::string& container, Done done,
+                     const std::string& name_space) {
   if (!decided_) {
-    waiting_.push_back([this, wish, container, done] { provide(wish, container, done); });
+    waiting_.push_back([=, this] { provide(wish, container, done, name_space); });
     return;
   }
+  Asked asked{wish, container, std::move(done), peer_key(wish, name_space)};
   // The trial may have been killed, or what it missed may have been installed since.
   if (!why_not_.empty() && is_open_) {
-    waiting_.push_back([this, wish, container, done] { answer(wish, container, done); });
+    waiting_.push_back([this, asked] { answer(asked); });
     return run_trial();
   }
-  answer(wish, container, std::move(done));
+  answer(std::move(asked));
 }
 
-void Images::answer(const containerizer::ImageWish& wish, const std::string& container, Done done) {
+void Images::answer(Asked asked) {
+  const containerizer::ImageWish& wish = asked.wish;
   if (!why_not_.empty()) {
-    ports_.lane.after(Duration(), scope_.wrap([done, why = why_not_] {
+    ports_.lane.after(Duration(), scope_.wrap([done = asked.done, why = why_not_] {
       done(Error{ErrorCode::unsupported, "images cannot be run on this agent: " + why});
     }));
     return;
@@ -288,11 +305,10 @@ void Images::answer(const containerizer::ImageWish& wish, const std::string& con
       stored && id_of(indexed_name(wish)) == nullptr) {
     needs.push_back({*stored});
   }
-  Asked asked{wish, container, std::move(done)};
   if (needs.empty()) {
     return find_or_pull(std::move(asked));
   }
-  content_.await(container, std::move(needs), [this, asked](const Status& arrived) {
+  content_.await(asked.container, std::move(needs), [this, asked](const Status& arrived) {
     arrived.ok() ? find_or_pull(asked) : asked.done(arrived.error());
   });
 }
@@ -301,12 +317,55 @@ void Images::find_or_pull(Asked asked) {
   const containerizer::ImageReference& image = asked.wish.image;
   const std::string name = indexed_name(asked.wish);
   const std::string* id = id_of(name);
+  if (id == nullptr && asked.key) {  // it may have come from another node
+    id = id_of(indexed_key(*asked.key));
+  }
   // Whether a file is still the same is found out like a pull.
   if (id != nullptr && image.file.empty() &&
       (!asked.wish.force_pull || image.host == content::store_host)) {
     hand_over(std::move(asked), *id);
   } else {
     pull(std::move(asked), name);
+  }
+}
+
+// The copy cannot be checked against the registry's digest, so it never gets the image's name.
+void Images::take_from_peer(const Asked& asked, const Error& of_registry) {
+  if (!asked.key || asked.wish.force_pull || of_registry.code != ErrorCode::unreachable) {
+    return refuse({asked}, of_registry);
+  }
+  peers_.search(asked.container, *asked.key, [this, asked, of_registry](const auto& object) {
+    if (!object) {
+      return refuse({asked}, of_registry);
+    }
+    Asked copy = asked;
+    copy.wish.image = {object->text(), std::string(content::store_host), "", "", {object->text()}};
+    answer(std::move(copy));
+  });
+}
+
+void Images::share(const containerizer::ImageWish& wish, const std::string& name_space) {
+  const std::string* id = id_of(indexed_name(wish));
+  if (id == nullptr) {
+    return;
+  }
+  // Its tasks will name the digest.
+  const auto pinned = containerizer::parse_reference(wish.image.name + "@" + digest_of(wish));
+  if (const auto key =
+          peer_key({pinned.ok() ? *pinned : wish.image, false, wish.credentials}, name_space)) {
+    set_key(*key, *id);
+  }
+}
+
+void Images::set_key(const content::Reference& key, const std::string& id) {
+  const std::string name = indexed_key(key);
+  if (const auto image = index_.find(id);
+      image != index_.end() && !image->second.names.contains(name)) {
+    for (auto& [other, one] : index_) {
+      one.names.erase(name);
+    }
+    image->second.names.insert(name);
+    write_index();
   }
 }
 
@@ -383,7 +442,10 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
   pulls_.erase(key);
   if (!result.ok()) {
     removal_.remove({over->directory});
-    return refuse(over->asked, result.error());
+    for (const Asked& asked : over->asked) {
+      take_from_peer(asked, result.error());
+    }
+    return;
   }
   const std::string* known = result->id.empty() ? id_of(result->digest) : nullptr;
   if (result->id.empty() && known == nullptr) {
@@ -455,6 +517,9 @@ void Images::refuse(const std::vector<Asked>& asked, const Error& why) {
 
 void Images::hand_over(Asked asked, const std::string& id) {
   containers_[asked.container].insert(id);
+  if (asked.key) {
+    set_key(*asked.key, id);
+  }
   auto back = scope_.wrap([this, id, asked = std::move(asked)](const Result<Provided>& made) {
     if (!made.ok()) {
       if (made.error().code == ErrorCode::not_found) {
@@ -486,7 +551,7 @@ bool Images::cancel(const std::string& container) {
     }
     return true;
   }
-  return content_.cancel(container);
+  return peers_.cancel(container) || content_.cancel(container);
 }
 
 std::string Images::progress(const std::string& container) const {
@@ -497,6 +562,9 @@ std::string Images::progress(const std::string& container) const {
     if (is_asked && pull->pull != nullptr) {
       return pull->pull->progress();
     }
+  }
+  if (peers_.is_awaited_by(container)) {
+    return "the registry does not answer; looking for the image on other nodes";
   }
   return content_.is_awaited_by(container) ? "waiting for its files from the content store" : "";
 }
@@ -516,7 +584,8 @@ void Images::release(const std::string& container) {
 }
 
 bool Images::in_use(const std::string& id) const {
-  return std::any_of(containers_.begin(), containers_.end(),
+  return peers_.is_packing(id) ||
+         std::any_of(containers_.begin(), containers_.end(),
                      [&id](const auto& item) { return item.second.count(id) != 0; });
 }
 

@@ -25,6 +25,7 @@
 #include "orchestration/agent/images/content_store.h"
 #include "orchestration/agent/images/image_pull.h"
 #include "orchestration/agent/images/layer_remover.h"
+#include "orchestration/agent/images/peer_images.h"
 #include "orchestration/agent/os/launcher_ports.h"
 #include "orchestration/agent/os/program.h"
 #include "orchestration/agent/os/removal.h"
@@ -70,8 +71,11 @@ class Images {
   }
 
   // The image is the container's until it is released, beside others that it asks for. `done` comes
-  // on a later turn.
-  void provide(const containerizer::ImageWish& wish, const std::string& container, Done done);
+  // on a later turn. With a namespace, nodes share the image within it while the registry is down.
+  void provide(const containerizer::ImageWish& wish, const std::string& container, Done done,
+               const std::string& name_space = {});
+  // The namespace has pulled it.
+  void share(const containerizer::ImageWish& wish, const std::string& name_space);
   // Nobody waits for the container's image any more: a pull that was for it alone ends. False if it
   // waits for none; else `done` is not called.
   bool cancel(const std::string& container);
@@ -95,6 +99,7 @@ class Images {
   // Makes room: called as often as space is measured.
   void on_space(const ports::Space& space);
   ContentStore& content() { return content_; }
+  PeerImages& peers() { return peers_; }
   // Called with the duration of each successful pull.
   void on_pulled(std::function<void(Duration)> handler) { on_pulled_ = std::move(handler); }
 
@@ -109,6 +114,7 @@ class Images {
     containerizer::ImageWish wish;
     std::string container;
     Done done;
+    std::optional<content::Reference> key = {};  // of PeerImages
   };
   struct Pull {
     std::vector<Asked> asked;
@@ -120,7 +126,9 @@ class Images {
   void opened(const Opened& opened);
   void run_trial();
   void decide(const std::string& why_not);
-  void answer(const containerizer::ImageWish& wish, const std::string& container, Done done);
+  void answer(Asked asked);
+  void take_from_peer(const Asked& asked, const Error& of_registry);
+  void set_key(const content::Reference& key, const std::string& id);
   void find_or_pull(Asked asked);
   void pull(Asked asked, const std::string& name);
   void pulled(const std::string& key, const std::string& name, const Result<Pulled>& result);
@@ -140,6 +148,7 @@ class Images {
   Removal& removal_;
   LayerRemover layer_remover_;
   ContentStore content_;
+  PeerImages peers_;
   std::string why_not_;
   bool decided_ = false;
   bool is_open_ = false;                        // the store was read, so a trial can run

@@ -34,6 +34,8 @@ void PullApi::serve(http::Router& router) {
                [this](http::Request request, http::Responder responder) {
                  const auto why = host_.refusal(request);
                  why ? responder.respond(http::text_response(403, *why))
+                 : request.query.contains("image")
+                     ? responder.respond(host_.images().peers().handle(request))
                      : host_.images().content().handle(std::move(request), std::move(responder));
                });
   }
@@ -101,22 +103,27 @@ http::Response PullApi::begin(const http::Request& request) {
   }
   const bool refreshes = pull_parameter(request, "refresh") == "true";
   const containerizer::ImageWish wish{*image, refreshes, request.body};
+  // The master has checked that the caller may change apps there.
+  const std::string name_space =
+      content::namespace_of(access::place_of_app(pull_parameter(request, "group")));
   // To ask for the digest of a known tag does not keep its image from being collected.
   const bool only_asks = !refreshes && !host_.images().digest_of(wish).empty();
-  host_.images().provide(
-      wish, id, scope_.wrap([this, id, only_asks, wish](const Result<Images::Provided>& provided) {
-        const auto pull = pulls_.find(id);
-        if (pull == pulls_.end()) {
-          host_.images().release(id);
-        } else if (provided.ok()) {
-          pull->second.digest = host_.images().digest_of(wish);
-          if (only_asks) {
-            host_.images().release(id);
-          }
-        } else {
-          pull->second.digest = provided.error();
-        }
-      }));
+  host_.images().provide(wish, id,
+                         scope_.wrap([this, id, only_asks, wish,
+                                      name_space](const Result<Images::Provided>& provided) {
+                           const auto pull = pulls_.find(id);
+                           if (pull == pulls_.end()) {
+                             host_.images().release(id);
+                           } else if (provided.ok()) {
+                             pull->second.digest = host_.images().digest_of(wish);
+                             host_.images().share(wish, name_space);
+                             if (only_asks) {
+                               host_.images().release(id);
+                             }
+                           } else {
+                             pull->second.digest = provided.error();
+                           }
+                         }));
   return report(id);
 }
 

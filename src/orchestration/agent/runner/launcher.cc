@@ -250,7 +250,8 @@ void Launcher::begin(const core::ContainerId& id, const std::shared_ptr<Launch>&
   images_.provide(*launch->plan.container, launch->key.container_id,
                   scope_.wrap([this, id, launch](const Result<Images::Provided>& image) {
                     provided(id, launch, image);
-                  }));
+                  }),
+                  PeerImages::namespace_of(launch->walls));
 }
 
 void Launcher::provided(const core::ContainerId& id, const std::shared_ptr<Launch>& launch,
@@ -292,7 +293,8 @@ void Launcher::provide_volumes(const core::ContainerId& id, const std::shared_pt
     launch->plan.volume_images.push_back(provided->image.id);
     provide_volumes(id, launch, which + 1);
   };
-  images_.provide(*next->image, launch->key.container_id, scope_.wrap(done));
+  images_.provide(*next->image, launch->key.container_id, scope_.wrap(done),
+                  PeerImages::namespace_of(launch->walls));
 }
 
 void Launcher::connect(const core::ContainerId& id, const std::shared_ptr<Launch>& launch) {

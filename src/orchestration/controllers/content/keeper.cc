@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orchestration/controllers/content/image_relay.h"
 #include "platform/base/text/strings.h"
 #include "platform/http/members.h"
 
@@ -52,11 +53,15 @@ Keeper::Keeper(ports::Lane& lane, ports::Network& network, const ports::Tls& tls
       client_(lane, network, {.tls = tls}),
       core_(core),
       sources_(std::move(sources)),
-      users_(core, sources_.history_of) {}
+      users_(core, sources_.history_of),
+      relay_(std::make_unique<ImageRelay>(lane, core, *this)) {}
+
+Keeper::~Keeper() = default;
 
 void Keeper::lead(bool collects) {
   collects_ = collects;
   for (const auto& [name, entry] : core_.apps()) {
+    relay_->watch(entry.app);
     if (users_.note_change(name)) {
       wake();
     }
@@ -69,9 +74,14 @@ void Keeper::lead(bool collects) {
 void Keeper::see(const services::core::Effect& effect) {
   if (const auto* erase = std::get_if<services::core::Erase>(&effect)) {
     users_.note_change(erase->name);
-  } else if (const auto* store = std::get_if<services::core::Store>(&effect);
-             store != nullptr && users_.note_change(store->record.app.name)) {
-    wake();
+  } else if (const auto* store = std::get_if<services::core::Store>(&effect)) {
+    const std::string& name = store->record.app.name;
+    if (const auto entry = core_.apps().find(name); entry != core_.apps().end()) {
+      relay_->watch(entry->second.app);
+    }
+    if (users_.note_change(name)) {
+      wake();
+    }
   }
 }
 
@@ -199,9 +209,8 @@ void Keeper::act() {
     needs[object];
   }
   for (const Copy& copy : missing_copies(needs, nodes_)) {
-    const std::size_t most = copy.is_awaited ? copies_max : is_listed ? repairs_max : 0;
-    if (copying_.size() < most && copying_.emplace(copy.object, copy.to).second) {
-      continue_copy(std::make_shared<Transfer>(Transfer{copy}));
+    if (copy.is_awaited || is_listed) {
+      begin_copy(copy);
     }
   }
   if (collects_now) {
@@ -209,6 +218,17 @@ void Keeper::act() {
   } else if (!users_.is_current() || !is_listed) {
     wake();
   }
+}
+
+bool Keeper::begin_copy(const Copy& copy) {
+  if (copying_.size() >= (copy.is_awaited ? copies_max : repairs_max)) {
+    return false;
+  }
+  if (copying_.emplace(copy.object, copy.to).second) {
+    unused_since_.erase(copy.object);
+    continue_copy(std::make_shared<Transfer>(Transfer{copy}));
+  }
+  return true;
 }
 
 void Keeper::collect(const Needs& needs) {

@@ -27,6 +27,8 @@ inline bool is_senders_fault(const Error& error) {
   return error.code == ErrorCode::too_large || error.code == ErrorCode::malformed;
 }
 
+class ImageRelay;
+
 class Keeper {
  public:
   struct Sources {
@@ -40,6 +42,9 @@ class Keeper {
 
   Keeper(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
          const services::core::Core& core, Sources sources);
+  ~Keeper();
+  Keeper(const Keeper&) = delete;
+  Keeper& operator=(const Keeper&) = delete;
 
   // `collects`: it knows all apps, and so may delete what none of them names.
   void lead(bool collects);
@@ -54,6 +59,8 @@ class Keeper {
   // chunks that are missing.
   void put(const std::string& agent, const Reference& object, const std::string& chunk, Bytes body,
            std::uint64_t quota, const Answered& answered);
+  // False if too many are under way.
+  bool begin_copy(const Copy& copy);
   // `query` is for the agent's /synod/v1/content.
   void ask(const std::string& agent, const char* method, const std::string& query, Bytes body,
            const Answered& answered, Duration timeout = Duration::seconds(20));
@@ -81,6 +88,7 @@ class Keeper {
   const services::core::Core& core_;
   const Sources sources_;
   Users users_;
+  const std::unique_ptr<ImageRelay> relay_;
   std::set<Reference> named_by_jobs_;
   Nodes nodes_;
   std::map<std::string, Listing> listings_;
