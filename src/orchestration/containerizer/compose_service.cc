@@ -17,6 +17,7 @@
 #include "platform/access/rights.h"
 #include "platform/base/checksum.h"
 #include "platform/base/text/data_paths.h"
+#include "platform/base/text/time_zone_files.h"
 #include "platform/json/value.h"
 #include "platform/ports/sockets/link_groups.h"
 
@@ -104,6 +105,7 @@ std::string require_data(const Options& options, const Request& request, Contain
                    ? fmt::format("[ -d {0} ] || mkdir -p -m 755 -- {0}\n", source)
                    : "";
     } else if (is_of_host(mount) && !mount.file &&
+               !(mount.is_host_path && text::is_time_zone_file(mount.source)) &&
                existing.contains(access::place_of_app(mount.source))) {
       mount.may_create = false;
       const std::string why = "the host path " + mount.source +

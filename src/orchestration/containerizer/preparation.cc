@@ -12,6 +12,7 @@
 #include "orchestration/containerizer/shell_word.h"
 #include "platform/access/limits.h"
 #include "platform/base/text/data_paths.h"
+#include "platform/base/text/time_zone_files.h"
 
 namespace synod::containerizer {
 
@@ -221,6 +222,13 @@ std::string confined_sources(const Container& container, const PreparationPlace&
     // As docker does, and Mesos does not, for a path of the machine that is not there.
     const bool creates =
         mount.is_named || (mount.may_create && (!mount.is_host_path || container.is_docker));
+    // Newer distributions have no /etc/timezone. An empty /etc/localtime means UTC.
+    if (mount.is_host_path && text::is_time_zone_file(source)) {
+      lines +=
+          "[ ! -e " + source +
+          " ] && readlink /etc/localtime | sed 's,.*zoneinfo/,,' | install -m 644 /dev/stdin " +
+          pinned_source(".", i) + " || ";
+    }
     lines += "must";
     for (const std::string& word : bind_arguments(
              place.program,

@@ -40,6 +40,16 @@ TEST(Walls, NobodyIsSomebodyElse) {
   EXPECT_EQ(user_within(shop(), "", nullptr), "70000");
 }
 
+TEST(Walls, AnyNamespaceReadsTheTimeZone) {
+  Container container;
+  container.mounts = {mount_of("/etc/localtime", true), mount_of("/etc/timezone", true)};
+  EXPECT_FALSE(why_beyond(shop(), "", &container));
+  for (const Mount& mount : {mount_of("/etc/localtime"), mount_of("/etc/localtime/..", true)}) {
+    container.mounts = {mount};
+    EXPECT_THAT(why_beyond(shop(), "", &container), Optional(HasSubstr("may not mount")));
+  }
+}
+
 TEST(Walls, OtherUsersNeedAUserNamespace) {
   using Userns = Container::Userns;
   access::Walls walls = shop();
