@@ -53,6 +53,7 @@ def a_servers_port_is_named_with_its_remedy(rig):
     said = project.compose('up -d')
     expect_in(said, "in use by Synod's ingress", 'up -d --move-port 80=10080')
     demand('is published' not in said, said)
+    eventually(lambda: expect_in(rig.laptop.attempt('synod status').stdout, 'shop/web/web: ', "Synod's ingress"), 20)
     for flags in '--move-port 80=10080', '':
         expect_in(project.compose(f'up -d {flags}'), 'is published', ':10080')
     serves(f'{rig[1].address}:10080', 'web')

@@ -279,8 +279,9 @@ void print_status(Session& session, const Target& target, const ClusterView& vie
   Json::Array others = merged["health"]["conditions"].items();
   std::erase_if(others, [&merged](const Json& one) {
     const std::string_view kind = one["kind"].as_string();
-    return kind == "app" || kind == "job" || kind == "ensemble" || kind == "certificate" ||
-           one["code"] == "DiskLow" || one["code"].as_string().starts_with("Agent") ||
+    return (kind == "app" && one["code"] != "PortNotPublished") || kind == "job" ||
+           kind == "ensemble" || kind == "certificate" || one["code"] == "DiskLow" ||
+           one["code"].as_string().starts_with("Agent") ||
            std::ranges::any_of(merged["notices"].items(), [&one](const Json& notice) {
              return notice["text"] == one["cause"];
            });
