@@ -8,9 +8,10 @@ Needs root; 77 without, or where images cannot be run.
 import json
 import os
 import shutil
+import subprocess
 import sys
 
-from cluster import Cluster, why_no_images
+from cluster import Cluster, wait_for, why_no_images
 from compose_daily import Compose, Day
 from compose_rig import Hub, busybox_files, expect, expect_in, image_of
 from image_space import room_for_images
@@ -56,6 +57,99 @@ def a_shared_file_stays_shared(day: Day) -> None:
     compose('down')
 
 
+def with_script(day: Day, name: str, script: str) -> Compose:
+    """b runs the script. a shares its directory."""
+    day.hub.write(name, {'data/conf': 'one', 'data/log': ''})
+    service = {'image': 'box', 'volumes': ['./data:/data']}
+    command = ['sh', '-c', f'{script}; touch /ready; sleep 9999 & wait']
+    return day.compose(name, json.dumps({'services': {'a': service, 'b': {**service, 'command': command}}}))
+
+
+def a_refresh_loses_no_write_to_an_open_file(day: Day) -> None:
+    compose = with_script(day, 'open', 'exec 3>>/data/log; trap "echo last >&3; exit" TERM')
+    compose('up', '-d', '--portable')
+    day.inside('open/b', 'until ls /ready; do sleep 1; done')
+    day.hub.write('open', {'data/conf': 'two'})
+    compose('up', '-d', 'a')
+    compose('up', '-d')
+    expect('the files', day.inside('open/a', 'cat /data/log /data/conf'), ['last', 'one'])
+    compose('down')
+
+
+def an_earlier_version_leaves_the_files_alone(day: Day) -> None:
+    compose = project(day, 'back', {'data/conf': 'one'}, a=['./data:/data'])
+    compose('up', '-d', '--portable')
+    day.hub.write('back', {'data/conf': 'two'})
+    compose('up', '-d')
+    day.c.run('rollback', 'back/a')
+    expect('the file', day.inside('back/a', 'cat /data/conf'), ['two'])
+    compose('down')
+
+
+def a_new_mode_is_deployed(day: Day) -> None:
+    compose = project(day, 'mode', {'bin/run': ''}, a=['./bin:/data'])
+    compose('up', '-d', '--portable')
+    for mode in '755', '700':  # the second time after `down`
+        os.chmod(f'{compose.directory}/bin/run', int(mode, 8))
+        compose('up', '-d')
+        expect('the mode', day.inside('mode/a', 'stat -c %a /data/run'), [mode])
+        compose('down')
+
+
+def a_global_service_needs_ro(day: Day) -> None:
+    for mode, text, said, wanted in (('rw', 'one', 'is filled', 'one'), ('rw', 'two', 'add :ro', 'one'),
+                                     ('ro', 'two', 'read-only', 'two')):
+        compose = day.compose('each', 'services: {a: {image: box, volumes: ["./src:/src:%s"], '
+                                      'deploy: {mode: global}}}' % mode)
+        day.hub.write('each', {'src/x': text})
+        expect_in(compose('up', '-d', '--portable'), said)
+        expect('the file', compose('exec', '-T', 'a', 'sh', '-c', 'cat /src/x'), wanted)
+    compose('down')
+
+
+def ro_frees_a_path_without_data(day: Day) -> None:
+    compose = project(day, 'ro', {'conf/a': '', 'data/a': ''}, a=['./conf:/conf', './data:/data'])
+    compose('up', '-d', '--portable')
+    day.inside('ro/a', 'touch /data/b')
+    project(day, 'ro', {}, a=['./conf:/conf:ro', './data:/data:ro'])
+    expect_in(compose('up', '-d'), './conf: read-only', './data: the volume')
+    expect('the files', day.inside('ro/a', 'ls /conf; ls /data'), ['a', 'a', 'b'])
+    compose('down')
+
+
+def is_running(day: Day, app: str) -> bool:
+    return [phase for phase, _ in day.instances(app).values()] == ['running']
+
+
+def a_failed_conversion_starts_its_services_again(day: Day) -> None:
+    compose = with_script(day, 'failed', 'trap "touch /data/stopped; exit" TERM')
+    compose('up', '-d')
+    day.inside('failed/b', 'until ls /ready; do sleep 1; done')
+    day.hub.write('failed', {'bin/tar': f'#!/bin/sh\n[ ! -e {compose.directory}/data/stopped ] || exit 2\n'
+                                        f'exec {shutil.which("tar")} "$@"'})
+    os.chmod(f'{compose.directory}/bin/tar', 0o755)
+    compose.env['PATH'] = f'{compose.directory}/bin:{compose.env["PATH"]}'
+    compose('up', '-d', '--portable', code=1)
+    wait_for('the services', lambda: is_running(day, 'failed/a') and is_running(day, 'failed/b'))
+    compose('down')
+
+
+def a_pause_ends_without_its_client(day: Day) -> None:
+    compose = project(day, 'pause', {}, a=[])
+    compose('up', '-d')
+    before = day.instances('pause/a')
+
+    def post(query: str, **fields: object) -> dict[str, str]:
+        return json.loads(subprocess.check_output([
+            'curl', '-s', '--json', json.dumps({'group': '/pause', 'name': 'pause', **fields}),
+            f'http://{day.c.addresses("services")[0]}/synod/v1/projects/operations{query}']))
+    pause = post('', stop=['/pause/a'], start=['/pause/a'], pause_seconds=1)
+    expect(str(pause), pause.get('state'), 'running')
+    wait_for('a new task', lambda: day.instances('pause/a') != before and is_running(day, 'pause/a'))
+    expect_in(post(f'?paused={pause["id"]}')['message'], 'its services were started')
+    compose('down')
+
+
 def a_forgotten_file_can_be_added(day: Day) -> None:
     compose = project(day, 'late', {}, a=['./app.conf:/app.conf'])
     compose('up', '-d', '--portable')
@@ -88,12 +182,15 @@ def main() -> int:
     hub = Hub()
     try:
         hub.push('box', image_of(busybox_files(hub.directory), Cmd=['serve']))
-        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
+        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=1) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):
                 print(f'skipped: {why_not}')
                 return SKIPPED
             run_checks(options, Day(cluster, hub), a_checkout_without_the_directory_keeps_the_data,
                        converted_data_is_only_replaced_on_request, a_shared_file_stays_shared,
+                       a_refresh_loses_no_write_to_an_open_file, an_earlier_version_leaves_the_files_alone,
+                       a_new_mode_is_deployed, a_global_service_needs_ro, ro_frees_a_path_without_data,
+                       a_failed_conversion_starts_its_services_again, a_pause_ends_without_its_client,
                        a_forgotten_file_can_be_added, debug_opens_no_image_of_another_namespace)
     finally:
         hub.close()

@@ -62,7 +62,16 @@ bool is_mounted_by_others(const OpenProject& open, const json::Value::Array& app
   });
 }
 
-// Its `state`, and the `sum` of what it was filled from.
+// An import replaces only one copy, and a global service cannot be stopped for it.
+bool is_on_each_node(const OpenProject& open, const compose::PortablePath& path,
+                     const json::Value& found) {
+  return found["agents"].items().size() > 1 ||
+         std::ranges::any_of(path.services, [&open](const std::string& service) {
+           return compose::is_global(open.project.model["services"][service]);
+         });
+}
+
+// Its `state`, the `sum` of what it was filled from, and the `agents` that have a copy.
 Result<json::Value> compare_with_seed(Session& session, const Target& target,
                                       const std::string& group, const std::string& volume) {
   http::Request request;
@@ -291,9 +300,10 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   if (state != "new" && !overwrites && is_empty_local_directory(local_path(path))) {
     return std::string("keeps its data");
   }
+  const bool has_copies = state != "new" && is_on_each_node(open_, one, found);
   const bool may_fill =
-      state == "new" ||
-      (state == "unchanged" && !is_mounted_by_others(open_, apps, services, one.volume));
+      state == "new" || (state == "unchanged" && !has_copies &&
+                         !is_mounted_by_others(open_, apps, services, one.volume));
   if (!may_fill && !overwrites && !open_.unconverted.empty() && seed.object.empty()) {
     return Error{ErrorCode::busy,
                  fmt::format("both {0} and the volume {1} have data. Nothing was changed; "
@@ -304,6 +314,9 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   if (state != "new" && !overwrites && sum == found["sum"].as_string() &&
       (!may_fill || sum == seed.sum)) {
     return std::string("keeps its data");
+  }
+  if (has_copies && !overwrites) {
+    return std::string("keeps its data, because each node has its own; add :ro to update them");
   }
   if (!may_fill && !overwrites) {
     return fmt::format("keeps its data, because {}; `synod compose up --overwrite {}` replaces it",
@@ -401,15 +414,23 @@ std::set<std::string> PortableFiles::writers(const json::Value::Array& apps) con
 
 Status PortableFiles::overwrite(const std::function<Status()>& confirm) {
   for (const std::string& path : overwritten_) {
+    const std::string& volume = open_.paths.at(path).volume;
+    SYNOD_TRY_ASSIGN(const json::Value found,
+                     compare_with_seed(session_, target_, open_.group, volume));
+    if (refreshed_.contains(volume) && found["state"].as_string() != "unchanged") {
+      return Error{ErrorCode::busy, volume + " may have changed meanwhile; repeat the command"};
+    }
+    json::Value request = json::Value::object(
+        {{"kind", "import"}, {"yes", true}, {"volume", volume}, {"path", open_.group}});
+    if (found["agents"].items().size() == 1 && found["state"].as_string() != "unknown") {
+      request.set("agent_id", found["agents"].items().front());  // after `down`, no app tells it
+    }
     VolumeOperation operation(session_, target_, {});
     const auto send = [&operation](ByteView piece) -> Status {
       SYNOD_TRY(operation.exchange(Bytes(piece)));
       return {};
     };
-    Status done = operation.begin(json::Value::object({{"kind", "import"},
-                                                       {"yes", true},
-                                                       {"volume", open_.paths.at(path).volume},
-                                                       {"path", open_.group}}));
+    Status done = operation.begin(request);
     done = done.ok() ? read_program(session_, archiver(path), send) : done;
     done = done.ok() ? confirm() : done;
     SYNOD_TRY(operation.finish(done.ok() ? send({}) : done, ""));

@@ -65,7 +65,8 @@ std::string fingerprint_script() {
 
 std::string seed_state_script() {
   return std::string(content_sum_sh) + R"sh(read_seed "$1" "$2"
-if [ ! -e "$1" ] || is_unchanged "$1"; then echo unchanged; else echo changed; fi
+if [ -L "$1" ] && [ ! -e "$1" ]; then echo unknown
+elif [ ! -e "$1" ] || is_unchanged "$1"; then echo unchanged; else echo changed; fi
 echo "$seeded_sum")sh";
 }
 

@@ -45,7 +45,7 @@ http::Response upload_response(const Answers& answers) {
                                 {"copies", static_cast<std::uint64_t>(answers.size())}}));
 }
 
-http::Response seed_response(const Answers& answers) {
+http::Response seed_response(const Answers& answers, const json::Value::Array& agents) {
   std::string state = answers.empty() ? "new" : "unchanged";
   std::string sum;
   for (const Result<Bytes>& answer : answers) {
@@ -53,7 +53,8 @@ http::Response seed_response(const Answers& answers) {
     state = state == "unchanged" && !words.empty() ? words[0] : state;
     sum = words.size() > 1 ? words[1] : sum;
   }
-  return services::answer(200, json::Value::object({{"state", state}, {"sum", sum}}));
+  return services::answer(
+      200, json::Value::object({{"state", state}, {"sum", sum}, {"agents", agents}}));
 }
 
 class ContentRoutes {
@@ -99,11 +100,15 @@ class ContentRoutes {
       return !one->is_live() || !volumes::is_visible(*one, group + "/service");
     });
     if (copies.empty()) {
-      return responder.respond(seed_response({}));
+      return responder.respond(seed_response({}, {}));
     }
-    const auto answered =
-        gather(copies.size(), [to = std::make_shared<http::Responder>(std::move(responder))](
-                                  const Answers& all) { to->respond(seed_response(all)); });
+    json::Value::Array agents;
+    for (const volumes::Volume* one : copies) {
+      agents.emplace_back(one->node.id);
+    }
+    const auto answered = gather(
+        copies.size(), [agents, to = std::make_shared<http::Responder>(std::move(responder))](
+                           const Answers& all) { to->respond(seed_response(all, agents)); });
     for (const volumes::Volume* one : copies) {
       if (catalog_.is_reachable(one->node.id)) {
         keeper_.ask(one->node.id, "GET", "?volume=" + http::percent_encode(one->name), {}, answered,

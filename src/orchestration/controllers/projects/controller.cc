@@ -321,21 +321,24 @@ void ProjectController::cancel(const std::string& id, const std::string& why,
 }
 
 operations::Action ProjectController::next_action(const std::string& id, Entry& entry) {
-  return {
-      std::to_string(entry.calls),
-      [this, id, &entry](ports::Scope& scope, const operations::Action::Done& done) {
-        http::Request request = http_request_of(next_call(entry.operation));
-        request.headers.set(services::author_header, entry.author);
-        // All moves have one route, so each needs a key of its own.
-        const Step& step = entry.operation.steps.front();
-        request.headers.set(services::idempotency_header, is_move(step) ? id + step.object : id);
-        request.pass = access::Pass(entry.caller, nullptr, 0);
-        entry.call = operations::call_locally(
-            routes_, std::move(request), scope.wrap([&entry, done](const http::Response& response) {
-              entry.response = response;
-              done(Bytes());
-            }));
-      }};
+  return {std::to_string(entry.calls),
+          [this, id, &entry](ports::Scope& scope, const operations::Action::Done& done) {
+            http::Request request = http_request_of(next_call(entry.operation));
+            request.headers.set(services::author_header, entry.author);
+            // All moves have one route, so each needs a key of its own. So does the start after a
+            // pause.
+            const Step& step = entry.operation.steps.front();
+            const bool shares_route = is_move(step) || (step.kind == Step::Kind::change_app &&
+                                                        entry.operation.request.pause_seconds != 0);
+            request.headers.set(services::idempotency_header, shares_route ? id + step.object : id);
+            request.pass = access::Pass(entry.caller, nullptr, 0);
+            entry.call =
+                operations::call_locally(routes_, std::move(request),
+                                         scope.wrap([&entry, done](const http::Response& response) {
+                                           entry.response = response;
+                                           done(Bytes());
+                                         }));
+          }};
 }
 
 operations::Decision ProjectController::decide(const std::string& id,

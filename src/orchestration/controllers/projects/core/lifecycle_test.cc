@@ -61,6 +61,21 @@ class ProjectLifecycle : public testing::Test {
   Operation operation_;
 };
 
+TEST_F(ProjectLifecycle, APauseLastsUntilOneOfItsAppsIsTakenOver) {
+  Projects projects;
+  Operation paused =
+      *begin({.project = key_, .stop = all_, .start = all_, .pause_seconds = 9}, apps_, &projects);
+  for (int step = 0; step < 4; ++step) {
+    EXPECT_FALSE(is_paused(paused));
+    ASSERT_TRUE(advance(&paused, &projects, 200, deployment_));
+  }
+  paused = *operation_from(to_json(paused));
+  EXPECT_TRUE(is_paused(paused));
+  EXPECT_EQ(paused.request.pause_seconds, 9);
+  EXPECT_TRUE(is_superseded(paused, {.project = key_, .start = {"/p/web"}}));
+  EXPECT_FALSE(is_superseded(paused, {.project = key_, .start = {"/p/cache"}}));
+}
+
 TEST_F(ProjectLifecycle, stop_takes_dependents_first_and_goes_on_after_a_failure) {
   rejected_ = "p/web";
   EXPECT_THAT(play({.project = key_, .stop = all_, .grace_seconds = 1}),
