@@ -1,5 +1,5 @@
 # Compose projects from a machine that is no node.
-foreach(name compose_portable compose_stacks)
+foreach(name compose_portable compose_stacks compose_outages)
   synod_machines_test(${name} 900 ${system} "${CMAKE_CURRENT_LIST_DIR}/${name}.py")
 endforeach()
 synod_system_test(system_compose_uploads 400 ${system}

@@ -26,7 +26,8 @@ ports: {master: 5050, scheduler: 8080, agent: 5051, coordinator: 8081}
 # A master forwards every request below these paths to the leading app scheduler.
 forwarded: [/v2, /v1/jobs, /v0/scheduled-jobs, /synod/v1/services, /synod/v1/plan, /synod/v1/jobs, /synod/v1/quotas,
             /synod/v1/endpoints, /synod/v1/calls, /synod/v1/deployments, /synod/v1/health, /synod/v1/ensembles,
-            /synod/v1/stored-volumes, /synod/v1/volume-operations, /synod/v1/applies, /synod/v1/projects]
+            /synod/v1/stored-volumes, /synod/v1/volume-operations, /synod/v1/applies, /synod/v1/projects,
+            /synod/v1/content]
 
 schemas:
   ProjectOperation:
@@ -319,7 +320,7 @@ groups:
         {internal: true, at: {scheduler: change}, does: Store one of its chunks, query: [group], body: bytes}
       GET /synod/v1/content/volumes/{volume}:
         {internal: true, at: {scheduler: read}, does: Compare a volume with the files that filled it, query: [group],
-         gives: {200: {state!: string, sum!: string}}}
+         gives: {200: {state!: string, sum!: string, agents!: [string]}}}
       POST /synod/v1/projects/operations:
         internal: true
         at: {scheduler: change}

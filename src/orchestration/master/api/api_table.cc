@@ -152,7 +152,7 @@ void ApiServer::add_routes() {
        {"/v2", "/v1/jobs", "/v0/scheduled-jobs", "/synod/v1/services", "/synod/v1/plan",
         "/synod/v1/jobs", "/synod/v1/endpoints", "/synod/v1/calls", "/synod/v1/deployments",
         "/synod/v1/health", "/synod/v1/volume-operations", "/synod/v1/stored-volumes",
-        "/synod/v1/applies", "/synod/v1/projects"}) {
+        "/synod/v1/applies", "/synod/v1/projects", "/synod/v1/content"}) {
     both(std::string(apps) + "/{rest...}", Right::see, Where::behind, &ApiServer::pass_to_apps);
   }
   add_leader_routes();
