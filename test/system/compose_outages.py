@@ -65,7 +65,7 @@ def uploads_are_restored_with_the_cluster(rig):
     project.user = 'root'
     project.sees('web', 'md5sum </www/large', wanted, 90)
     project.sees('db', 'cat /data/rows', 'orders')
-    eventually(lambda: project.shell('synod exec shop/file -- ls /own'), 60)
+    eventually(lambda: project.shell('synod exec shop/file -- sh -c "ls /own"'), 60)
 
 
 def test(rig, check):
