@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "platform/access/fair_share.h"
 #include "platform/base/text/utc.h"
 #include "platform/http/printable.h"
 #include "platform/json/value.h"
@@ -88,6 +89,34 @@ std::vector<std::string> places_of(const access::Pass::Noted& noted, bool is_cha
   return places;
 }
 
+template <typename Lines>
+void trim_lines(Lines& kept) {
+  std::vector<std::string> owners;
+  for (const auto& one : kept) {
+    owners.push_back(access::top_of(one.at));
+  }
+  for (const std::size_t index : access::surplus(owners, lines_kept)) {
+    kept[index].line.clear();
+  }
+  std::erase_if(kept, [](const auto& one) { return one.line.empty(); });
+}
+
+// Whether a namespace gets another line in a second whose budget is used up.
+template <typename Lines>
+bool fits_reserve(const Lines& kept, WallTime now, const std::string& top) {
+  const std::size_t limit = limits::audit_lines.value;
+  const std::string second = text::utc_millis({now.millis / 1000 * 1000});
+  std::size_t all = 0;
+  std::size_t own = 0;
+  for (auto it = kept.rbegin(); it != kept.rend() && it->time >= second; ++it) {
+    own += access::top_of(it->at) == (top.empty() ? "/" : top) ? 1U : 0U;
+    if (!access::has_room(std::max(++all, limit), own, limit)) {
+      return false;
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
 struct Audit::Deed {
@@ -115,6 +144,8 @@ Audit::Audit(ports::Lane& lane, Options options) : lane_(lane), options_(std::mo
       }
     }
   }
+  trim_lines(changes_.kept);
+  trim_lines(denials_.kept);
 }
 
 Audit::~Audit() { lane_.cancel(timer_); }
@@ -239,11 +270,13 @@ void Audit::write(const Deed& deed, const std::string& result, const std::string
                   std::uint64_t times) {
   const bool is_change = deed.action.changes && !deed.is_anybodys && result != "refused";
   Buffer& buffer = is_change ? changes_ : denials_;
-  if (!buffer.budget.takes_line(lane_.wall().millis / 1000)) {
+  const WallTime now = lane_.wall();
+  if (!buffer.budget.takes_line(now.millis / 1000) &&
+      !(is_change && fits_reserve(buffer.kept, now, access::top_of(deed.at->first)))) {
     ++lost_;
     return;
   }
-  const std::string time = text::utc_millis(lane_.wall());
+  const std::string time = text::utc_millis(now);
   Value line = Value::object({{"time", time},
                               {"server", options_.server ? options_.server() : ""},
                               {"who", cut_text(deed.who)},
@@ -277,8 +310,8 @@ void Audit::write(const Deed& deed, const std::string& result, const std::string
 void Audit::keep(Buffer& buffer, const std::string& time, const std::string& at,
                  const std::string& line) {
   buffer.kept.push_back({time, ++lines_, at, line});
-  if (buffer.kept.size() > lines_kept) {
-    buffer.kept.pop_front();
+  if (buffer.kept.size() > lines_kept + lines_kept / 10) {  // trimming reads all of them
+    trim_lines(buffer.kept);
   }
 }
 

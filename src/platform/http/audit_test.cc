@@ -270,5 +270,30 @@ TEST_F(AuditTest, what_a_full_disk_lost_is_told) {
   EXPECT_EQ(lines[1]["at"].as_string(), "/c");
 }
 
+TEST_F(AuditTest, a_busy_namespace_displaces_and_loses_only_its_own_entries) {
+  Audit::Options options;
+  options.write = [](const std::string&) { return true; };
+  options.earlier = {R"({"did":"the grant","at":"/pay","result":"done"})"};
+  options.earlier.resize(15'000, R"({"did":"x","at":"/shop/web","result":"done"})");
+  std::unique_ptr<Audit> before;
+  real.on_lane([&] {
+    before = std::exchange(audit, std::make_unique<Audit>(real.lane(), options));
+    router = std::make_unique<Router>(
+        [](const Request&, const access::Need&) -> Result<access::Pass, Response> {
+          return access::Pass::to_all();
+        });
+    audit->serve(*router);
+    Action action{true, "CHANGE"};
+    for (std::uint64_t left = 3 * limits::audit_lines.value; left-- > 0;) {
+      action.place = left == 0 ? "/pay/api" : "/shop/web";
+      audit->report_of(Request(), action)("done", "", "");
+    }
+  });
+  EXPECT_THAT(ask("GET", "/synod/v1/audit?place=/pay"),
+              testing::AllOf(testing::HasSubstr("the grant"), testing::HasSubstr("CHANGE")));
+  EXPECT_LE((*json::parse(ask("GET", "/synod/v1/audit")))["lines"].items().size(), 11'000U);
+  real.on_lane([&] { before.reset(); });
+}
+
 }  // namespace
 }  // namespace synod::http

@@ -10,6 +10,8 @@
 #include <memory>
 #include <vector>
 
+#include <algorithm>
+#include "platform/access/fair_share.h"
 #include "server/config/flags.h"
 
 namespace synod::cli {
@@ -55,7 +57,8 @@ class AuditFile {
   bool begun_ = true;  // the last line is whole
 };
 
-// The last lines, for `synod audit`: of the two files the older one goes when the newer is full.
+// The last lines, for `synod audit`: when the newer of two files is full, it is merged into the
+// older.
 class LastLines {
  public:
   explicit LastLines(std::string path)
@@ -76,7 +79,7 @@ class LastLines {
   void add(const std::string& line) {
     constexpr std::size_t size_max = 4 << 20;
     if (size_ > size_max) {
-      (void)std::rename(path_.c_str(), older_.c_str());
+      merge();
       size_ = 0;
     }
     size_ += line.size() + 1;
@@ -84,6 +87,33 @@ class LastLines {
   }
 
  private:
+  static std::string namespace_in(const std::string& line) {
+    constexpr std::string_view mark = R"("at":"/)";  // quotes within values are escaped
+    const std::size_t found = line.find(mark);
+    const std::size_t begin = found == std::string::npos ? line.size() : found + mark.size();
+    return line.substr(begin, line.find_first_of("/\"", begin) - begin);
+  }
+
+  void merge() {
+    constexpr std::size_t lines_max = 10'000;
+    std::vector<std::string> lines = read();
+    std::vector<std::string> owners(lines.size());
+    std::ranges::transform(lines, owners.begin(), namespace_in);
+    for (const std::size_t index : access::surplus(owners, lines_max)) {
+      lines[index].clear();
+    }
+    std::string text;
+    for (const std::string& line : lines) {
+      text.append(text.empty() || line.empty() ? "" : "\n").append(line);
+    }
+    const std::string merged = path_ + ".new";
+    (void)std::remove(merged.c_str());
+    const bool is_written = AuditFile(merged).write(text);
+    // In this order, neither a crash nor a full disk repeats a line or loses a new one.
+    (void)std::rename(path_.c_str(), older_.c_str());
+    (void)(is_written ? std::rename(merged.c_str(), older_.c_str()) : std::remove(merged.c_str()));
+  }
+
   const std::string path_;
   const std::string older_;
   AuditFile file_;
