@@ -182,6 +182,9 @@ TEST(Traffic, HasRoomForSoManyPairs) {
   }
   EXPECT_FALSE(traffic.add({"a", "more"}, {.count = 1}, Instant()));
   EXPECT_TRUE(traffic.add({"a", "7"}, {.count = 1}, Instant()));
+  EXPECT_FALSE(traffic.add({"a", "pay/db"}, {.count = 1}, Instant()));
+  EXPECT_TRUE(traffic.add({"pay/web", "pay/db"}, {.count = 1}, Instant()));
+  EXPECT_TRUE(traffic.add({outside, "pay/web"}, {.count = 1}, Instant()));
 }
 
 TEST(Numbers, TellWithinWhichTimeMostAreAnswered) {

@@ -1,6 +1,7 @@
 #include "network/names/calls/traffic.h"
 
 #include <algorithm>
+#include "platform/access/fair_share.h"
 
 namespace synod::names::calls {
 namespace {
@@ -11,6 +12,12 @@ constexpr std::int64_t resting_slots_max = 360;
 
 std::int64_t slot_of(Instant now) { return now.millis() / slot_ms; }
 std::size_t in_ring(std::int64_t slot) { return static_cast<std::size_t>(slot % slots); }
+
+// The client chooses whom it calls, so the pair counts for its namespace, if it has one.
+std::string share_of_pair(const Pair& pair) {
+  return std::string(
+      access::share_of(pair.from.empty() || pair.from == outside ? pair.to : pair.from));
+}
 
 }  // namespace
 
@@ -25,8 +32,13 @@ Numbers Traffic::Record::lately(Instant now) const {
 
 bool Traffic::add(const Pair& pair, const Numbers& numbers, Instant now) {
   forget_one(now);
-  if (pairs_.size() >= pairs_max && !pairs_.contains(pair)) {
-    return false;
+  if (!pairs_.contains(pair)) {
+    const std::string share = share_of_pair(pair);
+    const auto own = held_.find(share);
+    if (!access::has_room(pairs_.size(), own == held_.end() ? 0 : own->second, pairs_max)) {
+      return false;
+    }
+    ++held_[share];
   }
   Record& record = pairs_[pair];
   const std::int64_t slot = slot_of(now);
@@ -46,6 +58,9 @@ void Traffic::forget_one(Instant now) {
   if (next != pairs_.end()) {
     swept_ = next->first;
     if (slot_of(now) - next->second.newest_ > resting_slots_max) {
+      if (const auto own = held_.find(share_of_pair(swept_)); --own->second == 0) {
+        held_.erase(own);
+      }
       pairs_.erase(next);
     }
   }

@@ -1,7 +1,8 @@
 // All pairs of apps that call each other: the last minute of each, and its sums.
 //
 // Purity  Same calls, same numbers: times are told.
-// Memory  A kilobyte for each of at most pairs_max pairs. One that rests for an hour is forgotten.
+// Memory  A kilobyte for each of pairs_max pairs and their reserve (access/fair_share.h). One that
+//         rests for an hour is forgotten.
 #pragma once
 
 #include <array>
@@ -42,7 +43,8 @@ class Traffic {
 
   Instant since_;
   std::map<Pair, Record> pairs_;
-  Pair swept_;  // the last one that was looked at for its age
+  std::map<std::string, std::size_t> held_;  // pairs, by namespace
+  Pair swept_;                               // the last one that was looked at for its age
 };
 
 }  // namespace synod::names::calls
