@@ -1,6 +1,7 @@
 #include "orchestration/controllers/duties/core/backup_jobs.h"
 
 #include <algorithm>
+#include <tuple>
 
 namespace synod::duties {
 namespace {
@@ -43,6 +44,28 @@ bool may_start(const BackupJob& job, const RunningJobs& running) {
     }
   }
   return alike < jobs_per_namespace;
+}
+
+// Namespaces take turns, and of equals the earlier run and then the shorter queue comes first.
+// Other kinds of jobs keep their positions.
+void order_backups(std::vector<BackupJob*>& queued, const RunningJobs& running) {
+  std::map<std::string, int> turns;
+  for (const BackupJob* job : running) {
+    ++turns[backup_namespace(job->path)];
+  }
+  std::vector<std::pair<int, BackupJob*>> backups;
+  for (BackupJob* job : queued) {
+    if (job->kind == JobKind::backup) {
+      backups.emplace_back(turns[backup_namespace(job->path)]++, job);
+    }
+  }
+  std::ranges::stable_sort(backups, {}, [&turns](const auto& one) {
+    return std::tuple(one.first, one.second->run, turns.at(backup_namespace(one.second->path)));
+  });
+  auto next = backups.begin();
+  for (BackupJob*& job : queued) {
+    job = job->kind == JobKind::backup ? (next++)->second : job;
+  }
 }
 
 // The least busy; of equals, the one that has just saved the cluster.
@@ -228,6 +251,7 @@ void start_jobs(BackupSchedule& schedule, const BackupView& view) {
       queued.push_back(&job);
     }
   }
+  order_backups(queued, running);
   std::ranges::stable_partition(queued, &BackupJob::is_requested);
   for (BackupJob* job : queued) {
     const bool must_wait = job->kind == JobKind::prune && schedule.is_running;

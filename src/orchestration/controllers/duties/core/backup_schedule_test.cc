@@ -163,6 +163,21 @@ TEST_F(BackupJobs, OneThatHangsHoldsUpNeitherOthersNorTheNextCycle) {
   EXPECT_EQ(schedule.apps["/a/hangs"].problem, "it has not finished within 5000 s");
 }
 
+TEST_F(BackupJobs, LongQueuesOfOtherNamespacesDoNotHoldUpAShortOne) {
+  planned.clear();
+  for (const char* name : {"/a/", "/b/", "/c/", "/d/"}) {
+    for (int i = 0; i < 100; ++i) {
+      planned.push_back({.path = name + std::to_string(i)});
+    }
+  }
+  planned.push_back({.path = "/pay/db"});
+  pass(0);
+  saves_the_cluster();
+  ends("/pay/db");
+  using testing::Key;
+  EXPECT_THAT(running(), testing::ElementsAre(Key("/a/0"), Key("/b/0"), Key("/c/0"), Key("/d/0")));
+}
+
 TEST_F(BackupJobs, TheLockOfALostNodeIsRemovedOnceItsLeaseHasEnded) {
   planned.clear();
   pass(0);
