@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "orchestration/controllers/volumes/adoption.h"
+#include "orchestration/controllers/volumes/shares.h"
 #include "orchestration/services/records/record_nodes.h"
 #include "platform/ports/entropy.h"
 
@@ -13,8 +14,6 @@ namespace {
 
 constexpr char catalog_subject[] = "catalog";
 constexpr Duration round_interval = Duration::millis(100);
-constexpr std::size_t running_operations_max = 100;
-constexpr std::size_t ended_operations_max = 50;
 
 operations::Claim claim_of(const Operation& operation) {
   return {operation.id,
@@ -90,7 +89,8 @@ Status Controller::begin(Operation operation, const std::function<void(const Ope
                                                 name_of(other.kind), other.by)};
     }
   }
-  if (runs_.size() >= running_operations_max) {
+  if (!make_room_for(operation, records_.operations,
+                     [this](const std::string& id) { return runs_.contains(id); })) {
     return Error{ErrorCode::busy, "100 volume operations are under way"};
   }
   forget_old();
@@ -114,12 +114,6 @@ void Controller::confirm(const std::string& id,
 }
 
 void Controller::forget_old() {
-  auto& all = records_.operations;
-  while (all.size() > runs_.size() + ended_operations_max) {
-    all.erase(std::ranges::min_element(all, {}, [this](const auto& one) {
-      return runs_.contains(one.first) ? INT64_MAX : one.second.ended_ms;
-    }));
-  }
   std::erase_if(records_.backups, [this](const auto& backup) {
     return !core_.apps().contains(backup.first.substr(0, backup.first.rfind('.')));
   });
