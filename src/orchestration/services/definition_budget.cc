@@ -37,6 +37,15 @@ std::uint64_t charge_of(const jobs::Job& job) {
   return size_in_blocks(job_to_json(job)) + job_runs_bytes;
 }
 
+// Of a group.
+std::uint64_t charge_of(const std::vector<std::string>& dependencies) {
+  std::uint64_t size = 0;
+  for (const std::string& name : dependencies) {
+    size += name.size() + 4;
+  }
+  return definition_block + size * core::versions_max;
+}
+
 }  // namespace
 
 void DefinitionBudget::start(Master master, access::Voucher vouch) {
@@ -69,13 +78,33 @@ std::string DefinitionBudget::admit(const access::Pass& pass, const jobs::Job& j
   return charge(pass, access::place_of_job(job.id), job.id, [&job] { return charge_of(job); });
 }
 
+std::string DefinitionBudget::admit_groups(const access::Pass& pass,
+                                           const core::GroupChanges& groups) {
+  for (const auto& [name, dependencies] : groups) {
+    if (dependencies && name.find('/') != std::string::npos) {
+      const std::uint64_t bytes = charge_of(*dependencies);
+      if (auto why = charge(pass, "/" + name, "/" + name + "/", [bytes] { return bytes; });
+          !why.empty()) {
+        return why;
+      }
+    }
+  }
+  return "";
+}
+
+std::int64_t DefinitionBudget::quota_of(const std::string& top) const {
+  return quotas_[top]["znodes_quota"].as_int(quotas_["/"]["znodes_quota"].as_int(-1));
+}
+
+bool DefinitionBudget::binds(const access::Pass& pass, const std::string& place) const {
+  return quota_of(access::top_of(place)) >= 0 && !pass.may_everywhere(access::Right::own);
+}
+
 std::string DefinitionBudget::charge(const access::Pass& pass, const std::string& place,
                                      const std::string& id,
                                      const std::function<std::uint64_t()>& measure) {
   const std::string top = access::top_of(place);
-  const json::Value& all = quotas_;
-  const std::int64_t quota = all[top]["znodes_quota"].as_int(all["/"]["znodes_quota"].as_int(-1));
-  if (quota < 0 || top == place || pass.may_everywhere(access::Right::own)) {
+  if (top == place || !binds(pass, place)) {
     accounts_.erase(top);
     return "";
   }
@@ -88,7 +117,8 @@ std::string DefinitionBudget::charge(const access::Pass& pass, const std::string
   }
   Charge& known = account.charges[id];
   const std::uint64_t growth = std::max(measure(), known.bytes) - known.bytes;
-  const std::uint64_t budget = std::max(static_cast<std::uint64_t>(quota), definitions_budget_min);
+  const std::uint64_t budget =
+      std::max(static_cast<std::uint64_t>(quota_of(top)), definitions_budget_min);
   if (growth > 0 && account.bytes + growth > budget) {
     return fmt::format(
         "The definitions of the apps and jobs of {0} would exceed {1} MB. Delete some, or have an "
@@ -124,6 +154,14 @@ void DefinitionBudget::recount(const std::string& top, Account& account) const {
   for (auto it = apps_.apps().lower_bound(of_apps);
        it != apps_.apps().end() && it->first.starts_with(of_apps); ++it) {
     add_stored("/" + it->first, it->second.app, history_.stored_size(it->first));
+  }
+  for (auto it = apps_.groups().lower_bound(of_apps);
+       it != apps_.groups().end() && it->first.starts_with(of_apps); ++it) {
+    std::uint64_t largest = 0;
+    for (const core::GroupThen& then : apps_.past_groups().at(it->first)) {
+      largest = std::max(largest, then.dependencies ? charge_of(*then.dependencies) : 0);
+    }
+    add_stored("/" + it->first + "/", it->second, largest);
   }
   const std::string of_jobs = top.substr(1) + ".";
   for (auto it = jobs_.jobs().lower_bound(of_jobs);

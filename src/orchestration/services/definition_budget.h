@@ -41,6 +41,9 @@ class DefinitionBudget {
   // Why it does not fit; empty if it does. Then it counts at once, before it is stored.
   std::string admit(const access::Pass& pass, const core::App& app);
   std::string admit(const access::Pass& pass, const jobs::Job& job);
+  std::string admit_groups(const access::Pass& pass, const core::GroupChanges& groups);
+  // Whether there is a budget for this caller at that path.
+  bool binds(const access::Pass& pass, const std::string& place) const;
 
  private:
   struct Charge {
@@ -48,12 +51,13 @@ class DefinitionBudget {
     std::optional<Instant> admitted_at;  // nullopt: measured on what is stored
   };
   struct Account {
-    std::map<std::string, Charge> charges;  // by "/shop/web" or "shop.report"
+    std::map<std::string, Charge> charges;  // by "/shop/web", "shop.report" or "/shop/group/"
     std::uint64_t bytes = 0;
     Instant recount_at;
   };
 
   void ask();
+  std::int64_t quota_of(const std::string& top) const;  // -1: none
   std::string charge(const access::Pass& pass, const std::string& place, const std::string& id,
                      const std::function<std::uint64_t()>& measure);
   void recount(const std::string& top, Account& account) const;

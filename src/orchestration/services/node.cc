@@ -166,7 +166,8 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   api_.show_pods_by(pods_);
   api_.check_exposure_by(hosts_);
   job_api_.look_for_secrets_by(why_no);
-  api_.admit_by(admission_of_apps(doors_, replicas_, definitions_));
+  api_.admit_by(admission_of_apps(doors_, replicas_, definitions_),
+                std::bind_front(&DefinitionBudget::admit_groups, &definitions_));
   job_api_.admit_by(
       [this](const auto& pass, const auto& job) { return definitions_.admit(pass, job); });
 }
@@ -198,7 +199,8 @@ certificates::Controller::Sources Node::certificate_sources() {
       [this] { return hosts_.issuer(); },
       std::bind_front(&NamesFeed::put_routes, &names_, routing::certificates_row),
       {doors_, [this](auto plan, auto done, auto origin) { rights_->change(plan, done, origin); },
-       read}};
+       read},
+      [this] { return definitions_.binds(access::Pass(), "/"); }};
 }
 
 content::Keeper::Sources Node::content_sources() {
@@ -251,10 +253,11 @@ void Node::add_routes() {
     const access::Pass pass = doors_.renewed(request.pass);
     return pass.is_to_all() ? access::Pass::to_all(request.pass.who()) : pass;
   });
+  const auto has_budget = std::bind_front(&DefinitionBudget::binds, &definitions_);
   applies::serve_applies(
-      router_, [this] { return leader_status(); }, applies_, lane_, store_trouble_);
+      router_, [this] { return leader_status(); }, applies_, lane_, store_trouble_, has_budget);
   projects::serve_projects(
-      router_, [this] { return leader_status(); }, projects_, lane_, store_trouble_);
+      router_, [this] { return leader_status(); }, projects_, lane_, store_trouble_, has_budget);
   projects::serve_placement(
       router_, [this] { return leader_status(); },
       {lane_, options_.plans != nullptr ? *options_.plans : lane_, network_, options_.tls, core_,

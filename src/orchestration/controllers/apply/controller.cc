@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orchestration/controllers/apply/shares.h"
 #include "orchestration/controllers/apply/steps.h"
 #include "orchestration/operations/local_call.h"
 #include "orchestration/services/core/names.h"
@@ -162,8 +163,8 @@ void ApplyController::set_status(Entry& entry, Status status) {
   record.has_steps_apart = false;
   record.ended_ms = lane_.wall().millis;
   ended_.emplace(record.ended_ms, record.apply.id);
-  if (ended_.size() > ended_kept_max) {
-    runner_.wake(ended_.extract(ended_.begin()).value().second);
+  for (const std::string& id : drop_results(all_, ended_, ended_kept_max)) {
+    runner_.wake(id);
   }
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "orchestration/controllers/apply/shares.h"
 #include "orchestration/controllers/apply/steps.h"
 #include "orchestration/services/explain/idempotency.h"
 #include "orchestration/services/marathon/answers.h"
@@ -81,8 +82,12 @@ std::optional<http::Response> forbidden_apply(const access::Pass& pass, access::
 
 class Routes {
  public:
-  Routes(ApplyController& controller, ports::Lane& lane, const std::string& store_trouble)
-      : controller_(controller), lane_(lane), store_trouble_(store_trouble) {}
+  Routes(ApplyController& controller, ports::Lane& lane, const std::string& store_trouble,
+         HasBudget has_budget)
+      : controller_(controller),
+        lane_(lane),
+        store_trouble_(store_trouble),
+        has_budget_(std::move(has_budget)) {}
 
   void create(const http::Request& request, http::Responder responder) const {
     http::Response refused;
@@ -100,6 +105,11 @@ class Routes {
     const std::string id = "apply:" + unique.substr(unique.rfind('-') + 1);
     if (controller_.all().contains(id) && find(request, id) == nullptr) {
       return responder.respond(refusal(409, "The idempotency key is in use"));
+    }
+    if (!controller_.all().contains(id) && has_budget_(request.pass, first_path(record.apply))) {
+      if (const std::string why = why_too_many(controller_.all(), record.apply); !why.empty()) {
+        return responder.respond(refusal(422, why));
+      }
     }
     record.apply.id = id;
     record.author = services::author_of(request);
@@ -179,16 +189,17 @@ class Routes {
   ApplyController& controller_;
   ports::Lane& lane_;
   const std::string& store_trouble_;
+  HasBudget has_budget_;
 };
 
 }  // namespace
 
 void serve_applies(http::Router& router, const operations::FindLeader& find,
-                   ApplyController& controller, ports::Lane& lane,
-                   const std::string& store_trouble) {
+                   ApplyController& controller, ports::Lane& lane, const std::string& store_trouble,
+                   const HasBudget& has_budget) {
   using access::Right;
   using access::Where;
-  const Routes routes(controller, lane, store_trouble);
+  const Routes routes(controller, lane, store_trouble, has_budget);
   const http::Handler one =
       operations::leader_route(find, std::bind_front(&Routes::show_or_cancel, routes));
   router.add("POST", "/synod/v1/applies", {Right::change, Where::behind},

@@ -166,6 +166,7 @@ void Controller::update_plan() {
     return;
   }
   view_.now = now;
+  view_.has_budgets = sources_.has_budgets();
   plan_ = plan_of(view_);
   is_known_ = true;
   std::string all;

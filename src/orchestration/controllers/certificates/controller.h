@@ -24,6 +24,7 @@ class Controller final : public operations::Controller {
     std::function<json::Value()> issuer;  // as it was applied; null: there is none
     std::function<void(std::map<std::string, std::string> labels)> publish;
     Vault::Access secrets;
+    std::function<bool()> has_budgets;  // as in View
   };
 
   // Without tools it does nothing.

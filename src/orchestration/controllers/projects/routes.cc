@@ -18,6 +18,15 @@ struct Routes {
   ProjectController& controller;
   ports::Lane& lane;
   const std::string& store_trouble;
+  HasBudget has_budget;
+
+  bool is_one_too_many(const access::Pass& pass, const Key& key) const {
+    constexpr int projects_max = 200;
+    return !controller.projects().contains(key) && has_budget(pass, key.group) &&
+           std::ranges::count(controller.projects(), access::top_of(key.group),
+                              [](const auto& one) { return access::top_of(one.first.group); }) >=
+               projects_max;
+  }
 
   void list(const http::Request& request, http::Responder responder) const {
     const std::string like = services::query_of(request, "like");
@@ -42,6 +51,10 @@ struct Routes {
     if (auto no =
             asked.ok() ? why_not_change(request, *asked) : refusal(422, asked.error().message)) {
       return responder.respond(*std::move(no));
+    }
+    if (is_one_too_many(request.pass, asked->project)) {
+      return responder.respond(refusal(
+          422, "A namespace has at most 200 Compose projects. Remove one: synod compose down -v"));
     }
     std::string id = services::id_of_request(request);
     id = id.empty() ? to_string(lane.entropy().uuid()) : id;
@@ -91,8 +104,8 @@ struct Routes {
 
 void serve_projects(http::Router& router, const operations::FindLeader& find,
                     ProjectController& controller, ports::Lane& lane,
-                    const std::string& store_trouble) {
-  const Routes routes{controller, lane, store_trouble};
+                    const std::string& store_trouble, const HasBudget& has_budget) {
+  const Routes routes{controller, lane, store_trouble, has_budget};
   const auto on = [&](const char* method, const std::string& rest, Right right, auto work) {
     router.add(method, "/synod/v1/projects" + rest, {right, access::Where::behind},
                operations::leader_route(find, std::bind_front(work, routes)));

@@ -408,6 +408,10 @@ void Api::deploy(const http::Request& request, http::Responder responder, core::
     responder.respond(std::move(*no));
     return;
   }
+  if (const auto full = admit_groups_ ? admit_groups_(request.pass, change.groups) : "";
+      !full.empty()) {
+    return responder.respond(refusal(422, full));
+  }
   struct Wanted {
     core::Deploy change;
     http::Responder responder;

@@ -99,7 +99,11 @@ class Api {
   void look_for_secrets_by(WhyNoSecrets why_no) { why_no_secrets_ = std::move(why_no); }
   // Why its namespace has no room for the definition; "": it has.
   using Admit = std::function<std::string(const access::Pass&, const core::App&)>;
-  void admit_by(Admit admit) { admit_ = std::move(admit); }
+  using AdmitGroups = std::function<std::string(const access::Pass&, const core::GroupChanges&)>;
+  void admit_by(Admit admit, AdmitGroups groups) {
+    admit_ = std::move(admit);
+    admit_groups_ = std::move(groups);
+  }
   void take_snapshots_by(forecast::SnapshotSource source) { snapshots_ = std::move(source); }
   void ask_again_by(http::Handler handler) { forward_.ask_again_by(std::move(handler)); }
   // Who knows what the containers of pods do; outlives it.
@@ -327,6 +331,7 @@ class Api {
   std::string trouble_;                            // of the store
   WhyNoSecrets why_no_secrets_;
   Admit admit_;
+  AdmitGroups admit_groups_;
   const Pods* pods_ = nullptr;
   const ExposureRules* exposure_ = nullptr;
   Referrers referrers_ = [] { return std::map<std::string, std::string>(); };

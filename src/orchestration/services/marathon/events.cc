@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include <numeric>
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/views.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/spec/time_text.h"
+#include "platform/access/fair_share.h"
 #include "platform/base/input_limits.h"
 
 namespace synod::services {
@@ -90,13 +92,25 @@ auto part_of(const core::Plan& plan, const EventOf& event_of) {
   };
 }
 
+// Callers who can see the same namespaces share one budget, however many names they have.
+std::string team_of(const access::Pass& pass) {
+  std::set<std::string> tops;
+  for (const std::string& place : pass.places_of_theirs()) {
+    tops.insert(access::top_of(place));
+  }
+  return std::accumulate(tops.begin(), tops.end(), std::string());
+}
+
 }  // namespace
 
 Events::~Events() { lane_.cancel(beat_); }
 
 void Events::listen(const http::Request& request, http::Responder responder,
                     const std::map<std::string, core::Plan>& under_way) {
-  if (listeners_.size() >= listeners_max_) {
+  const std::string team = team_of(request.pass);
+  const auto own = std::ranges::count_if(
+      listeners_, [&team](const auto& one) { return one.second.team == team; });
+  if (!access::has_room(listeners_.size(), static_cast<std::size_t>(own), listeners_max_)) {
     responder.respond(refusal(503, limits::past(limits::event_listeners, listeners_max_)));
     return;
   }
@@ -109,6 +123,7 @@ void Events::listen(const http::Request& request, http::Responder responder,
   for (const std::string& type : all_of(request, "event_type")) {
     listener.types.insert(type);
   }
+  listener.team = team;
   listener.stream = responder.stream(std::move(head));
   listener.stream->on_closed(scope_.wrap([this, number] { listeners_.erase(number); }));
   const Json attached = Json::object({{"remoteAddress", ports::to_string(request.peer.address)}});

@@ -58,6 +58,7 @@ class Events {
     std::unique_ptr<http::ResponseStream> stream;
     std::set<std::string> types;  // none: all
     std::string missed = {};      // follows the first that it hears
+    std::string team = {};
   };
   struct Told {
     std::string type;  // "": for everybody

@@ -1,2 +1,2 @@
-synod_folder(services/records LINKS synod_base synod_operations synod_services_core synod_services_spec synod_election synod_zkclient synod_mesos synod_json synod_ports
+synod_folder(services/records LINKS synod_access synod_base synod_operations synod_services_core synod_services_spec synod_election synod_zkclient synod_mesos synod_json synod_ports
   TEST_LINKS synod_machine synod_coordinator synod_sim)

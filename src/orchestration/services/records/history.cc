@@ -7,6 +7,7 @@
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_store.h"
 #include "orchestration/services/records/rollback.h"
+#include "platform/access/fair_share.h"
 
 namespace synod::services {
 namespace {
@@ -104,8 +105,17 @@ void History::remember(const core::StorePast& past) {
 
 std::vector<std::string> History::forget_the_oldest() {
   std::vector<std::string> forgotten;
-  while (gone_.size() > gone_apps_kept_max) {
-    forgotten.push_back(gone_.extract(gone_.begin()).value().second);
+  if (gone_.size() <= gone_apps_kept_max) {
+    return forgotten;
+  }
+  std::vector<decltype(gone_)::iterator> entries;
+  std::vector<std::string> owners;
+  for (auto it = gone_.begin(); it != gone_.end(); ++it) {
+    entries.push_back(it);
+    owners.emplace_back(access::share_of(it->second));
+  }
+  for (const std::size_t index : access::surplus(owners, gone_apps_kept_max)) {
+    forgotten.push_back(gone_.extract(entries[index]).value().second);
     apps_.erase(forgotten.back());
   }
   return forgotten;

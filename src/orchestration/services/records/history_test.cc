@@ -91,5 +91,16 @@ TEST(History, of_apps_that_are_gone_the_last_hundred_are_kept) {
   EXPECT_EQ(history.apps_in("ci/build-1"), std::vector<std::string>{"ci/build-1"});
 }
 
+TEST(History, a_namespace_that_deletes_many_apps_displaces_only_its_own) {
+  History history;
+  for (std::int64_t at = 1; at <= 300; ++at) {
+    const std::string name = (at <= 20 ? "pay/" : "ci/") + std::to_string(at);
+    history.remember({0, name, version_at(at, 1), {at, std::nullopt}});
+    history.forget_the_oldest();
+  }
+  EXPECT_EQ(history.apps_in("pay").size(), 20U);
+  EXPECT_EQ(history.apps_in("ci").size(), 80U);
+}
+
 }  // namespace
 }  // namespace synod::services

@@ -237,8 +237,8 @@ class Planner {
     }
   }
 
-  // Among several, a namespace leaves room for an eighth of what it has. Certificates that are
-  // not routed do not count: they give way.
+  // Among several, or with budgets, a namespace leaves room for an eighth of what it has.
+  // Certificates that are not routed do not count: they give way.
   std::set<std::string> full_namespaces() const {
     std::map<std::string, std::size_t> held;
     std::size_t all = orders_at_once_max;
@@ -249,7 +249,8 @@ class Planner {
     }
     std::set<std::string> full;
     for (const auto& [name, count] : held) {
-      if (held.size() > 1 && all + count / 8 > limits::folder_secrets.value) {
+      if ((held.size() > 1 || view_.has_budgets) &&
+          all + count / 8 > limits::folder_secrets.value) {
         full.insert(name);
       }
     }

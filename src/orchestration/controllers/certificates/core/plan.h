@@ -67,6 +67,7 @@ struct View {
   std::vector<Charge> charges;
   std::set<std::string> running;
   std::map<std::string, std::string> suppliers;  // of the last Plan
+  bool has_budgets = false;                      // namespaces have a default quota of znodes
 };
 
 struct HostState {

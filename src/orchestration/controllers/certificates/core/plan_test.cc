@@ -182,6 +182,9 @@ TEST(CertificatePlan, a_namespace_leaves_room_for_the_certificates_of_others) {
     view.certificates["/ingress-acme/new/" + host] = {{host}, day(-1), day(i == 0 ? 0 : 90)};
   }
   EXPECT_THAT(plan_of(view).to_order, ElementsAre("0.shop.test", "shop.test"));
+  view.has_budgets = true;
+  EXPECT_THAT(plan_of(view).to_order, ElementsAre("0.shop.test"));
+  view.has_budgets = false;
   view.routed["pay.test"] = {"pay/web"};
   EXPECT_THAT(plan_of(view).to_order, ElementsAre("0.shop.test", "pay.test"));
 }
