@@ -105,6 +105,27 @@ OperatorResponse wait_response(bool nested, std::optional<int> status) {
   return response;
 }
 
+// A forwarded connection is a process outside its container's limits. `name`: of the new session.
+bool has_room_to_forward(const core::Core& core,
+                         const std::map<std::string, std::unique_ptr<Session>>& sessions,
+                         const std::string& name) {
+  constexpr int sessions_max = 256;
+  if (sessions.size() < sessions_max) {
+    return true;
+  }
+  std::map<std::string, std::string> namespaces;  // by container
+  for (const auto& [key, executor] : core.executors()) {
+    namespaces[to_string(executor.container)] =
+        access::top_of(access::walls_from(executor.spec.walls).value_or({}).place);
+  }
+  const auto of = [&namespaces](const std::string& session) {
+    return namespaces[session.substr(0, session.find('.'))];
+  };
+  return std::ranges::count_if(sessions, [&](const auto& one) {
+           return !one.second->is_over() && of(one.first) == of(name);
+         }) < sessions_max;
+}
+
 }  // namespace
 
 const core::Executor* OperatorApi::executor_of(const std::string& container) const {
@@ -276,6 +297,10 @@ void OperatorApi::spawn_session(const Call& call, Caller caller,
   const std::string name = session_name(call.launch_nested_container_session().container_id());
   if (sessions_.contains(name)) {
     return caller.say(409, "There is a container " + name + " already");
+  }
+  if (call.launch_nested_container_session().command().value() == containerizer::connect_command &&
+      !has_room_to_forward(*node_.core_, sessions_, name)) {
+    return caller.say(429, "The namespace has 256 sessions and forwarded connections on this node");
   }
   const auto spec = plan_of(call, caller, environment);
   if (!spec.ok()) {
