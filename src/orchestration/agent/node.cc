@@ -74,7 +74,8 @@ void Node::perform(const core::Effect& effect) {
                group_volumes_of(options_.work_dir, *core_, of->container)};
     }
     leases_->watch(spawn->container);
-    launcher_->spawn(*spawn, core_->agent_id(), group);
+    launcher_->spawn(*spawn, core_->agent_id(), group,
+                     warden_->disk_guard().admit(spawn->executor));
   } else if (const auto* release = std::get_if<core::Release>(&effect)) {
     launcher_->release(release->container);
   } else if (const auto* watch = std::get_if<core::Watch>(&effect)) {

@@ -289,6 +289,12 @@ void Views::add_volume_routes() {
                                            node_.ports_.disk, node_.ports_.network, host,
                                            [this] { return node_.advertised_.host; });
   replicas_->serve(router_);
+  host.refusal = [this, of_caller = host.refusal](const http::Request& request) {
+    const bool is_upload = request.params.contains("id") && !request.body.empty();
+    const std::string full = is_upload ? node_.warden_->disk_guard().why_no_transfers() : "";
+    const auto why = of_caller(request);
+    return why || full.empty() ? why : full;
+  };
   volumes_ =
       std::make_shared<VolumeApi>(node_.ports_.lane, node_.ports_.processes, std::move(host));
   volumes_->serve(router_);

@@ -171,6 +171,14 @@ void add_service_name(const Request& request, const mesos::VolumeLabels& labels,
   }
 }
 
+std::string kept_layer(const Options& options, const std::string& name_space,
+                       const std::string& instance) {
+  // "shop_db.1" also of "shop_db.1-r2", whose anonymous volumes were renewed.
+  return provisioner_directory(options.work_dir) + "/kept/" +
+         name_space.substr(name_space.empty() ? 0 : 1) + "@" +
+         instance.substr(0, instance.find('-', instance.rfind('.')));
+}
+
 void add_service_files(const Options& options, const ImageFiles& image, const Bundle& bundle,
                        const mesos::VolumeLabels& labels, const std::string& directory,
                        Plan& plan) {
@@ -190,13 +198,7 @@ void add_service_files(const Options& options, const ImageFiles& image, const Bu
   // It travels as a label, which agents of release 0.5.0 accept too.
   const auto key = container.labels.find("synod.layer");
   if (key != container.labels.end() && !labels.instance.empty()) {
-    const std::string top =
-        container.volumes_namespace.substr(container.volumes_namespace.empty() ? 0 : 1);
-    // "shop_db.1" also of "shop_db.1-r2", whose anonymous volumes were renewed.
-    const std::string instance =
-        labels.instance.substr(0, labels.instance.find('-', labels.instance.rfind('.')));
-    const std::string layer =
-        provisioner_directory(options.work_dir) + "/kept/" + top + "@" + instance;
+    const std::string layer = kept_layer(options, container.volumes_namespace, labels.instance);
     // Its files have the host's IDs.
     const std::string owner = container.id_map ? "-" + container.volumes_owner : "";
     const std::string version = key->second + "-" + image.id + owner;

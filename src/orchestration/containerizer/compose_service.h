@@ -31,6 +31,10 @@ void add_service_name(const Request& request, const mesos::VolumeLabels& labels,
 void add_service_files(const Options& options, const ImageFiles& image, const Bundle& bundle,
                        const mesos::VolumeLabels& labels, const std::string& directory, Plan& plan);
 
+// The directory of its writable layer.
+std::string kept_layer(const Options& options, const std::string& name_space,
+                       const std::string& instance);
+
 // Data that the scheduler expects here is not created anew. Returns lines of its preparation.
 std::string require_data(const Options& options, const Request& request, Container& container);
 

@@ -79,6 +79,7 @@ Status prepare_work_dir(ports::Disk& disk, const RememberedFlags& flags, agent::
   SYNOD_TRY_ASSIGN(options->task_hardening,
                    decide_flag(disk, options->work_dir, "task_hardening", flags.task_hardening));
   SYNOD_TRY(decide_flag(disk, options->work_dir, firewall_bypass, flags.firewall_bypass));
+  SYNOD_TRY(decide_flag(disk, options->work_dir, "disk_guard", flags.disk_guard));
   // Up to 0.6.0 the flag left the ports of replicas behind the firewall. An upgrade opens none.
   SYNOD_TRY(decide_flag(disk, options->work_dir, "replica_firewall_bypass", flags.firewall_bypass));
   if (flags.chooses_container_network) {

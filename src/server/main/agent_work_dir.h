@@ -20,12 +20,17 @@ inline constexpr char firewall_bypass_help[] =
     "on or off: published ports of containers bypass the rules for incoming packets, as under "
     "Docker, and listen on IPv6. Remembered in work_dir, with the same default as --task_hardening";
 
+inline constexpr char disk_guard_help[] =
+    "on or off: with access control, stop the tasks of a namespace that is filling the disk. "
+    "Remembered in work_dir, with the same default as --task_hardening";
+
 // The texts of flags that the work directory remembers; empty: not given.
 struct RememberedFlags {
   std::string task_hardening;
   std::string firewall_bypass;
   bool chooses_container_network = false;
   std::string overlay = {};  // which that choice avoids
+  std::string disk_guard = {};
 };
 
 // Closes its directories to other users, declares those that tasks write as untrusted, and

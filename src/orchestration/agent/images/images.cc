@@ -633,6 +633,14 @@ void Images::prune(const std::set<std::string>& but_for) {
   write_index();
 }
 
+void Images::fail_pulls(const std::string& why) {
+  for (const auto& [key, over] : std::exchange(pulls_, {})) {
+    over->pull.reset();
+    removal_.remove({over->directory});
+    refuse(over->asked, Error{ErrorCode::full, why});
+  }
+}
+
 void Images::on_space(const ports::Space& space) {
   if (!decided_ || !why_not_.empty() || removal_.busy()) {
     return;

@@ -98,6 +98,8 @@ class Images {
   void keep(InUse in_use, const std::function<void(const Status&)>& done);
   // Makes room: called as often as space is measured.
   void on_space(const ports::Space& space);
+  // Those that are under way; what they have stored is removed.
+  void fail_pulls(const std::string& why);
   ContentStore& content() { return content_; }
   PeerImages& peers() { return peers_; }
   // Called with the duration of each successful pull.

@@ -176,7 +176,8 @@ struct Launcher::Launch {
   }
 };
 
-void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id, const Group& group) {
+void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id, const Group& group,
+                     const std::string& refusal) {
   const core::ContainerId id = effect.container;
   auto launch = std::make_shared<Launch>();  // shared with the callback that brings its image
   launch->key = sandbox_key(agent_id, effect.executor, id);
@@ -193,6 +194,9 @@ void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id, con
   Container& container = *(containers_[id] = std::make_unique<Container>());
   container.id = id;
   container.group = group.limits;
+  if (!refusal.empty()) {
+    return failed(id, core::Reason::container_launch_failed, refusal);
+  }
   auto plan = containerizer::plan(options_, launch->request());
   if (!plan.ok()) {
     const containerizer::Refusal& why = plan.error();

@@ -61,7 +61,9 @@ class Launcher {
     containerizer::CgroupLimits limits;
     std::vector<containerizer::VolumePath> volumes;
   };
-  void spawn(const core::Spawn& effect, const std::string& agent_id, const Group& group);
+  // With a `refusal`, the launch fails for that reason.
+  void spawn(const core::Spawn& effect, const std::string& agent_id, const Group& group,
+             const std::string& refusal);
   void release(const core::ContainerId& container);
   void watch(const core::ContainerId& container, const core::ProcessRef& process,
              const containerizer::SandboxKey& key);
