@@ -40,6 +40,7 @@ void examine_agent(Session& session, const ClusterView& view, const json::Value&
   if (node.ok()) {
     server.agent_id = agent["id"].as_string();
     server.is_root = (*node)["is_root"].as_bool();
+    server.has_disk_guard = (*node)["disk_guard"].as_bool();
     server.descriptors_max = (*node)["descriptors_max"].as_int(INT64_MAX);
     server.clock_offset_ms = (*node)["now_at_ms"].as_int() - (before + after) / 2;
     server.clock_error_ms = (after - before) / 2;
@@ -108,6 +109,7 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
   facts.state_quotas = read_state_quotas(session, target, true);
   facts.backup = ask(backup_route);
   facts.nodes = ask_master(session, target, "/synod/v1/nodes").value_or({});
+  facts.ingress = ask_master(session, target, "/synod/v1/ingress").value_or({});
   facts.frameworks = ask("/frameworks");
   facts.ensembles =
       view.subscribed("synod-services") ? all_ensembles(session, target) : json::Value();

@@ -50,6 +50,7 @@ class Checklist {
       check_access();
       check_quotas();
       check_state_quotas();
+      check_opt_ins();
       check_backup();
       check_clocks();
       check_root();
@@ -289,6 +290,28 @@ class Checklist {
       add("quota",
           "secrets of a namespace can fill the cluster's state; to limit them: synod acl limit / "
           "secrets_mib=32");
+    }
+  }
+
+  // No failures: an upgrade must not turn a passing doctor into a failing one.
+  void check_opt_ins() {
+    if (facts_.rights["state"].as_string() != "on") {
+      return;
+    }
+    std::vector<std::string> unguarded;
+    for (const ServerFacts& one : facts_.agents) {
+      if (!one.has_disk_guard) {
+        unguarded.push_back(one.name);
+      }
+    }
+    if (!unguarded.empty()) {
+      add("quota", "one namespace can fill the disk of " + first_few(unguarded) +
+                       "; to prevent that, restart the agent with --disk_guard=on");
+    }
+    if (facts_.ingress["keys"].as_string() == "all" && facts_.nodes["managed"].as_bool()) {
+      add("ingress",
+          "any node can fetch the private keys of ingress certificates; to limit that: synod "
+          "ingress enable --keys=chosen");
     }
   }
 

@@ -27,6 +27,7 @@ struct ServerFacts {
   std::string agent_id = {};
   bool is_root = true;  // otherwise an agent runs all tasks as its own user
   std::optional<EtcdUsage> etcd = {};
+  bool has_disk_guard = true;
 };
 
 struct DoctorFacts {
@@ -43,6 +44,7 @@ struct DoctorFacts {
   json::Value backup;
   json::Value nodes;  // /synod/v1/nodes
   json::Value state_quotas;
+  json::Value ingress;
   json::Value frameworks;
   json::Value ensembles;  // of the app scheduler
   json::Value quotas;     // its /synod/v1/quotas
