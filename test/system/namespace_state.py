@@ -32,9 +32,9 @@ class Team:
         self.headers = {'Authorization': f'Bearer {token}', 'Content-Type': 'application/json'}
         self.ticket = json.load(self.post(5050, '/synod/v1/rights/ticket', {'place': place}))['ticket']
 
-    def post(self, port, path, body):
+    def post(self, port, path, body, method='POST'):
         server = http.client.HTTPSConnection(self.host, port, context=self.tls, timeout=60)
-        server.request('POST', path, json.dumps(body), self.headers)
+        server.request(method, path, json.dumps(body), self.headers)
         return server.getresponse()
 
     def connect(self, protocol):
