@@ -68,7 +68,8 @@ PAGES = [
     Page('docs/sidecars.md', before={'synod apply': saves('docs/sidecars.md', 'json', 'site.json')}),
     # Last: it kills the leading master.
     Page('README.md', before={'build/synod run': 'mkdir build && ln -s "$(command -v synod)" build/synod'},
-         skipped={'./dev': 'the cluster is running already'}),
+         skipped={'./dev': 'the cluster is running already',
+                  **dict.fromkeys(('apt install', 'synod ', 'curl'), 'needs three machines')}),
 ]
 
 
