@@ -89,7 +89,8 @@ def forwards(rig):
     for port in range(9000, 9006):
         forward('pay/echo' if port == 9005 else 'shop/echo', port)
     rig.laptop.write('/root/hold', """for port in $(for _ in $(seq 64); do seq 9000 9003; done) 9004 9005; do
-        exec {fd}<>/dev/tcp/127.0.0.1/$port; echo $port >&$fd; read -t 20 -u $fd line 2>/dev/null && echo $line; done""")
+        exec {fd}<>/dev/tcp/127.0.0.1/$port; echo $port >&$fd; read -t 20 -u $fd line 2>/dev/null && echo $line
+        done""")
     answered = rig.laptop.attempt('bash /root/hold', timeout=300).stdout.split()
     rig.laptop.shell('systemctl stop forward-*')
     demand(answered[255:] == ['9003', '9005'], f'{len(answered)} connections, the last: {answered[-3:]}')

@@ -88,6 +88,10 @@ auto admission_of_apps(const rights::Doors& doors, const replicas::Controller& r
   };
 }
 
+auto admission_of_jobs(DefinitionBudget& budget) {
+  return [&](const access::Pass& pass, const jobs::Job& job) { return budget.admit(pass, job); };
+}
+
 LinkOptions link_options_of(const NodeOptions& options, access::Voucher vouch) {
   LinkOptions link;
   link.user = options.user;
@@ -168,8 +172,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   job_api_.look_for_secrets_by(why_no);
   api_.admit_by(admission_of_apps(doors_, replicas_, definitions_),
                 std::bind_front(&DefinitionBudget::admit_groups, &definitions_));
-  job_api_.admit_by(
-      [this](const auto& pass, const auto& job) { return definitions_.admit(pass, job); });
+  job_api_.admit_by(admission_of_jobs(definitions_));
 }
 
 EnsembleController::Callbacks Node::ensemble_callbacks() {

@@ -405,8 +405,7 @@ void Api::deploy(const http::Request& request, http::Responder responder, core::
     return responder.respond(refusal(422, read.error().message));
   }
   if (auto no = forbidden(request.pass, core_, change)) {
-    responder.respond(std::move(*no));
-    return;
+    return responder.respond(std::move(*no));
   }
   if (const auto full = admit_groups_ ? admit_groups_(request.pass, change.groups) : "";
       !full.empty()) {
