@@ -14,6 +14,7 @@ synod_machines_test(power_cut 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/
 set(replicated "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_volumes.py")
 synod_machines_test(replicated_failover 1200 TIMED env CHECKS=power_cut,partition ${system} ${replicated})
 synod_machines_test(replicated_volumes 3600 TIMED HUNT ${system} ${replicated})
+synod_machines_test(replicated_restore 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_restore.py")
 synod_machines_test(backup_safety 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/backup_safety.py")
 synod_machines_test(node_faults 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/node_faults.py")
 synod_machines_test(node_names 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/node_names.py")

@@ -1,0 +1,36 @@
+#!/usr/bin/python3
+"""A restored cluster finds a volume that was replicated, and switched over, after its backup."""
+import sys
+
+from machines import sandbox
+from machines.ledger import Ledger
+from machines.rig import at_once
+
+
+def test(rig, check):
+    rig.up(control=1)
+    rig.synod(f'drain --keep {rig[1].address}')
+    guests, db = rig.add_guests(2), Ledger(rig, '/shop/db')
+    rig.apply(db.app(labels={'synod.storage.size': '128'}), user='ann')
+    db.writes()
+    rig[1].shell('synod cluster backup saved')
+    rig.synod('volume replicate shop/db', user='ann', timeout=300)
+    standby = db.copies()[1]
+    rig.synod(f'volume promote shop/db {standby.address}', timeout=200)
+    db.writes(standby)
+
+    new = rig.boot(4)
+    rig[1].copy('/root/saved', new)
+    rig[1].copy('/etc/synod/joined.super', new, '/root/super')
+    rig.discard(rig[1])
+    said = new.shell('synod cluster restore saved --auth file:///root/super')
+    rig.log_in(through=4)
+    rig.note_tokens(said)
+    at_once(lambda guest: rig.join(guest, 'worker', through=4), guests)
+    check('it is replicated again', db.copies)
+    rig.synod('restart shop/db', timeout=200)
+    check('its app has every record', db.writes, standby)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test, guests=True))
