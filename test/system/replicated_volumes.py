@@ -182,6 +182,7 @@ def compose_project(rig, _):
     site = Ledger(rig, '/shop/site/store')
     app, service = site.app(), {'image': 'busybox', 'network_mode': 'host', 'stop_grace_period': '0s'}
     rig.laptop.write('/srv/site/uploads/log', ' first\n')
+    rig.laptop.write('/srv/site/uploads/photos/old', '')
     site.acknowledged['first'] = 0, ''
     rig.laptop.write('/srv/site/compose.yaml', json.dumps({'services': {
         'store': {**service, 'command': ['sh', '-c', app['cmd']], 'environment': app['env'],
@@ -193,8 +194,12 @@ def compose_project(rig, _):
     site.writes(primary)
     rig.laptop.shell(f'{compose} --spread up -d', 'ann', 200)
     demand(site.starts == 1, 'an unchanged project was restarted')
+    rig.synod('volume ls shop/site', user='ann')
+    upload = primary.shell('echo /var/lib/synod/agent/volumes/*uploads*/photos').strip() + '/unflushed'
+    primary.shell(f'printf text >{upload}')
     primary.lose_power()
     print(f'            no write for {site.writes(standby):.1f} s')
+    demand(standby.read(upload) == 'text', 'an upload that was not flushed is lost')
     log = rig[1].shell('journalctl -u synod-services -o cat')
     demand(re.search(r'site/web.* was lost', log), 'the stateless service was not replaced')
     primary.power_on()

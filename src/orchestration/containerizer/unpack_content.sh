@@ -36,6 +36,8 @@ record_seed() {
 stage_seed() {
   mkdir -m 700 -- "$stage" && echo "$2" >"$stage/sum" && unpack "$1" "$stage/files" || return
   [ -z "$owner" ] || chmod o= -- "$stage/files" || return
+  # Files that are moved into a synchronous volume (agent/replicas) inherit nothing. It fails for links.
+  [ ! -e "${volume%/*/*}/synchronous-${volume##*/}" ] || chattr -Rf +S "$stage/files" || true
   ! is_empty "$volume" || { mv -T -- "$stage/files" "$ready" && sync -- "$stage"; }
 }
 
