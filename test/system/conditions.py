@@ -101,6 +101,13 @@ def a_route_without_its_backend(cluster: Cluster) -> None:
     demand('no webhook' in cluster.run('alerts', 'disable').stdout, 'it stays')
 
 
+def a_route_without_its_port(cluster: Cluster) -> None:
+    for port in 8080, 80:
+        apply(cluster, app('/shop/gone', portDefinitions=[{'port': port, 'name': 'http'}]), ROUTE)
+        until(f'the condition with port {port}',
+              lambda wanted=port != 80: ('RouteBackendMissing' in names(cluster, 'conditions')) == wanted)
+
+
 def wait_names_the_conditions_of_an_app(cluster: Cluster) -> None:
     def waited() -> Any:
         out = cluster.run('wait', 'huge', '--timeout=1s', '-o', 'json', check=False)
@@ -196,7 +203,8 @@ def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
     with Cluster(parser.parse_args().synod, coordinators=1, masters=2, agents=1, services=2) as cluster:
-        for check in (objects, a_route_without_its_backend, a_half_applied_release, two_runs_of_which_one_fails,
+        for check in (objects, a_route_without_its_backend, a_route_without_its_port, a_half_applied_release,
+                      two_runs_of_which_one_fails,
                       wait_names_the_conditions_of_an_app, events, a_budget_blocks_a_preemption, without_a_quorum):
             check(cluster)
             print(f' right: {check.__name__}', flush=True)

@@ -78,12 +78,16 @@ Objects route_objects(const Inventory& from) {
         route.labels["restricted"] = "true";
       }
       for (const routing::Backend& backend : rule->backends) {
-        if (backend.is_used() && !from.apps.apps().contains(backend.app) &&
-            from.routes.table().find(backend.app) == nullptr && route.conditions.empty()) {
+        const auto* row = from.routes.table().find(backend.app);
+        const bool is_missing = row == nullptr ? !from.apps.apps().contains(backend.app)
+                                               : !routing::port_index(&row->app, backend.port);
+        if (backend.is_used() && is_missing && route.conditions.empty()) {
           route.state = "Degraded";
-          add_condition(route, "RouteBackendMissing",
-                        fmt::format("the route {} sends requests to {}, which does not exist", name,
-                                    backend.app));
+          add_condition(
+              route, "RouteBackendMissing",
+              fmt::format("the route {} sends requests to {}, which {}", name, backend.app,
+                          row == nullptr ? "does not exist"
+                                         : fmt::format("has no service port {}", backend.port)));
         }
       }
     }
