@@ -108,6 +108,15 @@ def a_route_without_its_port(cluster: Cluster) -> None:
               lambda wanted=port != 80: ('RouteBackendMissing' in names(cluster, 'conditions')) == wanted)
 
 
+def an_update_that_stays_down(cluster: Cluster) -> None:
+    for command, flags in ('true', ()), ('false', ('--detach',)):
+        check = {'protocol': 'COMMAND', 'command': {'value': command}, 'intervalSeconds': 2, 'delaySeconds': 0}
+        apply(cluster, app('/late', healthChecks=[check],
+                           upgradeStrategy={'minimumHealthCapacity': 0, 'maximumOverCapacity': 0}), flags=flags)
+    wait_for('AppDown', lambda: 'AppDown' in names(cluster, 'conditions'), 90, 1)
+    cluster.run('delete', 'late')
+
+
 def wait_names_the_conditions_of_an_app(cluster: Cluster) -> None:
     def waited() -> Any:
         out = cluster.run('wait', 'huge', '--timeout=1s', '-o', 'json', check=False)
@@ -204,7 +213,7 @@ def main() -> int:
     parser.add_argument('--synod', required=True)
     with Cluster(parser.parse_args().synod, coordinators=1, masters=2, agents=1, services=2) as cluster:
         for check in (objects, a_route_without_its_backend, a_route_without_its_port, a_half_applied_release,
-                      two_runs_of_which_one_fails,
+                      two_runs_of_which_one_fails, an_update_that_stays_down,
                       wait_names_the_conditions_of_an_app, events, a_budget_blocks_a_preemption, without_a_quorum):
             check(cluster)
             print(f' right: {check.__name__}', flush=True)

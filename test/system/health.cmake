@@ -1,4 +1,4 @@
-synod_system_test(system_conditions 300 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/conditions.py"
+synod_system_test(system_conditions 400 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/conditions.py"
   --synod $<TARGET_FILE:synod>)
 foreach(name autoscaling converging_apply)
   synod_system_test(system_${name} 600 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py"

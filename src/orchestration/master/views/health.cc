@@ -246,6 +246,11 @@ AppHealth app_health_from(const Result<Bytes>& response) {
     const auto member = [&app](const char* name) { return std::string(app[name].as_string()); };
     health.apps.push_back({member("id"), member("state"), member("reason"), member("message"),
                            app["down"].as_bool()});
+    if (app["down_in_update"].as_bool() && member("state") == "Progressing") {
+      health.others.push_back(conditions::make(
+          "AppDown", fmt::format("app {} has no ready instance during its update", member("id")),
+          member("id"), access::place_of_app(member("id"))));
+    }
   }
   for (const json::Value& one : (*page)["conditions"].items()) {
     health.others.push_back(conditions::condition_from(one));

@@ -11,12 +11,22 @@
 namespace synod::services {
 namespace {
 
-json::Value health_row(const core::App& app, const json::Value& status) {
+json::Value health_row(const core::Core::Entry& entry, const json::Value& status,
+                       std::int64_t now_ms) {
+  // An update that stops first has no ready instance for a while.
+  constexpr std::int64_t update_patience_ms = 60'000;
+  const core::App& app = entry.app;
+  const bool is_down = status["ready"].as_int() == 0 && core::is_service(app);
+  const bool is_update_late = app.version > 1 && app.configured_ms >= app.scaled_ms &&
+                              !entry.removed && entry.suspensions.empty() &&
+                              status["desired"].as_int() > 0 &&
+                              now_ms - status["since_at_ms"].as_int() >= update_patience_ms;
   return json::Value::object({{"id", app.name},
                               {"state", status["state"]},
                               {"reason", status["reason"]},
                               {"message", status["message"]},
-                              {"down", status["ready"].as_int() == 0 && core::is_service(app)}});
+                              {"down", is_down},
+                              {"down_in_update", is_down && is_update_late}});
 }
 
 }  // namespace
@@ -59,7 +69,8 @@ void Api::app_health(const http::Request& request, http::Responder responder) {
           entry.app.name.starts_with(core::run_prefix) || !reach.sees(entry)) {
         return std::string();
       }
-      return json::to_string(health_row(entry.app, app_status_view(entry, around_)));
+      return json::to_string(
+          health_row(entry, app_status_view(entry, around_), around_.wall_of(around_.now)));
     };
     const std::string overlay = exposure_ == nullptr ? "" : exposure_->overlay_failure();
     const std::string firewall = exposure_ == nullptr ? "" : exposure_->firewall_failure();
