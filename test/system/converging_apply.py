@@ -10,7 +10,7 @@ import tempfile
 from typing import Any
 
 from cluster import Cluster, Failed
-from conditions import app, demand, kill_leader, until
+from conditions import ROUTE, app, demand, kill_leader, names, until
 
 CHECKED = [{'protocol': 'COMMAND', 'command': {'value': 'test -e up'}, 'intervalSeconds': 1, 'delaySeconds': 0}]
 
@@ -50,6 +50,18 @@ def an_unchanged_app_without_its_node(cluster: Cluster, _: str) -> None:
     finally:
         cluster.run('drain', '--off', 'a2')
     until('the dependent', lambda: version(cluster, 'a/api') == '2')
+
+
+def a_path_is_restricted_before_it_is_published(cluster: Cluster, _: str) -> None:
+    rule = {'backendRefs': [{'name': 'site', 'port': 80}], 'allowFrom': ['10.0.0.0/8']}
+    with open(path := f'{cluster.directory}/restricted.yaml', 'w') as f:
+        f.write('\n---\n'.join(map(json.dumps, [
+            {**ROUTE, 'spec': {**ROUTE['spec'], 'rules': [rule]}},
+            app('/shop/site', labels={'ingress': 'shop.example.com'}, portDefinitions=[{'port': 80}]),
+            app('/shop/stuck', cpus=10000)])))
+    cluster.run('apply', '--detach', path)
+    until('the app', lambda: 'shop/site' in names(cluster, 'apps'))
+    demand(names(cluster, 'routes', '-l', 'restricted') == ['shop/site'], 'the path is public')
 
 
 def an_unchanged_ensemble_without_a_member(cluster: Cluster, _: str) -> None:
@@ -115,7 +127,8 @@ def main() -> int:
             tempfile.TemporaryDirectory() as shared:
         os.chmod(shared, 0o777)
         for check in (an_unchanged_app_without_its_node, an_unchanged_app_that_crashes, crashes_are_not_final,
-                      a_held_canary_holds_its_dependents, attempts_of_a_job, an_unchanged_ensemble_without_a_member):
+                      a_held_canary_holds_its_dependents, attempts_of_a_job, an_unchanged_ensemble_without_a_member,
+                      a_path_is_restricted_before_it_is_published):
             try:
                 check(cluster, shared)
                 print(f' right: {check.__name__}', flush=True)
