@@ -13,7 +13,7 @@ inline constexpr Limit app_size{"app_size", 1'000'000, "bytes",
 // Each host repeats the paths and groups, so short labels could ask for gigabytes.
 inline constexpr Limit app_routes{
     "app_routes", 20'000, "ingress routes", "an app",
-    "not served, with a warning; a route counts once for each 256 bytes"};
+    "served last, with a warning; a route counts once for each 256 bytes"};
 inline constexpr Limit group_levels{"group_levels", 30, "levels", "a submitted group",
                                     "rejected (422)"};
 inline constexpr Limit event_listeners{"event_listeners", 2'000, "listeners",
