@@ -11,8 +11,9 @@
 namespace synod::services {
 namespace {
 
-json::Value health_row(const core::Core::Entry& entry, const json::Value& status,
-                       std::int64_t now_ms) {
+json::Value health_row(const core::Core::Entry& entry, const Surroundings& around) {
+  const json::Value status = app_status_view(entry, around);
+  const std::int64_t now_ms = around.wall_of(around.now);
   // An update that stops first has no ready instance for a while.
   constexpr std::int64_t update_patience_ms = 60'000;
   const core::App& app = entry.app;
@@ -69,8 +70,7 @@ void Api::app_health(const http::Request& request, http::Responder responder) {
           entry.app.name.starts_with(core::run_prefix) || !reach.sees(entry)) {
         return std::string();
       }
-      return json::to_string(
-          health_row(entry, app_status_view(entry, around_), around_.wall_of(around_.now)));
+      return json::to_string(health_row(entry, around_));
     };
     const std::string overlay = exposure_ == nullptr ? "" : exposure_->overlay_failure();
     const std::string firewall = exposure_ == nullptr ? "" : exposure_->firewall_failure();
