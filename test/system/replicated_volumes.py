@@ -222,4 +222,4 @@ def test(rig, check):
 
 if __name__ == '__main__':
     prometheus.download()
-    sys.exit(sandbox.main(test, guests=True))
+    sys.exit(sandbox.main(test, kernel='packaged'))

@@ -47,16 +47,18 @@ class Kernel:
     extras: str  # its modules, and the programs for them
 
     @classmethod
-    def prepare(cls, cache):
-        """Debian's packaged kernel. It has no NAT, so it runs no bridged containers."""
+    def prepare(cls, cache, built=False):
+        """Debian's packaged kernel; or one that is built once, and also runs bridged containers."""
         if os.uname().machine != 'x86_64' or 'amx_tile' in pathlib.Path('/proc/cpuinfo').read_text():
             raise Unavailable('user-mode Linux 6.1 needs an x86-64 processor without AMX')
-        extras = f'{cache}/uml'
+        extras, own = f'{cache}/uml', f'{cache}/uml-built'
         with open(f'{cache}/uml.lock', 'w') as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             if not os.path.exists(f'{extras}/complete'):
                 unpack_extras(extras)
-        return cls(f'{extras}/usr/bin/linux.uml', extras)
+            if built and not os.path.exists(f'{own}/linux'):
+                told(f'{SOURCES}/tools/build_uml_kernel', own, timeout=3600)
+        return cls(f'{own}/linux' if built else f'{extras}/usr/bin/linux.uml', extras)
 
 
 def unpack_extras(folder):

@@ -119,7 +119,7 @@ class Rig:
             self.add_team(user, team)
 
     def add_guests(self, count):
-        """Workers with a kernel of their own. It needs sandbox.main(guests=True)."""
+        """Workers with a kernel of their own. The test names a kernel to sandbox.main()."""
         def add(number):
             guest = self.boot(number, own_kernel=True)
             self.join(guest, 'worker')

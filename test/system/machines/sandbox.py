@@ -100,10 +100,10 @@ def with_software(options, does):
         return SKIPPED
 
 
-def main(test, upgrades=False, guests=False):
-    """For a script with one test."""
+def main(test, upgrades=False, kernel=None):
+    """For a script with one test. `kernel`: 'packaged' or 'built', if it has guests."""
     def prepare_and_play(software):
-        software.kernel = Kernel.prepare(os.path.dirname(software.base)) if guests else None
+        software.kernel = kernel and Kernel.prepare(os.path.dirname(software.base), kernel == 'built')
         return play(software, test)
     parser = argparse.ArgumentParser(description=sys.modules['__main__'].__doc__)
     Software.add_flags(parser)
