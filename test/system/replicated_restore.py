@@ -33,4 +33,4 @@ def test(rig, check):
 
 
 if __name__ == '__main__':
-    sys.exit(sandbox.main(test, guests=True))
+    sys.exit(sandbox.main(test, kernel='packaged'))

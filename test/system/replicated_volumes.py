@@ -7,9 +7,8 @@ import sys
 
 from machines import faults, prometheus, sandbox
 from machines.checks import demand, eventually
-from machines.ledger import Ledger
+from machines.ledger import LABELS, Ledger
 
-LABELS = {'synod.storage.replicas': '2', 'synod.storage.size': '128'}
 FAILOVER_SECONDS = 15
 
 

@@ -17,6 +17,7 @@ from machines.machine import Machine
 from machines.software import SOURCES, told
 from namespaces import Unavailable, run
 
+PACKAGES = 'user-mode-linux', 'drbd-utils', 'kmod', 'lvm2', 'libdevmapper-event1.02.1', '^libaio1(t64)?$'
 # It begins in the host's files, which it cannot write.
 INIT = """#!/bin/sh -e
 export PATH=/usr/sbin:/usr/bin
@@ -54,7 +55,7 @@ class Kernel:
         extras, own = f'{cache}/uml', f'{cache}/uml-built'
         with open(f'{cache}/uml.lock', 'w') as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            if not os.path.exists(f'{extras}/complete'):
+            if not os.path.exists(f'{extras}/usr/sbin/lvm') or not os.path.exists(f'{extras}/complete'):
                 unpack_extras(extras)
             if built and not os.path.exists(f'{own}/linux'):
                 told(f'{SOURCES}/tools/build_uml_kernel', own, timeout=3600)
@@ -63,7 +64,7 @@ class Kernel:
 
 def unpack_extras(folder):
     shutil.rmtree(folder, ignore_errors=True)
-    told(f'{SOURCES}/tools/foreign_packages', 'amd64', folder, 'user-mode-linux', 'drbd-utils', 'kmod', timeout=900)
+    told(f'{SOURCES}/tools/foreign_packages', 'amd64', folder, *PACKAGES, timeout=900)
     told('sh', '-ec', """cd "$0"
         for top in bin sbin lib; do [ ! -d $top ] || { cp -aT $top usr/$top; rm -r $top; }; done
         ln -s usr/lib lib; mv usr/lib/uml/modules lib/; rm lib/modules-load.d/drbd.conf
@@ -92,6 +93,16 @@ class Guest(Machine):
 
     def give_clock(self, library):
         pass
+
+    def use_volume_group(self):
+        """For its agent's replicated volumes."""
+        attach = 'losetup --find --show --nooverlap --direct-io=on /srv/disk'
+        self.write('/etc/lvm/lvm.conf', 'activation { udev_sync=0 udev_rules=0 }\n')  # it has no udev
+        self.write('/etc/systemd/system/synod-agent.service.d/disk.conf', f'[Service]\nExecStartPre={attach}\n')
+        self.shell(f'modprobe -a loop dm-mod; fallocate -l 2G /srv/disk; vgcreate data $({attach}); '
+                   'sed -i "s/^SYNOD_AGENT_FLAGS=/&--replica_volume_group=data /" /etc/synod/synod.conf; '
+                   'printf "loop\\ndm-mod\\n" >/etc/modules-load.d/disk.conf; '
+                   'sync; systemctl daemon-reload; systemctl restart synod-agent')
 
     def write(self, path, text):
         if not self.has_started:
@@ -123,7 +134,7 @@ class Guest(Machine):
         if self.process is not None:
             self.send(self.pids(), signal.SIGKILL)
             self.process.wait(timeout=60)
-            self.process = None
+            self.process, self.stalled = None, set()
 
     lose_power = end
 

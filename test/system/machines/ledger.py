@@ -8,14 +8,15 @@ import time
 from machines.checks import demand, eventually
 from machines.router import CLIENTS
 
+LABELS = {'synod.storage.replicas': '2', 'synod.storage.size': '128'}
 # It first tells what it has.
 WRITER = """cat /data/log; echo; echo ready
 while read n; do echo " $n" >>/data/log && sync /data/log /data && echo $n || exit; done"""
 
 
 class Ledger:
-    def __init__(self, rig, name):
-        self.rig, self.name, self.numbers = rig, name, itertools.count()
+    def __init__(self, rig, name, pace=0.3):
+        self.rig, self.name, self.pace, self.numbers = rig, name, pace, itertools.count()
         self.acknowledged, self.wrong, self.starts = {}, [], 0  # by number: when, and where
         self.server = socketserver.ThreadingTCPServer((rig.router.address(CLIENTS), 0), self.serve)
         self.server.daemon_threads = True
@@ -28,6 +29,11 @@ class Ledger:
                 'taskKillGracePeriodSeconds': 0,
                 'container': {'type': 'DOCKER', 'docker': {'image': 'busybox', 'parameters': [volume]}}, **more}
 
+    def persistent_app(self):
+        volumes = [{'containerPath': 'data', 'persistent': {'size': 128, 'replicas': 2}},
+                   {'containerPath': '/data', 'hostPath': 'data/ledger'}]
+        return self.app(container={'type': 'DOCKER', 'docker': {'image': 'busybox'}, 'volumes': volumes})
+
     def serve(self, stream, peer, _):
         with contextlib.suppress(OSError):
             lines, stored = stream.makefile(errors='replace'), set()
@@ -37,17 +43,19 @@ class Ledger:
                 stored.update(line.split())
             else:
                 return
-            start = self.starts = self.starts + 1
-            if lost := set(self.acknowledged) - stored:
-                self.wrong.append(f'{peer[0]} starts without {len(lost)} acknowledged records')
+            start = None
             for number in map(str, self.numbers):
                 stream.sendall(f'{number}\n'.encode())
                 if lines.readline().strip() != number:
                     return
+                if start is None:  # a former primary that had stalled can still read, but must never get this far
+                    start = self.starts = self.starts + 1
+                    if lost := set(self.acknowledged) - stored:
+                        self.wrong.append(f'{peer[0]} starts without {len(lost)} acknowledged records')
                 if start != self.starts:
                     self.wrong.append(f'{peer[0]} acknowledges a record beside its replacement')
                 self.acknowledged[number] = time.monotonic(), peer[0]
-                time.sleep(0.3)  # the pace of the load
+                time.sleep(self.pace)
 
     def writes(self, on=None, within=90):
         """The seconds until it next acknowledges a record, on that machine."""
@@ -59,7 +67,7 @@ class Ledger:
             demand(times, f'{self.name} does not write' + (f' on {on}' if on else ''))
             return min(times) - begin
         seconds = eventually(first, within, 0.1)
-        demand(not self.wrong, '; '.join(self.wrong))
+        demand(not self.wrong, '; '.join(sorted(set(self.wrong))))
         return seconds
 
     def copies(self, state='Healthy', within=120):

@@ -102,11 +102,17 @@ def with_software(options, does):
 
 def main(test, upgrades=False, kernel=None):
     """For a script with one test. `kernel`: 'packaged' or 'built', if it has guests."""
-    def prepare_and_play(software):
-        software.kernel = kernel and Kernel.prepare(os.path.dirname(software.base), kernel == 'built')
-        return play(software, test)
+    def prepare(software, options):
+        software.kernel = kernel and Kernel.prepare(options.roots, kernel == 'built')
+        return test
+    return main_with(prepare, upgrades)
+
+
+def main_with(prepare, upgrades=False):
+    """prepare(software, options) still has the host's network, and returns the test."""
     parser = argparse.ArgumentParser(description=sys.modules['__main__'].__doc__)
     Software.add_flags(parser)
     if upgrades:
         parser.add_argument('--old', metavar='DEB', help='upgrade from this package, or from the `last` release')
-    return with_software(parser.parse_args(), prepare_and_play)
+    options = parser.parse_args()
+    return with_software(options, lambda software: play(software, prepare(software, options)))
