@@ -20,6 +20,7 @@
 #include "orchestration/services/spec/roles.h"
 #include "orchestration/services/spec/scaling/autoscale.h"
 #include "orchestration/services/spec/storage/claims.h"
+#include "orchestration/services/spec/storage/replicas.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/services/spec/upgrade_policy.h"
 #include "orchestration/services/spec/volumes.h"
@@ -450,7 +451,8 @@ core::App changed_by(core::App app, const Json& json, const std::string& group, 
   const std::size_t before = faults->size();
   count_app(json, faults);
   if (faults->size() == before) {
-    AppReader(with_current_fields(json), &app, faults).read(group);
+    const Json change = with_replicas_expanded(with_current_fields(json), app, group, faults);
+    AppReader(change, &app, faults).read(group);
   }
   if (faults->size() == before) {
     check_app_types(json, faults);

@@ -73,5 +73,35 @@ TEST(Volumes, what_is_not_supported_is_named) {
             "residency.taskLostBehavior must be WAIT_FOREVER: an instance never leaves its volume");
 }
 
+Result<core::App> with_replicas(const std::string& count, const std::string& mounted = "data/pg",
+                                const std::string& type = "DOCKER") {
+  return read(R"({"id": "/shop/db", "labels": {"team": "shop"}, "container": {"type": ")" + type +
+              R"(", "docker": {"image": "db"}, "volumes": [
+    {"containerPath": "data", "persistent": {"size": "1Gi", "replicas": )" +
+              count + R"(}}, {"containerPath": "/var/db", "hostPath": ")" + mounted + R"("}]}})");
+}
+
+TEST(Volumes, one_with_two_replicas_is_a_replicated_named_volume) {
+  const auto app = with_replicas("2");
+  ASSERT_TRUE(app.ok()) << app.error().message;
+  EXPECT_TRUE(app->volumes.empty());
+  EXPECT_NE(app->container.find("source=shop_db__data,target=/var/db,volume-subpath=pg"),
+            std::string::npos);
+  EXPECT_EQ(app->labels.at("synod.storage.replicas"), "2");
+  EXPECT_EQ(app->labels.at("synod.storage.size"), "1024");
+  EXPECT_EQ(app->labels.at("team"), "shop");
+  EXPECT_EQ(*app_from_json(app_to_json(*app)), *app);
+  EXPECT_EQ(with_replicas("1")->volumes, (std::vector<core::Volume>{{"data", 1'024'000}}));
+}
+
+TEST(Volumes, replicas_that_cannot_be_honoured_are_rejected_by_name) {
+  for (const auto& app :
+       {with_replicas("3"), with_replicas("\"2\""), with_replicas("2", "database"),
+        with_replicas("2", "data/a,type=bind"), with_replicas("2", "data", "MESOS")}) {
+    ASSERT_FALSE(app.ok());
+    EXPECT_NE(app.error().message.find("replicas"), std::string::npos) << app.error().message;
+  }
+}
+
 }  // namespace
 }  // namespace synod::services

@@ -36,7 +36,7 @@ volumes::Catalog::Found live_copies(const Core& core, const App& app, const std:
 
 std::string why_not_replicable(const App& app) {
   return app.global             ? "it is global"
-         : !app.volumes.empty() ? "it has persistent volumes; only named volumes are replicated"
+         : !app.volumes.empty() ? "it has a persistent volume that was created without replicas"
          : writes_to(app, volumes::Kind::anonymous) ? "it has an anonymous volume; give that a name"
          : writes_to(app, volumes::Kind::directory) ? "it writes to a directory of its node"
          : app.labels.contains(pin_label) && !app.labels.contains(one_off_label)
