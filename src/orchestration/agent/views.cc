@@ -285,9 +285,9 @@ void Views::add_volume_routes() {
     return std::ranges::any_of(node_.core_->tasks(),
                                [&](const auto& task) { return holds_volume(task.second, id); });
   };
-  replicas_ = std::make_shared<ReplicaApi>(node_.ports_.lane, node_.ports_.processes,
-                                           node_.ports_.disk, node_.ports_.network, host,
-                                           [this] { return node_.advertised_.host; });
+  replicas_ = std::make_shared<ReplicaApi>(
+      node_.ports_.lane, node_.ports_.processes, node_.ports_.disk, node_.ports_.network, host,
+      node_.options_.replica_volume_group, [this] { return node_.advertised_.host; });
   replicas_->serve(router_);
   host.refusal = [this, of_caller = host.refusal](const http::Request& request) {
     const bool is_upload = request.params.contains("id") && !request.body.empty();

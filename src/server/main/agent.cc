@@ -78,6 +78,8 @@ struct AgentFlags {
 // What comes into sandboxes, and when it goes.
 void add_sandbox_flags(Flags& flags, AgentFlags& given) {
   agent::Options& options = given.options;
+  flags.text("replica_volume_group=NAME", &options.replica_volume_group,
+             "LVM volume group for new copies of replicated volumes (default: files in WORK_DIR)");
   flags.text("frameworks_home=DIR", &options.frameworks_home,
              "base directory for relative URIs of tasks");
   flags.text("fetcher_cache_dir=DIR", &options.fetcher_cache_directory,

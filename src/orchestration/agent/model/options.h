@@ -101,6 +101,7 @@ struct Options {
   Duration disk_count_interval = Duration::seconds(15);
   containerizer::RotationOptions rotation;
   // Of the URIs of tasks.
+  std::string replica_volume_group;     // of LVM; empty: copies are files
   std::string frameworks_home;          // where relative paths begin
   std::string fetcher_cache_directory;  // this agent's alone; empty: below work_dir
   std::uint64_t fetcher_cache_bytes = 2ULL << 30;

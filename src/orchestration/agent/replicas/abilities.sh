@@ -1,7 +1,8 @@
 #!/bin/sh
-# Prints why this node cannot hold a replicated volume, or nothing.
+# Prints why this node cannot hold a new replicated volume, or the free space in its volume group.
+drbd=false free=0
 lacks() {
-  echo "$1"
+  printf '{"drbd":%s,"lacks":"%s"}' "$drbd" "$1"
   exit 0
 }
 
@@ -13,3 +14,9 @@ done
 [ -e /sys/module/loop ] || modprobe loop || lacks 'its kernel has no module loop'
 read -r _ version _ </proc/drbd
 [ "${version%.*}" = 8.4 ] || lacks "its module drbd has version $version; 8.4, which is part of Linux, is needed"
+drbd=true
+if [ -n "${GROUP-}" ]; then
+  command -v lvm >/dev/null || lacks 'it lacks lvm: install the package lvm2'
+  free=$(lvm vgs --noheadings --nosuffix --units m -o vg_free -- "$GROUP") || lacks 'its --replica_volume_group does not exist'
+fi
+printf '{"drbd":true,"free_mib":%s}' "${free%.*}"

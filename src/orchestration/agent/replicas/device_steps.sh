@@ -37,9 +37,24 @@ take_down() {
   done
 }
 
+# `data` is a file, or a link to a logical volume. Either is used through a loop device, so that both
+# copies have the same sector size.
+has_logical_volume() { volume=$(readlink -- "$home/data") && lvm lvs -- "$volume" >/dev/null 2>&1; }
+
+remove_data() {
+  rm -f -- "$home/copy"
+  if has_logical_volume; then lvm lvremove --yes -- "$volume"; fi
+  rm -f -- "$home/size" "$home/data" "$home/meta"
+}
+
 step_create() {
   take_down
-  rm -f -- "$home/copy" "$home/size" "$home/data" "$home/meta"
+  remove_data
+  if [ -n "${GROUP-}" ]; then
+    ln -sT -- "/dev/$GROUP/$resource" "$home/data"
+    sync -- "$home"
+    lvm lvcreate --yes --size "${SIZE}m" --name "$resource" -- "$GROUP"
+  fi
   step_extend
   fallocate -l 36M -- "$home/meta"
   drbdmeta --force "$NUMBER" v08 "$PWD/$home/meta" flex-external create-md
@@ -48,7 +63,11 @@ step_create() {
 }
 
 step_extend() {
-  fallocate -l "${SIZE}M" -- "$home/data"
+  if [ ! -L "$home/data" ]; then
+    fallocate -l "${SIZE}M" -- "$home/data"
+  elif bytes=$(blockdev --getsize64 "$home/data") && [ "$bytes" -lt $((SIZE << 20)) ]; then
+    lvm lvextend --size "${SIZE}m" -- "$(readlink -- "$home/data")"
+  fi
   losetup -n -O NAME -j "$home/data" | xargs -r losetup -c
   sync -- "$home/data"
   store size "$SIZE"
@@ -82,6 +101,7 @@ step_attach() {
   drbdsetup new-resource "$resource"
   drbdsetup new-minor "$resource" "$NUMBER" 0
   register_handlers
+  if has_logical_volume; then lvm lvchange --activate y -- "$volume"; fi
   data=$(loop_for "$home/data")
   meta=$(losetup --find --show --nooverlap -- "$home/meta")
   drbdmeta "$NUMBER" v08 "$meta" flex-external apply-al
@@ -184,7 +204,7 @@ step_remove() {
   take_down
   [ ! -d volumes ] || find volumes -maxdepth 1 -lname "$run/*" -printf '%f\n' |
     while read -r name; do unlink_volume "$name"; done
-  rm -f -- "$home/copy" "$home/data"
+  remove_data
   rm -rf --one-file-system -- "$home" "$run"
 }
 
@@ -204,6 +224,7 @@ print_setup() {
 }
 
 umask 066
+export LVM_SUPPRESS_FD_WARNINGS=1
 if [ ! -d "$run" ] || [ ! -d "$home" ]; then mkdir -p -- "$run" "$home"; fi
 # A step of the previous agent may still run.
 exec 9>"$run/device.lock"

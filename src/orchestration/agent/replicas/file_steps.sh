@@ -36,8 +36,8 @@ set_attributes() {
 
 step_format() {
   if [ ! -e "$home/formatted" ]; then
-    # Both copies are zeros. The layout is that of a large file system, because it will grow.
-    mkfs.ext4 -qF -m0 -T default -b 4096 -i 8192 -E nodiscard,lazy_journal_init=1 "$device"
+    # The layout is that of a large file system, because it will grow.
+    mkfs.ext4 -qF -m0 -T default -b 4096 -i 8192 -E nodiscard,lazy_itable_init=1 "$device"
     : >"$home/formatted"
     sync -- "$home"
   fi

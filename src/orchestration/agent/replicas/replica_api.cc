@@ -5,7 +5,6 @@
 #include "orchestration/agent/replicas/abilities.sh.h"
 #include "orchestration/replication/core/drbd_status.h"
 #include "orchestration/replication/messages.h"
-#include "platform/base/text/strings.h"
 
 namespace synod::agent {
 namespace {
@@ -18,13 +17,14 @@ constexpr std::uint64_t kept_free_percent = 15;
 }  // namespace
 
 ReplicaApi::ReplicaApi(ports::Lane& lane, ports::Processes& processes, ports::Disk& disk,
-                       ports::Network& network, VolumeApi::Host host,
+                       ports::Network& network, VolumeApi::Host host, std::string volume_group,
                        std::function<std::string()> address)
     : lane_(lane),
       processes_(processes),
       disk_(disk),
       network_(network),
       host_(std::move(host)),
+      volume_group_(std::move(volume_group)),
       address_(std::move(address)),
       replica_host_{lane, std::bind_front(&ReplicaApi::start, this), host_.is_mounted,
                     [this] { lane_.after(Duration(), scope_.wrap([this] { advance(); })); }} {}
@@ -68,14 +68,21 @@ json::Value ReplicaApi::exchange(const json::Value& request) {
                        ? copy
                        : copy.set("record", to_json(replica.record())));
   }
-  const ports::Space space = disk_.space(host_.work_dir).value_or({});
-  const std::uint64_t reserve =
-      std::min(space.total_bytes / 100 * kept_free_percent, space.available_bytes);
   return json::Value::object({{"copies", std::move(copies)},
                               {"address", address_()},
                               {"inability", inability_ ? json::Value(*inability_) : json::Value()},
-                              {"free_mib", (space.available_bytes - reserve) >> 20U},
+                              {"free_mib", free_mib()},
                               {"reaches", probe(replication::names_in(request["probe"]))}});
+}
+
+std::int64_t ReplicaApi::free_mib() const {
+  if (!volume_group_.empty()) {
+    return group_free_mib_;
+  }
+  const ports::Space space = disk_.space(host_.work_dir).value_or({});
+  const std::uint64_t reserve =
+      std::min(space.total_bytes / 100 * kept_free_percent, space.available_bytes);
+  return static_cast<std::int64_t>((space.available_bytes - reserve) >> 20U);
 }
 
 json::Value ReplicaApi::probe(const std::set<std::string>& hosts) {
@@ -116,7 +123,8 @@ void ReplicaApi::load() {
 }
 
 void ReplicaApi::check_abilities() {
-  if (checking_ != nullptr || inability_ == "" || lane_.now() < check_at_) {
+  if (checking_ != nullptr || (inability_ == "" && volume_group_.empty()) ||
+      lane_.now() < check_at_) {
     return;
   }
   check_at_ = lane_.now() + Duration::seconds(10);
@@ -127,7 +135,10 @@ void ReplicaApi::check_abilities() {
   }
   checking_ = *std::move(program);
   checking_->read([this](const Result<Bytes>& output) {
-    inability_ = output.ok() ? std::string(text::trim(*output)) : output.error().message;
+    const Result<json::Value> found = output.ok() ? json::parse(*output) : output.error();
+    inability_ = found.ok() ? std::string((*found)["lacks"].as_string()) : found.error().message;
+    group_free_mib_ = found.ok() ? (*found)["free_mib"].as_int() : 0;
+    has_drbd_ |= found.ok() && (*found)["drbd"].as_bool();
     checking_.reset();
   });
 }
@@ -142,7 +153,7 @@ void ReplicaApi::advance() {
   const auto file = disk_.open("/proc/drbd", ports::OpenMode::read);
   const Result<Bytes> status =
       file.ok() ? (*file)->read_at(0, replica_file_size_max) : file.error();
-  knows_devices_ = status.ok() && inability_ == "";
+  knows_devices_ = status.ok() && has_drbd_;
   if (knows_devices_) {
     auto devices = replication::parse_drbd_status(*status);
     for (auto& [id, replica] : replicas_) {
@@ -156,6 +167,7 @@ Result<std::unique_ptr<PipedProgram>> ReplicaApi::start(const char* script, cons
   ports::ProcessSpec spec;
   spec.argv = {"/bin/sh", "-c", script, "replica", step};
   spec.env = std::move(variables);
+  spec.env["GROUP"] = volume_group_;
   spec.env["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
   spec.directory = host_.work_dir;
   return PipedProgram::start(lane_, processes_, std::move(spec),

@@ -17,7 +17,8 @@ class ReplicaApi {
  public:
   // `address`: at which other nodes reach this one.
   ReplicaApi(ports::Lane& lane, ports::Processes& processes, ports::Disk& disk,
-             ports::Network& network, VolumeApi::Host host, std::function<std::string()> address);
+             ports::Network& network, VolumeApi::Host host, std::string volume_group,
+             std::function<std::string()> address);
 
   void serve(http::Router& router);
 
@@ -30,6 +31,7 @@ class ReplicaApi {
 
   json::Value exchange(const json::Value& request);
   json::Value probe(const std::set<std::string>& hosts);
+  std::int64_t free_mib() const;
   void load();
   void check_abilities();
   void advance();
@@ -41,13 +43,16 @@ class ReplicaApi {
   ports::Disk& disk_;
   ports::Network& network_;
   const VolumeApi::Host host_;
+  const std::string volume_group_;
   const std::function<std::string()> address_;
   const Replica::Host replica_host_;
   std::map<std::string, Replica> replicas_;
   std::map<std::string, Probe> probes_;
   std::optional<std::string> inability_;  // nullopt: not known yet
+  std::int64_t group_free_mib_ = 0;
   std::unique_ptr<PipedProgram> checking_;
   Instant check_at_;
+  bool has_drbd_ = false;
   bool is_loaded_ = false;
   bool knows_devices_ = false;
   ports::TimerId timer_;
