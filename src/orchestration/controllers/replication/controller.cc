@@ -206,6 +206,9 @@ void Controller::round() {
     scans_at_ = now() + Duration::seconds(1);
     scan_apps();
     enlist_apps();
+    for (auto& [id, one] : all_) {
+      prefetch_images(one);
+    }
   }
   Polls polls;
   search(&polls);
@@ -410,10 +413,6 @@ void Controller::observe_users(Tracked& one) {
       seen.used.merge(core::named_volumes_of(entry->app));
       seen.size_mib_wanted = std::max(seen.size_mib_wanted, size_mib_of(entry->app));
     }
-    if (!entry->app.image.name.empty() && !entry->tasks_on.empty()) {
-      links_.prefetch(record.standby.id,
-                      "image=" + http::percent_encode(core::reference_of(entry->app.image)));
-    }
   }
   const auto is = [&](const replication::Member& member, placement::Availability wanted) {
     return nodes_ != nullptr && nodes_->asked_at > one.changed_at &&
@@ -433,6 +432,24 @@ void Controller::observe_users(Tracked& one) {
       seen.has_users = true;
       seen.wants_switch = seen.may_import = false;
     }
+  }
+}
+
+void Controller::prefetch_images(Tracked& one) {
+  one.pull_failure.clear();
+  for (const core::Core::Entry* entry : users_of(one.record)) {
+    if (entry->tasks_on.empty()) {
+      continue;
+    }
+    const core::App& app = entry->app;
+    const std::string image =
+        app.image.name.empty()
+            ? std::string(json::parse(app.container).value_or({})["docker"]["image"].as_string())
+            : core::reference_of(app.image);
+    const std::string error = links_.prefetch(
+        one.record.standby.id, fmt::format("image={}&group={}", http::percent_encode(image),
+                                           http::percent_encode(one.record.name_space)));
+    one.pull_failure = error.empty() ? one.pull_failure : error;
   }
 }
 

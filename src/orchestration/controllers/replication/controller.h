@@ -28,7 +28,8 @@ struct Tracked {
   Instant imports_at = {};
   std::string failure = {};  // of its creation or import
   std::string export_failure = {};
-  std::string no_spare = {};  // why not
+  std::string no_spare = {};      // why not
+  std::string pull_failure = {};  // on the standby
 };
 
 class Controller {
@@ -77,6 +78,7 @@ class Controller {
   void adopt_from(const std::string& agent, const NodeReport& report);
   void observe(Tracked& one, std::int64_t quota_mib);
   void observe_users(Tracked& one);
+  void prefetch_images(Tracked& one);
   void advance(Tracked& one);
   void resolve_doubt(Tracked& one);
   bool has_no_copy(const Tracked& one, const std::string& agent) const;

@@ -6,6 +6,7 @@ namespace synod::services::replicas {
 namespace {
 
 constexpr Duration poll_timeout = Duration::seconds(3);
+constexpr Duration pull_poll_interval = Duration::seconds(5);
 constexpr Duration prefetch_interval = Duration::seconds(600);
 
 NodeReport report_from(const json::Value& json, Instant asked_at) {
@@ -77,18 +78,41 @@ void NodeLinks::poll(const Polls& polls) {
   }
 }
 
-void NodeLinks::prefetch(const std::string& agent, const std::string& query) {
+std::string NodeLinks::prefetch(const std::string& agent, const std::string& query) {
   const auto master = master_();
   if (!master || report(agent) == nullptr) {
-    return;
+    return "";
   }
   auto& pulls = nodes_.at(agent).pulls;
-  std::erase_if(pulls, [this](const auto& one) { return one.second.first < lane_.now(); });
-  if (!pulls.contains(query)) {
-    pulls[query] = {lane_.now() + prefetch_interval,
-                    client_.request(*master, request_to(agent, "/synod/v1/pulls?" + query), {},
-                                    [](const Result<http::Response>&) {})};
+  std::erase_if(pulls, [this](const auto& one) {
+    return one.second.asks_at + prefetch_interval < lane_.now();
+  });
+  Pull& pull = pulls[query];
+  if (lane_.now() < pull.asks_at) {
+    return pull.error;
   }
+  // An agent cancels a pull that nobody asks about.
+  http::Request request =
+      request_to(agent, "/synod/v1/pulls?" +
+                            (pull.id.empty() ? query : "id=" + http::percent_encode(pull.id)));
+  request.method = pull.id.empty() ? "POST" : "GET";
+  pull.asks_at = lane_.now() + pull_poll_interval;
+  pull.call = client_.request(
+      *master, std::move(request), {.timeout = poll_timeout},
+      [this, &pull](const Result<http::Response>& response) {
+        const auto call = std::move(pull.call);
+        if (!response.ok() || response->status >= 500) {
+          return;
+        }
+        const json::Value answer = json::parse(response->body).value_or({});
+        const std::string_view state = answer["state"].as_string();
+        pull.id = state == "pulling" ? answer["id"].as_string() : "";
+        if (pull.id.empty() && response->status != 404) {
+          pull.error = state == "failed" ? answer["message"].as_string().substr(0, 300) : "";
+          pull.asks_at = lane_.now() + prefetch_interval;
+        }
+      });
+  return pull.error;
 }
 
 const NodeReport* NodeLinks::report(const std::string& agent) const {

@@ -43,7 +43,8 @@ class NodeLinks {
   void vouch_by(access::Voucher vouch) { vouch_ = std::move(vouch); }
   // Asks those that are due, and forgets all that are not named.
   void poll(const Polls& polls);
-  void prefetch(const std::string& agent, const std::string& query);
+  // Has the agent pull an image, if it is called again and again. Returns why that has failed.
+  std::string prefetch(const std::string& agent, const std::string& query);
 
   // nullptr unless its last request was answered.
   const NodeReport* report(const std::string& agent) const;
@@ -52,13 +53,19 @@ class NodeLinks {
   Duration silent_for(const std::string& agent) const;
 
  private:
+  struct Pull {
+    Instant asks_at;
+    std::string id;  // while it runs
+    std::string error;
+    std::unique_ptr<http::Call> call;
+  };
   struct Node {
     Instant heard_at;
     Instant answers_since = {};
     std::optional<Instant> asked_at = {};
     std::optional<NodeReport> report = {};
     std::unique_ptr<http::Call> call = {};
-    std::map<std::string, std::pair<Instant, std::unique_ptr<http::Call>>> pulls = {};
+    std::map<std::string, Pull> pulls = {};
   };
 
   http::Request request_to(const std::string& agent, const std::string& route) const;

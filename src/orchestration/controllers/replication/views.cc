@@ -58,7 +58,11 @@ Summary redundancy_of(const Tracked& one) {
                      std::max(one.seen.size_mib_allowed, record.size_mib) * 9) {
     return {"Full", "the disk quota or the free space of a node keeps it from growing", true};
   }
-  return {record.names(replication::Content::ready) == record.names() ? "Healthy" : "Converting"};
+  return {record.names(replication::Content::ready) == record.names() ? "Healthy" : "Converting",
+          one.pull_failure.empty()
+              ? ""
+              : record.standby.name +
+                    " must pull an image before it can take over: " + one.pull_failure};
 }
 
 Summary summary_of(const Tracked& one, Instant now) {
