@@ -28,10 +28,18 @@ bool must_release(const Resource& record, const std::string& self, const Copy& c
   return is_deposed(record, self, copy) || record.stage == Stage::releasing;
 }
 
+// A write that was meant only for the local disk never completes if a reconnection thaws the device
+// (drbd_req.c, RESEND, in Linux 6.1). Only a reboot would end that.
+bool could_strand_a_write(const Resource& record, const Device& device) {
+  return device.is_primary ? device.peer_disk == Disk::failed ||
+                                 (device.is_frozen && record.sync != Sync::current)
+                           : device.disk == Disk::failed;
+}
+
 bool must_disconnect(const Resource& record, const std::string& self, const Copy& copy) {
   const bool is_primary = record.primary.id == self;
   if (record.sync == Sync::stale || record.stage == Stage::deleting ||
-      (!is_primary && record.standby.id != self)) {
+      (!is_primary && record.standby.id != self) || could_strand_a_write(record, copy.device)) {
     return true;
   }
   return record.survivor != Survivor::none &&
@@ -131,7 +139,8 @@ Steps device_steps(const Resource& record, const std::string& self, const Copy& 
   }
   Steps steps = is_primary ? primary_steps(record, copy) : Steps();
   const bool connects = record.sync == Sync::syncing && record.survivor == Survivor::none &&
-                        device.link == Link::standalone && device.disk != Disk::failed;
+                        device.link == Link::standalone && device.disk != Disk::failed &&
+                        !device.is_frozen;
   std::ranges::copy(
       steps_if({
           {is_stale && device.disk > Disk::outdated, Step::outdate},
