@@ -123,6 +123,7 @@ Value to_json(const Copy& copy) {
                         {"peer_disk", to_string(device.peer_disk)},
                         {"primary", device.is_primary},
                         {"frozen", device.is_frozen},
+                        {"hung", device.is_hung},
                         {"out_of_sync_kib", device.out_of_sync_kib},
                         {"epoch", setup.epoch},
                         {"copy", setup.copy},
@@ -168,7 +169,8 @@ Files files_from(const Value& json) {
 Copy copy_from(const Value& json) {
   Device device{.is_primary = json["primary"].as_bool(),
                 .is_frozen = json["frozen"].as_bool(),
-                .out_of_sync_kib = json["out_of_sync_kib"].as_int()};
+                .out_of_sync_kib = json["out_of_sync_kib"].as_int(),
+                .is_hung = json["hung"].as_bool()};
   read_word(links, json["link"], &device.link);
   read_word(disks, json["disk"], &device.disk);
   read_word(disks, json["peer_disk"], &device.peer_disk);

@@ -15,6 +15,8 @@ namespace synod::agent {
 using replication::Content;
 using replication::Step;
 
+constexpr Duration hung_after = Duration::seconds(60);
+
 void Replica::follow(const replication::Resource& record, const std::string& self) {
   if (record.epoch > record_.epoch) {
     attempts_.clear();
@@ -27,7 +29,14 @@ void Replica::follow(const replication::Resource& record, const std::string& sel
 }
 
 void Replica::advance(const replication::Device& device) {
+  // The counters are those of the local disk.
+  if (!device.has_requests || !copy_.device.has_requests || device.is_frozen ||
+      device.disk == replication::Disk::failed || device.written_kib != copy_.device.written_kib ||
+      device.read_kib != copy_.device.read_kib) {
+    progressed_at_ = host_.lane.now();
+  }
   copy_.device = device;
+  copy_.device.is_hung = host_.lane.now() - progressed_at_ >= hung_after;
   if (self_.empty() || is_removed_) {
     return;
   }

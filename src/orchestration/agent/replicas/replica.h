@@ -56,6 +56,7 @@ class Replica {
   std::unique_ptr<PipedProgram> on_device_;
   std::unique_ptr<PipedProgram> on_files_;
   std::optional<Instant> inspect_at_;  // nullopt: copy_.files is not known yet
+  Instant progressed_at_;
   bool is_removed_ = false;
 };
 

@@ -384,7 +384,8 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
   seen.unchanged = now() - one.changed_at;
   one.useful_at = is_standby_useful(record, seen) ? now() : one.useful_at;
   seen.standby_useless = std::min(now() - one.useful_at, links_.answering_for(record.primary.id));
-  if (seen.primary && seen.primary->setup.is_open && !seen.primary->device.is_frozen) {
+  if (seen.primary && seen.primary->setup.is_open && !seen.primary->device.is_frozen &&
+      !seen.primary->device.is_hung) {
     one.available_at = now();
   }
   seen.may_import = now() >= one.imports_at;

@@ -27,7 +27,8 @@ std::int64_t synced_percent(const Tracked& one) {
 
 std::string copy_in_words(const replication::Member& member,
                           const std::optional<replication::Copy>& copy) {
-  return !copy ? member.name + " does not answer"
+  return !copy                  ? member.name + " does not answer"
+         : copy->device.is_hung ? "I/O on " + member.name + " has hung; restart that node"
          : !copy->error.empty()
              ? "on " + member.name + " " + copy->error
              : fmt::format("the disk on {} is {}", member.name, to_string(copy->device.disk));

@@ -48,7 +48,15 @@ std::map<std::int64_t, Device> parse_drbd_status(std::string_view status) {
           slash == std::string_view::npos ? Disk::unknown : disk_from(disks.substr(slash + 1)),
           words[2].starts_with("ro:Primary/"), !words.back().starts_with('r')};
     } else if (device != nullptr && !words.empty() && words.back().starts_with("oos:")) {
-      device->out_of_sync_kib = leading_number(words.back().substr(4));
+      const auto counter = [&words](std::string_view name) {
+        const auto found =
+            std::ranges::find_if(words, [name](auto one) { return one.starts_with(name); });
+        return found == words.end() ? 0 : leading_number(found->substr(name.size()));
+      };
+      device->out_of_sync_kib = counter("oos:");
+      device->written_kib = counter("dw:");
+      device->read_kib = counter("dr:");
+      device->has_requests = counter("ap:") > 0;
     }
   }
   return devices;

@@ -61,7 +61,7 @@ bool has_primary_ended(const Resource& record, const Observation& seen) {
     return seen.primary_silent >=
            (has_link(seen.standby, Link::connected) ? connected_failover_after : failover_after);
   }
-  return (!is_up_to_date(seen.primary) && !is_diskless(seen)) ||
+  return seen.primary->device.is_hung || (!is_up_to_date(seen.primary) && !is_diskless(seen)) ||
          (record.stage == Stage::releasing && !seen.primary->device.is_primary);
 }
 

@@ -76,6 +76,10 @@ struct Device {
   bool is_primary = false;
   bool is_frozen = false;
   std::int64_t out_of_sync_kib = 0;
+  std::int64_t written_kib = 0;
+  std::int64_t read_kib = 0;
+  bool has_requests = false;
+  bool is_hung = false;  // the agent has seen none of them complete for a minute
 
   friend bool operator==(const Device&, const Device&) = default;
 };
