@@ -130,6 +130,7 @@ Value to_json(const Copy& copy) {
                         {"disk_mib", setup.size_mib},
                         {"attached", setup.is_attached},
                         {"open", setup.is_open},
+                        {"in_group", setup.is_in_group},
                         {"paused", setup.is_paused},
                         {"links", list_of(setup.links)},
                         {"mounted", files.is_mounted},
@@ -145,9 +146,9 @@ Value to_json(const Copy& copy) {
 }
 
 Setup setup_from(const Value& json) {
-  return {json["epoch"].as_int(),     json["copy"].as_int(),  json["disk_mib"].as_int(),
-          json["attached"].as_bool(), json["open"].as_bool(), json["paused"].as_bool(),
-          names_in(json["links"])};
+  return {json["epoch"].as_int(),     json["copy"].as_int(),     json["disk_mib"].as_int(),
+          json["attached"].as_bool(), json["open"].as_bool(),    json["paused"].as_bool(),
+          names_in(json["links"]),    json["in_group"].as_bool()};
 }
 
 Files files_from(const Value& json) {

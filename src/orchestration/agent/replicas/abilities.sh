@@ -17,6 +17,8 @@ read -r _ version _ </proc/drbd
 drbd=true
 if [ -n "${GROUP-}" ]; then
   command -v lvm >/dev/null || lacks 'it lacks lvm: install the package lvm2'
-  free=$(lvm vgs --noheadings --nosuffix --units m -o vg_free -- "$GROUP") || lacks 'its --replica_volume_group does not exist'
+  free=$(lvm vgs --noheadings --nosuffix --units m -o vg_free --select 'vg_extent_size<=4m' -- "$GROUP") ||
+    lacks 'its --replica_volume_group does not exist'
+  [ -n "$free" ] || lacks 'its --replica_volume_group has extents of more than 4 MiB'
 fi
 printf '{"drbd":true,"free_mib":%s}' "${free%.*}"

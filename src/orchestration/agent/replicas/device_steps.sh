@@ -39,7 +39,11 @@ take_down() {
 
 # `data` is a file, or a link to a logical volume. Either is used through a loop device, so that both
 # copies have the same sector size.
-has_logical_volume() { volume=$(readlink -- "$home/data") && lvm lvs -- "$volume" >/dev/null 2>&1; }
+has_logical_volume() {
+  volume=$(readlink -- "$home/data") || return 1
+  all=$(lvm lvs --noheadings -o lv_path) || fail "the logical volumes cannot be listed"
+  case $all in *" $volume"*) ;; *) false ;; esac
+}
 
 remove_data() {
   rm -f -- "$home/copy"
@@ -64,7 +68,7 @@ step_create() {
 
 step_extend() {
   if [ ! -L "$home/data" ]; then
-    fallocate -l "${SIZE}M" -- "$home/data"
+    fallocate -l "$(((SIZE + 3) >> 2 << 2))M" -- "$home/data" # as LVM rounds: DRBD refuses a smaller peer
   elif bytes=$(blockdev --getsize64 "$home/data") && [ "$bytes" -lt $((SIZE << 20)) ]; then
     lvm lvextend --size "${SIZE}m" -- "$(readlink -- "$home/data")"
   fi
@@ -212,6 +216,7 @@ flag() { if [ -e "$run/$1" ]; then printf '"%s":true,' "$1"; fi; }
 
 print_setup() {
   printf '{'
+  [ ! -L "$home/data" ] || printf '"in_group":true,'
   flag attached && flag open && flag paused
   for pair in epoch:epoch copy:copy disk_mib:size; do
     load "$home/${pair#*:}" 0

@@ -71,14 +71,12 @@ json::Value ReplicaApi::exchange(const json::Value& request) {
   return json::Value::object({{"copies", std::move(copies)},
                               {"address", address_()},
                               {"inability", inability_ ? json::Value(*inability_) : json::Value()},
-                              {"free_mib", free_mib()},
+                              {"free_mib", volume_group_.empty() ? free_mib() : group_free_mib_},
+                              {"files_free_mib", free_mib()},
                               {"reaches", probe(replication::names_in(request["probe"]))}});
 }
 
 std::int64_t ReplicaApi::free_mib() const {
-  if (!volume_group_.empty()) {
-    return group_free_mib_;
-  }
   const ports::Space space = disk_.space(host_.work_dir).value_or({});
   const std::uint64_t reserve =
       std::min(space.total_bytes / 100 * kept_free_percent, space.available_bytes);

@@ -102,7 +102,7 @@ Next end_replication(const Controller& controller, const Tracked& one, bool lose
     return Error{ErrorCode::busy, "its nodes have not reported yet"};
   }
   record.is_ending = true;
-  return node->free_mib < primary->files.used_mib
+  return node->files_free_mib < primary->files.used_mib
              ? rejected(record.primary.name + " has no disk space for a local copy")
              : Next(std::optional(record));
 }

@@ -30,6 +30,12 @@ bool holds_any(const Resource& record, const std::string& name_space,
                              [&](const auto& name) { return record.volumes.contains(name); });
 }
 
+std::int64_t room_to_grow(const NodeReport& report, const std::string& id) {
+  const auto copy = report.copies.find(id);
+  return copy != report.copies.end() && copy->second.setup.is_in_group ? report.free_mib
+                                                                       : report.files_free_mib;
+}
+
 std::string why_not_created(const Tracked& one) {
   const Resource& record = one.record;
   for (const auto& [copy, member] :
@@ -367,7 +373,7 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
     const std::string& agent = (is_primary ? record.primary : record.standby).id;
     Instant& reported_at = one.reported_at.try_emplace(agent, now()).first->second;
     const NodeReport* report = links_.report(agent);
-    free_mib = std::min(free_mib, report == nullptr ? 0 : report->free_mib);
+    free_mib = std::min(free_mib, report == nullptr ? 0 : room_to_grow(*report, record.id));
     if (report != nullptr && report->copies.contains(record.id)) {
       const auto other = report->records.find(record.id);
       one.is_in_doubt |= other != report->records.end() && other->second.epoch > record.epoch;

@@ -15,6 +15,7 @@ NodeReport report_from(const json::Value& json, Instant asked_at) {
     report.inability = json["inability"].as_string();
   }
   report.free_mib = std::clamp<std::int64_t>(json["free_mib"].as_int(), 0, INT32_MAX);
+  report.files_free_mib = std::clamp<std::int64_t>(json["files_free_mib"].as_int(), 0, INT32_MAX);
   for (const auto& [id, copy] : json["copies"].members()) {
     report.copies[id] = replication::copy_from(copy);
     if (auto record = replication::resource_from(copy["record"]); record.ok() && record->id == id) {

@@ -18,7 +18,8 @@ struct NodeReport {
   Instant asked_at;
   std::string address = {};
   std::optional<std::string> inability = {};  // nullopt: not known yet; empty: it can hold copies
-  std::int64_t free_mib = 0;
+  std::int64_t free_mib = 0;                  // for a new copy
+  std::int64_t files_free_mib = 0;            // in its work directory
   std::map<std::string, replication::Copy> copies = {};
   std::map<std::string, replication::Resource> records = {};  // that differ from those sent
   std::map<std::string, bool> reaches = {};

@@ -93,6 +93,7 @@ struct Setup {
   bool is_open = false;  // tasks can reach the volumes
   bool is_paused = false;
   std::set<std::string> links = {};  // the names that are reserved on this node
+  bool is_in_group = false;          // of LVM
 };
 
 struct Files {
