@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/replicated.h"
 
 namespace synod::content {
 namespace {
@@ -12,6 +13,15 @@ using services::core::Core;
 
 std::string namespace_of_app(const App& app) {
   return namespace_of(services::core::user_of(app, 1).place);
+}
+
+// Of its replicated volumes.
+std::string standby_of(const Core& core, const std::string& app) {
+  const auto found = core.apps().find(app);
+  const auto* copies = found == core.apps().end()
+                           ? nullptr
+                           : services::core::replication_of(core, found->second.app);
+  return copies == nullptr ? "" : copies->standby.id;
 }
 
 std::set<Reference> named_by(const App& app) {
@@ -86,6 +96,9 @@ Needs Users::needs() const {
     }
     for (const auto& [object, agents] : user.present) {
       needs[object].insert(agents.begin(), agents.end());
+      if (const std::string standby = standby_of(core_, app); !standby.empty()) {
+        needs[object].insert(standby);
+      }
     }
   }
   return needs;

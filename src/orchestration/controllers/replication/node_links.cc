@@ -102,7 +102,7 @@ std::string NodeLinks::prefetch(const std::string& agent, const std::string& que
       *master, std::move(request), {.timeout = poll_timeout},
       [this, &pull](const Result<http::Response>& response) {
         const auto call = std::move(pull.call);
-        if (!response.ok() || response->status >= 500) {
+        if (!response.ok() || response->status >= 429) {
           return;
         }
         const json::Value answer = json::parse(response->body).value_or({});
