@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/images/digests.h"
+#include "orchestration/services/core/names.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services::replicas {
@@ -28,6 +29,22 @@ bool holds_any(const Resource& record, const std::string& name_space,
   return record.stage != Stage::deleting && record.name_space == name_space &&
          std::ranges::any_of(names,
                              [&](const auto& name) { return record.volumes.contains(name); });
+}
+
+// As services/spec/storage/replicas.cc names them.
+std::string dropped_persistent_volume(const core::Core& core, const core::App& app) {
+  const auto known = core.apps().find(app.name);
+  if (known == core.apps().end() || known->second.removed ||
+      !known->second.app.labels.contains(core::replicas_label)) {
+    return "";
+  }
+  for (const std::string& name : core::named_volumes_of(known->second.app)) {
+    if (name.starts_with(core::as_word(app.name) + "__") &&
+        !core::named_volumes_of(app).contains(name)) {
+      return name;
+    }
+  }
+  return "";
 }
 
 std::int64_t room_to_grow(const NodeReport& report, const std::string& id) {
@@ -104,6 +121,12 @@ void Controller::hear(const core::Event& event, std::optional<core::Event>* narr
 }
 
 std::string Controller::why_not(const core::App& app) const {
+  if (const std::string name = dropped_persistent_volume(core_, app); !name.empty()) {
+    return fmt::format(
+        "{} would start without its data in {}: keep that persistent volume, with its name and its "
+        "replicas",
+        app.name, name);
+  }
   const auto label = app.labels.find(core::replicas_label);
   const bool asks = label != app.labels.end() && label->second != "1";
   if (!asks && core::replication_of(core_, app) == nullptr) {

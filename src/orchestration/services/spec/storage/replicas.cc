@@ -92,7 +92,7 @@ Json labels_for_replicas(const Json& given, const core::App& app, std::int64_t s
   if (given[core::replica_size_label].is_null()) {
     labels.set(core::replica_size_label, std::to_string(std::max(size_mib, replica_mib_min)));
   }
-  return labels.set(core::replicas_label, "2");
+  return given[core::replicas_label].is_null() ? labels.set(core::replicas_label, "2") : labels;
 }
 
 }  // namespace
@@ -121,6 +121,10 @@ Json with_replicas_expanded(Json change, const core::App& app, const std::string
     }
     container.set("docker", docker.set("parameters", std::move(parameters)));
     change.set("labels", labels_for_replicas(change["labels"], app, size_mib));
+    if (const std::string_view lost = change["residency"]["taskLostBehavior"].as_string();
+        lost.empty() || lost == "WAIT_FOREVER") {
+      change = without_member(change, "residency");
+    }
     change.set("stableIdentity", true);  // so a second instance cannot share the volume
   }
   return change.set("container", container.set("volumes", std::move(others)));
