@@ -29,10 +29,10 @@ class Ledger:
                 'taskKillGracePeriodSeconds': 0,
                 'container': {'type': 'DOCKER', 'docker': {'image': 'busybox', 'parameters': [volume]}}, **more}
 
-    def persistent_app(self):
-        volumes = [{'containerPath': 'data', 'persistent': {'size': 128, 'replicas': 2}},
+    def persistent_app(self, size=128, **more):
+        volumes = [{'containerPath': 'data', 'persistent': {'size': size, 'replicas': 2}},
                    {'containerPath': '/data', 'hostPath': 'data/ledger'}]
-        return self.app(container={'type': 'DOCKER', 'docker': {'image': 'busybox'}, 'volumes': volumes})
+        return self.app(container={'type': 'DOCKER', 'docker': {'image': 'busybox'}, 'volumes': volumes}, **more)
 
     def serve(self, stream, peer, _):
         with contextlib.suppress(OSError):
