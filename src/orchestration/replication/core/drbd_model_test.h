@@ -1,5 +1,5 @@
-// DRBD 8.4 on a few machines, as far as the decisions rely on it. test/system/replicated_volumes.py
-// checks these assumptions against the real one.
+// DRBD 8.4 on a few machines, as far as the decisions rely on it. drbd_trace.txt compares it
+// with the real one.
 #pragma once
 
 #include <algorithm>
@@ -184,7 +184,21 @@ class DrbdModel {
            (one.discards || std::ranges::includes(other.writes, one.writes));
   }
 
+  static bool admits_diskless(Device& primary, Device& standby) {
+    if (!primary.is_primary || primary.disk != Disk::up_to_date || standby.is_primary ||
+        standby.disk != Disk::failed) {
+      return false;
+    }
+    primary = {Link::connected, Disk::up_to_date, Disk::failed, true};
+    standby = {Link::connected, Disk::failed, Disk::up_to_date};
+    return true;
+  }
+
   static void shake_hands(ModelMachine& a, ModelMachine& b) {
+    if (admits_diskless(a.copy.device, b.copy.device) ||
+        admits_diskless(b.copy.device, a.copy.device)) {
+      return;
+    }
     a.is_target = takes_from(a, b);
     b.is_target = takes_from(b, a);
     const auto refuses = [](const ModelMachine& one, const ModelMachine& other) {
