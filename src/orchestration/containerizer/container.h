@@ -75,7 +75,8 @@ struct Mount {
   std::vector<std::string> lower_sources = {};  // of an image: its layers below `source`
   bool is_owned = false;  // a host path that is handed over to the users of the container
   std::optional<content::Reference> tree = std::nullopt;  // whose unpacked files are the source
-  std::string subpath = {};  // the part of the volume or tree that is mounted
+  std::string subpath = {};      // the part of the volume or tree that is mounted
+  bool belongs_to_user = false;  // while it is empty, like a persistent volume
 
   friend bool operator==(const Mount&, const Mount&) = default;
 };

@@ -187,6 +187,8 @@ Status read_mount(const std::string& value, Container& container) {
       mount.is_filled = !stays_empty;
     } else if (name == "volume-subpath" || name == "volume-seed" || name == "volume-seed-sum") {
       content_fields[name] = said;
+    } else if (part == "volume-owner=user") {
+      mount.belongs_to_user = true;
     } else if (name == "tmpfs-size" || name == "tmpfs-mode") {
       memory.options.push_back(name.substr(6) + "=" + said);
     } else if (const std::size_t end = said.find('=');

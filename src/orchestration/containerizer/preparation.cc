@@ -247,8 +247,11 @@ std::string owned_subpaths(const Container& container) {
   std::string lines;
   for (std::size_t i = 0; i < container.mounts.size() && container.owns_persistent; ++i) {
     if (const Mount& mount = container.mounts[i];
-        !mount.subpath.empty() && mount.is_filled && !mount.read_only) {
-      lines += "own " + pinned_source(".", i) + " " + quoted(mount.target) + " ''\n";
+        (!mount.subpath.empty() || (mount.belongs_to_user && mount.is_named)) && mount.is_filled &&
+        !mount.read_only) {
+      lines += "own " + (mount.subpath.empty() ? quoted(mount.source) : pinned_source(".", i)) +
+               " " + quoted(mount.target) + " " +
+               quoted(mount.belongs_to_user ? container.persistent_owner : "") + "\n";
     }
   }
   return lines.empty() ? "" : std::string(in_image_script) + own_script + lines;

@@ -72,9 +72,10 @@ void mount_as_named(const core::Volume& volume, const std::string& app, Json::Ar
     }
     const std::string below = source.substr(std::min(source.size(), volume.path.size() + 1));
     // An app's name has no two slashes in a row.
-    const std::string mount = fmt::format(
-        "type=volume,source={}__{},target={}{}{}", core::as_word(app), volume.path, target,
-        below.empty() ? "" : ",volume-subpath=" + below, mode == "RO" ? ",readonly" : "");
+    const std::string mount =
+        fmt::format("type=volume,source={}__{},target={}{}{},volume-owner=user", core::as_word(app),
+                    volume.path, target, below.empty() ? "" : ",volume-subpath=" + below,
+                    mode == "RO" ? ",readonly" : "");
     parameters->push_back(Json::object({{"key", "mount"}, {"value", mount}}));
   }
   if (parameters->size() == before) {
