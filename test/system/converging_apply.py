@@ -5,12 +5,15 @@ import json
 import os
 import re
 import signal
+import subprocess
 import sys
 import tempfile
 from typing import Any
 
 from cluster import Cluster, Failed
 from conditions import ROUTE, app, demand, kill_leader, names, until
+from machines.manual.apps import WEB
+from ports import free_base_port
 
 CHECKED = [{'protocol': 'COMMAND', 'command': {'value': 'test -e up'}, 'intervalSeconds': 1, 'delaySeconds': 0}]
 
@@ -52,16 +55,38 @@ def an_unchanged_app_without_its_node(cluster: Cluster, _: str) -> None:
     until('the dependent', lambda: version(cluster, 'a/api') == '2')
 
 
-def a_path_is_restricted_before_it_is_published(cluster: Cluster, _: str) -> None:
-    rule = {'backendRefs': [{'name': 'site', 'port': 80}], 'allowFrom': ['10.0.0.0/8']}
-    with open(path := f'{cluster.directory}/restricted.yaml', 'w') as f:
-        f.write('\n---\n'.join(map(json.dumps, [
-            {**ROUTE, 'spec': {**ROUTE['spec'], 'rules': [rule]}},
-            app('/shop/site', labels={'ingress': 'shop.example.com'}, portDefinitions=[{'port': 80}]),
-            app('/shop/stuck', cpus=10000)])))
-    cluster.run('apply', '--detach', path)
-    until('the app', lambda: 'shop/site' in names(cluster, 'apps'))
-    demand(names(cluster, 'routes', '-l', 'restricted') == ['shop/site'], 'the path is public')
+def a_path_is_restricted_first_and_switched_last(cluster: Cluster, shared: str) -> None:
+    def rule(path: str, **more: Any) -> dict[str, Any]:
+        return {'matches': [{'path': {'value': path}}], 'backendRefs': [{'name': 'next', 'port': 80}], **more}
+
+    def get(path: str, client: str = '127.0.0.1') -> str:
+        return subprocess.run(['curl', '-s', '--interface', client, '-H', 'Host: shop.example.com',
+                               f'127.0.0.1:{port}{path}'], capture_output=True, text=True).stdout
+
+    def is_served_by(name: str) -> None:
+        demand('may not use' in get('/admin'), 'the path is public')
+        for body in get('/'), get('/admin/hooks'), get('/admin', '127.0.0.2'):
+            demand(name in body, body)
+    port, web = free_base_port(), {**WEB, 'instances': 1, 'labels': {}}
+    rules = [rule('/admin', allowFrom=['127.0.0.2']), rule('/admin/hooks')]
+    with open(path := f'{cluster.directory}/restricted.json', 'w') as f:
+        json.dump([{**ROUTE, 'spec': {**ROUTE['spec'], 'parentRefs': [{'name': 'external'}], 'rules': rules}},
+                   {**web, 'id': '/shop/site', 'labels': {'ingress': 'shop.example.com'}},
+                   service('/shop/slow', first=f'until test -e {shared}/go; do sleep 0.2; done'),
+                   {**web, 'id': '/shop/next'}], f)
+    with subprocess.Popen([cluster.synod, 'ingress', '--dir', cluster.directory, '--ip=127.0.0.1', f'--port={port}'],
+                          stderr=subprocess.DEVNULL) as ingress:
+        try:
+            cluster.run('apply', '--detach', path)
+            until('the label', lambda: 'shop_site' in get('/'))
+            is_served_by('shop_site')
+            kill_leader(cluster, 'schedulers')
+            os.mkdir(f'{shared}/go')
+            until('the new backend', lambda: 'shop_next' in get('/admin', '127.0.0.2'))
+            is_served_by('shop_')
+            demand(names(cluster, 'routes') == ['shop/site'], 'the pending lists stay')
+        finally:
+            ingress.kill()
 
 
 def an_unchanged_ensemble_without_a_member(cluster: Cluster, _: str) -> None:
@@ -128,7 +153,7 @@ def main() -> int:
         os.chmod(shared, 0o777)
         for check in (an_unchanged_app_without_its_node, an_unchanged_app_that_crashes, crashes_are_not_final,
                       a_held_canary_holds_its_dependents, attempts_of_a_job, an_unchanged_ensemble_without_a_member,
-                      a_path_is_restricted_before_it_is_published):
+                      a_path_is_restricted_first_and_switched_last):
             try:
                 check(cluster, shared)
                 print(f' right: {check.__name__}', flush=True)

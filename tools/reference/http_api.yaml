@@ -823,7 +823,8 @@ groups:
         {at: {scheduler: see}, does: 'List HTTPRoutes, or find the rule for a request', query: [url, method, header]}
       GET /synod/v1/routes/{namespace}/{name.route}: {at: {scheduler: read}, does: Get an HTTPRoute}
       DELETE /synod/v1/routes/{namespace}/{name.route}: {at: {scheduler: change}, does: Delete an HTTPRoute, gives: {204: null}}
-      PUT /synod/v1/apply/routes: {at: {scheduler: change}, does: Create or replace an HTTPRoute or the issuer, body: object}
+      PUT /synod/v1/apply/routes:
+        {at: {scheduler: change}, does: Create or replace an HTTPRoute or the issuer, query: {allow_lists_only: boolean}, body: object}
       POST /synod/v1/plan/routes:
         {internal: true, at: {scheduler: read}, does: Preview what applying HTTPRoutes would change, body: {routes!: [object], apps: [string]}}
       POST /synod/v1/prune/routes:

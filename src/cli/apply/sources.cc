@@ -71,29 +71,6 @@ Result<std::vector<Spec>> read_source(const std::string& path, bool may_be_empty
   return all;
 }
 
-bool restricts_clients(const Spec& spec) {
-  return spec.is_route &&
-         std::ranges::any_of(spec.json["spec"]["rules"].items(),
-                             [](const json::Value& rule) { return !rule["allowFrom"].is_null(); });
-}
-
-// Several kinds of labels can publish a host, so any that names it counts.
-bool may_publish_host_of(const Spec& app, const Spec& route) {
-  const auto& hosts = route.json["spec"]["hostnames"].items();
-  for (const auto& [key, value] : app.json["labels"].members()) {
-    const auto is_named = [label = text::to_lower(value.as_string())](const json::Value& one) {
-      const std::string host = text::to_lower(one.as_string());
-      return label.find(host.substr(host.starts_with('*') ? 1 : 0)) != std::string::npos ||
-             label.find("*" + host.substr(std::min(host.find('.'), host.size()))) !=
-                 std::string::npos;
-    };
-    if (hosts.empty() ? key == "ingress" : std::ranges::any_of(hosts, is_named)) {
-      return true;
-    }
-  }
-  return false;
-}
-
 }  // namespace
 
 bool names_directory(const std::string& path) {
@@ -135,12 +112,7 @@ Result<std::vector<Spec>> read_sources(const std::vector<std::string>& paths,
       (spec.is_job || spec.is_route ? jobs : all).push_back(std::move(spec));
     }
   }
-  // Routes wait for their backends. But a path must be restricted before a label publishes it.
-  for (Spec& spec : in_dependency_order(std::move(jobs))) {
-    const auto publishes = [&spec](const Spec& app) { return may_publish_host_of(app, spec); };
-    const auto place = restricts_clients(spec) ? std::ranges::find_if(all, publishes) : all.end();
-    all.insert(place, std::move(spec));
-  }
+  std::ranges::move(in_dependency_order(std::move(jobs)), std::back_inserter(all));
   return all;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "network/routing/allow_lists.h"
 #include "network/routing/paths.h"
 #include "platform/base/text/strings.h"
 
@@ -177,12 +178,15 @@ const Entry* Routes::find_excess(const std::vector<std::string>& hosts, const Re
   return best;
 }
 
-const Entry* Routes::find(std::string_view host, const Request& request) const {
+const Entry* Routes::find_among(Rules rules, std::string_view host, const Request& request) const {
+  const auto counts = [rules](const Entry& one) {
+    return rules == Rules::all || one.rule == nullptr || !only_restricts(*one.rule);
+  };
   const std::string whole = core::plain_host(host);
   // Most requests end here, without the list of wildcards.
   if (const auto exact = by_host_.find(whole); exact != by_host_.end()) {
     if (const Entry* found = best_in(exact->second, request, [&](const Entry& one) {
-          return core::may_serve(owners_, whole, one.app);
+          return counts(one) && core::may_serve(owners_, whole, one.app);
         })) {
       return found;
     }
@@ -203,7 +207,7 @@ const Entry* Routes::find(std::string_view host, const Request& request) const {
       return core::may_serve(owners_, whole, app) && core::may_serve(owners_, name, app);
     };
     if (const Entry* found = best_in(there->second, request, [&](const Entry& one) {
-          return may_serve(one.app) &&
+          return counts(one) && may_serve(one.app) &&
                  (holders.empty() || holders.contains(core::namespace_of(one.app)));
         })) {
       return found;
@@ -221,12 +225,19 @@ const Entry* Routes::find(std::string_view host, const Request& request) const {
   return nullptr;
 }
 
+// A rule that only restricts never lifts the list of the rule that routes the request.
 bool Routes::admits(std::string_view host, const Request& request, std::string_view client) const {
+  return admits_among(Rules::that_route, host, request, client) &&
+         admits_among(Rules::all, host, request, client);
+}
+
+bool Routes::admits_among(Rules rules, std::string_view host, const Request& request,
+                          std::string_view client) const {
   const std::string_view path = request.target.substr(0, request.target.find('?'));
   const std::string lenient = lenient_path(path);
   const std::string lower = text::to_lower(lenient);
   const std::string spellings[] = {std::string(path), lenient, lower, lenient + "/", lower + "/"};
-  const Entry* literal = find(host, request);
+  const Entry* literal = find_among(rules, host, request);
   // A rule that spells the path out, such as an open /Hooks, is an exception to broader ones.
   const auto counts = [literal](const Entry* entry) {
     return literal == nullptr || entry == literal ||
@@ -235,7 +246,8 @@ bool Routes::admits(std::string_view host, const Request& request, std::string_v
   };
   return std::ranges::all_of(spellings, [&](const std::string& spelling) {
     const std::string target = spelling + std::string(request.target.substr(path.size()));
-    const Entry* entry = find(host, {target, request.method, request.headers, request.is_https});
+    const Entry* entry =
+        find_among(rules, host, {target, request.method, request.headers, request.is_https});
     return entry == nullptr || entry->rule == nullptr || !counts(entry) ||
            routing::admits(*entry->rule, client);
   });

@@ -38,7 +38,9 @@ class Routes {
   void remove(const std::string& app);
   void clear();
   // `host` as the request has it: in any letters, perhaps with a port. nullptr: nobody.
-  const Entry* find(std::string_view host, const Request& request) const;
+  const Entry* find(std::string_view host, const Request& request) const {
+    return find_among(Rules::that_route, host, request);
+  }
   // By the allow list of the rule that matches. A backend may take "//ADMIN;x" for "/admin", so
   // the rule for the path as such a server reads it must admit the client too.
   bool admits(std::string_view host, const Request& request, std::string_view client) const;
@@ -52,6 +54,11 @@ class Routes {
     std::vector<Entry> entries = {};  // one for each label
   };
 
+  enum class Rules : std::uint8_t { that_route, all };
+
+  const Entry* find_among(Rules rules, std::string_view host, const Request& request) const;
+  bool admits_among(Rules rules, std::string_view host, const Request& request,
+                    std::string_view client) const;
   const Entry* find_excess(const std::vector<std::string>& hosts, const Request& request,
                            const std::set<std::string_view>& holders) const;
   bool is_in_group(const std::vector<std::string>& groups) const;

@@ -245,7 +245,14 @@ std::optional<std::string> ApplyController::answer_of(Entry& entry,
   const std::size_t step = record.apply.status.current;
   switch (action_of(record.apply)) {
     case Action::none: return std::nullopt;
-    case Action::submit: return ask(fmt::format("submit {}", step), submission_of(record, step));
+    case Action::submit:
+      for (const std::size_t route : steps_to_restrict(record.apply)) {
+        if (auto answer = ask(fmt::format("restrict {}", route), restriction_of(record, route));
+            answer != "") {
+          return answer;
+        }
+      }
+      return ask(fmt::format("submit {}", step), submission_of(record, step));
     case Action::prune: break;
   }
   for (const Kind kind : {Kind::route, Kind::job, Kind::app}) {

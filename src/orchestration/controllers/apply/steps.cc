@@ -114,6 +114,32 @@ http::Request submission_of(const Record& record, std::size_t step) {
   return request;
 }
 
+std::vector<std::size_t> steps_to_restrict(const Apply& apply) {
+  const auto is_due = [&apply](std::size_t step, Kind kind) {
+    return apply.steps[step].kind == kind && !apply.status.skipped.contains(step);
+  };
+  std::size_t first_app = 0;
+  while (first_app < apply.steps.size() && !is_due(first_app, Kind::app)) {
+    ++first_app;
+  }
+  std::vector<std::size_t> steps;
+  for (std::size_t i = first_app; first_app == apply.status.current && i < apply.steps.size();
+       ++i) {
+    // A false match costs only a request that changes nothing.
+    if (is_due(i, Kind::route) &&
+        apply.steps[i].definition.find("\"allowFrom\"") != std::string::npos) {
+      steps.push_back(i);
+    }
+  }
+  return steps;
+}
+
+http::Request restriction_of(const Record& record, std::size_t step) {
+  http::Request request = request_of(record, "PUT", "apply/routes", "allow_lists_only=true");
+  request.body = record.apply.steps[step].definition;
+  return request;
+}
+
 http::Request pruning_of(const Record& record, Kind kind) {
   Prune prune = record.apply.prune.value_or(Prune());
   const std::set<std::string>& only = prune.of(kind);

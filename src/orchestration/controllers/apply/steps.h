@@ -9,6 +9,10 @@ namespace synod::applies {
 
 // Their `pass` only names the author.
 http::Request submission_of(const Record& record, std::size_t step);
+// The routes whose allow lists must be stored before the current step: an app's label could
+// publish their paths. None once an app has been submitted.
+std::vector<std::size_t> steps_to_restrict(const Apply& apply);
+http::Request restriction_of(const Record& record, std::size_t step);
 http::Request pruning_of(const Record& record, Kind kind);
 http::Request ensemble_query_of(const Record& record, std::size_t step);
 

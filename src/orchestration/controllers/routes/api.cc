@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 
+#include "network/routing/allow_lists.h"
 #include "network/routing/issuer.h"
 #include "orchestration/controllers/routes/views.h"
 #include "orchestration/services/apply/prune.h"
@@ -64,6 +66,7 @@ class RouteApi {
       responder.respond(refusal(404, "there is no " + typed.replace(typed.find(':'), 1, " ")));
     } else if (deletes) {
       registry_.remove(name, responding(std::move(responder), {204, {}, ""}));
+      remove_allow_lists(name);
     } else {
       responder.respond(answer(200, record->definition));
     }
@@ -74,12 +77,17 @@ class RouteApi {
     if (!record.ok()) {
       return responder.respond(std::move(record).error());
     }
+    if (services::flag(request, "allow_lists_only")) {
+      return put_allow_lists(request.pass, *record, std::move(responder));
+    }
     http::Response response = answer(200, record->definition);
     for (const std::string& warning : warnings_of(record->route, registry_.table(), request.pass)) {
       response.headers.add("Warning",
                            fmt::format("299 synod \"route:{}: {}\"", record->route.name, warning));
     }
+    const std::string name = record->route.name;
     registry_.put(*std::move(record), responding(std::move(responder), response));
+    remove_allow_lists(name);
   }
 
   void plan(const http::Request& request, const Json& body, http::Responder responder) const {
@@ -128,6 +136,33 @@ class RouteApi {
   }
 
  private:
+  void put_allow_lists(const access::Pass& pass, const Record& coming,
+                       http::Responder responder) const {
+    const Json lists = routing::allow_lists_of(coming.route, coming.definition);
+    const Record* stored = registry_.find(coming.route.name);
+    if (lists.is_null() || (stored != nullptr &&
+                            lists == routing::allow_lists_of(stored->route, stored->definition))) {
+      return responder.respond({204, {}, ""});
+    }
+    auto record = checked(pass, Right::change, lists);
+    if (!record.ok()) {
+      return responder.respond(std::move(record).error());
+    }
+    record->set = coming.set;
+    registry_.put(*std::move(record), responding(std::move(responder), answer(200, lists)));
+  }
+
+  // Writes become durable in order, so the route itself has taken over by then.
+  void remove_allow_lists(const std::string& route) const {
+    const std::string name = routing::allow_lists_name(route);
+    const auto only_restricts = [](const auto& rule) { return routing::only_restricts(*rule); };
+    if (const Record* lists = registry_.find(name);
+        lists != nullptr && name != route &&
+        std::ranges::all_of(lists->route.rules, only_restricts)) {
+      registry_.remove(name, [] {});
+    }
+  }
+
   Result<Record, http::Response> checked(const access::Pass& pass, Right right,
                                          const Json& object) const {
     routing::Problems problems;
