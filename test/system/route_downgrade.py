@@ -41,6 +41,11 @@ def is_rejected(rig: Any, words: str) -> None:
     demand('shop/admin' in said, said)
 
 
+def cancel_a_rollback(rig: Any) -> None:
+    curl = 'curl -sS --fail-with-body --unix-socket /var/lib/synod/master/master.sock localhost/synod/v1/upgrade'
+    rig[1].shell(f"""{curl} --json '{{"rollback": true}}' && {curl} -X DELETE""")
+
+
 def test(rig: Any, check: Any) -> None:
     new, old = rig.software.package, rig.software.old_package
     rig.software = dataclasses.replace(rig.software, package=old)
@@ -63,6 +68,10 @@ def test(rig: Any, check: Any) -> None:
     check('the next upgrade restores the list', answers, rig, rig[2], '403')
     for words in '', 'synod_0.7.0_amd64.deb':
         check(f'--rollback {words} names the route', is_rejected, rig, words)
+    rig.synod('delete route:shop/admin')
+    cancel_a_rollback(rig)
+    restrict(rig)
+    check('also after a cancelled rollback', is_rejected, rig, '')
     rig.synod('delete route:shop/admin; synod cluster upgrade --rollback', timeout=600)
     check('without the route it rolls back', lambda: demand(versions(rig) == before, versions(rig)))
 

@@ -33,10 +33,8 @@ std::string restricted_routes(const Result<Bytes>& listed) {
   return names;
 }
 
-// An upgrade that a master of 0.7.0 has begun knows no conditions.
 bool returns_to_0_7(const Upgrade& rollback, const Upgrade& last) {
-  return rollback.size == 0 ? !last.id.empty() && !last.known_conditions
-                            : rollback.file.find("_0.7.") != std::string::npos;
+  return rollback.size == 0 ? last.replaces_0_7 : rollback.file.find("_0.7.") != std::string::npos;
 }
 
 }  // namespace
@@ -105,6 +103,7 @@ Status Controller::check_start(const Upgrade& wanted, Upgrade& upgrade) const {
     upgrade.sha256 = last.sha256;
     upgrade.file = last.size == 0 ? last.file : "the release before " + last.file;
   }
+  upgrade.replaces_0_7 = last.replaces_0_7 && upgrade.sha256 == last.sha256;
   auto& known = upgrade.known_conditions.emplace();
   for (const auto& [key, cause] : view_.conditions) {
     known.insert(key);
