@@ -89,7 +89,10 @@ def runs_attached(rig: Any) -> None:
     ann(rig, 'echo "echo \\$((6 * 7)); exit 7" | synod run -i --image busybox -- sh', '42', 7)
     ann(rig, 'script -qec "synod run -it --image busybox -- busybox tty" /dev/null', '/dev/pts/')
     ann(rig, 'synod run -i -- sh', 'need --image', 2)
-    eventually(lambda: demand('run-' not in ann(rig, 'synod get apps'), 'its app stays'))
+    ann(rig, 'mkfifo runs; synod run -i --image busybox -- sh -c "echo; sleep 900" >runs & read -r _ <runs; kill -9 $!')
+    ann(rig, 'synod run -i --name run-large --cpus 9000 --image busybox -- sh & '
+             'until synod get apps | grep run-large; do sleep 0.2; done; kill $!; wait')
+    eventually(lambda: demand('run-' not in (listed := ann(rig, 'synod get apps')), listed), 60)
 
 
 def copies(rig: Any) -> None:

@@ -47,6 +47,10 @@ class Run {
         return fail_ours("it was deleted while it ran");
       }
       if (!session_.wait(foreground_interval)) {
+        if (attach) {  // nobody else can start its command
+          remove();
+          return exit_interrupted;
+        }
         std::fprintf(stderr, "\n it keeps running: %s\n",
                      as_typed("synod logs -f " + name_ + ", synod kill " + name_).c_str());
         return exit_interrupted;
@@ -81,7 +85,7 @@ class Run {
   void remove() {
     http::Request request;
     request.method = "DELETE";
-    request.target = "/v2/apps/" + name_;
+    request.target = "/v2/apps/" + name_ + "?force=true";
     const auto removed = call_services(session_, target_, std::move(request));
     (void)removed.ok();  // a finished run leaves nothing that matters
   }

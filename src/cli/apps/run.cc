@@ -512,7 +512,10 @@ int run_main(const std::vector<std::string>& arguments) {
   if (const Status checked = check_run_options(options); !checked.ok()) {
     return fail("run", checked.error());
   }
-  options.foreground |= options.is_attached();
+  if (options.is_attached()) {
+    options.foreground = true;
+    options.labels.emplace_back("synod.auto-remove=true");
+  }
   if (!options.foreground) {
     summarize_as(target_options.output);
   }

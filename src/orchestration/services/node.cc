@@ -568,6 +568,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   projects_.lead(*store_, content.projects);
   calls_.lead();
   autoscaler_.lead();
+  auto_removal_.lead();
   event_keeper_.lead();
   releases_.start({std::bind_front(&Node::all_know, this), [this] { return master_address_; },
                    doors_.voucher()});

@@ -33,6 +33,7 @@
 #include "orchestration/rights/doors.h"
 #include "orchestration/rights/keeper.h"
 #include "orchestration/services/agent_snapshots.h"
+#include "orchestration/services/auto_removal.h"
 #include "orchestration/services/call_counts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/definition_budget.h"
@@ -263,6 +264,7 @@ class Node : public election::ElectionHandler {
        [this](const core::Event& event) { submit(event); },
        [this] { return leads_ && !silent_ ? master_address_ : std::nullopt; }, doors_.voucher()}};
   content::Keeper content_{lane_, network_, options_.tls, core_, content_sources()};
+  AutoRemoval auto_removal_{lane_, core_, [this](const core::Event& event) { submit(event); }};
   autoscale::Controller autoscaler_{
       lane_,
       network_,
