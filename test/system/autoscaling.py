@@ -135,13 +135,22 @@ def with_a_lost_node(cluster: Cluster) -> None:
     wait_for('the minimum', lambda: state(cluster, 'pair')['instances'] == 1, 90, 1)
 
 
+def with_an_unplaced_instance(cluster: Cluster) -> None:
+    apply(cluster, app('/three', instances=3, cpus=0.1, constraints=[['name', 'UNIQUE']],
+                       autoscale={'max': 3, 'cpuPercent': 90, 'scaleDownAfterSeconds': 10}), flags=('--detach',))
+    wait_for('the app', lambda: cluster.run('explain', 'three', check=False).stdout)
+    kill_leader(cluster, 'schedulers')
+    wait_for('the minimum', lambda: state(cluster, 'three')['instances'] == 1, 90, 1)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
     parser.add_argument('--timed', action='store_true', help='only the check that demands a time')
     options = parser.parse_args()
     with Cluster(options.synod, coordinators=1, masters=2, agents=2, services=2) as cluster:
-        for check in [by_tenfold_cpu] if options.timed else [by_requests, by_cpu, with_a_lost_node]:
+        untimed = [by_requests, by_cpu, with_a_lost_node, with_an_unplaced_instance]
+        for check in [by_tenfold_cpu] if options.timed else untimed:
             check(cluster)
             print(f' right: {check.__name__}', flush=True)
     return 0

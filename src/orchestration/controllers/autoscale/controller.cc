@@ -83,6 +83,9 @@ Decision Controller::decide(const core::Core::Entry& entry, Scaled& scaled) cons
       seen.tasks.push_back(
           {instance.task_id, is_warm(entry, instance, seen.now),
            sample == samples_.end() ? std::nullopt : std::optional(sample->second)});
+    } else if (instance.phase == core::Phase::waiting && !core::is_next(index) &&
+               instance.last.empty() && instance.lost_task.empty()) {
+      ++seen.unplaced;
     }
   }
   return scaled.scaler.decide(seen);

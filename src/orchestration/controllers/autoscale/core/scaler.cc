@@ -112,7 +112,9 @@ Scaler::Load Scaler::lasting_load(const Observation& seen) {
   recent_.emplace_back(seen.now, load.demand);
   const bool has_lasted = trim_to(recent_, seen.now - must_last);
   load.is_complete = cpu.is_complete && requests.is_complete && has_lasted;
-  expected_ = std::min<std::size_t>(std::max(expected_, seen.tasks.size()), seen.instances);
+  const std::uint32_t unplaced = seen.are_nodes_heard ? std::min(seen.unplaced, seen.instances) : 0;
+  expected_ =
+      std::min<std::size_t>(std::max(expected_, seen.tasks.size()), seen.instances - unplaced);
   if (std::cmp_less(std::ranges::count(seen.tasks, true, &Task::is_warm), expected_)) {
     load.is_complete = false;
     load.text += "; an instance is lost or not ready";

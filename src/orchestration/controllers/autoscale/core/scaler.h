@@ -44,6 +44,7 @@ struct Observation {
   bool are_nodes_heard = false;  // else requests may be missing from the count
   std::uint64_t requests = 0;    // so far
   std::vector<Task> tasks = {};  // that run
+  std::uint32_t unplaced = 0;    // instances that wait for a node, and are not known to have run
 };
 
 struct Decision {
@@ -78,7 +79,8 @@ class Scaler {
   Series requests_;
   Series recent_;  // demands
   Series peaks_;   // of the window: each is higher than all later ones
-  // How many instances have run at once, and so are missed. At first all are assumed to have.
+  // How many instances have run at once, and so are missed. At first all are assumed to have:
+  // a new leader cannot tell an unplaced one from one on a silent node.
   std::size_t expected_ = SIZE_MAX;
   Instant calm_since_;
   std::optional<Observation> last_;

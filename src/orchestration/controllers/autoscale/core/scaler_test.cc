@@ -164,6 +164,15 @@ TEST(Scaler, lost_instances_are_missing_data_but_those_that_never_ran_are_not) {
   }
 }
 
+TEST(Scaler, a_new_leader_misses_unplaced_instances_only_while_a_node_is_silent) {
+  Scaler scaler;
+  Observation seen{{}, {1, 10, 50, 0, 60}, 4, 10, 1000, 1000};
+  seen.unplaced = 2;
+  EXPECT_EQ(count_when_idle(scaler, seen, 2), 4U);
+  seen.are_nodes_heard = true;
+  EXPECT_EQ(count_when_idle(scaler, seen, 2), 1U);
+}
+
 TEST(Scaler, a_surge_and_starting_instances_are_no_load) {
   Scaler scaler;
   Observation seen{{}, {1, 10, 50}, 1, 10, 1000, 1000, true, true};
