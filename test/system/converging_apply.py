@@ -138,6 +138,21 @@ def a_held_canary_holds_its_dependents(cluster: Cluster, _: str) -> None:
     until('the dependent', lambda: version(cluster, 'd/front') == '3')
 
 
+def variables(cluster: Cluster, _: str) -> None:
+    with open(path := f'{cluster.directory}/variables.yaml', 'w') as f:
+        f.write('id: /v\ncmd: sleep 900\ninstances: 0\nenv: {V: "${var.tag} ${tag}"}\n')
+    demand('--var tag=' in cluster.run('apply', path).stderr, 'no warning')
+    demand(version(cluster, 'v') == '${var.tag} ${tag}', 'a file has changed its meaning')
+    with open(path, 'a') as f:
+        f.write('upgradeStrategy: {maximumOverCapacity: ${var.surge}}\n')
+    out = cluster.run('apply', path, '--var', 'tag=1.10', check=False)
+    demand(out.returncode == 2 and 'line 5: ${var.surge} is not set' in out.stderr, out)
+    for command in 'validate', 'apply', 'plan':
+        subprocess.run([cluster.synod, command, '--var', 'tag=1.10', '--var', 'surge=0.5', path], check=True,
+                       env={**os.environ, 'SYNOD_DIR': cluster.directory}, stdout=subprocess.DEVNULL)
+    demand(version(cluster, 'v') == '1.10 ${tag}', version(cluster, 'v'))
+
+
 def attempts_of_a_job(cluster: Cluster, shared: str) -> None:
     demand('takes no count' in cluster.run('job', 'run', 'once', '--retry=3', '--', 'true').stderr, 'no warning')
     out = cluster.run('job', 'run', 'thrice', '--max-attempts=3', '--', f'echo >>{shared}/tries; exit 1', check=False)
@@ -153,7 +168,7 @@ def main() -> int:
         os.chmod(shared, 0o777)
         for check in (an_unchanged_app_without_its_node, an_unchanged_app_that_crashes, crashes_are_not_final,
                       a_held_canary_holds_its_dependents, attempts_of_a_job, an_unchanged_ensemble_without_a_member,
-                      a_path_is_restricted_first_and_switched_last):
+                      a_path_is_restricted_first_and_switched_last, variables):
             try:
                 check(cluster, shared)
                 print(f' right: {check.__name__}', flush=True)

@@ -225,6 +225,10 @@ int plan(const TargetOptions& options, const SetFlags& set, std::vector<std::str
   if (!set.name.empty()) {
     files.insert(files.end(), {"--set", set.name});
   }
+  // Plans end up in logs, so the values are left out.
+  for (const std::string& one : set.variables) {
+    files.insert(files.end(), {"--var", one.substr(0, one.find('=')) + "=<value>"});
+  }
   return show_plan(*planned, Json::array(), files, options.output == "json");
 }
 

@@ -8,11 +8,14 @@
 #include <iterator>
 #include <map>
 
+#include "cli/apply/variables.h"
 #include "cli/apps/validate.h"
 #include "cli/client/named.h"
 #include "orchestration/services/apply/fields.h"
+#include "platform/base/saved_text.h"
 #include "platform/base/text/strings.h"
 #include "server/config/commands.h"
+#include "server/config/content.h"
 
 namespace synod::cli {
 namespace {
@@ -56,11 +59,11 @@ Status check_defined_once(const std::vector<Spec>& specs) {
   return {};
 }
 
-Result<std::vector<Spec>> read_source(const std::string& path, bool may_be_empty) {
-  SYNOD_TRY_ASSIGN(const std::vector<std::string> files, files_at(path, may_be_empty));
+Result<std::vector<Spec>> read_source(const std::string& path, const SetFlags& flags) {
+  SYNOD_TRY_ASSIGN(const std::vector<std::string> files, files_at(path, flags.allows_empty));
   std::vector<Spec> all;
   for (const std::string& one : files) {
-    SYNOD_TRY_ASSIGN(const auto file, read_spec_file(one));
+    SYNOD_TRY_ASSIGN(const auto file, read_with_variables(one, flags.variables));
     SYNOD_TRY_ASSIGN(std::vector<Spec> specs, specs_in(file));
     std::ranges::move(specs, std::back_inserter(all));
   }
@@ -99,12 +102,34 @@ Result<std::vector<std::string>> files_at(const std::string& path, bool may_be_e
   return files;
 }
 
+void add_variable_flag(Flags& flags, std::vector<std::string>* assignments) {
+  flags.list("var=NAME=VALUE", assignments, "replace ${var.NAME} in the files; may be repeated");
+}
+
+Result<std::shared_ptr<const SpecFile>> read_with_variables(
+    const std::string& path, const std::vector<std::string>& assignments) {
+  SYNOD_TRY_ASSIGN(const FileVariables variables, parse_variables(assignments));
+  SYNOD_TRY_ASSIGN(const std::string saved, read_content(path));
+  auto text = substitute_variables(to_utf8(saved), variables);
+  if (variables.empty()) {
+    if (!text.ok()) {
+      fmt::print(stderr, " warning: {}: {}\n", path, text.error().message);
+    }
+    text = saved;
+  }
+  auto documents = text.ok() ? parse_documents(*text, path) : text.error();
+  if (!documents.ok()) {
+    return with_context(path, documents.error());
+  }
+  return std::make_shared<const SpecFile>(SpecFile{path, to_utf8(*text), *std::move(documents)});
+}
+
 Result<std::vector<Spec>> read_sources(const std::vector<std::string>& paths,
                                        const SetFlags& flags) {
   std::vector<Spec> all;
   std::vector<Spec> jobs;
   for (const std::string& path : paths) {
-    SYNOD_TRY_ASSIGN(std::vector<Spec> specs, read_source(path, flags.allows_empty));
+    SYNOD_TRY_ASSIGN(std::vector<Spec> specs, read_source(path, flags));
     for (Spec& spec : specs) {
       if ((flags.are_complete || flags.are_partial) && kind_of(spec) == services::SpecKind::app) {
         spec.json.set(services::apply_as_field, flags.are_complete ? "complete" : "partial");
@@ -126,6 +151,7 @@ std::optional<int> run_other_format(OtherFormat& other, const std::vector<std::s
 }
 
 void SetFlags::add_to(Flags& flags) {
+  add_variable_flag(flags, &variables);
   flags.toggle("prune", &prunes,
                "delete what was applied from this directory and has left it; never a volume");
   flags.text("set=NAME", &name,

@@ -20,6 +20,11 @@ bool names_directory(const std::string& path);
 // The path itself, or the *.json, *.yaml and *.yml directly in that directory, sorted by name.
 Result<std::vector<std::string>> files_at(const std::string& path, bool may_be_empty = false);
 
+void add_variable_flag(Flags& flags, std::vector<std::string>* assignments);
+// Without any of --var, the file is taken literally.
+Result<std::shared_ptr<const SpecFile>> read_with_variables(
+    const std::string& path, const std::vector<std::string>& assignments);
+
 struct SetFlags;
 
 // In the order in which they are applied: by path, those of one file or directory after their
@@ -38,6 +43,7 @@ struct SetFlags {
   bool are_complete = false;
   bool are_partial = false;
   std::string name;
+  std::vector<std::string> variables;
 
   void add_to(Flags& flags);
   Status check(const std::vector<std::string>& paths) const;

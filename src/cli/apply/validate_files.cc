@@ -25,8 +25,8 @@ FileReport failed_report(const std::string& path, const Error& error) {
   return {path, {}, Json::array().push(Json::object({{"message", error.message}}))};
 }
 
-FileReport check_file(const std::string& path) {
-  const auto file = read_spec_file(path);
+FileReport check_file(const std::string& path, const SetFlags& set) {
+  const auto file = read_with_variables(path, set.variables);
   const auto specs = file.ok() ? specs_in(*file) : Result<std::vector<Spec>>(file.error());
   if (!specs.ok()) {
     return failed_report(path, specs.error());
@@ -50,17 +50,17 @@ FileReport check_file(const std::string& path) {
   return report;
 }
 
-std::vector<FileReport> check_paths(const std::vector<std::string>& paths) {
+std::vector<FileReport> check_paths(const std::vector<std::string>& paths, const SetFlags& set) {
   std::vector<FileReport> reports;
   for (const std::string& path : paths) {
     bool are_valid = true;
     for (const std::string& file : files_at(path).value_or({})) {
-      reports.push_back(check_file(file));
+      reports.push_back(check_file(file, set));
       are_valid = are_valid && reports.back().errors.items().empty();
     }
     // What only a directory as a whole can have wrong.
     if (are_valid && names_directory(path)) {
-      if (const auto all = read_sources({path}, {}); !all.ok()) {
+      if (const auto all = read_sources({path}, set); !all.ok()) {
         reports.push_back(failed_report(path, all.error()));
       }
     }
@@ -77,6 +77,8 @@ int validate_files(const std::vector<std::string>& arguments, OtherFormat& other
   Flags flags("validate");
   flags.list("file,-f=FILE", &named, "the same as FILE");
   flags.text("output=text|json", &output, "the output format");
+  SetFlags set;
+  add_variable_flag(flags, &set.variables);
   other.add_flags(flags);
   flags.rest("FILE", &files, files_help);
   flags.footer(
@@ -99,7 +101,7 @@ int validate_files(const std::vector<std::string>& arguments, OtherFormat& other
   }
   bool valid = true;
   Json reports = Json::array();
-  for (const FileReport& report : check_paths(files)) {
+  for (const FileReport& report : check_paths(files, set)) {
     const std::string& path = report.path;
     const bool ok = report.errors.items().empty();
     valid = valid && ok;

@@ -36,13 +36,13 @@ class ComposeFormat final : public OtherFormat {
       return none.ok() ? std::nullopt : std::optional(give_up(none.error()));
     }
     project_.files = files;
-    if (command_ == "validate") {
-      return validate_project(project_, options.as_json());
-    }
-    for (const std::string flag : {"canary", "detach", "complete", "partial"}) {
+    for (const std::string flag : {"canary", "detach", "complete", "partial", "var"}) {
       if (flags.given().contains(flag)) {
         return give_up({ErrorCode::invalid_argument, "--" + flag + " needs an app file"});
       }
+    }
+    if (command_ == "validate") {
+      return validate_project(project_, options.as_json());
     }
     const auto open = open_project(project_);
     const auto translation = open.ok() ? translate_for_any_cluster(*open) : open.error();
