@@ -134,6 +134,45 @@ def a_failed_conversion_starts_its_services_again(day: Day) -> None:
     compose('down')
 
 
+def a_start_during_a_copy_loses_no_write(day: Day) -> None:
+    """tar starts a once it has read the files of the stopped services for the last time."""
+    for name, flags, reads in ('conversion', [], 1), ('refresh', ['--portable'], 2):
+        compose = with_script(day, name, 'true')
+        compose('up', '-d', *flags)
+        here, path = compose.directory, compose.env['PATH']
+        day.hub.write(name, {'data/conf': 'two', 'bin/tar': f'''#!/bin/sh
+            {shutil.which("tar")} "$@" || exit
+            exec >&2
+            export SYNOD_DIR={day.c.directory}
+            {day.c.synod} inspect {name}/b -o json | grep -q '"instances": *0' && echo >>{here}/reads || exit 0
+            [ $(wc -l <{here}/reads) = {reads} ] || exit 0
+            {day.c.synod} scale {name}/a 1 && {day.c.synod} exec {name}/a -- sh -c 'echo row >/data/log' '''})
+        os.chmod(f'{here}/bin/tar', 0o755)
+        compose.env['PATH'] = f'{here}/bin:{path}'
+        expect_in(compose('up', '-d', '--portable', code=1), 'epeat the command')
+        compose.env['PATH'] = path
+        wait_for('the other service', lambda: is_running(day, f'{name}/b'))
+        compose('up', '-d', '--portable')
+        expect('the file', day.inside(f'{name}/a', 'cat /data/log'), ['row'])
+        compose('down')
+
+
+def a_conditional_import_spares_a_running_service(day: Day) -> None:
+    compose = day.compose('spared', 'services: {a: {image: box, volumes: ["v:/v"]}}\nvolumes: {v: }')
+    compose('up', '-d')
+    compose('stop')
+
+    def call(rest: str, *words: str) -> str:
+        return subprocess.check_output(
+            ['curl', '-s', *words, f'{day.c.addresses("services")[0]}/synod/v1/volume-operations{rest}'], text=True)
+    begun = json.loads(call('', '--json', json.dumps(
+        {'kind': 'import', 'yes': True, 'volume': 'spared_v', 'path': '/spared', 'if_stopped': True})))
+    expect(str(begun), begun.get('step'), 'uploading')
+    compose('start')
+    wait_for('its failure', lambda: 'spared/a has just begun' in call(f'/{begun["id"]}'))
+    compose('down')
+
+
 def a_pause_ends_without_its_client(day: Day) -> None:
     compose = project(day, 'pause', {}, a=[])
     compose('up', '-d')
@@ -191,6 +230,7 @@ def main() -> int:
                        a_refresh_loses_no_write_to_an_open_file, an_earlier_version_leaves_the_files_alone,
                        a_new_mode_is_deployed, a_global_service_needs_ro, ro_frees_a_path_without_data,
                        a_failed_conversion_starts_its_services_again, a_pause_ends_without_its_client,
+                       a_start_during_a_copy_loses_no_write, a_conditional_import_spares_a_running_service,
                        a_forgotten_file_can_be_added, debug_opens_no_image_of_another_namespace)
     finally:
         hub.close()

@@ -422,6 +422,7 @@ Status PortableFiles::overwrite(const std::function<Status()>& confirm) {
     }
     json::Value request = json::Value::object(
         {{"kind", "import"}, {"yes", true}, {"volume", volume}, {"path", open_.group}});
+    request.set("if_stopped", refreshed_.contains(volume));
     if (found["agents"].items().size() == 1 && found["state"].as_string() != "unknown") {
       request.set("agent_id", found["agents"].items().front());  // after `down`, no app tells it
     }

@@ -288,7 +288,28 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
   return {};
 }
 
+void ProjectController::notice_starts(const services::core::Deploy& change) {
+  for (auto& [id, entry] : operations_) {
+    Operation& operation = entry.operation;
+    if (operation.steps.empty() ||
+        (operation.request.pause_seconds == 0 && operation.request.volume_paths.is_null())) {
+      continue;
+    }
+    const bool was_paused = operation.steps.front().kind == Step::Kind::pause;
+    const auto interrupts = [&operation](const services::core::App& app) {
+      return (app.instances != 0 || app.global) &&
+             notice_start(&operation, services::app_to_json(app));
+    };
+    if (std::ranges::any_of(change.apps, interrupts)) {
+      entry.calls += was_paused ? 1 : 0;  // no answer to that step counts for the next one
+      entry.changed_ms = lane_.wall().millis;
+      runner_.store(id, write_of(id, entry));
+    }
+  }
+}
+
 void ProjectController::on_change(const services::core::Deploy& change) {
+  notice_starts(change);
   const auto is_changed = [&change](const Json& app) {
     const std::string_view name = app["id"].as_string().substr(1);
     return std::ranges::count(change.removed, name) != 0 ||

@@ -44,9 +44,9 @@ bool is_volume_name(const std::string& name) {
 }
 
 Result<Request> request_of(const json::Value& body) {
-  const std::set<std::string> fields = {"kind", "app",       "instance",   "agent_id",  "volume",
-                                        "path", "live",      "yes",        "manifest",  "force",
-                                        "only", "volume_id", "host_paths", "restricted"};
+  const std::set<std::string> fields = {
+      "kind",     "app",   "instance", "agent_id",  "volume",     "path",       "live",      "yes",
+      "manifest", "force", "only",     "volume_id", "host_paths", "restricted", "if_stopped"};
   for (const auto& [name, value] : body.members()) {
     if (!fields.contains(name)) {
       return Error{ErrorCode::invalid_argument, "unknown field \"" + name + "\""};
@@ -68,6 +68,7 @@ Result<Request> request_of(const json::Value& body) {
   request.is_live = body["live"].as_bool();
   request.has_consent = body["yes"].as_bool();
   request.force = body["force"].as_bool();
+  request.if_stopped = body["if_stopped"].as_bool();
   request.manifest = body["manifest"];
   if (!body["instance"].is_null()) {
     request.instance = static_cast<std::uint32_t>(

@@ -78,6 +78,18 @@ void find_unplanned_users(const core::Core& core, const Operation& operation, Vi
   }
 }
 
+void find_started_users(const core::Core& core, const Operation& operation, View* view) {
+  const auto is_affected = [&operation](const volumes::Claim& claim) {
+    return std::ranges::count(operation.parts, claim.name, &Part::name) != 0;
+  };
+  for (const auto& [name, entry] : core.apps()) {
+    if (entry.app.instances != 0 && std::ranges::any_of(entry.app.claims, is_affected) &&
+        access::top_of(mounter_of(core, entry, 1).place) == access::top_of(operation.place)) {
+      view->new_user = core::shown_name(entry.app);
+    }
+  }
+}
+
 }  // namespace
 
 AppView app_view_of(const core::Core& core, const Operation& operation, const std::string& app) {
@@ -134,6 +146,9 @@ View view_of(const core::Core& core, const Operation& operation) {
   }
   if (!operation.is_live && (operation.step == Step::stopping || operation.step == Step::copying)) {
     find_unplanned_users(core, operation, &view);
+  }
+  if (operation.if_stopped && operation.step <= Step::stopping) {
+    find_started_users(core, operation, &view);
   }
   return view;
 }

@@ -126,6 +126,7 @@ Result<Operation> decode_operation(const json::Value& json) {
   operation.is_restricted = json["restricted"].as_bool();
   operation.suspends = json["suspends"].as_bool();
   operation.force = json["force"].as_bool();
+  operation.if_stopped = json["if_stopped"].as_bool();
   operation.stops = json["stops"].as_bool();
   operation.instances = static_cast<std::uint32_t>(json["instances"].as_int());
   operation.stopped_ms = json["stopped_ms"].as_int();
@@ -227,6 +228,7 @@ json::Value operation_document(const Operation& operation) {
        {"stops", operation.stops},
        {"suspends", operation.suspends},
        {"force", operation.force},
+       {"if_stopped", operation.if_stopped},
        {"instances", operation.instances},
        {"parts", std::move(parts)},
        {"after", encode_sites(operation.after)},

@@ -38,6 +38,7 @@ class Planner {
     operation_.target = target_.name;
     operation_.place = target_.place;
     operation_.force = request_.force;
+    operation_.if_stopped = request_.if_stopped;
     operation_.is_live = request_.is_live;
     operation_.is_restricted = situation_.is_restricted();
     operation_.after = kind == Kind::backup ? std::vector<Site>() : sites_;

@@ -25,6 +25,7 @@ struct Request {
   bool is_live = false;
   bool has_consent = false;
   bool force = false;
+  bool if_stopped = false;
   bool is_restricted = false;    // a server asks for a team, and gets a team's checks
   bool with_host_paths = false;  // also those outside the project's directory
   json::Value manifest;          // of a restore

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "orchestration/compose/deployed/directories.h"
+#include "orchestration/compose/translate.h"
 #include "orchestration/compose/volume_names.h"
 #include "orchestration/controllers/projects/core/lifecycle.h"
 #include "orchestration/controllers/projects/core/moves.h"
@@ -344,12 +346,37 @@ bool is_paused(const Operation& operation) {
          operation.failure.empty();
 }
 
+bool notice_start(Operation* operation, const Json& app) {
+  const Request& request = operation->request;
+  const std::string id = text_of(app, "id");
+  if (key_of(app) != request.project) {
+    return false;
+  }
+  if (request.stop.contains(id) || !app["labels"][compose::oneoff_label].is_null()) {
+    return std::erase_if(operation->steps,
+                         [](const Step& one) { return one.kind == Kind::pause; }) != 0;
+  }
+  const auto is_portable = [](const Json& one) {
+    return !one["labels"][compose::portable_label].is_null();
+  };
+  const Json* coming = app_with_id(request.deploy, id);
+  if (coming == nullptr || !is_portable(*coming) || is_portable(app) ||
+      !compose::writes_to_directories(app)) {
+    return false;
+  }
+  abort(operation, id + " was started after its files were copied; repeat the command");
+  return true;
+}
+
 bool is_superseded(const Operation& earlier, const Request& later) {
   const auto is_deployed = [&](const std::string& id) {
     return app_with_id(earlier.request.deploy, id) != nullptr;
   };
+  // If only some are started, the end of the pause starts the others.
+  const bool starts_all = std::ranges::includes(later.start, earlier.request.start);
   const auto is_taken_over = [&](const std::string& id) {
-    return names_in_lifecycle(later, id) || app_with_id(later.deploy, id) != nullptr;
+    return later.stop.contains(id) || (starts_all && later.start.contains(id)) ||
+           app_with_id(later.deploy, id) != nullptr;
   };
   const auto undoes_it = [&](const Step& step) {
     return (step.kind == Kind::deploy && later.deploy.empty() &&

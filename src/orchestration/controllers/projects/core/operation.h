@@ -110,6 +110,9 @@ bool advance(Operation* operation, Projects* projects, int status, const json::V
 void abort(Operation* operation, std::string why);
 // Its apps are stopped, and have not run since.
 bool is_paused(const Operation& operation);
+// `app` is to run from now on, so a copy of its files may lack what it writes. That ends the pause
+// for the copy, or a conversion that is not deployed yet. True if the operation has changed.
+bool notice_start(Operation* operation, const json::Value& app);
 bool is_superseded(const Operation& earlier, const Request& later);
 
 }  // namespace synod::projects

@@ -52,6 +52,11 @@ class Decider {
   Decision decide() {
     if (needs_client(operation_) && view_.client_silent > client_timeout) {
       fail({ErrorCode::io, "its client has gone, and no data was changed"});
+    } else if (!view_.new_user.empty() && (operation_.if_stopped || view_.holds_locks) &&
+               operation_.step <= Step::stopping) {
+      fail({ErrorCode::busy,
+            view_.new_user +
+                " has just begun to use the volumes, and no data was changed. Repeat the command"});
     } else if ((view_.holds_locks || operation_.step == Step::resuming) && step()) {
       decision_.store = advanced(operation_);
     }
@@ -129,12 +134,6 @@ class Decider {
   }
 
   bool stop() {
-    if (!view_.new_user.empty()) {
-      return fail(
-          {ErrorCode::busy,
-           view_.new_user +
-               " has just begun to use the volumes, and no data was changed. Repeat the command"});
-    }
     if (!suspend_own()) {
       return false;
     }
