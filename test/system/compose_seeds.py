@@ -134,6 +134,25 @@ def a_failed_conversion_starts_its_services_again(day: Day) -> None:
     compose('down')
 
 
+def a_global_writer_is_converted(day: Day) -> None:
+    day.hub.write('all', {'data/log': ''})
+    compose = day.compose('all', json.dumps({'services': {'a': {
+        'image': 'box', 'volumes': ['./data:/data'], 'deploy': {'mode': 'global'},
+        'command': ['sh', '-c', 'trap "echo last >>/data/log; exit" TERM; sleep 9999 & wait']}}}))
+    compose('up', '-d')
+    day.hub.write('all', {'bin/tar': f'#!/bin/sh\n[ ! -s {compose.directory}/data/log ] || exit 2\n'
+                                     f'exec {shutil.which("tar")} "$@"'})
+    os.chmod(tar := f'{compose.directory}/bin/tar', 0o755)
+    compose.env['PATH'] = f'{compose.directory}/bin:{compose.env["PATH"]}'
+    compose('up', '-d', '--portable', code=1)
+    wait_for('the service', lambda: is_running(day, 'all/a'))
+    expect_in(day.c.run('inspect', 'all/a').stdout, 'global')
+    os.remove(tar)
+    compose('up', '-d', '--portable')
+    expect('the file', compose('exec', '-T', 'a', 'sh', '-c', 'cat /data/log').split(), ['last', 'last'])
+    compose('down')
+
+
 def a_start_during_a_copy_loses_no_write(day: Day) -> None:
     """tar starts a once it has read the files of the stopped services for the last time."""
     for name, flags, reads in ('conversion', [], 1), ('refresh', ['--portable'], 2):
@@ -231,6 +250,7 @@ def main() -> int:
                        a_new_mode_is_deployed, a_global_service_needs_ro, ro_frees_a_path_without_data,
                        a_failed_conversion_starts_its_services_again, a_pause_ends_without_its_client,
                        a_start_during_a_copy_loses_no_write, a_conditional_import_spares_a_running_service,
+                       a_global_writer_is_converted,
                        a_forgotten_file_can_be_added, debug_opens_no_image_of_another_namespace)
     finally:
         hub.close()

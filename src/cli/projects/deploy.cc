@@ -198,7 +198,7 @@ class Deployer {
     // An unanswered request may yet be deployed. If it is not, the pause ends by itself.
     if (!deployment.ok() && !writers.empty()) {
       const bool restarts = (!ready.ok() || !operation.view()["rejection"].is_null()) &&
-                            pause_.submit({.project = open_.key(), .start = running(writers)}).ok();
+                            pause_.submit(start_of(writers)).ok();
       fmt::print(stderr, " {}\n",
                  restarts ? "the stopped services are being started again"
                           : "warning: if services stay stopped, run: synod compose start");
@@ -210,10 +210,10 @@ class Deployer {
   // scheduler starts the services again.
   Status pause_and_scan_again(const projects::Names& writers) {
     const Duration pause = pause_min + files_.time_spent() * 4;
-    SYNOD_TRY(pause_.run({.project = open_.key(),
-                          .stop = writers,
-                          .start = running(writers),
-                          .pause_seconds = pause.seconds()}));
+    projects::Request paused = start_of(writers);
+    paused.stop = writers;
+    paused.pause_seconds = pause.seconds();
+    SYNOD_TRY(pause_.run(paused));
     const std::vector<std::string> announced = files_.lines();
     SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
     for (const std::string& line : files_.lines()) {
@@ -338,13 +338,18 @@ class Deployer {
   const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
  private:
-  projects::Names running(projects::Names ids) const {
+  // Returns these apps to how they ran before this command.
+  projects::Request start_of(const projects::Names& ids) const {
+    projects::Request asked{.project = open_.key(), .start = ids};
     for (const Json& app : survey_.apps) {
-      if (app["instances"].as_int() == 0) {
-        ids.erase(std::string(app["id"].as_string()));
+      const std::string id(app["id"].as_string());
+      if (ids.contains(id) && app["mode"].as_string() == "global") {
+        asked.changes.set(id, Json::object({{"mode", "global"}}));
+      } else if (app["instances"].as_int() == 0) {
+        asked.start.erase(id);
       }
     }
-    return ids;
+    return asked;
   }
 
   Status check_conversion_is_whole() const {

@@ -74,6 +74,11 @@ std::string words_of_refusal(const json::Value& body) {
   return words;
 }
 
+// A global app has no count, so it is a replicated one while it is stopped.
+bool starts_as_global(const Request& request, const std::string& name) {
+  return request.changes["/" + name]["mode"].as_string() == "global";
+}
+
 // Decided only now, because an instance may have exited while its dependencies started.
 void choose_start(const std::string& name, const json::Value& app, Operation* operation) {
   using enum Step::Kind;
@@ -102,7 +107,7 @@ void choose_start(const std::string& name, const json::Value& app, Operation* op
       steps.push_back({await_instance, instance});
     }
   }
-  const bool scales = wanted != count;
+  const bool scales = wanted != count && !starts_as_global(request, name);
   if (scales || (is_edited && wanted != 0)) {
     request.changes.set("/" + name, scales ? fields.set("instances", wanted) : fields);
     steps.insert(steps.end(), {{change_app, name}, {await_start, name}});
@@ -242,7 +247,10 @@ Call lifecycle_call(const Operation& operation) {
     query["ignoreConditions"] = "true";
   }
   switch (step.kind) {
-    case stop_app: return {"PATCH", route, query, R"({"instances":0})"};
+    case stop_app:
+      return {"PATCH", route, query,
+              starts_as_global(request, step.object) ? R"({"mode":"replicated","instances":0})"
+                                                     : R"({"instances":0})"};
     case change_app:
       return {"PATCH", route, query, json::to_string(request.changes["/" + step.object])};
     case restart_app: return {"POST", route + "/restart", query};
