@@ -3,6 +3,8 @@
 import json
 import sys
 import tempfile
+import threading
+import time
 from unittest import mock
 
 from compose_rig import busybox_files, expect, expect_in, image_of
@@ -10,19 +12,54 @@ from machines import restic_server, sandbox
 from machines.checks import demand, eventually
 from portable_rig import SERVER, Project, run_checks
 
+STORE = '/var/lib/synod/agent/provisioner'
 
-def an_image_comes_from_another_node(rig):
+
+def place(project, node):
+    project.describe({'a': {'image': 'box', 'deploy': {'placement': {'constraints': [f'node.hostname == {node}']}}}})
+
+
+def ready_to_move(rig):
+    """Only h1 has the project's image, and the next `up` needs it on h2."""
     shop = Project(rig, 'shop/site')
-
-    def describe(node):
-        shop.describe({'a': {'image': 'box', 'deploy': {'placement': {'constraints': [f'node.hostname == {node}']}}}})
-    describe('h1')
+    place(shop, 'h1')
     shop.compose('up -d')
     # `up` may have resolved the tag there.
-    rig[2].shell('rm -f /var/lib/synod/agent/provisioner/index; systemctl restart synod-agent')
+    rig[2].shell(f'rm -f {STORE}/index; systemctl restart synod-agent')
+    rig.wait_until_healthy()
+    place(shop, 'h2')
+    return shop
+
+
+def a_silent_registry_is_not_waited_for(rig):
+    shop, returns = ready_to_move(rig), threading.Event()
+    with mock.patch.object(rig.registry, 'answer', side_effect=lambda *_: returns.wait() and (503, {}, b'{}')):
+        try:
+            began = time.monotonic()
+            shop.shell('timeout 55 synod compose --group /shop/site up -d')
+            print(f'        it took {time.monotonic() - began:.0f} s')
+        finally:
+            returns.set()
+    expect('its node', shop.node_of('a'), rig[2])
+    shop.compose('down')
+
+
+def a_copy_with_another_digest_is_rejected(rig):
+    shop = ready_to_move(rig)
+    rig[1].shell(f'cd {STORE}/images/*/source; old=$(cut -d: -f2 digest); echo >>$old; '
+                 'new=$(sha256sum <$old | cut -c-64); mv $old $new; printf sha256:$new >digest; '
+                 'systemctl restart synod-agent')
     rig.wait_until_healthy()
     with mock.patch.object(rig.registry, 'answer', return_value=(503, {}, b'{}')):
-        describe('h2')
+        shop.shell('synod compose --group /shop/site up -d >/dev/null 2>&1 &')
+        eventually(lambda: demand('does not have its digest' in (said := rig.synod('events shop/site/a')), said), 90)
+    shop.compose('down')
+
+
+def an_image_comes_from_another_node(rig):
+    shop = ready_to_move(rig)
+    rig[1].shell(f'chmod 777 {STORE}/layers/*/own')  # damage that must not spread
+    with mock.patch.object(rig.registry, 'answer', return_value=(503, {}, b'{}')):
         shop.compose('up -d')
         expect('its node', shop.node_of('a'), rig[2])
         shop.sees('a', 'echo $WORD; stat -c %u:%a /own', 'kept\n7:750')
@@ -74,7 +111,8 @@ def test(rig, check):
         rig.registry.push('library/box', 'latest', image_of(files, Entrypoint=['/bin/serve'], Env=['WORD=kept']))
     rig.up(control=1, workers=1)
     rig.synod('acl grant @shop enter /shop')
-    run_checks(check, (an_image_comes_from_another_node, uploads_are_restored_with_the_cluster), rig)
+    run_checks(check, (an_image_comes_from_another_node, a_silent_registry_is_not_waited_for,
+                       a_copy_with_another_digest_is_rejected, uploads_are_restored_with_the_cluster), rig)
 
 
 if __name__ == '__main__':

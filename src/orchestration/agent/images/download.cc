@@ -54,6 +54,38 @@ Result<Manifest> downloaded_manifest(ports::Disk& disk, const std::string& direc
   return manifest;
 }
 
+Result<std::vector<Manifest>> downloaded_manifests(ports::Disk& disk,
+                                                   const std::string& directory) {
+  const auto top = downloaded_manifest(disk, directory);
+  if (!top.ok()) {
+    return Error{ErrorCode::malformed, "the copy of another node does not have its digest"};
+  }
+  const std::string instance = containerizer::instance_for(json::parse(top->text).value_or({}),
+                                                           containerizer::own_architecture);
+  if (instance.empty()) {
+    return std::vector{*top};
+  }
+  SYNOD_TRY_ASSIGN(const std::string path, blob_path(directory, instance));
+  const auto text = ports::read_file(disk, path, manifest_size_max);
+  if (!text.ok()) {
+    return Error{ErrorCode::malformed, "the copy of another node is not for this processor"};
+  }
+  return std::vector{*top, Manifest{instance, *text}};
+}
+
+Status keep_manifests(ports::Disk& disk, const std::string& directory,
+                      const std::vector<Manifest>& manifests) {
+  const std::string source = directory + "/image/source";
+  SYNOD_TRY(disk.make_passing_directories(source));
+  std::set<std::string> written;
+  for (const Manifest& one : manifests) {
+    if (written.insert(one.digest).second) {
+      SYNOD_TRY(write_layout_file(disk, source + "/" + one.digest.substr(7), one.text));
+    }
+  }
+  return write_layout_file(disk, source + "/" + download_digest_file, manifests.front().digest);
+}
+
 Result<bool> remove_wrong_stand_ins(ports::Disk& disk, const std::string& directory,
                                     const json::Value& manifest, std::size_t stored) {
   std::vector<std::string> needed = containerizer::layer_digests(manifest);

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "platform/json/value.h"
 #include "platform/ports/disk.h"
@@ -26,6 +27,14 @@ Status add_stand_ins(ports::Disk& disk, const std::string& directory);
 
 // Of the last download that succeeded.
 Result<Manifest> downloaded_manifest(ports::Disk& disk, const std::string& directory);
+
+// Of a download that has all its blobs: the manifest that its digest names, and if that is an
+// index also the one for this machine.
+Result<std::vector<Manifest>> downloaded_manifests(ports::Disk& disk, const std::string& directory);
+
+// Begins image/source, which keep_blobs.sh completes. The first one has the image's digest.
+Status keep_manifests(ports::Disk& disk, const std::string& directory,
+                      const std::vector<Manifest>& manifests);
 
 // Those of blobs above the `stored` layers: another image has them on another base. True if there
 // were any.

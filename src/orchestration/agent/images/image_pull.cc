@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "orchestration/agent/images/join_chunks.sh.h"
+#include "orchestration/agent/images/keep_blobs.sh.h"
 #include "orchestration/agent/images/layers.h"
+#include "orchestration/agent/images/unpack_copy.sh.h"
 #include "orchestration/agent/images/without_policy.sh.h"
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/content/mounting.h"
@@ -23,6 +25,7 @@ constexpr int first_tries_max = 3;  // while nothing has arrived at all: is it t
 // Less than that is no reason to go on for ever.
 constexpr std::uint64_t progress_min = 64 << 10;
 constexpr int watches_per_stall = 6;
+constexpr Duration silence_interval = Duration::seconds(5);
 constexpr std::uint64_t bytes_per_mb = 1'000'000;
 
 std::string seconds_in_words(Duration duration) {
@@ -45,13 +48,17 @@ ImagePull::ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Sto
       source.replace(source.find(confined_file_), confined_file_.size(), mounted_file);
     }
   }
-  if (const auto object = content::parse_reference(wish_.reference.name)) {
+  if (wish_.copy) {
+    unpack_copy(*wish_.copy);
+  } else if (const auto object = content::parse_reference(wish_.reference.name)) {
     join_chunks(*object);
   } else if (!is_remote()) {
     identify();
   } else if (wish_.credentials.empty() || !wish_.credentials_file.empty()) {
+    report_silence(0);
     find_credentials();
   } else {
+    report_silence(0);
     use_credentials(wish_.credentials);
   }
 }
@@ -168,6 +175,37 @@ void ImagePull::join_chunks(const content::Reference& object) {
       });
 }
 
+// Its result has no digest, so that only the name that it is asked for leads to it.
+void ImagePull::unpack_copy(const content::Reference& object) {
+  const auto use_manifests = [this](const Result<std::vector<Manifest>>& manifests) {
+    manifests_ = *manifests;
+    const json::Value read = json::parse(manifests_.back().text).value_or({});
+    const std::string mixed = containerizer::with_docker_layer_types(read);
+    layers_ = containerizer::layer_digests(read);
+    convert(mixed.empty() ? manifests_.back().text : mixed);
+  };
+  const std::size_t at = source_.find('@');
+  run({"/bin/sh", "-c", containerizer::object_reader_script() + unpack_copy_sh, "unpack",
+       "../content/" + object.name_space, object.digest,
+       at == std::string::npos ? "" : source_.substr(at + 1)},
+      [this, use_manifests](const ProgramEnd& end) {
+        end.well() ? on_disk(downloaded_manifests, use_manifests) : fail(last_words(end.errors));
+      });
+}
+
+void ImagePull::report_silence(std::uint64_t bytes) {
+  const auto compare = [this, bytes](std::uint64_t now) {
+    if (is_downloaded_) {
+      return;
+    }
+    report_silence(now);
+    if (now == bytes) {
+      ports_.lane.after(Duration(), wish_.on_silence);  // which may destroy us
+    }
+  };
+  ports_.lane.after(silence_interval, scope_.wrap([this, compare] { measure(compare); }));
+}
+
 // A file that was written anew is another image.
 void ImagePull::identify() {
   constexpr char script[] =
@@ -269,6 +307,7 @@ void ImagePull::use(const Manifest& manifest,
     return fail("the registry sent a manifest with another digest");
   }
   digest_ = digest_.empty() ? manifest.digest : digest_;
+  manifests_.push_back(manifest);
   if (known_(digest_)) {
     return finish(Pulled{digest_, ""});
   }
@@ -318,8 +357,11 @@ void ImagePull::download_blobs_of(const std::string& manifest) {
 }
 
 void ImagePull::convert(const std::string& manifest) {
+  is_downloaded_ = true;
   on_disk(
-      [manifest](ports::Disk& disk, const std::string& directory) {
+      [manifest, originals = manifests_](ports::Disk& disk,
+                                         const std::string& directory) -> Status {
+        SYNOD_TRY(keep_manifests(disk, directory, originals));
         return finish_download(disk, directory, manifest);
       },
       [this](const Status&) { copy(0); });
@@ -475,8 +517,23 @@ void ImagePull::unpack() {
           return fail("it is built for " + image_.architecture + ", but this machine is " +
                       std::string(containerizer::own_architecture) + " and has no emulator for it");
         }
-        end.well() ? sync() : fail("unpack: " + last_words(end.errors));
+        end.well() ? keep_blobs() : fail("unpack: " + last_words(end.errors));
       });
+}
+
+// The image runs without them, so a failure is ignored.
+void ImagePull::keep_blobs() {
+  if (manifests_.empty()) {
+    return sync();
+  }
+  const json::Value read = json::parse(manifests_.back().text).value_or({});
+  std::vector<std::string> blobs = layers_;
+  blobs.emplace_back(read["config"]["digest"].as_string());
+  std::vector<std::string> argv = {"/bin/sh", "-c", keep_blobs_sh, "keep", image_.id};
+  for (const std::string& digest : blobs) {
+    argv.push_back(containerizer::is_sha256_digest(digest) ? digest : "none");
+  }
+  run(std::move(argv), [this](const ProgramEnd&) { sync(); });
 }
 
 // After a power cut an image is whole, or not there at all.

@@ -47,6 +47,8 @@ struct PullWish {
   std::string program = {};               // this binary, which holds it there
   std::string credentials_file = {};      // replaces `credentials` if it can be read
   std::set<std::string> last_names = {};  // and digests, of the image that the name meant last
+  std::optional<content::Reference> copy = {};  // from another node, in place of the download
+  std::function<void()> on_silence = {};        // repeated while the registry sends nothing
 };
 
 struct Pulled {
@@ -81,6 +83,8 @@ class ImagePull {
   void begin();
   void identify();
   void join_chunks(const content::Reference& object);
+  void unpack_copy(const content::Reference& object);
+  void report_silence(std::uint64_t bytes);
   void download();
   void recover(const containerizer::PullFailure& failure);
   void use(const Manifest& manifest, const std::optional<containerizer::PullFailure>& failure);
@@ -95,6 +99,7 @@ class ImagePull {
   void read_config(const std::string& source);
   void describe();
   void unpack();
+  void keep_blobs();
   void sync();
   void run(std::vector<std::string> argv, Program::Ended ended);
   void measure(std::function<void(std::uint64_t bytes)> then);
@@ -116,7 +121,9 @@ class ImagePull {
   std::string source_;  // in the registry
   bool has_index_ = false;
   bool has_lacked_blobs_ = false;
+  bool is_downloaded_ = false;
   std::string digest_;
+  std::vector<Manifest> manifests_;  // an index first
   std::string original_config_;      // as the source has it
   std::vector<std::string> layers_;  // digests
   bool has_credentials_ = false;

@@ -329,18 +329,34 @@ void Images::find_or_pull(Asked asked) {
   }
 }
 
-// The copy cannot be checked against the registry's digest, so it never gets the image's name.
 void Images::take_from_peer(const Asked& asked, const Error& of_registry) {
-  if (!asked.key || asked.wish.force_pull || of_registry.code != ErrorCode::unreachable) {
+  if (!asked.may_use_copy() || of_registry.code != ErrorCode::unreachable) {
     return refuse({asked}, of_registry);
   }
   peers_.search(asked.container, *asked.key, [this, asked, of_registry](const auto& object) {
-    if (!object) {
-      return refuse({asked}, of_registry);
+    object ? use_copy(asked, *object) : refuse({asked}, of_registry);
+  });
+}
+
+// A silent registry takes minutes to fail. Its pull goes on until a copy is found.
+void Images::search_meanwhile(const std::string& pull_key) {
+  const auto found = pulls_.find(pull_key);
+  for (const Asked& asked : found == pulls_.end() ? std::vector<Asked>() : found->second->asked) {
+    if (asked.may_use_copy() && !peers_.is_awaited_by(asked.container)) {
+      peers_.search(asked.container, *asked.key, [this, asked](const auto& object) {
+        if (object && cancel(asked.container)) {
+          use_copy(asked, *object);
+        }
+      });
     }
-    Asked copy = asked;
-    copy.wish.image = {object->text(), std::string(content::store_host), "", "", {object->text()}};
-    answer(std::move(copy));
+  }
+}
+
+// It is indexed by its key alone, because the registry has not granted it to this node.
+void Images::use_copy(Asked asked, const content::Reference& object) {
+  asked.copy = object;
+  content_.await(asked.container, {{object}}, [this, asked](const Status& arrived) {
+    arrived.ok() ? pull(asked, indexed_key(*asked.key)) : asked.done(arrived.error());
   });
 }
 
@@ -411,6 +427,8 @@ void Images::pull(Asked asked, const std::string& name) {
   wish.credentials_file = asked.wish.credentials.empty() ? options_.credentials_file : "";
   wish.confined_to = asked.wish.confined_to;
   wish.program = options_.program;
+  wish.copy = asked.copy;
+  wish.on_silence = scope_.wrap([this, key] { search_meanwhile(key); });
   if (const std::string* id = id_of(name)) {
     wish.last_names = index_.at(*id).names;
   }
@@ -440,6 +458,9 @@ void Images::pull(Asked asked, const std::string& name) {
 void Images::pulled(const std::string& key, const std::string& name, const Result<Pulled>& result) {
   const std::unique_ptr<Pull> over = std::move(pulls_.at(key));
   pulls_.erase(key);
+  for (const Asked& asked : over->asked) {
+    peers_.cancel(asked.container);
+  }
   if (!result.ok()) {
     removal_.remove({over->directory});
     for (const Asked& asked : over->asked) {
@@ -538,6 +559,7 @@ void Images::hand_over(Asked asked, const std::string& id) {
 }
 
 bool Images::cancel(const std::string& container) {
+  const bool was_searching = peers_.cancel(container);
   for (auto it = pulls_.begin(); it != pulls_.end(); ++it) {
     Pull& pull = *it->second;
     if (std::erase_if(pull.asked,
@@ -551,7 +573,7 @@ bool Images::cancel(const std::string& container) {
     }
     return true;
   }
-  return peers_.cancel(container) || content_.cancel(container);
+  return was_searching || content_.cancel(container);
 }
 
 std::string Images::progress(const std::string& container) const {

@@ -116,7 +116,10 @@ class Images {
     containerizer::ImageWish wish;
     std::string container;
     Done done;
-    std::optional<content::Reference> key = {};  // of PeerImages
+    std::optional<content::Reference> key = {};   // of PeerImages
+    std::optional<content::Reference> copy = {};  // that another node has sent
+
+    bool may_use_copy() const { return key && !copy && !wish.force_pull; }
   };
   struct Pull {
     std::vector<Asked> asked;
@@ -130,6 +133,8 @@ class Images {
   void decide(const std::string& why_not);
   void answer(Asked asked);
   void take_from_peer(const Asked& asked, const Error& of_registry);
+  void search_meanwhile(const std::string& pull_key);
+  void use_copy(Asked asked, const content::Reference& object);
   void set_key(const content::Reference& key, const std::string& id);
   void find_or_pull(Asked asked);
   void pull(Asked asked, const std::string& name);

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "orchestration/agent/images/layers.h"
 #include "orchestration/agent/images/pack_image.sh.h"
 #include "orchestration/content/peer_images.h"
 #include "platform/access/digest.h"
@@ -18,27 +17,12 @@ constexpr Duration packed_image_lifetime = Duration::seconds(300);
 
 Result<std::vector<std::string>> pack_program(ports::Disk& disk, const std::string& store,
                                               const std::string& id) {
-  const std::string image = store + "/images/" + id;
-  SYNOD_TRY_ASSIGN(const Bytes text, ports::read_file(disk, image + "/config.json", 4 << 20));
-  SYNOD_TRY_ASSIGN(const json::Value whole, json::parse(text));
-  json::Value config = json::Value::object({{"os", "linux"}});
-  for (const auto& [name, value] : whole.members()) {
-    if (name != "rootfs" && name != "history") {
-      config.set(name, value);
-    }
+  const std::string source = "/images/" + id + "/source";
+  SYNOD_TRY_ASSIGN(const bool is_kept, disk.exists(store + source));
+  if (!is_kept) {
+    return Error{ErrorCode::not_found, "its blobs were not kept when it was pulled"};
   }
-  std::string layers;
-  for (const std::string& name : layers_of_image(disk, image)) {
-    layers.insert(0, "../layers/" + name + (layers.empty() ? "" : ":"));
-  }
-  return std::vector<std::string>{"unshare",
-                                  "--mount",
-                                  "/bin/sh",
-                                  "-c",
-                                  pack_image_sh,
-                                  "pack",
-                                  layers.empty() ? "../images/" + id + "/rootfs" : layers,
-                                  json::to_string(config)};
+  return std::vector<std::string>{"/bin/sh", "-c", pack_image_sh, "pack", ".." + source};
 }
 
 }  // namespace
