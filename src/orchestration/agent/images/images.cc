@@ -106,13 +106,13 @@ std::string indexed_name(const containerizer::ImageWish& wish) {
              : wish.image.name + "#" + access::to_hex(access::sha256(wish.credentials));
 }
 
-std::optional<content::Reference> peer_key(const containerizer::ImageWish& wish,
+std::optional<content::Reference> peer_key(const containerizer::ImageWish& wanted,
                                            const std::string& name_space) {
-  if (!wish.image.file.empty() || wish.image.host == content::store_host) {
+  if (!wanted.image.file.empty() || wanted.image.host == content::store_host) {
     return std::nullopt;
   }
   return content::parse_reference(
-      content::Reference{name_space, access::to_hex(access::sha256(indexed_name(wish)))}.text());
+      content::Reference{name_space, access::to_hex(access::sha256(indexed_name(wanted)))}.text());
 }
 
 // No task can name it as its image.
@@ -360,15 +360,15 @@ void Images::use_copy(Asked asked, const content::Reference& object) {
   });
 }
 
-void Images::share(const containerizer::ImageWish& wish, const std::string& name_space) {
-  const std::string* id = id_of(indexed_name(wish));
+void Images::share(const containerizer::ImageWish& wanted, const std::string& name_space) {
+  const std::string* id = id_of(indexed_name(wanted));
   if (id == nullptr) {
     return;
   }
   // Its tasks will name the digest.
-  const auto pinned = containerizer::parse_reference(wish.image.name + "@" + digest_of(wish));
+  const auto pinned = containerizer::parse_reference(wanted.image.name + "@" + digest_of(wanted));
   if (const auto key =
-          peer_key({pinned.ok() ? *pinned : wish.image, false, wish.credentials}, name_space)) {
+          peer_key({pinned.ok() ? *pinned : wanted.image, false, wanted.credentials}, name_space)) {
     set_key(*key, *id);
   }
 }
@@ -394,8 +394,8 @@ const std::string* Images::id_of(const std::string& name) const {
   return nullptr;
 }
 
-std::string Images::digest_of(const containerizer::ImageWish& wish) const {
-  const std::string name = indexed_name(wish);
+std::string Images::digest_of(const containerizer::ImageWish& wanted) const {
+  const std::string name = indexed_name(wanted);
   const std::string* id = id_of(name);
   if (id == nullptr) {
     return "";

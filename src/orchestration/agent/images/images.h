@@ -75,7 +75,7 @@ class Images {
   void provide(const containerizer::ImageWish& wish, const std::string& container, Done done,
                const std::string& name_space = {});
   // The namespace has pulled it.
-  void share(const containerizer::ImageWish& wish, const std::string& name_space);
+  void share(const containerizer::ImageWish& wanted, const std::string& name_space);
   // Nobody waits for the container's image any more: a pull that was for it alone ends. False if it
   // waits for none; else `done` is not called.
   bool cancel(const std::string& container);
@@ -83,7 +83,7 @@ class Images {
   std::string progress(const std::string& container) const;
   // The digest that a registry had for this name at its last pull. Empty: it is not known, as for
   // an image that release 0.5.0 pulled.
-  std::string digest_of(const containerizer::ImageWish& wish) const;
+  std::string digest_of(const containerizer::ImageWish& wanted) const;
   // The container is gone: what it changed is removed. Nothing if it had no image.
   void release(const std::string& container);
   // Those that nobody uses go one by one from now on, but for these: as tasks name them.

@@ -102,21 +102,21 @@ http::Response PullApi::begin(const http::Request& request) {
     }
   }
   const bool refreshes = pull_parameter(request, "refresh") == "true";
-  const containerizer::ImageWish wish{*image, refreshes, request.body};
+  const containerizer::ImageWish wanted{*image, refreshes, request.body};
   // The master has checked that the caller may change apps there.
   const std::string name_space =
       content::namespace_of(access::place_of_app(pull_parameter(request, "group")));
   // To ask for the digest of a known tag does not keep its image from being collected.
-  const bool only_asks = !refreshes && !host_.images().digest_of(wish).empty();
-  host_.images().provide(wish, id,
-                         scope_.wrap([this, id, only_asks, wish,
+  const bool only_asks = !refreshes && !host_.images().digest_of(wanted).empty();
+  host_.images().provide(wanted, id,
+                         scope_.wrap([this, id, only_asks, wanted,
                                       name_space](const Result<Images::Provided>& provided) {
                            const auto pull = pulls_.find(id);
                            if (pull == pulls_.end()) {
                              host_.images().release(id);
                            } else if (provided.ok()) {
-                             pull->second.digest = host_.images().digest_of(wish);
-                             host_.images().share(wish, name_space);
+                             pull->second.digest = host_.images().digest_of(wanted);
+                             host_.images().share(wanted, name_space);
                              if (only_asks) {
                                host_.images().release(id);
                              }

@@ -9,7 +9,7 @@ namespace {
 
 using Json = json::Value;
 
-Json debug_process(Json process, const DebugWish& wish) {
+Json debug_process(Json process, const DebugOptions& options) {
   Json environment = Json::array();
   for (const Json& one : std::as_const(process)["env"].items()) {
     // These name files of the other image.
@@ -18,38 +18,38 @@ Json debug_process(Json process, const DebugWish& wish) {
     }
   }
   environment.push("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
-  for (const std::string& one : wish.environment) {
+  for (const std::string& one : options.environment) {
     environment.push(one);
   }
   return process.set("env", environment)
-      .set("args", Json::Array(wish.command.begin(), wish.command.end()))
+      .set("args", Json::Array(options.command.begin(), options.command.end()))
       .set("cwd", "/")
-      .set("terminal", wish.has_terminal)
+      .set("terminal", options.has_terminal)
       .set("noNewPrivileges", true);
 }
 
-Json debug_linux(const Json& target, const DebugWish& wish) {
+Json debug_linux(const Json& target, const DebugOptions& options) {
   Json namespaces = Json::array();
   for (const Json& one : target["namespaces"].items()) {
     const std::string_view type = one["type"].as_string();
     if (type == "mount" || type == "cgroup") {
       namespaces.push(Json::object({{"type", type}}));
     } else if (type != "network") {
-      namespaces.push(
-          Json::object({{"type", type}, {"path", fmt::format("/proc/{}/ns/{}", wish.pid, type)}}));
+      namespaces.push(Json::object(
+          {{"type", type}, {"path", fmt::format("/proc/{}/ns/{}", options.pid, type)}}));
     }
   }
   const std::string_view cgroup = target["cgroupsPath"].as_string();
   Json kernel = target;
   return kernel.set("namespaces", namespaces)
-      .set("cgroupsPath", fmt::format("{}/{}", cgroup.substr(0, cgroup.rfind('/')), wish.name))
+      .set("cgroupsPath", fmt::format("{}/{}", cgroup.substr(0, cgroup.rfind('/')), options.name))
       .set("sysctl", Json::object())
       .set("devices", Json::array());
 }
 
 }  // namespace
 
-Json debug_config(const Json& target, const DebugWish& wish) {
+Json debug_config(const Json& target, const DebugOptions& options) {
   const Json mounts = json::parse(R"([
     {"destination": "/proc", "type": "proc", "source": "proc",
      "options": ["nosuid", "noexec", "nodev"]},
@@ -59,10 +59,10 @@ Json debug_config(const Json& target, const DebugWish& wish) {
      "options": ["nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620"]}])")
                           .value_or({});
   return Json::object({{"ociVersion", target["ociVersion"]},
-                       {"process", debug_process(target["process"], wish)},
+                       {"process", debug_process(target["process"], options)},
                        {"root", Json::object({{"path", "rootfs"}})},
                        {"mounts", mounts},
-                       {"linux", debug_linux(target["linux"], wish)}});
+                       {"linux", debug_linux(target["linux"], options)}});
 }
 
 }  // namespace synod::containerizer

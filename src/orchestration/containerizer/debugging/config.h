@@ -11,7 +11,7 @@
 
 namespace synod::containerizer {
 
-struct DebugWish {
+struct DebugOptions {
   std::string pid;   // of the target's first process
   std::string name;  // of its cgroup, beside the target's
   bool has_terminal = false;
@@ -20,6 +20,6 @@ struct DebugWish {
 };
 
 // The runtime must be started in the target's network.
-json::Value debug_config(const json::Value& target, const DebugWish& wish);
+json::Value debug_config(const json::Value& target, const DebugOptions& options);
 
 }  // namespace synod::containerizer

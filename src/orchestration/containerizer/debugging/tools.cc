@@ -64,26 +64,26 @@ Result<std::vector<std::string>> connect_arguments(const Options& options, const
 }  // namespace
 
 Result<std::vector<std::string>> tool_arguments(const Options& options, const Request& task,
-                                                const Plan& plan, const SessionWish& wish,
+                                                const Plan& plan, const SessionWish& session,
                                                 const std::vector<std::string>& words) {
-  if (!wish.command.user().empty()) {
+  if (!session.command.user().empty()) {
     return Error{ErrorCode::unsupported, words[0] + " runs as the task's user"};
   }
   if (words[0] == connect_command) {
     return connect_arguments(options, task, plan, words);
   }
-  if (!plan.container || words.size() < 3 || wish.debug_image.empty()) {
+  if (!plan.container || words.size() < 3 || session.debug_image.empty()) {
     return Error{ErrorCode::unsupported,
                  plan.container ? "expected an image and a command"
                                 : "the task has no container; `exec` gives it its node's tools"};
   }
   std::vector<std::string> argv = entering(options, task, "debug");
   argv.insert(argv.begin(), {"unshare", "--mount", "--propagation=slave"});
-  argv.insert(argv.end(), {wish.debug_image, wish.terminal ? "tty" : "pipes"});
-  for (const auto& variable : wish.command.environment().variables()) {
+  argv.insert(argv.end(), {session.debug_image, session.terminal ? "tty" : "pipes"});
+  for (const auto& variable : session.command.environment().variables()) {
     argv.push_back(variable.name() + "=" + variable.value());
   }
-  argv.insert(argv.end(), {std::string(session_variable) + "=" + wish.id,
+  argv.insert(argv.end(), {std::string(session_variable) + "=" + session.id,
                            std::string(session_agent_variable) + "=" + task.key.agent_id, "--"});
   argv.insert(argv.end(), words.begin() + 2, words.end());
   return argv;

@@ -8,7 +8,7 @@ namespace synod::containerizer {
 // `words`: as the caller has sent them. For a container the result is to be run as root, and else
 // like any other command beside the task.
 Result<std::vector<std::string>> tool_arguments(const Options& options, const Request& task,
-                                                const Plan& plan, const SessionWish& wish,
+                                                const Plan& plan, const SessionWish& session,
                                                 const std::vector<std::string>& words);
 
 }  // namespace synod::containerizer

@@ -74,41 +74,41 @@ void ImageRelay::poll(const std::string& agent, const std::set<std::string>& nam
   keeper_.ask(agent, "GET", "?image=wanted", {}, listed, relay_timeout);
 }
 
-void ImageRelay::search(const Wish& wish) {
-  keeper_.refresh([this, wish] {
+void ImageRelay::search(const Request& request) {
+  keeper_.refresh([this, request] {
     for (const auto& [id, node] : keeper_.nodes()) {
-      if (node.answers && id != wish.first) {
-        searches_[wish].push_back(id);
+      if (node.answers && id != request.first) {
+        searches_[request].push_back(id);
       }
     }
-    ask_next(wish);
+    ask_next(request);
   });
 }
 
-void ImageRelay::ask_next(const Wish& wish) {
-  if (searches_[wish].empty()) {
-    return conclude(wish, "");
+void ImageRelay::ask_next(const Request& request) {
+  if (searches_[request].empty()) {
+    return conclude(request, "");
   }
-  const std::string holder = searches_[wish].back();
-  const auto offered = [this, wish, holder](Result<Bytes> answer) {
+  const std::string holder = searches_[request].back();
+  const auto offered = [this, request, holder](Result<Bytes> answer) {
     const Bytes said = std::move(answer).value_or("");
     const auto object = parse_reference(said);
-    if (object ? object->name_space != wish.second.name_space : said != image_is_being_packed) {
-      searches_[wish].pop_back();
-      ask_next(wish);
-    } else if (object && keeper_.begin_copy({*object, holder, wish.first, true})) {
-      conclude(wish, said);
+    if (object ? object->name_space != request.second.name_space : said != image_is_being_packed) {
+      searches_[request].pop_back();
+      ask_next(request);
+    } else if (object && keeper_.begin_copy({*object, holder, request.first, true})) {
+      conclude(request, said);
     } else {
-      lane_.after(relay_interval, scope_.wrap([this, wish] { ask_next(wish); }));
+      lane_.after(relay_interval, scope_.wrap([this, request] { ask_next(request); }));
     }
   };
-  keeper_.ask(holder, "GET", query_for_image(wish.second), {}, offered, relay_timeout);
+  keeper_.ask(holder, "GET", query_for_image(request.second), {}, offered, relay_timeout);
 }
 
-void ImageRelay::conclude(const Wish& wish, const std::string& object) {
+void ImageRelay::conclude(const Request& request, const std::string& object) {
   keeper_.ask(
-      wish.first, "PUT", query_for_image(wish.second), object,
-      [this, wish](const auto&) { searches_.erase(wish); }, relay_timeout);
+      request.first, "PUT", query_for_image(request.second), object,
+      [this, request](const auto&) { searches_.erase(request); }, relay_timeout);
 }
 
 }  // namespace synod::content

@@ -24,13 +24,13 @@ class ImageRelay {
   void watch(const services::core::App& app);
 
  private:
-  using Wish = std::pair<std::string, Reference>;  // an agent, and the key of an image
+  using Request = std::pair<std::string, Reference>;  // an agent, and the key of an image
 
   void tick();
   void poll(const std::string& agent, const std::set<std::string>& namespaces);
-  void search(const Wish& wish);
-  void ask_next(const Wish& wish);
-  void conclude(const Wish& wish, const std::string& object);
+  void search(const Request& request);
+  void ask_next(const Request& request);
+  void conclude(const Request& request, const std::string& object);
 
   ports::Lane& lane_;
   const services::core::Core& core_;
@@ -39,7 +39,7 @@ class ImageRelay {
   std::set<std::string> launching_;  // tasks, at the last tick
   std::set<std::string> polled_;     // agents that have not answered yet
   std::string last_polled_;
-  std::map<Wish, std::vector<std::string>> searches_;  // with the agents that are left to ask
+  std::map<Request, std::vector<std::string>> searches_;  // with the agents that are left to ask
   ports::Scope scope_;
 };
 
