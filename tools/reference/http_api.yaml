@@ -183,6 +183,7 @@ groups:
       partialUpdate: boolean `false` resets the fields that the body leaves out to their defaults.
       keepScaling: boolean With `true` a rollback keeps a count that scaling has set, and never stops a running app.
       gracePeriodSeconds: integer Replaces `taskKillGracePeriodSeconds` for this deployment, until the leader changes.
+      allow_lists_only: boolean With `true` only its new allow lists are stored, as the route `NAME.pending-allow-lists`.
       ignoreConditions: boolean With `true` this deployment does not wait for the conditions of `dependencies`.
       status: ['string `running` or `staging`.']
       host: string Only the tasks on this host.
@@ -590,7 +591,7 @@ groups:
         does: Begin a backup, restore, import, move or removal
         body: {kind!: backup|restore|import|move|remove, app: string, instance: integer, agent_id: string, volume: string,
                path: string, live: boolean, 'yes': boolean, force: boolean, manifest: object, only: [string],
-               volume_id: string, host_paths: boolean, restricted: boolean}
+               volume_id: string, host_paths: boolean, restricted: boolean, if_stopped: boolean}
       GET /synod/v1/volume-operations/{id}: {at: {scheduler: change}, does: Get an operation}
       POST /synod/v1/volume-operations/{id}:
         {internal: true, at: {scheduler: change}, does: Send or receive a piece of its data, query: [piece], body: bytes, gives: {200: bytes}}
@@ -824,7 +825,7 @@ groups:
       GET /synod/v1/routes/{namespace}/{name.route}: {at: {scheduler: read}, does: Get an HTTPRoute}
       DELETE /synod/v1/routes/{namespace}/{name.route}: {at: {scheduler: change}, does: Delete an HTTPRoute, gives: {204: null}}
       PUT /synod/v1/apply/routes:
-        {at: {scheduler: change}, does: Create or replace an HTTPRoute or the issuer, query: {allow_lists_only: boolean}, body: object}
+        {at: {scheduler: change}, does: Create or replace an HTTPRoute or the issuer, query: [allow_lists_only], body: object}
       POST /synod/v1/plan/routes:
         {internal: true, at: {scheduler: read}, does: Preview what applying HTTPRoutes would change, body: {routes!: [object], apps: [string]}}
       POST /synod/v1/prune/routes:
