@@ -8,6 +8,7 @@ Needs root; 77 without, or where images cannot be run.
 import json
 import os
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -208,6 +209,20 @@ def a_pause_ends_without_its_client(day: Day) -> None:
     compose('down')
 
 
+def a_project_stays_with_an_agent_that_is_away(day: Day) -> None:
+    compose = project(day, 'away', {'data/row': ''}, a=['./data:/data'])
+    expect_in(compose('up', '-d', '--portable'), '(agent a1)')
+    agent = next(one['pid'] for one in day.c.file()['processes'] if one['name'] == 'a1')
+    os.kill(agent, signal.SIGSTOP)
+    try:
+        wait_for('its loss', lambda: 'unreachable' in [one['state'] for one in day.c.status()['agents']], 120, 1)
+        expect_in(day.c.run('plan', compose.directory, check=False).stdout, '(agent a1)')
+    finally:
+        os.kill(agent, signal.SIGCONT)
+    wait_for('its return', lambda: is_running(day, 'away/a'), 60)
+    compose('down')
+
+
 def a_forgotten_file_can_be_added(day: Day) -> None:
     compose = project(day, 'late', {}, a=['./app.conf:/app.conf'])
     compose('up', '-d', '--portable')
@@ -251,6 +266,7 @@ def main() -> int:
                        a_failed_conversion_starts_its_services_again, a_pause_ends_without_its_client,
                        a_start_during_a_copy_loses_no_write, a_conditional_import_spares_a_running_service,
                        a_global_writer_is_converted,
+                       a_project_stays_with_an_agent_that_is_away,
                        a_forgotten_file_can_be_added, debug_opens_no_image_of_another_namespace)
     finally:
         hub.close()

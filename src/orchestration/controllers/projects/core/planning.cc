@@ -123,6 +123,7 @@ class Planner {
     for (const Json& row : state_.cluster["agents"].items()) {
       compose::Agent& agent = facts_.agents.emplace_back(agent_of(row, request_.addresses));
       const std::string id(row["id"].as_string());
+      recall_pin(row, &agent);
       agent.is_manager = managers.contains(agent.machine);
       agent.is_active = agent.is_active && (overlays.members().empty() || !overlays[id].is_null());
       // A missing answer must not move a project's containers to one machine.
@@ -131,6 +132,15 @@ class Planner {
         plan_.active_agents.insert(id);
       }
       read_volumes_on(id, &agent);
+    }
+  }
+
+  // The master does not list the attributes of an agent that is away.
+  void recall_pin(const Json& row, compose::Agent* agent) const {
+    const compose::Pin by_name{"name", std::string(row["name"].as_string())};
+    const auto is_pinned_there = [&by_name](const auto& one) { return one.second == by_name; };
+    if (!agent->is_active && std::ranges::any_of(facts_.deployed, is_pinned_there)) {
+      agent->pin = by_name;
     }
   }
 
