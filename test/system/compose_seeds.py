@@ -223,6 +223,21 @@ def a_project_stays_with_an_agent_that_is_away(day: Day) -> None:
     compose('down')
 
 
+def another_checkout_deletes_no_file(day: Day) -> None:
+    compose = project(day, 'clone', {'media/README': '', 'media/a photo': '', 'conf': 'a=1'},
+                      a=['./media:/media', './conf:/conf:ro', './never:/never:ro'])
+    compose('up', '-d', '--portable')
+    os.remove(f'{compose.directory}/media/a photo')
+    expect_in(compose('up', '-d'), '"a photo" does not exist here')
+    os.remove(f'{compose.directory}/conf')
+    expect_in(compose('up', '-d', code=1), './conf does not exist here')
+    expect('the files', day.inside('clone/a', 'cat "/media/a photo" /conf'), ['a=1'])
+    day.hub.write('clone', {'conf': 'a=1'})
+    compose('up', '-d', '--overwrite', 'media')
+    expect('the files', day.inside('clone/a', 'ls /media'), ['README'])
+    compose('down')
+
+
 def a_forgotten_file_can_be_added(day: Day) -> None:
     compose = project(day, 'late', {}, a=['./app.conf:/app.conf'])
     compose('up', '-d', '--portable')
@@ -267,6 +282,7 @@ def main() -> int:
                        a_start_during_a_copy_loses_no_write, a_conditional_import_spares_a_running_service,
                        a_global_writer_is_converted,
                        a_project_stays_with_an_agent_that_is_away,
+                       another_checkout_deletes_no_file,
                        a_forgotten_file_can_be_added, debug_opens_no_image_of_another_namespace)
     finally:
         hub.close()

@@ -321,7 +321,7 @@ groups:
         {internal: true, at: {scheduler: change}, does: Store one of its chunks, query: [group], body: bytes}
       GET /synod/v1/content/volumes/{volume}:
         {internal: true, at: {scheduler: read}, does: Compare a volume with the files that filled it, query: [group],
-         gives: {200: {state!: string, sum!: string, agents!: [string]}}}
+         gives: {200: {state!: string, sum!: string, files!: string, agents!: [string]}}}
       POST /synod/v1/projects/operations:
         internal: true
         at: {scheduler: change}

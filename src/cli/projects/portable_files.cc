@@ -13,6 +13,7 @@
 #include "orchestration/compose/volume_names.h"
 #include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/parameters.h"
+#include "platform/base/text/base64.h"
 #include "platform/base/text/strings.h"
 #include "server/calls/services_client.h"
 
@@ -85,6 +86,50 @@ Result<json::Value> compare_with_seed(Session& session, const Target& target,
 bool is_empty_local_directory(const std::string& path) {
   std::error_code error;
   return std::filesystem::is_directory(path, error) && std::filesystem::is_empty(path, error);
+}
+
+// Another checkout lacks the files that Git ignores. Empty if `here` has all those of the volume.
+std::string why_files_would_go(const json::Value& found, const std::string& here) {
+  std::string names = text::from_base64(found["files"].as_string()).value_or("");
+  if (names.empty() || !DiskFiles().is_directory(here)) {
+    return "";
+  }
+  if (names != "/" && !names.ends_with(std::string_view("\0/", 2))) {
+    return "it has too many files to compare";
+  }
+  names.pop_back();
+  for (const std::string_view name : text::split(names, '\0')) {
+    std::error_code error;
+    if (!exists(std::filesystem::symlink_status(std::filesystem::path(here) / name, error))) {
+      return fmt::format("its file {:?} does not exist here", name);
+    }
+  }
+  return "";
+}
+
+// A read-only path that is missing here must not replace the files that a service runs with.
+Status check_not_deployed(const OpenProject& open, const json::Value::Array& apps,
+                          const std::string& path, const content::Reference& empty) {
+  for (const json::Value& app : apps) {
+    const compose::Node& service =
+        open.project
+            .model["services"][std::string(app["labels"][compose::service_label].as_string())];
+    for (const containerizer::Mount& deployed :
+         deployed_mounts(open, json::Value::Array(1, app)).mounts) {
+      const auto replaces_it = [&](const compose::Node& mount) {
+        return mount["source"].text == path && compose::absolute_in("/", mount["target"].text) ==
+                                                   compose::absolute_in("/", deployed.target);
+      };
+      if (deployed.tree && *deployed.tree != empty &&
+          std::ranges::any_of(service["volumes"].children, replaces_it)) {
+        return Error{ErrorCode::busy,
+                     fmt::format("{} does not exist here, but {} is deployed with it. Nothing was "
+                                 "changed; copy it here, or create it empty",
+                                 path, service.key)};
+      }
+    }
+  }
+  return {};
 }
 
 // Whether containers may have written the local files, through bind mounts.
@@ -160,7 +205,8 @@ Status release_unwritten_paths(Session& session, const Target& target,
     }
     SYNOD_TRY_ASSIGN(const json::Value found,
                      compare_with_seed(session, target, open->group, one.volume));
-    if (found["state"].as_string() == "unchanged" || found["state"].as_string() == "new") {
+    if ((found["state"].as_string() == "unchanged" && why_files_would_go(found, here).empty()) ||
+        found["state"].as_string() == "new") {
       open->volume_paths.erase(path);
       open->released_paths.insert(path);
     }
@@ -301,8 +347,9 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
     return std::string("keeps its data");
   }
   const bool has_copies = state != "new" && is_on_each_node(open_, one, found);
+  const std::string loss = why_files_would_go(found, local_path(path));
   const bool may_fill =
-      state == "new" || (state == "unchanged" && !has_copies &&
+      state == "new" || (state == "unchanged" && !has_copies && loss.empty() &&
                          !is_mounted_by_others(open_, apps, services, one.volume));
   if (!may_fill && !overwrites && !open_.unconverted.empty() && seed.object.empty()) {
     return Error{ErrorCode::busy,
@@ -320,8 +367,9 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   }
   if (!may_fill && !overwrites) {
     return fmt::format("keeps its data, because {}; `synod compose up --overwrite {}` replaces it",
-                       state == "unchanged" ? "only some of its services are being deployed"
-                       : state != "changed" ? "its node is busy or does not answer"
+                       !loss.empty()          ? loss.c_str()
+                       : state == "unchanged" ? "only some of its services are being deployed"
+                       : state != "changed"   ? "its node is busy or does not answer"
                        : seed.sum.starts_with(converted_mark) ? "it was a bind mount"
                                                               : "a container has changed it",
                        path);
@@ -371,7 +419,10 @@ Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::s
     }
     std::string line = "each node's own; it is outside the project, and not uploaded";
     if (one.kind == PathKind::content) {
+      const bool is_missing = !DiskFiles().exists(local_path(path));
       SYNOD_TRY(add_upload(path));
+      SYNOD_TRY(is_missing ? check_not_deployed(open_, apps, path, uploads_.at(path).object())
+                           : Status());
       line = DiskFiles().exists(local_path(path))
                  ? "read-only, replicated in the content store"
                  : "an empty directory, because it does not exist here";

@@ -17,6 +17,10 @@ mode_sum() {
 # A database is told from its first files without reading it.
 has_sum() { [ "$(layout_sum "$1" '')" = "${2%%-*}" ] && [ "$(data_sum "$1" '')" = "$(echo "$2" | cut -d- -f2)" ]; }
 is_empty() { entries=$(find "$1/" -mindepth 1 ! -name lost+found -print -quit) && [ -z "$entries" ]; }
+# In base64, each followed by NUL. A list that is not cut off ends with a slash.
+list_files() {
+  (cd -- "$1" && find . -name .git -prune -o ! -type d -printf '%P\0' && printf /) | head -c 750000 | base64 -w0
+}
 identity_of() { stat -L -c %i-%.9W -- "$1"; }
 
 # Reads the record $2 of the volume $1, unless it is that of an earlier volume with the same name.

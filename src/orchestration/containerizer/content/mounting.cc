@@ -65,9 +65,10 @@ std::string fingerprint_script() {
 
 std::string seed_state_script() {
   return std::string(content_sum_sh) + R"sh(read_seed "$1" "$2"
-if [ -L "$1" ] && [ ! -e "$1" ]; then echo unknown
-elif [ ! -e "$1" ] || is_unchanged "$1"; then echo unchanged; else echo changed; fi
-echo "$seeded_sum")sh";
+if [ -L "$1" ] && [ ! -e "$1" ]; then state=unknown
+elif [ ! -e "$1" ] || is_unchanged "$1"; then state=unchanged; else state=changed; fi
+printf '%s\n' $state "$seeded_sum"
+[ $state != unchanged ] || [ -z "$seeded_sum" ] || list_files "$1")sh";
 }
 
 }  // namespace synod::containerizer

@@ -48,13 +48,16 @@ http::Response upload_response(const Answers& answers) {
 http::Response seed_response(const Answers& answers, const json::Value::Array& agents) {
   std::string state = answers.empty() ? "new" : "unchanged";
   std::string sum;
+  std::string files;
   for (const Result<Bytes>& answer : answers) {
     const auto words = text::to_strings(text::fields(answer.ok() ? *answer : "unknown", "\n"));
     state = state == "unchanged" && !words.empty() ? words[0] : state;
     sum = words.size() > 1 ? words[1] : sum;
+    files = words.size() > 2 ? words[2] : files;
   }
   return services::answer(
-      200, json::Value::object({{"state", state}, {"sum", sum}, {"agents", agents}}));
+      200,
+      json::Value::object({{"state", state}, {"sum", sum}, {"files", files}, {"agents", agents}}));
 }
 
 class ContentRoutes {
