@@ -238,6 +238,18 @@ def another_checkout_deletes_no_file(day: Day) -> None:
     compose('down')
 
 
+def a_conversion_includes_every_profile_with_data(day: Day) -> None:
+    compose = day.compose('part', 'services: {a: {image: box, volumes: ["./a:/d"]}, '
+                                  'b: {image: box, profiles: [x], volumes: ["./b:/d"]}}')
+    compose('--profile', 'x', 'up', '-d')
+    day.inside('part/b', 'touch /d/row')
+    compose('--profile', 'x', 'down')
+    expect_in(compose('up', '-d', '--portable', code=1), 'b has data in its bind mounts')
+    compose('--profile', 'x', 'up', '-d', '--portable')
+    expect('the files', day.inside('part/b', 'ls /d'), ['row'])
+    compose('--profile', 'x', 'down')
+
+
 def a_forgotten_file_can_be_added(day: Day) -> None:
     compose = project(day, 'late', {}, a=['./app.conf:/app.conf'])
     compose('up', '-d', '--portable')
@@ -283,6 +295,7 @@ def main() -> int:
                        a_global_writer_is_converted,
                        a_project_stays_with_an_agent_that_is_away,
                        another_checkout_deletes_no_file,
+                       a_conversion_includes_every_profile_with_data,
                        a_forgotten_file_can_be_added, debug_opens_no_image_of_another_namespace)
     finally:
         hub.close()

@@ -353,6 +353,19 @@ class Deployer {
   }
 
   Status check_conversion_is_whole() const {
+    const bool converts =
+        open_.project.is_portable && !open_.was_portable && !open_.flags.leaves_data;
+    for (const compose::Node* part : {&open_.project.model, &open_.project.disabled}) {
+      for (const compose::Node& service : (*part)["services"].children) {
+        if (converts && !open_.directories[compose::id_of(service.key)].is_null() &&
+            open_.unconverted.count(open_.group + "/" + compose::id_of(service.key)) == 0 &&
+            (part == &open_.project.disabled || !is_chosen(service.key))) {
+          return Error{ErrorCode::busy, service.key +
+                                            " has data in its bind mounts. Nothing was changed; "
+                                            "make all services and profiles portable at once"};
+        }
+      }
+    }
     for (const std::string& id : open_.unconverted) {
       if (std::ranges::none_of(translation_.apps, [&id](const auto& one) {
             return one.app["id"].as_string() == id;
