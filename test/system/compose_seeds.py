@@ -250,6 +250,16 @@ def a_conversion_includes_every_profile_with_data(day: Day) -> None:
     compose('--profile', 'x', 'down')
 
 
+def an_emptied_volume_stays_empty_elsewhere(day: Day) -> None:
+    compose = project(day, 'inbox', {'data/order': ''}, a=['./data:/data'])
+    compose('up', '-d', '--portable')
+    day.inside('inbox/a', 'rm /data/order')
+    day.c.run('volume', 'move', 'inbox', 'a2')
+    wait_for('the service', lambda: is_running(day, 'inbox/a'))
+    expect('the files', day.inside('inbox/a', 'ls /data; echo end'), ['end'])
+    compose('down')
+
+
 def a_forgotten_file_can_be_added(day: Day) -> None:
     compose = project(day, 'late', {}, a=['./app.conf:/app.conf'])
     compose('up', '-d', '--portable')
@@ -296,6 +306,7 @@ def main() -> int:
                        a_project_stays_with_an_agent_that_is_away,
                        another_checkout_deletes_no_file,
                        a_conversion_includes_every_profile_with_data,
+                       an_emptied_volume_stays_empty_elsewhere,
                        a_forgotten_file_can_be_added, debug_opens_no_image_of_another_namespace)
     finally:
         hub.close()

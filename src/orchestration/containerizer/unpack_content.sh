@@ -57,7 +57,7 @@ apply_seed() {
   read_seed "$volume" "$record"
   if [ -n "${seeded_sum?}" ]; then
     return 0
-  elif is_empty "$volume"; then
+  elif is_empty "$volume" && [ ! -e "$mark" ]; then
     stage_seed "$1" "$2" || { settle_seed; return 1; }
     settle_seed
   else
@@ -68,11 +68,16 @@ apply_seed() {
 # Fills the volume $3 from the object $1, whose fingerprint is $2, if it is new and empty. It never
 # removes a file. $4 is its record.
 seed() {
-  # A replicated volume is a link to another file system.
-  [ ! -L "$3" ] || set -- "$1" "$2" "$(realpath -m -- "$3")" "$4"
+  # A replicated volume is a link to another file system. A mark there tells its other node of the seed.
+  mark=
+  if [ -L "$3" ]; then
+    set -- "$1" "$2" "$(realpath -m -- "$3")" "$4"
+    mark=${3%/*}/.seeded-$(identity_of "$3")
+  fi
   volume=$3 record=$4 stage=${3%/*}/.seed-${3##*/} identity=$(identity_of "$3")
   ready=$stage/ready-$identity
   exec 8<"$volume" && flock 8
   why=$(apply_seed "$1" "$2" 2>&1) || refuse "the volume ${volume##*/} cannot be filled: $why"
+  [ -z "$mark" ] || [ -e "$mark" ] || { touch -- "$mark" && sync -- "${mark%/*}"; } || true
   exec 8<&-
 }

@@ -70,6 +70,10 @@ else
   swap_with "$upload"
   record_owners
 fi
+# An app may have emptied it, so it is not to be filled as a new one (containerizer/content_sum.sh).
+if [ "$parent" = volumes ] && [ -z "$(find "$volume/" -mindepth 1 ! -name lost+found -print -quit)" ]; then
+  record meta/volume_seeds "emptied $(stat -L -c %i-%.9W -- "$volume")"
+fi
 exec 8<&-
 sync -f -- "$volume" meta
 rm -rf --one-file-system -- "$upload" || true
