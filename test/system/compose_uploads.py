@@ -17,6 +17,7 @@ import threading
 from cluster import Cluster, wait_for, why_no_images
 from compose_daily import Day
 from compose_rig import Hub, busybox_files, expect, expect_in, image_of
+from conditions import kill_leader
 from image_space import room_for_images
 from images import SKIPPED, enter_network
 from reported import parse_options, run_checks
@@ -77,6 +78,18 @@ def a_built_image_is_pushed(day: Day) -> None:
     expect_in(Pushes.stored['/upload'].decode(), 'V=pushed')
 
 
+def an_upload_outlasts_its_leader(day: Day) -> None:
+    """It comes first: a leader looks at the nodes by itself once an app has an upload."""
+    compose = day.compose('long', 'services: {a: {image: box, volumes: ["./file:/file:ro"]}}')
+    with open(f'{compose.directory}/file', 'wb') as file:
+        file.write(os.urandom(60_000_000))
+    with subprocess.Popen([*compose.command, 'up', '-d', '--portable'], cwd=compose.directory, env=compose.env) as up:
+        wait_for('some chunks', lambda: len(stored(day, 'long', 'chunks')) > 4, 60)
+        kill_leader(day.c, 'schedulers')
+        expect('the exit code', up.wait(), 0)
+    compose('down')
+
+
 def an_unfinished_upload_changes_nothing(day: Day) -> None:
     compose = day.compose('large', 'services: {a: {image: box, volumes: ["./src:/src:ro"]}}')
     compose('up', '-d', '--portable')
@@ -110,12 +123,12 @@ def main() -> int:
     os.environ['SYNOD_SERVICES_CONTENT_QUOTA_MIB'] = '120'
     try:
         hub.push('box', image_of(busybox_files(hub.directory), Cmd=['serve']))
-        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=1) as cluster:
+        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=2) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):
                 print(f'skipped: {why_not}')
                 return SKIPPED
-            run_checks(options, Day(cluster, hub), a_built_image_needs_no_local_archive, a_built_image_is_pushed,
-                       an_unfinished_upload_changes_nothing)
+            run_checks(options, Day(cluster, hub), an_upload_outlasts_its_leader, a_built_image_needs_no_local_archive,
+                       a_built_image_is_pushed, an_unfinished_upload_changes_nothing)
     finally:
         hub.close()
     return 0

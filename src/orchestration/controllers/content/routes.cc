@@ -94,7 +94,8 @@ class ContentRoutes {
         keeper_.put(agent, object, chunk, body, quota_, answered);
       }
     };
-    chunk.empty() ? keeper_.refresh(send) : send();
+    // A new leader knows no node yet.
+    chunk.empty() || homes_of(object, keeper_.nodes()).empty() ? keeper_.refresh(send) : send();
   }
 
   void tell_of_volume(const std::string& group, http::Request request, http::Responder responder) {
