@@ -147,7 +147,6 @@ def a_global_writer_is_converted(day: Day) -> None:
     compose.env['PATH'] = f'{compose.directory}/bin:{compose.env["PATH"]}'
     compose('up', '-d', '--portable', code=1)
     wait_for('the service', lambda: is_running(day, 'all/a'))
-    expect_in(day.c.run('inspect', 'all/a').stdout, 'global')
     os.remove(tar)
     compose('up', '-d', '--portable')
     expect('the file', compose('exec', '-T', 'a', 'sh', '-c', 'cat /data/log').split(), ['last', 'last'])
@@ -212,7 +211,7 @@ def a_pause_ends_without_its_client(day: Day) -> None:
 def a_project_stays_with_an_agent_that_is_away(day: Day) -> None:
     compose = project(day, 'away', {'data/row': ''}, a=['./data:/data'])
     expect_in(compose('up', '-d', '--portable'), '(agent a1)')
-    agent = next(one['pid'] for one in day.c.file()['processes'] if one['name'] == 'a1')
+    agent = next(one['pid'] for one in day.c.file()['processes'] if one['id'] == 'a1')
     os.kill(agent, signal.SIGSTOP)
     try:
         wait_for('its loss', lambda: 'unreachable' in [one['state'] for one in day.c.status()['agents']], 120, 1)

@@ -67,7 +67,7 @@ def a_path_is_restricted_first_and_switched_last(cluster: Cluster, shared: str) 
         demand('may not use' in get('/admin'), 'the path is public')
         for body in get('/'), get('/admin/hooks'), get('/admin', '127.0.0.2'):
             demand(name in body, body)
-    port, web = free_base_port(), {**WEB, 'instances': 1, 'labels': {}}
+    port, web = free_base_port(), {**WEB, 'instances': 1, 'cpus': 0.01, 'labels': {}}
     rules = [rule('/admin', allowFrom=['127.0.0.2']), rule('/admin/hooks')]
     with open(path := f'{cluster.directory}/restricted.json', 'w') as f:
         json.dump([{**ROUTE, 'spec': {**ROUTE['spec'], 'parentRefs': [{'name': 'external'}], 'rules': rules}},
