@@ -36,6 +36,13 @@ bool admits_outsider(const std::string& rules, const std::string& target,
   return routes.admits("a.example.com", {target}, client);
 }
 
+TEST(Routes, ARuleThatOnlyRestrictsLiftsNoOtherList) {
+  EXPECT_FALSE(
+      admits_outsider("{allowFrom: [10.0.0.0/8], backendRefs: [{name: a, port: 80}]}, "
+                      "{matches: [{path: {value: /x}}], allowFrom: [0.0.0.0/0]}",
+                      "/x"));
+}
+
 TEST(Routes, AnAllowListCoversOtherSpellings) {
   const std::string rules =
       "{matches: [{path: {type: Exact, value: /stats/}}, {path: {value: /caf%C3%A9}}, "
