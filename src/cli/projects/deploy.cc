@@ -344,7 +344,7 @@ class Deployer {
     for (const Json& app : survey_.apps) {
       const std::string id(app["id"].as_string());
       if (ids.contains(id) && app["mode"].as_string() == "global") {
-        asked.changes.set(id, Json::object({{"mode", "global"}}));
+        asked.changes.set(id, Json::object({{"constraints", app["constraints"].items()}}));
       } else if (app["instances"].as_int() == 0) {
         asked.start.erase(id);
       }

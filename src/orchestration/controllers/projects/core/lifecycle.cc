@@ -74,9 +74,11 @@ std::string words_of_refusal(const json::Value& body) {
   return words;
 }
 
-// A global app has no count, so it is a replicated one while it is stopped.
-bool starts_as_global(const Request& request, const std::string& name) {
-  return request.changes["/" + name]["mode"].as_string() == "global";
+// A global app has no count. Its request has the constraints that it starts with after the pause.
+json::Value fields_that_stop(const Request& request, const std::string& name) {
+  return request.pause_seconds != 0 && request.changes["/" + name]["constraints"].is_array()
+             ? json::Value::object({{"constraints", constraints_of_pause()}})
+             : json::Value::object({{"instances", 0}});
 }
 
 // Decided only now, because an instance may have exited while its dependencies started.
@@ -87,10 +89,11 @@ void choose_start(const std::string& name, const json::Value& app, Operation* op
   const std::int64_t before = count == 0 ? view::instances_before(app) : count;
   json::Value fields = json::Value::object();
   std::int64_t wanted = before;
+  const bool is_global = app["global"].as_bool();
   for (const auto& [field, value] : request.changes["/" + name].members()) {
     if (field != "instances") {
       fields.set(field, value);
-    } else if (!app["global"].as_bool()) {
+    } else if (!is_global) {
       wanted = value.as_int(before);
     }
   }
@@ -107,8 +110,8 @@ void choose_start(const std::string& name, const json::Value& app, Operation* op
       steps.push_back({await_instance, instance});
     }
   }
-  const bool scales = wanted != count && !starts_as_global(request, name);
-  if (scales || (is_edited && wanted != 0)) {
+  const bool scales = wanted != count && !(is_edited && is_global);
+  if (scales || (is_edited && (wanted != 0 || is_global))) {
     request.changes.set("/" + name, scales ? fields.set("instances", wanted) : fields);
     steps.insert(steps.end(), {{change_app, name}, {await_start, name}});
   }
@@ -199,6 +202,11 @@ std::vector<std::vector<std::string>> dependents_first(json::Value::Array apps, 
   return rounds;
 }
 
+json::Value constraints_of_pause() {
+  return json::Value::array().push(
+      json::Value::array().push("hostname").push("IS").push("paused-by-compose-up.invalid"));
+}
+
 bool names_in_lifecycle(const Request& request, const std::string& id) {
   return request.stop.contains(id) || request.start.contains(id) || request.restart.contains(id);
 }
@@ -248,9 +256,7 @@ Call lifecycle_call(const Operation& operation) {
   }
   switch (step.kind) {
     case stop_app:
-      return {"PATCH", route, query,
-              starts_as_global(request, step.object) ? R"({"mode":"replicated","instances":0})"
-                                                     : R"({"instances":0})"};
+      return {"PATCH", route, query, json::to_string(fields_that_stop(request, step.object))};
     case change_app:
       return {"PATCH", route, query, json::to_string(request.changes["/" + step.object])};
     case restart_app: return {"POST", route + "/restart", query};

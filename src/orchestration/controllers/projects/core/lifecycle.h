@@ -22,4 +22,7 @@ bool advance_lifecycle(Operation* operation, int status, const json::Value& body
 // Whether the step would stop an app that `later` wants to run, or the reverse.
 bool is_overruled(const Step& step, const Request& later);
 
+// No node meets them, which is how a global app is stopped.
+json::Value constraints_of_pause();
+
 }  // namespace synod::projects

@@ -349,7 +349,7 @@ bool is_paused(const Operation& operation) {
 bool notice_start(Operation* operation, const Json& app) {
   const Request& request = operation->request;
   const std::string id = text_of(app, "id");
-  if (key_of(app) != request.project) {
+  if (key_of(app) != request.project || app["constraints"] == constraints_of_pause()) {
     return false;
   }
   if (request.stop.contains(id) || !app["labels"][compose::oneoff_label].is_null()) {
@@ -373,7 +373,8 @@ bool is_superseded(const Operation& earlier, const Request& later) {
     return app_with_id(earlier.request.deploy, id) != nullptr;
   };
   // If only some are started, the end of the pause starts the others.
-  const bool starts_all = std::ranges::includes(later.start, earlier.request.start);
+  const bool starts_all = std::ranges::includes(later.start, earlier.request.start) &&
+                          later.changes == earlier.request.changes;
   const auto is_taken_over = [&](const std::string& id) {
     return later.stop.contains(id) || (starts_all && later.start.contains(id)) ||
            app_with_id(later.deploy, id) != nullptr;
