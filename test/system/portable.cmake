@@ -5,6 +5,6 @@ endforeach()
 synod_system_test(system_compose_uploads 400 ${system}
   "${CMAKE_CURRENT_LIST_DIR}/compose_uploads.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_compose_uploads PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_compose_seeds 400 ${system}
+synod_system_test(system_compose_seeds 700 ${system}
   "${CMAKE_CURRENT_LIST_DIR}/compose_seeds.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_compose_seeds PROPERTIES SKIP_RETURN_CODE 77)

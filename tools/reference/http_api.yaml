@@ -183,7 +183,6 @@ groups:
       partialUpdate: boolean `false` resets the fields that the body leaves out to their defaults.
       keepScaling: boolean With `true` a rollback keeps a count that scaling has set, and never stops a running app.
       gracePeriodSeconds: integer Replaces `taskKillGracePeriodSeconds` for this deployment, until the leader changes.
-      allow_lists_only: boolean With `true` only its new allow lists are stored, as the route `NAME.pending-allow-lists`.
       ignoreConditions: boolean With `true` this deployment does not wait for the conditions of `dependencies`.
       status: ['string `running` or `staging`.']
       host: string Only the tasks on this host.
@@ -796,6 +795,7 @@ groups:
       Agents also serve `/synod/v1/endpoints`, `/synod/v1/http_sd` and the Consul and Mesos-DNS routes, until access
       control is on. The responses of Synod's own routes are described in [formats/names.md](formats/names.md).
     parameters:
+      allow_lists_only: boolean With `true` only its new allow lists are stored, as the route `NAME.pending-allow-lists`.
       name: string A service's dotted name, such as `web.shop`. For Mesos-DNS, a DNS name.
       state: string A Consul check state, such as `passing`, or `any`.
       host: string A host name, or a wildcard such as `*.example.com`.
