@@ -72,8 +72,13 @@ TEST_F(ProjectLifecycle, APauseLastsUntilOneOfItsAppsIsTakenOver) {
   paused = *operation_from(to_json(paused));
   EXPECT_TRUE(is_paused(paused));
   EXPECT_EQ(paused.request.pause_seconds, 9);
-  EXPECT_TRUE(is_superseded(paused, {.project = key_, .start = {"/p/web"}}));
+  EXPECT_TRUE(is_superseded(paused, {.project = key_, .start = all_}));
   EXPECT_FALSE(is_superseded(paused, {.project = key_, .start = {"/p/cache"}}));
+  EXPECT_FALSE(notice_start(&paused, apps_[1]));
+  EXPECT_TRUE(notice_start(&paused, apps_[2]));
+  EXPECT_FALSE(is_paused(paused));
+  ASSERT_FALSE(paused.steps.empty()) << "the other one would stay stopped";
+  EXPECT_EQ(paused.steps.front().object, "p/db");
 }
 
 TEST_F(ProjectLifecycle, stop_takes_dependents_first_and_goes_on_after_a_failure) {
