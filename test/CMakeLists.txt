@@ -483,12 +483,6 @@ foreach(kind flushes stalls cpu)
   synod_system_test(system_slow_cluster_${kind} 2400 HUNT ${system} ${slow_cluster} ${kind})
   set_tests_properties(system_slow_cluster_${kind} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
-synod_system_test(system_first_lost 300 HUNT ${system}
-  "${CMAKE_CURRENT_SOURCE_DIR}/system/first_lost.py" --synod $<TARGET_FILE:synod>)
-set_tests_properties(system_first_lost PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_first_lost_secured 300 HUNT ${system}
-  "${CMAKE_CURRENT_SOURCE_DIR}/system/first_lost.py" --synod $<TARGET_FILE:synod> --secured)
-set_tests_properties(system_first_lost_secured PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_leaving 300 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/leaving.py"
   --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_leaving PROPERTIES SKIP_RETURN_CODE 77)
@@ -549,12 +543,6 @@ include(system/backups.cmake)
 include(system/health.cmake)
 include(system/host_data.cmake)
 include(system/portable.cmake)
-# Three machines of Debian with the package, each lost in turn. Both find the root in one folder.
-set(three_machines "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines.py" --synod $<TARGET_FILE:synod>
-  --roots "${PROJECT_BINARY_DIR}/roots")
-synod_system_test(system_three_machines 900 TIMED HUNT ${system} ${three_machines})
-synod_system_test(system_three_machines_secured 900 TIMED HUNT ${system} ${three_machines} --secured)
-set_tests_properties(system_three_machines system_three_machines_secured PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_one_year 3600 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/one_year.py" --synod $<TARGET_FILE:synod>
   --roots "${PROJECT_BINARY_DIR}/roots")

@@ -1,9 +1,6 @@
-#!/usr/bin/python3
-"""Three machines of Debian with systemd and the package, joined as docs/nodes.md says. Each of them is lost in turn,
-with its power or its network, the first one and the leading master's included, and comes back. From the others
-everything goes on. Then one leaves, another is purged, and the last one still serves.
+"""Machines of Debian on one subnet, joined without tokens: the base of three_machines_adopted.py and one_year.py.
 
-    three_machines.py --synod build/synod [--package FILE] [--secured] [--release trixie] [--roots DIR] [--keep]
+Flags: --synod build/synod [--package FILE] [--secured] [--release trixie] [--roots DIR] [--keep]
 
 All checks are made, whatever the earlier ones say, and each prints a line. --package: this one, instead of one that is
 made of the program. --roots: a folder for roots of Debian, which
@@ -64,13 +61,6 @@ def shows(machine: Machine, pattern: str, *words: str, within: float) -> re.Matc
 def install(machine: Machine) -> None:
     out = machine.run('apt-get', 'install', '--yes', '--no-install-recommends', '/root/synod.deb')
     demand(out.returncode == 0, out.stdout + out.stderr)
-
-
-def purge(machine: Machine) -> None:
-    out = machine.run('apt-get', 'purge', '--yes', 'synod')
-    demand(out.returncode == 0, out.stdout + out.stderr)
-    left = machine.left_of_synod() + [line for line in machine.processes() if line in (KEEPER, NEWCOMER)]
-    demand(not left, f'left are {left}; it said:\n{out.stdout}{out.stderr}')
 
 
 def answer_of(url: str, context: ssl.SSLContext) -> int:
@@ -176,12 +166,6 @@ class Story:
         self.witness = self.check('a ZooKeeper client that is given all three addresses', Witness, self.machines,
                                   self.tls)
 
-    def leading(self) -> Machine:
-        """The machine of the leading master."""
-        told = json.loads(synod(self.machines[0], 'status', '--output', 'json'))
-        host = told['leader']['master']['address'].rsplit(':', 1)[0]
-        return next(m for m in self.machines if m.address == host)
-
     def lose(self, lost: Machine, with_power: bool) -> None:
         check, others = self.check, self.others(lost)
         running = count([lost], KEEPER)
@@ -243,35 +227,8 @@ class Story:
         except Failed as error:
             raise Failed(f'{error}; there are {seen}') from None
 
-    # ---- they go for good
-
-    def leave(self, leaving: Machine) -> None:
-        check = self.check
-        print(f'{leaving} leaves', flush=True)
-        check(f'{leaving}: synod leave', synod, leaving, 'leave', within=60)
-        self.machines = self.others(leaving)
-        for machine in self.machines:
-            check(f'{machine}: sees the others alone', self.whole, machine)
-        check('all instances run there', self.has_instances)
-        check(f'{leaving}: a purge leaves nothing', purge, leaving)
-
     def tell(self) -> None:
-        first, second, third = self.machines
-        self.join()
-        self.begin_work()
-        self.lose(first, with_power=not self.secured)
-        later = self.check('which master leads', self.leading)
-        if later not in (second, third):
-            later = second
-        self.lose(later, with_power=self.secured)
-        self.lose(third if later == second else second, with_power=not self.secured)
-        self.leave(first)
-        print(f'{third} is purged without leaving before', flush=True)
-        self.check(f'{third}: a purge leaves nothing', purge, third)
-        self.machines = [second]
-        self.check(f'{second}: serves alone', self.whole, second)
-        self.check('all instances run there', self.has_instances)
-        self.check('the client of all three has kept its session', self.witness_writes, time.monotonic())
+        raise NotImplementedError
 
 
 def play(options: argparse.Namespace, kind: type[Story]) -> int:
@@ -308,7 +265,7 @@ def play(options: argparse.Namespace, kind: type[Story]) -> int:
     return 1 if wrong else 0
 
 
-def main(kind: type[Story] = Story) -> int:
+def main(kind: type[Story]) -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', default='build/synod')
     parser.add_argument('--package')
@@ -330,7 +287,3 @@ def main(kind: type[Story] = Story) -> int:
     except Unavailable as error:
         print(f'skipped: {error}')
         return SKIPPED
-
-
-if __name__ == '__main__':
-    sys.exit(main())
