@@ -35,6 +35,10 @@ class Difference(NamedTuple):
         return self.aspect in places and self.values()[0] == '' and self.values()[1].isdigit()
 
 
+def selects(words: set[str], name: str, service: dict[str, Any]) -> bool:
+    return name in words or not (words & set(NAMES) or ('profiles' in service and '--profile' not in words))
+
+
 def is_restart_in_place(d: Difference) -> bool:
     """Only of a service whose settings have changed, until the first `up` that certainly deploys it."""
     if d.aspect not in ('shm', 'memory') or d.values()[1] != '':
@@ -57,8 +61,7 @@ def is_restart_in_place(d: Difference) -> bool:
         settings = (content if service.keys() & {'configs', 'secrets'} else '',
                     'scale' in service or f'{name}=2' in words, frozenset(aliases))
         is_excused = bool(deployed - {settings})
-        is_selected = name in words or not (words & set(NAMES) or ('profiles' in service and '--profile' not in words))
-        if 'up' in words and '--no-recreate' not in words and is_selected:
+        if 'up' in words and '--no-recreate' not in words and selects(words, name, service):
             deployed.clear()
         deployed.add(settings)
     return is_excused
@@ -74,6 +77,41 @@ def outlives_removal(d: Difference) -> bool:
     return bool(removals) and not removals[0] & {'-v', '-fsv'}
 
 
+def is_added_again(d: Difference) -> bool:
+    """Since its files were last visited, an earlier command has scaled it away, and none has deleted them."""
+    if not d.only_synod_keeps('own', 'anonymous', 'image') or d.subject.endswith('-1'):
+        return False
+    project = d.subject.rsplit('-', 2)[0]
+    commands = [set(step.detail.split()) for step in d.steps[int(d.values()[1]) + 1:-1]
+                if (step.project, step.action) == (project, 'compose')]
+    return any(words & {'up', 'run'} for words in commands) and {'down', '-v'} not in commands
+
+
+def awaits_edit(d: Difference) -> bool:
+    """From an edit until the first `up` that certainly deploys the service."""
+    if d.aspect != 'config' or (d.values('shm')[1] == '' and d.steps[-1].action == 'compose'):
+        return False
+    project, name, _ = d.subject.rsplit('-', 2)
+    service, is_pending = None, False
+    for step in (one for one in d.steps if one.project == project):
+        service = step.detail.get(name) if step.action == 'file' else service
+        words = set(step.detail.split()) if step.action == 'compose' else set()
+        deploys = ('up' in words and '--no-recreate' not in words and service is not None
+                   and selects(words, name, service))
+        is_pending = step.action == 'edit' or (is_pending and not deploys)
+    return is_pending and any(one.keys() & {'configs', 'secrets'} for one in d.definitions(d.subject))
+
+
+def only_synod_fails(d: Difference, verbs: set[str], message: str) -> bool:
+    return ((d.aspect, *d.values()) == ('exit', '0', '1') and bool(verbs & set(d.steps[-1].detail.split()))
+            and bool(re.search(message, d.values('errors')[1])))
+
+
+def is_crash_loop(d: Difference) -> bool:
+    crashed = [step.detail for step in d.steps if (step.project, step.action) == (d.steps[-1].project, 'crash')]
+    return any(only_synod_fails(d, {'up'}, rf'\b{name}(\.\d)? is in a crash loop') for name in crashed)
+
+
 def is_by_reboot(d: Difference, only_in_docker: bool) -> bool:
     if d.aspect != 'running' or d.steps[-1].action != 'reboot':
         return False
@@ -86,20 +124,11 @@ def is_by_reboot(d: Difference, only_in_docker: bool) -> bool:
 
 INTENDED: dict[str, Callable[[Difference], bool]] = {
     'Anonymous volumes after `down`': outlives_removal,
-    'A replica that is removed and added again': lambda d: (
-        d.only_synod_keeps('own', 'anonymous', 'image') and not d.subject.endswith('-1')
-    ),
-    'An edited config or secret': lambda d: (
-        d.aspect == 'config' and any(step.action == 'edit' for step in d.own_steps())
-        and (d.values('shm')[1] != '' or d.steps[-1].action != 'compose')
-    ),
+    'A replica that is removed and added again': is_added_again,
+    'An edited config or secret': awaits_edit,
     '`up` with a new config, secret or `links` alias, or between one and several replicas': is_restart_in_place,
-    '`start` or `restart` without containers': lambda d: (
-        (d.aspect, *d.values()) == ('exit', '0', '1') and 'has no containers' in d.values('errors')[1]
-    ),
-    '`up` of a service that has just crashed twice': lambda d: (
-        (d.aspect, *d.values()) == ('exit', '0', '1') and 'is in a crash loop' in d.values('errors')[1]
-    ),
+    '`start` or `restart` without containers': lambda d: only_synod_fails(d, {'start', 'restart'}, 'has no containers'),
+    '`up` of a service that has just crashed twice': is_crash_loop,
     'A stopped service after `down` of another': lambda d: (
         d.values('exit') == ('1', '0') and bool(re.search(r'network \w+ not found', d.values('errors')[0]))
     ),

@@ -8,10 +8,10 @@ FILE = {'a': {'configs': ['config']}, 'b': {}}
 UP = 'up -d'
 
 
-def is_excused(service, aspect, docker, synod, *later):
+def is_excused(service, aspect, docker, synod, *later, replica=1):
     steps = [one if isinstance(one, Step) else Step('p', 'compose', one)
              for one in (Step('p', 'file', FILE), UP, *later)]
-    key = f'p-{service}-1 {aspect}'
+    key = f'p-{service}-{replica} {aspect}'
     return any(rule(Difference(steps, *key.split(), {key: docker}, {key: synod})) for rule in INTENDED.values())
 
 
@@ -30,6 +30,27 @@ class Excuses(unittest.TestCase):
         removals = ['down', 'down a', 'down b', 'down -v', 'rm -fsv a', Step('other', 'compose', 'down')]
         self.assertEqual([one for one in removals if is_excused('a', 'anonymous', '', '1', one, UP)], removals[:2])
         self.assertFalse(is_excused('a', 'anonymous', '', '3', 'down', UP, 'up -d -V a'))
+
+    def test_a_replica_keeps_its_files_only_if_it_was_scaled_away(self):
+        two = 'up -d --scale a=2'
+        self.assertTrue(is_excused('a', 'own', '', '2', two, UP, two, replica=2))
+        self.assertFalse(is_excused('a', 'own', '', '2', two, f'{two} --force-recreate', replica=2))
+        self.assertFalse(is_excused('a', 'image', '', '2', two, UP, 'down -v', two, replica=2))
+
+    def test_an_old_config_is_excused_for_its_service_until_the_next_up(self):
+        def stale(*steps):
+            return [name for name in FILE if is_excused(name, 'config', 'new', 'old', Step('p', 'edit', 'new'), *steps)]
+        self.assertEqual(stale('up -d b'), ['a'])
+        self.assertEqual(stale(UP), [])
+        self.assertEqual(stale(UP, Step('p', 'crash', 'b')), [])
+
+    def test_a_failure_is_excused_for_its_command_and_service(self):
+        def may_fail(command, message):
+            steps = [Step('p', 'crash', 'a'), Step('p', 'crash', 'a'), Step('p', 'compose', command)]
+            seen = {'command exit': '0'}, {'command exit': '1', 'command errors': message}
+            return any(rule(Difference(steps, 'command', 'exit', *seen)) for rule in INTENDED.values())
+        self.assertEqual([name for name in FILE if may_fail(UP, f'p/{name} is in a crash loop')], ['a'])
+        self.assertEqual([verb for verb in ('start', 'down') if may_fail(verb, 'p has no containers')], ['start'])
 
 
 if __name__ == '__main__':
