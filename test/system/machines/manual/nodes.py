@@ -124,7 +124,7 @@ def without_tokens(rig, page, check):
     first, second, third, worker, lone = at_once(rig.boot, (1, 2, 3, 4, 5))
     password = re.search(r'digest:super:(\S+)', page.type(first, 'synod join --first 10.0.0.1'))[1]
     lone.shell(f'systemd-run --unit lone synod agent --ip={lone.address} --work_dir=/srv/agent '
-               '--master=zk://10.0.0.1:2181/mesos')
+               f'--hostname={lone} --master=zk://10.0.0.1:2181/mesos')
     for node in second, third:
         page.type(node, 'synod join 10.0.0.1 --coordinator', PASSWORD=password)
     page.type(worker, 'synod join 10.0.0.1')
@@ -134,8 +134,8 @@ def without_tokens(rig, page, check):
     apps.runs_a_task(worker)
     for node in second, third:
         node.shell(f'synod status | grep "quorum *2/3"; synod zk set -c /{node} it')
-    check('an agent whose flags name only the lost node finds the others', second.shell,
-          f'synod run --name far --constraint hostname:IS:{lone} -- sleep 1000')
+    second.write('/srv/far.yaml', f'{{id: /far, cmd: sleep 1000, cpus: 0.1, constraints: [[hostname, IS, {lone}]]}}')
+    check('an agent whose flags name only the lost node finds the others', second.shell, 'synod apply /srv/far.yaml')
 
 
 PARTS = a_secure_cluster, without_tokens, securing
