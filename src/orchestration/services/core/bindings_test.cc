@@ -59,6 +59,15 @@ TEST_F(VolumeBindings, an_app_waits_for_the_node_of_its_volume_until_that_is_rem
   EXPECT_NE(where("shop/db"), "");
 }
 
+TEST_F(VolumeBindings, a_client_cannot_start_a_service_on_a_superseded_copy) {
+  change(volumes::Placed{{.name = "data", .node = {"a2", "a2"}}});
+  change(volumes::Placed{{.name = "data", .node = {"a3", "a3"}}, "a2"});
+  App service = writer("shop/db");
+  service.labels["compose.volumes_on"] = "a2 a2";
+  start(service);
+  EXPECT_EQ(where("shop/db"), "1@a3");
+}
+
 TEST_F(VolumeBindings, constraints_win_with_a_warning) {
   start(on("a3", writer("db")));
   erase("db");

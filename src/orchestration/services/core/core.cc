@@ -531,7 +531,8 @@ void Core::on(const Tick& event, Effects& effects) {
 
 void Core::alarm(Entry& entry, Instance& instance, Instant now, Effects& effects) {
   if (instance.home_watch.asks_at <= now) {
-    return LostNodes(*this, effects).ask(entry, instance, now);
+    ask_about_home(entry.app, subscribed_, now, instance, effects);
+    return watch(entry, instance);
   }
   switch (instance.phase) {
     case Phase::restarting: set_phase(entry, instance, Phase::waiting, now); return;

@@ -51,7 +51,7 @@
 #include "orchestration/services/core/doubts.h"
 #include "orchestration/services/core/events.h"
 #include "orchestration/services/core/machines.h"
-#include "orchestration/services/core/offer_cycle.h"
+#include "orchestration/services/core/offers/offer_cycle.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/core/quotas.h"
 #include "orchestration/services/core/types.h"
@@ -222,7 +222,6 @@ class Core {
 
  private:
   friend class Draft;
-  friend class LostNodes;
   friend class Rescaling;
   using Pending = OfferCycle::Pending;
 
@@ -342,24 +341,25 @@ class Core {
   std::string guarantee_for(const Entry& entry) const;
   std::set<std::string> guarantees_wanted() const;  // by those who wait; reserved roles too
 
-  // instances.cc: their phases and ends
+  // updates.cc: the start, checks and end of a task
   void on(const Update& event, Effects& effects);
-  void set_phase(Entry& entry, Instance& instance, Phase phase, Instant now);
-  void watch(Entry& entry, Instance& instance);
-  void take_task(Entry& entry, Instance& instance);
-  void drop_task(Entry& entry, Instance& instance);
   void ended(Entry& entry, Instance& instance, const Update& event, Effects& effects);
   void ended_by_itself(Entry& entry, Instance& instance, const Update& event, bool recovered,
                        bool by_others, Effects& effects);
   void begin_anew(Entry& entry, Instance& instance, const Update& event, bool asked, bool moves);
-  void blame(const Entry& entry, const Instance& instance, const Update& event);
   void wait_for_begin(Entry& entry, Instance& instance, Instant now, Effects& effects);
   void hear_checks(Entry& entry, Instance& instance, const Update& event, Effects& effects);
   void hear_health(Entry& entry, Instance& instance, bool healthy, Effects& effects);
   void hear_readiness(Entry& entry, Instance& instance, std::uint32_t status, Effects& effects);
-  void ran_until(Entry& entry, Instance& instance, Instant now);
   bool waits_for_record(const Update& event);
   void after_failure(Entry& entry, Instance& instance, Instant now, Effects& effects);
+
+  // instances.cc: their phases
+  void set_phase(Entry& entry, Instance& instance, Phase phase, Instant now);
+  void watch(Entry& entry, Instance& instance);
+  void take_task(Entry& entry, Instance& instance);
+  void drop_task(Entry& entry, Instance& instance);
+  void ran_until(Entry& entry, Instance& instance, Instant now);
   void stop(Entry& entry, Instance& instance, Instant now, Effects& effects);
   void end(Entry& entry, Instance& instance, Instant now, Effects& effects);
   void settle(Instant now, Effects& effects);
@@ -428,7 +428,9 @@ class Core {
   void found_stray(const Update& event, Effects& effects);
   bool may_be_missed(const std::string& name, const Update& event, Effects& effects);
   bool takes_back(const Update& event, Effects& effects);
-  void surely_ended(const Update& event);
+  void surely_ended(const Update& event, Effects& effects);
+  bool hear_of_fence(const Place& place, const Update& event, Effects& effects);
+  void hear_of_home(Entry& entry, const Update& event, Effects& effects);
 
   // placement.cc: offers
   void on(const Offers& event, Effects& effects);

@@ -9,6 +9,7 @@
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/homes.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 
@@ -64,27 +65,6 @@ std::string why_hopeless(const Core::Entry& other, std::optional<Condition> cond
     }
   }
   return other.status.is_stalled ? start + " exceeded its progress deadline" : "";
-}
-
-// "ID NAME" of the agent that has a new app's named volumes already. Unlike a constraint it holds
-// only at the creation, so the volumes can be moved or restored elsewhere afterwards.
-constexpr char first_home_label[] = "compose.volumes_on";
-
-// As if its first instance had run there and was stopped, which the app's first record says.
-void give_first_home(bool is_new, Core::Entry* entry) {
-  const App& app = entry->app;
-  const auto label = app.labels.find(first_home_label);
-  if (!is_new || label == app.labels.end() || app.keeps != Keeps::volumes || !app.volumes.empty() ||
-      app.global || entry->instances.contains(1)) {
-    return;
-  }
-  const std::string& agent = label->second;
-  const std::size_t space = agent.find(' ');
-  Instance& instance = entry->instances[1];
-  instance.index = 1;
-  instance.phase = Phase::resting;
-  instance.home = instance.agent_id = agent.substr(0, space);
-  instance.home_name = instance.agent_name = agent.substr(space + 1);
 }
 
 // An app that waits stays in its deployment when it is only scaled or submitted again. But one that
@@ -234,7 +214,7 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   }
   entry.removed = false;
   await_image(is_new ? nullptr : &before, &entry);
-  give_first_home(is_new && !has_own_volume(*this, app), &entry);
+  adopt_requested_home(*this, is_new, &entry);
   keep_agents_of_containers(*this, is_new ? nullptr : &before, &entry);
   waive_conditions(event, &entry);
   review_suspensions(is_new ? nullptr : &before, entry);

@@ -5,6 +5,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/eviction/at_most_once.h"
+#include "orchestration/services/core/failover/lost_nodes.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/words.h"
 
@@ -200,9 +201,12 @@ void Core::on(const AgentLost& event, Effects& effects) {
 }
 
 // Of a task that no instance has any more. Not what is told of an agent that nobody hears.
-void Core::surely_ended(const Update& event) {
-  offers_.want_again(!event.agent_gone && strays_.ended(event.task_id));
+void Core::surely_ended(const Update& event, Effects& effects) {
   const auto lost = lost_.find(event.task_id);
+  if (lost != lost_.end() && hear_of_fence(lost->second, event, effects)) {
+    return;
+  }
+  offers_.want_again(!event.agent_gone && strays_.ended(event.task_id));
   if (lost == lost_.end() || event.agent_gone) {
     return;
   }
@@ -222,6 +226,43 @@ void Core::surely_ended(const Update& event) {
   mark(entry, instance.index);
   lost_.erase(lost);
   offers_.want_again();  // it may have waited for this alone
+}
+
+// False: nothing waits for that lost task to stop.
+bool Core::hear_of_fence(const Place& place, const Update& event, Effects& effects) {
+  Entry& entry = apps_.at(place.first);
+  Instance& instance = entry.instances.at(place.second);
+  if (!awaits_fence(entry.app, instance) && !is_in_doubt(entry.app, instance)) {
+    return false;
+  }
+  watch(entry, instance);  // its lease may be newer than its loss
+  const bool is_forgotten = has(PlantedBug::lease_forgotten_at_restart) &&
+                            event.task_id.find(token_) == std::string::npos;
+  if (is_forgotten || has_surely_stopped(entry.app, event, instance)) {
+    lost_.erase(std::exchange(instance.lost_task, ""));
+    if (const auto phase = end_doubt(entry.app, event, instance, effects)) {
+      set_phase(entry, instance, *phase, event.now);
+    }
+    mark(entry, instance.index);
+    store(entry);
+    unsettled_.insert({entry.app.name, instance.index});
+    offers_.want_again();
+  }
+  watch(entry, instance);
+  return true;
+}
+
+void Core::hear_of_home(Entry& entry, const Update& event, Effects& effects) {
+  for (auto& [index, instance] : entry.instances) {
+    const HomeVerdict verdict = judge_home(entry, event, instance, effects);
+    if (verdict == HomeVerdict::ask_again) {
+      watch(entry, instance);
+    } else if (verdict == HomeVerdict::replace) {
+      instance.next_generation = std::max(wall_ms(event.now), instance.generation + 1);
+      abandon_volumes(entry, instance, true);
+      set_phase(entry, instance, Phase::waiting, event.now);
+    }
+  }
 }
 
 // A task of ours that no instance has: it came back with an agent that was given up, or its launch

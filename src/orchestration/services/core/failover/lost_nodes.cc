@@ -54,6 +54,10 @@ Duration time_until_stopped(const App& app, const Instance& instance, const Upda
   return is_unsure ? needed - (event.now - instance.home_watch.since) : Duration();
 }
 
+void ask_within(Duration wait, Instant now, Instance& instance) {
+  instance.home_watch.asks_at = now + std::min(wait, home_question_interval);
+}
+
 }  // namespace
 
 bool awaits_fence(const App& app, const Instance& instance) {
@@ -75,115 +79,86 @@ Instant plan_question(const Core::Entry& entry, Instance& instance) {
   return watch.asks_at;
 }
 
-void LostNodes::begin_doubt(Core::Entry& entry, Instance& instance, const Update& event) {
-  const App& app = entry.app;
+void ask_about_home(const App& app, bool is_subscribed, Instant now, Instance& instance,
+                    Effects& effects) {
+  if (is_subscribed && !instance.home.empty()) {
+    Reconcile question;
+    question.tasks.emplace_back(
+        awaits_fence(app, instance) ? instance.lost_task : home_question(app, instance),
+        instance.home);
+    effects.emplace_back(std::move(question));
+  }
+  instance.home_watch.asks_at = now + home_question_interval;
+}
+
+bool begin_doubt(const App& app, const Update& event, Instance& instance) {
   const bool is_leased = event.lease_age && instance.stop_time != Duration();
   const bool may_run =
       is_fenced(app) ? event.agent_gone || is_leased : event.agent_gone && app.stable_identity;
   if (!may_run || (app.keeps == Keeps::volumes && !is_job_run(app))) {
-    return;
+    return false;
   }
   instance.home = instance.agent_id;
   instance.home_name = instance.agent_name;
   instance.lost_task = event.task_id;
-  core_.lost_[event.task_id] = {app.name, instance.index};
-}
-
-void LostNodes::ask(Core::Entry& entry, Instance& instance, Instant now) {
-  if (core_.subscribed_ && !instance.home.empty()) {
-    Reconcile question;
-    question.tasks.emplace_back(
-        awaits_fence(entry.app, instance) ? instance.lost_task : home_question(entry.app, instance),
-        instance.home);
-    effects_.emplace_back(std::move(question));
-  }
-  instance.home_watch.asks_at = now + home_question_interval;
-  core_.watch(entry, instance);
-}
-
-void LostNodes::ask_within(Duration wait, Core::Entry& entry, Instance& instance, Instant now) {
-  instance.home_watch.asks_at = now + std::min(wait, home_question_interval);
-  core_.watch(entry, instance);
-}
-
-bool LostNodes::hear(const Update& event) {
-  const auto lost = core_.lost_.find(event.task_id);
-  if (lost == core_.lost_.end()) {
-    return hear_of_home(event);
-  }
-  Core::Entry& entry = core_.apps_.at(lost->second.first);
-  Instance& instance = entry.instances.at(lost->second.second);
-  if (!awaits_fence(entry.app, instance) && !is_in_doubt(entry.app, instance)) {
-    return false;
-  }
-  core_.watch(entry, instance);  // its lease may be newer than its loss
-  const Duration wait = time_until_stopped(entry.app, instance, event);
-  const bool is_forgotten = core_.has(PlantedBug::lease_forgotten_at_restart) &&
-                            event.task_id.find(core_.token_) == std::string::npos;
-  if (wait > Duration() && !is_forgotten) {
-    ask_within(wait, entry, instance, event.now);
-  } else {
-    end_doubt(entry, instance, event);
-  }
   return true;
 }
 
-void LostNodes::end_doubt(Core::Entry& entry, Instance& instance, const Update& event) {
-  const App& app = entry.app;
-  core_.lost_.erase(std::exchange(instance.lost_task, ""));
+bool has_surely_stopped(const App& app, const Update& event, Instance& instance) {
+  const Duration wait = time_until_stopped(app, instance, event);
+  if (wait > Duration()) {
+    ask_within(wait, event.now, instance);
+  }
+  return wait <= Duration();
+}
+
+std::optional<Phase> end_doubt(const App& app, const Update& event, Instance& instance,
+                               Effects& effects) {
   if (app.keeps != Keeps::volumes) {
     instance.home.clear();
   }
-  if (is_job_run(app)) {
-    const bool is_done = event.state == TaskState::finished;
-    if (event.state != TaskState::lost) {
-      instance.last = end_in_words(event, instance);
-    }
-    if (is_done || runs_once(app)) {
-      core_.set_phase(entry, instance, is_done ? Phase::finished : Phase::failed, event.now);
-    }
+  effects.emplace_back(Note{app.name, place_of(instance.index), "fenced",
+                            "no longer runs on " + instance.home_name, "", ""});
+  if (!is_job_run(app)) {
+    return std::nullopt;
   }
-  effects_.emplace_back(Note{app.name, place_of(instance.index), "fenced",
-                             "no longer runs on " + instance.home_name, "", ""});
-  core_.watch(entry, instance);
-  core_.mark(entry, instance.index);
-  core_.store(entry);
-  core_.unsettled_.insert({app.name, instance.index});
-  core_.offers_.want_again();
+  if (event.state != TaskState::lost) {
+    instance.last = end_in_words(event, instance);
+  }
+  if (event.state == TaskState::finished) {
+    return Phase::finished;
+  }
+  return runs_once(app) ? std::optional(Phase::failed) : std::nullopt;
 }
 
-bool LostNodes::hear_of_home(const Update& event) {
-  const auto app = event.task_id.ends_with(home_question_suffix)
-                       ? core_.apps_.find(app_of_task(event.task_id))
-                       : core_.apps_.end();
-  if (app == core_.apps_.end()) {
-    return false;
+std::string asker_of(const Update& event) {
+  return event.task_id.ends_with(home_question_suffix) ? app_of_task(event.task_id) : "";
+}
+
+HomeVerdict judge_home(const Core::Entry& entry, const Update& event, Instance& instance,
+                       Effects& effects) {
+  if (instance.home != event.agent_id || !is_replaceable(entry, instance)) {
+    return HomeVerdict::none;
   }
-  Core::Entry& entry = app->second;
-  for (auto& [index, instance] : entry.instances) {
-    if (instance.home != event.agent_id || !is_replaceable(entry, instance)) {
-      continue;
-    }
-    instance.home_watch.is_lost = event.lease_age.has_value();
-    const bool may_run_on = !instance.lost_task.empty() && instance.stop_time == Duration();
-    if (!event.lease_age || may_run_on) {
-      continue;
-    }
-    const Duration wait =
-        std::max(entry.app.replaces_lost_after, instance.stop_time) - *event.lease_age;
-    if (wait > Duration()) {
-      ask_within(wait, entry, instance, event.now);
-    } else if (others_hold_the_data(entry, instance)) {
-      effects_.emplace_back(Note{entry.app.name, index, "replaced",
-                                 "starts with empty volumes, because " + instance.home_name +
-                                     " is lost; its volumes there are set aside",
-                                 "", ""});
-      instance.next_generation = std::max(core_.wall_ms(event.now), instance.generation + 1);
-      core_.abandon_volumes(entry, instance, true);
-      core_.set_phase(entry, instance, Phase::waiting, event.now);
-    }
+  instance.home_watch.is_lost = event.lease_age.has_value();
+  const bool may_run_on = !instance.lost_task.empty() && instance.stop_time == Duration();
+  if (!event.lease_age || may_run_on) {
+    return HomeVerdict::none;
   }
-  return true;
+  const Duration wait =
+      std::max(entry.app.replaces_lost_after, instance.stop_time) - *event.lease_age;
+  if (wait > Duration()) {
+    ask_within(wait, event.now, instance);
+    return HomeVerdict::ask_again;
+  }
+  if (!others_hold_the_data(entry, instance)) {
+    return HomeVerdict::none;
+  }
+  effects.emplace_back(Note{entry.app.name, instance.index, "replaced",
+                            "starts with empty volumes, because " + instance.home_name +
+                                " is lost; its volumes there are set aside",
+                            "", ""});
+  return HomeVerdict::replace;
 }
 
 }  // namespace synod::services::core

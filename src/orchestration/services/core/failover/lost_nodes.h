@@ -18,24 +18,23 @@ bool holds_place(const Core::Entry& entry, const Instance& instance);
 // When the master is to be asked about its home; Instant::max(): there is no need.
 Instant plan_question(const Core::Entry& entry, Instance& instance);
 
-class LostNodes {
- public:
-  LostNodes(Core& core, Effects& effects) : core_(core), effects_(effects) {}
+// The time of plan_question() has come.
+void ask_about_home(const App& app, bool is_subscribed, Instant now, Instance& instance,
+                    Effects& effects);
 
-  // The instance's task has just ended by this update, which may only mean that it is lost.
-  void begin_doubt(Core::Entry& entry, Instance& instance, const Update& event);
-  // The time of plan_question() has come.
-  void ask(Core::Entry& entry, Instance& instance, Instant now);
-  // A terminal update of a task that no instance has. False: it is none of its business.
-  bool hear(const Update& event);
+// The instance's task has just ended by this update, which may only mean that it is lost. True: it
+// may still run, and is the instance's `lost_task`.
+bool begin_doubt(const App& app, const Update& event, Instance& instance);
+// By an update of its lost task. If not, the next question is planned.
+bool has_surely_stopped(const App& app, const Update& event, Instance& instance);
+// Returns its next phase, if that changes.
+std::optional<Phase> end_doubt(const App& app, const Update& event, Instance& instance,
+                               Effects& effects);
 
- private:
-  void end_doubt(Core::Entry& entry, Instance& instance, const Update& event);
-  bool hear_of_home(const Update& event);
-  void ask_within(Duration wait, Core::Entry& entry, Instance& instance, Instant now);
-
-  Core& core_;
-  Effects& effects_;
-};
+// The app that has asked about a home; empty if the update answers no such question.
+std::string asker_of(const Update& event);
+enum class HomeVerdict : std::uint8_t { none, ask_again, replace };
+HomeVerdict judge_home(const Core::Entry& entry, const Update& event, Instance& instance,
+                       Effects& effects);
 
 }  // namespace synod::services::core

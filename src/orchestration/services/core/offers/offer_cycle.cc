@@ -1,4 +1,4 @@
-#include "orchestration/services/core/offer_cycle.h"
+#include "orchestration/services/core/offers/offer_cycle.h"
 
 #include <algorithm>
 
