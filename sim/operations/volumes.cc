@@ -12,7 +12,7 @@ Bytes content_of(ports::Disk& disk, const std::string& volume) {
   return ports::read_file(disk, volume + "/writes", file_size_max).value_or(first_origin);
 }
 
-// One of the scripts of agent/io/volume_api.cc, by its $0.
+// One of the scripts of agent/io/volume_drivers.cc, by its $0.
 class VolumeScript final : public ports::StreamHandler {
  public:
   VolumeScript(SimProcess& self, Launch& launch, const Volumes::Listener& listener)
