@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/services/records/volume_json.h"
 #include "platform/access/limits.h"
 #include "platform/ports/entropy.h"

@@ -1,4 +1,5 @@
-// Records for the catalog, from the agents' listings and from what 0.7.0 stored.
+// Records for the catalog, from the agents' listings and from what 0.7.0 stored. Only this
+// module reads a meaning from a volume's path or name.
 //
 // Purity  Functions of their arguments.
 #pragma once
@@ -7,6 +8,25 @@
 #include "orchestration/controllers/volumes/core/operation.h"
 
 namespace synod::services::volume_ops {
+
+// Whether the volume of that name is an anonymous one of the instance.
+bool is_anonymous_name(const std::string& name, const std::string& app, std::uint32_t instance);
+
+// Whether `stored` is the volume at that path, or has grown from that seed. A persistent one must
+// also have that reservation, if one is given.
+bool is_volume_at(const StoredVolume& stored, const std::string& path,
+                  const std::string& reservation);
+
+// Else it is persistent.
+bool is_named(const StoredVolume& stored);
+
+// Of a volume that no instance has.
+struct Origin {
+  std::string name;
+  std::string former_name;  // before it was set aside
+  std::string app;          // that had it as a persistent volume, and still exists
+};
+Origin origin_of(const core::Core& core, const StoredVolume& stored);
 
 // Reads the owner from the agent's records, and an anonymous volume's instance from its name.
 volumes::Volume adopted(const StoredVolume& stored);

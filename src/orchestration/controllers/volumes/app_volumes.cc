@@ -170,18 +170,4 @@ std::string anonymous_owner(const std::string& app) {
   return "/" + core::group_of(app) + ":" + app.substr(app.rfind('/') + 1);
 }
 
-// "shop_db.1.anonymous.data-5f3a1c22"; after `up -V`, "shop_db.1-r1766738400000.anonymous...".
-bool is_anonymous_name(const std::string& name, const std::string& app, std::uint32_t instance) {
-  const std::string own = core::as_word(app) + "." + std::to_string(instance);
-  const std::size_t mark = name.find(".anonymous.", own.size());
-  return mark != std::string::npos && name.starts_with(mark == own.size() ? own : own + "-r") &&
-         name.find(containerizer::set_aside_mark) == std::string::npos;
-}
-
-bool is_volume_at(const StoredVolume& stored, const std::string& path,
-                  const std::string& reservation) {
-  return (stored.path == path || containerizer::matches_seed(stored.path, path)) &&
-         (stored.reservation.empty() || reservation.empty() || stored.reservation == reservation);
-}
-
 }  // namespace synod::services::volume_ops

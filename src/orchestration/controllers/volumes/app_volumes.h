@@ -69,12 +69,5 @@ bool uses(const Mounter& mounter, const AppVolume& volume, const std::string& pl
 
 // The `owner` of the app's anonymous volumes: "/shop:db".
 std::string anonymous_owner(const std::string& app);
-// Whether the volume of that name is an anonymous one of the instance.
-bool is_anonymous_name(const std::string& name, const std::string& app, std::uint32_t instance);
-
-// Whether `stored` is the volume at that path, or has grown from that seed. A persistent one must
-// also have that reservation, if one is given.
-bool is_volume_at(const StoredVolume& stored, const std::string& path,
-                  const std::string& reservation);
 
 }  // namespace synod::services::volume_ops

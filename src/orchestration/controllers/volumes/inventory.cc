@@ -76,7 +76,7 @@ void Inventory::list(Facts facts, const std::set<std::string>& ids,
       }
       volumes::Listed listed{{agent.id, agent.name}, as_of, {}};
       for (const StoredVolume& stored : *agent.volumes) {
-        if (stored.path.starts_with(named_directory)) {
+        if (is_named(stored)) {
           listed.found.push_back(adopted(stored));
         }
       }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "orchestration/containerizer/volume_seeds.h"
+#include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/backup_targets.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"
@@ -148,24 +149,6 @@ class Listing {
     rows.push(std::move(one));
   }
 
-  // The app that had this persistent volume: "shop_db.1.5f3a-7.data"; empty if it is deleted.
-  std::string app_of_reserved(const std::string& name) const {
-    for (std::size_t dot = name.find('.'); dot != std::string::npos;
-         dot = name.find('.', dot + 1)) {
-      const auto entry = situation_.core.apps().find(core::from_word(name.substr(0, dot)));
-      const std::string instance = name.substr(0, name.find('.', dot + 1));
-      if (entry != situation_.core.apps().end() && is_stateful(entry->second) &&
-          instance.find_first_not_of("0123456789", dot + 1) == std::string::npos &&
-          std::ranges::any_of(entry->second.app.volumes, [&](const core::Volume& one) {
-            return containerizer::matches_seed(
-                name, instance + std::string(containerizer::seed_mark) + one.path);
-          })) {
-        return entry->first;
-      }
-    }
-    return "";
-  }
-
   bool is_asked_for(const std::string& name) const {
     const auto entry = situation_.core.apps().find(only_);
     const volumes::Owner project{volumes::Owner::Kind::project, only_};
@@ -176,14 +159,11 @@ class Listing {
   }
 
   void add_of_no_instance(const AgentFacts& agent, const StoredVolume& stored) {
-    const bool is_named = stored.path.starts_with(named_directory);
-    const std::string name = stored.path.substr(stored.path.rfind('/') + 1);
-    const std::string plain = name.substr(0, name.rfind(containerizer::set_aside_mark));
-    const std::string app =
-        stored.path.starts_with(containerizer::app_volumes_directory) ? app_of_reserved(plain) : "";
+    const auto [name, plain, app] = origin_of(situation_.core, stored);
     const std::string owner = app.empty() ? owner_of(stored) : "/" + app;
-    if ((is_named ? is_asked_for(plain) : only_.empty() || only_ == app) && may_read(owner)) {
-      rows.push(row(name, is_named ? "named" : "persistent", {agent.id, agent.name},
+    if ((is_named(stored) ? is_asked_for(plain) : only_.empty() || only_ == app) &&
+        may_read(owner)) {
+      rows.push(row(name, is_named(stored) ? "named" : "persistent", {agent.id, agent.name},
                     !app.empty() || plain != name ? "set aside" : "no app", &stored)
                     .set("owner", owner));
     }

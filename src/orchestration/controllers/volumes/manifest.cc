@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/manifest.h"
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/services/core/names.h"
