@@ -196,7 +196,7 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
   }
   return operation.finish(verb == "backup" ? back_up_volumes(session, operation, request, words[2])
                           : verb == "restore"
-                              ? restore_volumes(session, operation, request, words[2])
+                              ? restore_volumes(session, target, operation, request, words[2])
                               : operation.begin(request),
                           instance);
 }

@@ -6,9 +6,12 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "cli/data/tar_stream.h"
 #include "cli/data/volume_file.h"
 #include "orchestration/agent/io/piped_program.h"
+#include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/base/text/utc.h"
+#include "server/calls/services_client.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -55,7 +58,66 @@ Result<std::vector<std::string>> reader_of(ports::Disk& disk, const std::string&
   return std::vector<std::string>{"cat", "--", source};
 }
 
+// For a file of `synod backups download`. One of `volume backup --live` has no fresh dump.
+Result<std::vector<std::string>> markers_for(Session& session, const Target& target,
+                                             const json::Value& manifest, std::string name) {
+  std::vector<std::string> markers;
+  if (manifest["has_restore_command"].is_null()) {
+    return markers;
+  }
+  const std::string origin(manifest["app"].as_string());
+  if (origin.starts_with("/" + name + "/")) {  // its project is named
+    name = origin.substr(1);
+  }
+  for (const auto& [dumped, had_command] : dumps_in(manifest, name)) {
+    if (dumped != name && origin != "/" + name) {
+      continue;
+    }
+    SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session, target, dumped));
+    if (app.is_null() ? had_command
+                      : !app["labels"][services::restore_command_label].as_string().empty()) {
+      markers.push_back(services::restore_marker(dumped));
+    } else {
+      fmt::print(stderr, " {}\n", torn_files_warning(dumped));
+    }
+  }
+  return markers;
+}
+
 }  // namespace
+
+Result<json::Value> app_definition(Session& session, const Target& target, const std::string& app) {
+  if (app.find('@') != std::string::npos) {
+    return json::Value();
+  }
+  http::Request request;
+  request.target = "/v2/apps/" + app;
+  SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
+  if (answer.status != 200 && answer.status != 404) {
+    return Error{ErrorCode::io, message_of(answer)};
+  }
+  SYNOD_TRY_ASSIGN(const json::Value document, json::parse(answer.body));
+  return document["app"];
+}
+
+std::map<std::string, bool> dumps_in(const json::Value& manifest, const std::string& app) {
+  if (manifest["consistent"].as_bool()) {
+    return {};
+  }
+  std::map<std::string, bool> apps = {{app, manifest["has_restore_command"].as_bool()}};
+  for (const auto& [name, sharer] : manifest["sharers"].members()) {
+    if (sharer["has_dump"].as_bool()) {
+      apps.emplace(name, sharer["has_restore_command"].as_bool());
+    }
+  }
+  return apps;
+}
+
+std::string torn_files_warning(const std::string& app) {
+  return "warning: " + app +
+         " has no backup.restore-command. Its files were copied while it wrote them, and may be "
+         "damaged: load its dump before you use it";
+}
 
 Result<json::Value> read_volume_manifest(ports::File& file) {
   SYNOD_TRY_ASSIGN(const auto members, list_members(file));
@@ -144,15 +206,21 @@ Status back_up_volumes(Session& session, VolumeOperation& operation, const json:
   return {};
 }
 
-Status restore_volumes(Session& session, VolumeOperation& operation, json::Value request,
-                       const std::string& file) {
+Status restore_volumes(Session& session, const Target& target, VolumeOperation& operation,
+                       json::Value request, const std::string& file) {
   SYNOD_TRY_ASSIGN(const auto in, session.machine().disk().open(file, ports::OpenMode::read));
   const auto manifest = read_volume_manifest(*in);
   if (!manifest.ok()) {
     return with_context(file, manifest.error());
   }
   SYNOD_TRY_ASSIGN(const auto members, list_members(*in));
+  SYNOD_TRY_ASSIGN(const auto markers, markers_for(session, target, *manifest,
+                                                   std::string(request["app"].as_string())));
   SYNOD_TRY(operation.begin(request.set("manifest", *manifest)));
+  if ((*manifest)["lacks_state"].as_bool()) {
+    std::fputs(" warning: a file has no znodes and keys; `synod backups restore` restores them\n",
+               stderr);
+  }
   for (const json::Value& part : operation.state()["parts"].items()) {
     const auto member = members.find(std::string(part["file"].as_string()));
     if (member == members.end()) {
@@ -160,8 +228,11 @@ Status restore_volumes(Session& session, VolumeOperation& operation, json::Value
                    fmt::format("the backup has no {} volume {}", part["kind"].as_string(),
                                part["name"].as_string())};
     }
-    SYNOD_TRY(upload_part(operation,
-                          read_member(*in, member->second, checksum_of(*manifest, part["file"]))));
+    PieceSource source = read_member(*in, member->second, checksum_of(*manifest, part["file"]));
+    for (const std::string& marker : markers) {
+      source = with_empty_file(std::move(source), marker);
+    }
+    SYNOD_TRY(upload_part(operation, source));
   }
   return {};
 }

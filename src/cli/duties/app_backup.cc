@@ -6,10 +6,12 @@
 #include <set>
 
 #include "cli/client/waiting.h"
+#include "cli/data/volume_copy.h"
 #include "cli/duties/app_state.h"
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
 #include "orchestration/services/spec/failover/restore_step.h"
+#include "platform/access/limits.h"
 #include "server/calls/services_client.h"
 #include "server/config/flags.h"
 
@@ -48,6 +50,47 @@ Result<Duration> backup_timeout(const json::Value& app) {
   return limit;
 }
 
+// Its labels then count in the backup of the app that has all of its volumes.
+bool joins_backup(const std::string& name, const AppVolumes& volumes) {
+  return !volumes.saved_with.empty() &&
+         access::top_of("/" + name) == access::top_of("/" + volumes.saved_with);
+}
+
+// Of those with a job, which must then take turns.
+std::set<std::string> with_common_volumes(const StoredData& data,
+                                          const std::map<std::string, json::Value>& jobs) {
+  std::set<std::string> names;
+  std::map<std::pair<std::string, std::string>, std::string> first_users;
+  for (const auto& [name, job] : jobs) {
+    for (const auto& volume : data.owners.at(name).volumes) {
+      if (const auto [first, is_new] = first_users.emplace(volume, name); !is_new) {
+        names.insert({name, first->second});
+      }
+    }
+  }
+  return names;
+}
+
+Status add_state_without_volumes(Session& session, const Target& target, const StoredData& data,
+                                 json::Value* unprotected) {
+  for (const std::string label : {"backup.znodes", "backup.keys"}) {
+    http::Request request;
+    request.target = "/v2/apps?label=" + label;
+    SYNOD_TRY_ASSIGN(const http::Response answer,
+                     call_services(session, target, std::move(request)));
+    const json::Value listed = parse_own_json(answer.body).value_or({});
+    for (const json::Value& app : listed["apps"].items()) {
+      const std::string path(app["id"].as_string());
+      if (!data.owners.contains(path.substr(1)) &&
+          app["labels"]["backup.mode"].as_string() != "off") {
+        unprotected->set(path, "it writes to no volume, so its " + label +
+                                   " return only with the whole cluster");
+      }
+    }
+  }
+  return {};
+}
+
 class AppBackup {
  public:
   AppBackup(Session& session, const Target& target, const std::string& master,
@@ -62,7 +105,8 @@ class AppBackup {
   Result<bool> run() {
     SYNOD_TRY_ASSIGN(app_, app_definition(session_, target_, name_));
     SYNOD_TRY_ASSIGN(timeout_, backup_timeout(app_));
-    SYNOD_TRY(refresh());
+    SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_));
+    SYNOD_TRY(take_volumes(data));
     // The repository says which copies are finished, also after the loss of their node.
     if (job_["attempt"].as_int() != 0) {
       SYNOD_TRY_ASSIGN(const auto snapshots, repository_.snapshots());
@@ -75,17 +119,51 @@ class AppBackup {
     }
     // Before the volumes, so that a log position in it is never ahead of them.
     SYNOD_TRY_ASSIGN(state_, read_app_state(session_, target_, "/" + name_, app_["labels"]));
+    SYNOD_TRY(read_sharers(data));
     SYNOD_TRY(save_copies());
     return !finished_.empty();
   }
 
  private:
+  struct Sharer {
+    json::Value app;
+    json::Value state;
+    std::vector<std::string> running = {};  // its instances
+  };
+
+  Status take_volumes(const StoredData& data) {
+    const auto found = data.owners.find(name_);
+    if (found == data.owners.end() || found->second.instances.empty()) {
+      return Error{ErrorCode::not_found, "it has no volumes any more"};
+    }
+    volumes_ = found->second;
+    return {};
+  }
+
   Status refresh() {
-    SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_));
-    volumes_ = data.owners[name_];
-    return data.owners[name_].instances.empty()
-               ? Error{ErrorCode::not_found, "it has no volumes any more"}
-               : Status();
+    SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_));
+    return take_volumes(data);
+  }
+
+  Status read_sharers(const StoredData& data) {
+    for (const auto& [name, volumes] : data.owners) {
+      if (volumes.saved_with != name_ || !joins_backup(name, volumes)) {
+        continue;
+      }
+      SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
+      if (app["labels"]["backup.mode"].as_string() == "off") {
+        continue;
+      }
+      SYNOD_TRY_ASSIGN(const json::Value state,
+                       read_app_state(session_, target_, "/" + name, app["labels"]));
+      sharers_[name] = {app, state};
+      for (const auto& [number, one] : volumes.instances) {
+        if (one.is_in_use) {
+          sharers_[name].running.push_back(number);
+        }
+      }
+    }
+    return {};
   }
 
   // `instance`, here and below: empty for all.
@@ -99,11 +177,10 @@ class AppBackup {
     return numbers;
   }
 
-  Status run_in(const std::string& number, std::string_view command, const char* what,
+  Status run_in(const std::string& task, std::string_view command, const char* what,
                 Duration limit) {
     return run_synod(session_,
-                     {"exec", "--master=" + master_, name_ + "." + number, "--", "sh", "-c",
-                      std::string(command)},
+                     {"exec", "--master=" + master_, task, "--", "sh", "-c", std::string(command)},
                      {.limit = limit, .name = what});
   }
 
@@ -151,15 +228,16 @@ class AppBackup {
     for (const json::Value& check : app_["healthChecks"].items()) {
       const std::string_view command = check["command"]["value"].as_string();
       if (!command.empty() && check["command"]["shell"].as_bool(true)) {
-        SYNOD_TRY(run_in(number, command, "the replica's health check", check_time_max));
+        SYNOD_TRY(
+            run_in(name_ + "." + number, command, "the replica's health check", check_time_max));
       }
     }
     return {};
   }
 
   // Its restore command may still be reading the dump that the backup command would replace.
-  Status check_started(const std::vector<std::string>& numbers) {
-    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name_));
+  Status check_started(const std::string& name, const std::vector<std::string>& numbers) {
+    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
     for (const json::Value& task : state["tasks"].items()) {
       if (std::ranges::count(numbers, number_of(task)) != 0 &&
           task["phase"].as_string() != "running") {
@@ -169,19 +247,47 @@ class AppBackup {
     return {};
   }
 
+  // False without a command. Also if the app does not run: its dump is then older than its files.
+  Result<bool> dump(const std::string& name, const json::Value& app,
+                    const std::vector<std::string>& numbers) {
+    std::string command(app["labels"][services::backup_command_label].as_string());
+    if (command.empty() || numbers.empty()) {
+      return false;
+    }
+    // A dump that a restore will load must be whole. The commands of 0.7.0 keep their meaning.
+    if (!app["labels"][services::restore_command_label].is_null()) {
+      command.insert(0, "set -e; ");
+    }
+    SYNOD_TRY(check_started(name, numbers));
+    for (const std::string& number : numbers) {
+      SYNOD_TRY(run_in(fmt::format("{}.{}", name, number), command, services::backup_command_label,
+                       std::max(timeout_, command_time_max)));
+    }
+    return true;
+  }
+
+  // Returns the manifest's `sharers`.
+  Result<json::Value> dump_sharers(bool is_live) {
+    json::Value all = json::Value::object();
+    for (const auto& [name, one] : sharers_) {
+      SYNOD_TRY_ASSIGN(const bool has_dump, is_live ? dump(name, one.app, one.running) : false);
+      all.set(name, json::Value::object(
+                        {{"state", one.state},
+                         {"has_dump", has_dump},
+                         {"has_restore_command",
+                          !one.app["labels"][services::restore_command_label].is_null()}}));
+    }
+    return all;
+  }
+
   Status save_copy(const std::string& instance, const std::string& tag) {
     if (finished_.contains(tag)) {
       return {};
     }
-    const std::string_view command = app_["labels"][services::backup_command_label].as_string();
     const std::vector<std::string> users = running(instance);
-    SYNOD_TRY(command.empty() || users.empty() ? Status() : check_started(users));
-    for (const std::string& number : command.empty() ? std::vector<std::string>() : users) {
-      SYNOD_TRY(run_in(number, command, services::backup_command_label,
-                       std::max(timeout_, command_time_max)));
-    }
-    // The dump of an app that does not run is older than its files.
-    const bool is_live = volumes_.is_read_only || (!command.empty() && !users.empty());
+    SYNOD_TRY_ASSIGN(const bool has_dump, dump(name_, app_, users));
+    SYNOD_TRY_ASSIGN(const json::Value sharers, dump_sharers(has_dump));
+    const bool is_live = volumes_.is_read_only || has_dump;
     const bool has_two_passes = !is_live && !users.empty();
     json::Value request = volume_request("backup", name_, volumes_, instance);
     CopyWriter copy(session_, repository_);
@@ -202,6 +308,7 @@ class AppBackup {
     SYNOD_TRY(copy.commit(
         fmt::format("app=/{},instance={}", name_, tag), job_["cycle"].as_int(),
         json::Value::object({{"state", state_},
+                             {"sharers", sharers},
                              {"consistent", !is_live || volumes_.is_read_only},
                              {"has_restore_command",
                               !app_["labels"][services::restore_command_label].is_null()}})));
@@ -265,6 +372,7 @@ class AppBackup {
   json::Value state_;
   Duration timeout_;
   AppVolumes volumes_;
+  std::map<std::string, Sharer> sharers_;
   std::set<std::string> finished_;  // instances
 };
 
@@ -286,7 +394,8 @@ Result<json::Value> plan_backups(Session& session, const Target& target) {
     const bool has_own_labels = std::ranges::any_of(app["labels"].members(), [](const auto& label) {
       return label.first.starts_with("backup.");
     });
-    if (!other.empty() && !has_own_labels) {
+    if (has_own_labels ? joins_backup(name, data.owners.at(name)) && labelled.contains(other)
+                       : !other.empty()) {
       jobs[other].set("others", json::Value(jobs[other]["others"]).push("/" + name));
       continue;
     }
@@ -297,8 +406,12 @@ Result<json::Value> plan_backups(Session& session, const Target& target) {
       jobs[name].set("limit_s", limit.millis() / 1000);
     }
   }
+  for (const std::string& name : with_common_volumes(data, jobs)) {
+    jobs[name].set("suspends", true);
+  }
   json::Value planned = json::Value::array();
   json::Value unprotected = json::Value::object();
+  SYNOD_TRY(add_state_without_volumes(session, target, data, &unprotected));
   for (const auto& [name, job] : jobs) {
     if (labelled.contains(name)) {
       planned.push(job);

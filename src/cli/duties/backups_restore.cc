@@ -6,10 +6,10 @@
 #include <cstdio>
 
 #include "cli/data/cluster_backup.h"
+#include "cli/data/tar_stream.h"
 #include "cli/duties/content_backup.h"
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
-#include "cli/duties/tar_stream.h"
 #include "server/config/secret_file.h"
 #include "server/duties/node_backups.h"
 #include "server/processes/join_plan.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "cli/content/upload.h"
-#include "cli/duties/tar_stream.h"
+#include "cli/data/tar_stream.h"
 #include "platform/access/digest.h"
 #include "server/calls/services_client.h"
 #include "server/config/secret_file.h"

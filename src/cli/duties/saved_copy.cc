@@ -167,8 +167,16 @@ Status write_copy(Session& session, const SavedCopy& copy, const std::string& fi
     }
     instance.set("volumes", std::move(volumes));
   }
-  return finish_backup_file(
-      out, json::Value(copy.manifest).set("instances", instances).set("state", {}), now_s);
+  // Znodes and keys would exceed the size of a file's manifest.
+  json::Value manifest = copy.manifest;
+  json::Value sharers = json::Value::object();
+  bool has_state = !manifest["state"].is_null();
+  for (const auto& [name, sharer] : copy.manifest["sharers"].members()) {
+    has_state |= !sharer["state"].is_null();
+    sharers.set(name, json::Value(sharer).set("state", {}));
+  }
+  manifest.set("state", {}).set("sharers", sharers).set("lacks_state", has_state);
+  return finish_backup_file(out, manifest.set("instances", instances), now_s);
 }
 
 }  // namespace synod::cli

@@ -4,7 +4,6 @@
 #include <cstdlib>
 
 #include "cli/data/volume_client.h"
-#include "server/calls/services_client.h"
 
 namespace synod::cli {
 namespace {
@@ -27,6 +26,10 @@ std::string name_of_target(const json::Value& target) {
     name += "@job";
   } else if (target["kind"].as_string() == "volume") {
     name.append("@").append(target["volume_id"].as_string());
+    if (const std::string_view name_space = target["namespace"].as_string();
+        name_space.size() > 1) {
+      name.insert(0, std::string(name_space.substr(1)) + "/");
+    }
   }
   return name;
 }
@@ -102,20 +105,6 @@ json::Value volume_request(const char* kind, const std::string& name, const AppV
     request.set("instance", std::int64_t{std::strtoll(instance.c_str(), nullptr, 10)});
   }
   return request;
-}
-
-Result<json::Value> app_definition(Session& session, const Target& target, const std::string& app) {
-  if (app.find('@') != std::string::npos) {
-    return json::Value();
-  }
-  http::Request request;
-  request.target = "/v2/apps/" + app;
-  SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
-  if (answer.status != 200 && answer.status != 404) {
-    return Error{ErrorCode::io, message_of(answer)};
-  }
-  SYNOD_TRY_ASSIGN(const json::Value document, json::parse(answer.body));
-  return document["app"];
 }
 
 }  // namespace synod::cli

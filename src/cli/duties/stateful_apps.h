@@ -25,7 +25,7 @@ struct AppVolumes {
 };
 
 struct StoredData {
-  // By name: "shop/db"; "blog" for a project's idle volumes; "shop/report@job"; "NAME@ID".
+  // By name: "shop/db"; "blog" for a project's idle volumes; "shop/report@job"; "shop/NAME@ID".
   std::map<std::string, AppVolumes> owners;
   std::map<std::string, std::string> unprotected;  // by path: the directories that get no backup
 };
@@ -36,8 +36,6 @@ Result<StoredData> stored_data(Session& session, const Target& target);
 // `instance`: a number, or empty for all.
 json::Value volume_request(const char* kind, const std::string& name, const AppVolumes& volumes,
                            const std::string& instance);
-// As /v2/apps/ID has it; null for a pod, or for what is no app.
-Result<json::Value> app_definition(Session& session, const Target& target, const std::string& app);
 // "shop/db" is within "shop/db", "shop" and "".
 bool is_within_name(std::string_view name, std::string_view group);
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/duties/tar_stream.h"
+#include "cli/data/tar_stream.h"
 
 namespace synod::cli {
 

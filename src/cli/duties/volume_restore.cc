@@ -5,12 +5,12 @@
 #include <algorithm>
 
 #include "cli/client/waiting.h"
+#include "cli/data/tar_stream.h"
 #include "cli/data/volume_copy.h"
 #include "cli/duties/app_state.h"
 #include "cli/duties/content_backup.h"
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
-#include "cli/duties/tar_stream.h"
 #include "orchestration/services/core/deployment.h"
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/access/rights.h"
@@ -74,6 +74,22 @@ void add_missing_instances(const std::string& name, const json::Value& definitio
 struct Restoration {
   SavedCopy copy;
   std::map<std::string, json::Value> states;  // by app
+
+  void add_states(const std::string& name, const json::Value& manifest) {
+    const json::Value apps = json::Value(manifest["sharers"]).set(name, manifest);
+    for (const auto& [app, saved] : apps.members()) {
+      if (!saved["state"].is_null()) {
+        states.emplace(app, saved["state"]);
+      }
+    }
+  }
+  std::set<std::string> apps_with_state() const {
+    std::set<std::string> names;
+    for (const auto& [name, state] : states) {
+      names.insert(name);
+    }
+    return names;
+  }
 };
 
 // Adds the volumes that `all` lacks. The app scheduler finds those of a project by kind and name.
@@ -152,7 +168,8 @@ class VolumeRestore {
           data.owners, [&](const auto& one) { return is_within_name(one.first, name); });
       if (definition.is_null() && !has_volumes) {
         return Error{ErrorCode::not_found,
-                     "there is no app \"" + name + "\"; create it with 0 instances first"};
+                     "there is no app \"" + name +
+                         "\"; create it with 0 instances first, or bring its project up"};
       }
       if (!has_volumes || chosen_.contains(name)) {
         add_missing_instances(name, definition, source_.snapshots, &chosen_[name]);
@@ -209,9 +226,13 @@ class VolumeRestore {
     const std::string name = snapshot.app.substr(1);
     SYNOD_TRY_ASSIGN(SavedCopy copy, open_copy(session_, *source_.repository, snapshot));
     SYNOD_TRY(check_own_volumes(copy, snapshot.app));
-    if (copy.manifest["consistent"].as_bool()) {
-      return copy;
+    for (const auto& [app, had_command] : dumps_in(copy.manifest, name)) {
+      SYNOD_TRY(add_marker(app, had_command, &copy));
     }
+    return copy;
+  }
+
+  Status add_marker(const std::string& name, bool had_command, SavedCopy* copy) {
     SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
     const bool has_command = !app["labels"][services::restore_command_label].as_string().empty();
     if (!has_command && choice_.is_job && app["instances"].as_int() != 0) {
@@ -223,20 +244,18 @@ class VolumeRestore {
               name)};
     }
     if (!has_command) {
-      say_(
-          fmt::format("warning: {} has no backup.restore-command. Its files were copied while it "
-                      "wrote them, and may be damaged: load its dump before you use it",
-                      name));
+      say_(torn_files_warning(name));
     }
     // A later command must not load this dump over what the app has written since.
-    if (has_command || (app.is_null() && copy.manifest["has_restore_command"].as_bool())) {
-      for (auto& [file, read] : copy.volumes) {
+    if (has_command || (app.is_null() && had_command)) {
+      restored_.insert(name);
+      for (auto& [file, read] : copy->volumes) {
         read = [plain = read, marker = services::restore_marker(name)] {
           return with_empty_file(plain(), marker);
         };
       }
     }
-    return copy;
+    return {};
   }
 
   // In one operation, so that its services stop together and move to one node.
@@ -244,6 +263,7 @@ class VolumeRestore {
     Restoration all;
     std::set<std::string> apps;
     std::set<std::string> volumes;
+    std::string newest_cycle;
     for (const Snapshot& one : source_.snapshots) {
       const std::string name = one.app.empty() ? "" : one.app.substr(1);
       const bool is_current =
@@ -252,20 +272,19 @@ class VolumeRestore {
         SYNOD_TRY_ASSIGN(const SavedCopy copy, open(one));
         const std::size_t before = volumes.size();
         merge_copy(copy, &volumes, &all.copy);
-        if (volumes.size() > before && !copy.manifest["state"].is_null()) {
-          all.states[name] = copy.manifest["state"];
+        newest_cycle = apps.size() == 1 ? one.member_after(cycle_prefix) : newest_cycle;
+        // Another app's copy may have brought all of its volumes.
+        if (volumes.size() > before || chosen_.contains(name) ||
+            one.member_after(cycle_prefix) == newest_cycle) {
+          all.add_states(name, copy.manifest);
         }
       }
     }
     if (apps.empty()) {
       return Error{ErrorCode::not_found, "the repository has no backup of it"};
     }
-    std::set<std::string> writers;
-    for (const auto& [name, state] : all.states) {
-      writers.insert(name);
-    }
     restored_.merge(apps);
-    return while_stopped(writers,
+    return while_stopped(all.apps_with_state(),
                          [&] { return restore(volume_request("restore", project, {}, ""), all); });
   }
 
@@ -301,13 +320,16 @@ class VolumeRestore {
     }
     Restoration next;
     SYNOD_TRY_ASSIGN(next.copy, open(*steps[0].second));
-    if (is_whole && !next.copy.manifest["state"].is_null()) {
-      next.states[name] = next.copy.manifest["state"];
+    if (is_whole) {
+      next.add_states(name, next.copy.manifest);
     }
     restored_.insert(name);
     // Old and restored instances must not run side by side.
-    const bool stops = replaces() && (steps.size() > 1 || !next.states.empty());
-    return while_stopped(stops ? std::set{name} : std::set<std::string>(), [&]() -> Status {
+    std::set<std::string> stopped = next.apps_with_state();
+    if (steps.size() > 1) {
+      stopped.insert(name);
+    }
+    return while_stopped(stopped, [&]() -> Status {
       for (std::size_t i = 0; i < steps.size(); ++i) {
         if (i != 0 && steps[i].second != steps[i - 1].second) {
           SYNOD_TRY_ASSIGN(next.copy, open(*steps[i].second));
@@ -398,7 +420,7 @@ class VolumeRestore {
   // It does not wait for the instance, which may need one that is restored later.
   Status restore(json::Value request, const Restoration& what) {
     request.set("yes", choice_.yes)
-        .set("manifest", json::Value(what.copy.manifest).set("state", {}));
+        .set("manifest", json::Value(what.copy.manifest).set("state", {}).set("sharers", {}));
     if (choice_.is_restricted) {
       request.set("restricted", true);
     }

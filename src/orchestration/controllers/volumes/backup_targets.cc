@@ -1,21 +1,38 @@
 #include "orchestration/controllers/volumes/backup_targets.h"
 
+#include <map>
+
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"
 
 namespace synod::services::volume_ops {
 namespace {
 
+// A shared volume is saved with the app that says how. The lowest comes first.
+int backup_rank(const core::App& app) {
+  const auto mode = app.labels.find("backup.mode");
+  const auto any = app.labels.lower_bound("backup.");
+  if (any == app.labels.end() || !any->first.starts_with("backup.") ||
+      (mode != app.labels.end() && mode->second == "off")) {
+    return 2;
+  }
+  return app.labels.contains("backup.command") ? 0 : 1;
+}
+
 class BackupTargets {
  public:
   explicit BackupTargets(const Situation& situation) : situation_(situation) {}
 
   json::Value rows() {
+    std::multimap<int, const Mounter*> ranked;
+    for (const Mounter& one : situation_.mounters) {
+      if (!one.ends_by_itself && !one.agent_id.empty()) {
+        ranked.emplace(backup_rank(situation_.core.apps().at(one.app).app), &one);
+      }
+    }
     for (const bool writes : {true, false}) {
-      for (const Mounter& one : situation_.mounters) {
-        if (!one.ends_by_itself && !one.agent_id.empty()) {
-          add_of_app(one, writes);
-        }
+      for (const auto& [rank, one] : ranked) {
+        add_of_app(*one, writes);
       }
     }
     for (const auto& [key, volume] : situation_.core.volumes().all()) {
@@ -36,6 +53,7 @@ class BackupTargets {
              {"kind", std::get<1>(key)},
              {"volume_id", std::get<2>(key)},
              {"project", row.project},
+             {"namespace", row.name_space},
              {"uses", row.uses},
              {"volumes", json::Value::Array(row.names.begin(), row.names.end())}}));
       }
@@ -47,6 +65,7 @@ class BackupTargets {
   struct Row {
     std::string place;
     std::string project;
+    std::string name_space = {};  // of a volume without an app
     std::set<std::string> names = {};
     json::Value uses = json::Value::array();
   };
@@ -104,12 +123,13 @@ class BackupTargets {
     const bool is_of_project = volume.owner.kind == Owner::project;
     const bool is_of_job =
         volume.owner.kind == Owner::job && !situation_.core.apps().contains(owner);
-    Row& row = rows_
-                   .try_emplace(is_of_project ? Key(owner, "project", "")
-                                : is_of_job   ? Key(owner, "job", "")
-                                              : Key(volume.name, "volume", volume.id),
-                                Row{place_of(volume), is_of_project ? owner : ""})
-                   .first->second;
+    Row& row =
+        rows_
+            .try_emplace(is_of_project ? Key(owner, "project", "")
+                         : is_of_job   ? Key(owner, "job", "")
+                                       : Key(volume.name, "volume", volume.id),
+                         Row{place_of(volume), is_of_project ? owner : "", volume.name_space})
+            .first->second;
     add_use(row, {.app = "", .instance = 1, .agent_id = volume.node.id}, app_volume_of(volume),
             true);
   }

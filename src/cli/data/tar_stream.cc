@@ -1,4 +1,4 @@
-#include "cli/duties/tar_stream.h"
+#include "cli/data/tar_stream.h"
 
 #include <algorithm>
 #include <charconv>
