@@ -104,6 +104,8 @@ def keys(rig):
     says(rig, 'quota /shop', 'of 6.4 MB', 'ann')
     demand('/shop' not in rig.synod('quota', user='pia'), "/pay sees /shop's usage")
     demand('/shop/queue/5' in rig.synod('keys ls /shop', user='ann'), 'the key is not listed')
+    for store in 'keys', 'znodes':
+        rig.synod(f'quota /shop {store}=none', user='ann', code=1)
     for command in 'quota /shop keys=1GB', 'keys get /pay/leader', 'keys ls', 'keys compact', 'zk ls /pay':
         rig.synod(command, user='ann', code=1)
     demand(shop.call('kv/compaction', {'revision': 1}).status == 403 and shop.put('/pay/a', 1), 'a wider ticket')

@@ -1,4 +1,5 @@
 // The routes for a namespace's znodes and keys (platform/access/namespace_state.h).
+#include <algorithm>
 #include <utility>
 
 #include "orchestration/rights/api.h"
@@ -65,8 +66,10 @@ void Api::set_state_quota(const http::Request& request, http::Responder responde
   if (!writes.ok()) {
     return responder.respond(http::error_response(400, writes.error().message));
   }
-  // A team may open its tree, but not raise its quota.
-  const bool sets_size = body.find("znodes") != nullptr || body.find("keys") != nullptr;
+  // A team may open its tree, but not raise or remove its quota. find() skips a null.
+  const bool sets_size = std::ranges::any_of(body.members(), [](const auto& member) {
+    return member.first == "znodes" || member.first == "keys";
+  });
   if (auto no = refuse_state_access(request, sets_size ? "/" : namespace_in(body).value())) {
     return responder.respond(*std::move(no));
   }
