@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/agent/disk/disk_guard.h"
 #include "orchestration/agent/members/user.h"
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node_parts.h"
@@ -74,10 +75,10 @@ void Node::perform(const core::Effect& effect) {
                group_volumes_of(options_.work_dir, *core_, of->container)};
     }
     leases_->watch(spawn->container);
-    launcher_->spawn(*spawn, core_->agent_id(), group,
-                     warden_->disk_guard().admit(spawn->executor));
+    launcher_->spawn(*spawn, core_->agent_id(), group, disk_guard_->admit(spawn->container));
   } else if (const auto* release = std::get_if<core::Release>(&effect)) {
-    launcher_->release(release->container);
+    disk_guard_->before_start(release->container,
+                              [this, id = release->container] { launcher_->release(id); });
   } else if (const auto* watch = std::get_if<core::Watch>(&effect)) {
     leases_->watch(watch->container);
     launcher_->watch(

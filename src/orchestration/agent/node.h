@@ -44,6 +44,7 @@ namespace synod::agent {
 // Below the work_dir. It exists once a master has rejected the agent as gone for good.
 inline constexpr char gone_file[] = "/meta/gone";
 
+class DiskGuard;
 class OperatorApi;
 class Views;
 
@@ -187,6 +188,7 @@ class Node {
   std::unique_ptr<TaskCertificates> certificates_;
   std::unique_ptr<Launcher> launcher_;
   std::unique_ptr<Warden> warden_;
+  std::unique_ptr<DiskGuard> disk_guard_;
   std::unique_ptr<LoadWatch> load_watch_;
   History history_;
   Counters counters_;

@@ -213,10 +213,6 @@ void Node::measured(Measured result) {
   last_.at = ports_.lane.now();
   if (last_.disk) {
     why_disk_low_ = why_full(*last_.disk, options_.disk_reserve_bytes);
-    warden_->disk_guard().on_space(*last_.disk, masters_only_);
-    if (const std::string why = warden_->disk_guard().why_no_transfers(); !why.empty()) {
-      images_->fail_pulls(why);
-    }
     images_->on_space(*last_.disk);
     artifacts_->measure(!why_disk_low_.empty());
     sandboxes_->on_space(*last_.disk, !why_disk_low_.empty());

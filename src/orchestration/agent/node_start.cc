@@ -1,6 +1,7 @@
 // The start of an agent, step by step between the two Lanes.
 #include <algorithm>
 
+#include "orchestration/agent/disk/disk_guard.h"
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/model/node_labels.h"
 #include "orchestration/agent/node_parts.h"
@@ -418,6 +419,9 @@ void Node::make_launcher() {
       WardenOptions{options_.enforce_disk_quota, options_.disk_count_interval,
                     environment_of_programs()},
       report);
+  disk_guard_ = std::make_unique<DiskGuard>(
+      ports, DiskGuard::Host{launcher_->options(), *core_, *images_, *artifacts_, masters_only_,
+                             environment_of_programs(), report});
   load_watch_ = std::make_unique<LoadWatch>(ports, options_.oversubscription, *core_, report);
 }
 

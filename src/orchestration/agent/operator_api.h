@@ -99,7 +99,7 @@ class OperatorApi {
 
   // operator_containers.cc
   void launch_session(const Call& call, Caller caller);
-  void launch_with_image(const Call& call, Caller caller);
+  void launch_with_image(const Call& call, Caller caller, const std::string& name_space);
   void launch_beside(const Call& call, Caller caller);
   void spawn_session(const Call& call, Caller caller,
                      const std::map<std::string, std::string>& environment);

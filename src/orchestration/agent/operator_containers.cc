@@ -165,7 +165,8 @@ void OperatorApi::launch_session(const Call& call, Caller caller) {
         404, "No container " + launch.container_id().parent().value() + " runs on this agent");
   }
   if (launch.command().value() == containerizer::debug_command && caller.debug_image.empty()) {
-    return launch_with_image(call, std::move(caller));
+    return launch_with_image(call, std::move(caller),
+                             PeerImages::namespace_of(executor->spec.walls));
   }
   struct Kept {
     Call call;
@@ -199,7 +200,8 @@ void OperatorApi::launch_session(const Call& call, Caller caller) {
       });
 }
 
-void OperatorApi::launch_with_image(const Call& call, Caller caller) {
+void OperatorApi::launch_with_image(const Call& call, Caller caller,
+                                    const std::string& name_space) {
   const auto& words = call.launch_nested_container_session().command().arguments();
   const auto image = containerizer::parse_reference(words.size() > 1 ? words[1] : "",
                                                     node_.launcher_->options().default_registry);
@@ -220,7 +222,8 @@ void OperatorApi::launch_with_image(const Call& call, Caller caller) {
         kept->debug_image =
             containerizer::image_root_from_bundle(provided->image.id, provided->image.layers);
         launch_session(call, std::move(*kept));
-      }));
+      }),
+      "", name_space);
 }
 
 // LAUNCH_CONTAINER and its older form: the same without anybody who follows it.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/agent/disk/disk_guard.h"
 #include "orchestration/agent/images/pull_api.h"
 #include "orchestration/agent/io/volume_api.h"
 #include "orchestration/agent/model/convert.h"
@@ -10,7 +11,9 @@
 #include "orchestration/agent/replicas/replica_api.h"
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/containerizer/container.h"
+#include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/paths.h"
+#include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/volume_labels.h"
 #include "orchestration/translate/amounts.h"
@@ -245,7 +248,12 @@ void Views::add_pull_routes() {
       PullApi::Host{
           node_.options_.default_registry, [this]() -> Images& { return *node_.images_; },
           [this](const http::Request& request) { return refuse_all_but_owners(request); },
-          [this](std::string_view name) { return has_file_system(node_.ports_.disk, name); }});
+          [this](std::string_view name) { return has_file_system(node_.ports_.disk, name); },
+          [this](const std::string& name_space) {
+            return node_.disk_guard_->admit_upload(
+                name_space,
+                {{containerizer::content_directory(node_.options_.work_dir) + "/" + name_space}});
+          }});
   pulls_->serve(router_);
 }
 
@@ -289,11 +297,13 @@ void Views::add_volume_routes() {
       node_.ports_.lane, node_.ports_.processes, node_.ports_.disk, node_.ports_.network, host,
       node_.options_.replica_volume_group, [this] { return node_.advertised_.host; });
   replicas_->serve(router_);
-  host.refusal = [this, of_caller = host.refusal](const http::Request& request) {
-    const bool is_upload = request.params.contains("id") && !request.body.empty();
-    const std::string full = is_upload ? node_.warden_->disk_guard().why_no_transfers() : "";
-    const auto why = of_caller(request);
-    return why || full.empty() ? why : full;
+  host.admit_upload = [this](const std::string& name_space, const std::string& upload,
+                             const std::string& volume) {
+    const std::string root = node_.options_.work_dir + "/";
+    const std::string target = volume.starts_with('/') ? volume : root + volume;
+    const std::string replaced = target + std::string(containerizer::set_aside_mark) + "*";
+    return node_.disk_guard_->admit_upload(name_space,
+                                           {{root + upload, true}, {target}, {replaced}});
   };
   volumes_ =
       std::make_shared<VolumeApi>(node_.ports_.lane, node_.ports_.processes, std::move(host));

@@ -53,6 +53,11 @@ class Disk:
         with open(f'{self.root}/filler', 'wb') as f, contextlib.suppress(OSError):  # it keeps what it got
             os.posix_fallocate(f.fileno(), 0, blocks * space.f_frsize)
 
+    def trim(self):
+        """Returns the memory of deleted files to the host."""
+        self.flush()
+        run('fstrim', self.root)
+
     def free(self):
         with contextlib.suppress(FileNotFoundError):
             os.unlink(f'{self.root}/filler')

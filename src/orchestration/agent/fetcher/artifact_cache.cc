@@ -108,6 +108,13 @@ void ArtifactCache::release(const std::string& container) {
   shrink(options_.cache_bytes_max);
 }
 
+std::string ArtifactCache::download_of(const std::string& container) const {
+  const auto held = held_.find(container);
+  const auto entry = held == held_.end() ? entries_.end() : entries_.find(held->second);
+  return entry != entries_.end() && entry->second.download != nullptr ? entry->second.directory
+                                                                      : "";
+}
+
 std::uint64_t ArtifactCache::used_bytes() const {
   std::uint64_t total = 0;
   for (const auto& [key, entry] : entries_) {

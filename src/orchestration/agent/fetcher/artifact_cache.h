@@ -44,6 +44,8 @@ class ArtifactCache {
   void measure();
   // What the container waits for; empty: nothing.
   std::string progress(const std::string& container) const;
+  // The directory of that download; empty: there is none.
+  std::string download_of(const std::string& container) const;
   // Removes what nobody uses.
   void make_room();
   std::uint64_t used_bytes() const;

@@ -38,6 +38,9 @@ class Artifacts {
   bool cancel(const std::string& container);
   // What is being done for it, in words; empty: nothing.
   std::string progress(const std::string& container) const;
+  std::string cache_download_of(const std::string& container) const {
+    return cache_.download_of(container);
+  }
   // Called as often as space is measured. Whoever fills the disk fails before the agent does.
   void measure(bool is_full);
 

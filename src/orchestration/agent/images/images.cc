@@ -278,12 +278,13 @@ std::string Images::in_words() const {
 }
 
 void Images::provide(const containerizer::ImageWish& wish, const std::string& container, Done done,
-                     const std::string& name_space) {
+                     const std::string& name_space, const std::string& payer) {
   if (!decided_) {
-    waiting_.push_back([=, this] { provide(wish, container, done, name_space); });
+    waiting_.push_back([=, this] { provide(wish, container, done, name_space, payer); });
     return;
   }
   Asked asked{wish, container, std::move(done), peer_key(wish, name_space)};
+  asked.payer = payer.empty() ? name_space : payer;
   // The trial may have been killed, or what it missed may have been installed since.
   if (!why_not_.empty() && is_open_) {
     waiting_.push_back([this, asked] { answer(asked); });
@@ -510,7 +511,7 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
         }
         write_index();
         if (const auto placed_image = index_.find(id); placed_image != index_.end()) {
-          layers_.insert(placed_image->second.layers.begin(), placed_image->second.layers.end());
+          add_layers(placed_image->second, asked.front().payer);
         }
         for (const Asked& one : asked) {
           hand_over(one, id);
@@ -653,14 +654,6 @@ void Images::prune(const std::set<std::string>& but_for) {
     }
   }
   write_index();
-}
-
-void Images::fail_pulls(const std::string& why) {
-  for (const auto& [key, over] : std::exchange(pulls_, {})) {
-    over->pull.reset();
-    removal_.remove({over->directory});
-    refuse(over->asked, Error{ErrorCode::full, why});
-  }
 }
 
 void Images::on_space(const ports::Space& space) {

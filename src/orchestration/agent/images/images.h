@@ -72,8 +72,9 @@ class Images {
 
   // The image is the container's until it is released, beside others that it asks for. `done` comes
   // on a later turn. With a namespace, nodes share the image within it while the registry is down.
+  // A pull counts toward its share of the disk, or toward that of `payer`.
   void provide(const containerizer::ImageWish& wish, const std::string& container, Done done,
-               const std::string& name_space = {});
+               const std::string& name_space = {}, const std::string& payer = {});
   // The namespace has pulled it.
   void share(const containerizer::ImageWish& wanted, const std::string& name_space);
   // Nobody waits for the container's image any more: a pull that was for it alone ends. False if it
@@ -98,8 +99,18 @@ class Images {
   void keep(InUse in_use, const std::function<void(const Status&)>& done);
   // Makes room: called as often as space is measured.
   void on_space(const ports::Space& space);
-  // Those that are under way; what they have stored is removed.
-  void fail_pulls(const std::string& why);
+  // The pulls under way fail for the payers that have a reason. One that nobody awaits is removed.
+  void fail_pulls(const std::function<std::string(const std::string& container,
+                                                  const std::string& payer)>& why);
+  struct PullDirectory {
+    std::string container;
+    std::string payer;
+    std::string path;
+  };
+  std::vector<PullDirectory> pull_directories() const;
+  // Called with the directory of each layer that a pull has added.
+  using Stored = std::function<void(const std::string& payer, const std::string& path)>;
+  void on_stored(Stored handler) { on_stored_ = std::move(handler); }
   ContentStore& content() { return content_; }
   PeerImages& peers() { return peers_; }
   // Called with the duration of each successful pull.
@@ -116,7 +127,8 @@ class Images {
     containerizer::ImageWish wish;
     std::string container;
     Done done;
-    std::optional<content::Reference> key = {};   // of PeerImages
+    std::optional<content::Reference> key = {};  // of PeerImages
+    std::string payer = {};
     std::optional<content::Reference> copy = {};  // that another node has sent
 
     bool may_use_copy() const { return key && !copy && !wish.force_pull; }
@@ -142,6 +154,7 @@ class Images {
   void refuse(const std::vector<Asked>& asked, const Error& why);
   void hand_over(Asked asked, const std::string& id);
   void discard(const std::string& path);
+  void add_layers(const Image& image, const std::string& payer);
   void discard_unused_layers();
   std::size_t count_stored(const std::vector<std::string>& layers) const;
   const std::string* id_of(const std::string& name) const;
@@ -167,6 +180,7 @@ class Images {
   std::optional<std::set<std::string>> needed_;  // references; unset until told or read
   std::unique_ptr<Program> trial_;
   std::function<void(Duration)> on_pulled_;
+  Stored on_stored_;
   ports::Scope scope_;
 };
 

@@ -1,5 +1,8 @@
 #include "orchestration/agent/images/pull_api.h"
 
+#include <algorithm>
+
+#include "platform/access/fair_share.h"
 #include "platform/base/text/strings.h"
 #include "platform/json/value.h"
 #include "platform/ports/entropy.h"
@@ -33,7 +36,9 @@ void PullApi::serve(http::Router& router) {
     router.add(method, "/synod/v1/content", {access::Right::read, access::Where::root},
                [this](http::Request request, http::Responder responder) {
                  const auto why = host_.refusal(request);
-                 why ? responder.respond(http::text_response(403, *why))
+                 const std::string full = why ? "" : why_no_room(request);
+                 why             ? responder.respond(http::text_response(403, *why))
+                 : !full.empty() ? responder.respond(http::text_response(507, full))
                  : request.query.contains("image")
                      ? responder.respond(host_.images().peers().handle(request))
                      : host_.images().content().handle(std::move(request), std::move(responder));
@@ -43,6 +48,11 @@ void PullApi::serve(http::Router& router) {
              [this](const http::Request& request, http::Responder responder) {
                keep(request, std::move(responder));
              });
+}
+
+std::string PullApi::why_no_room(const http::Request& request) const {
+  const auto object = content::parse_reference(pull_parameter(request, "object"));
+  return request.method == "PUT" && object ? host_.admit_content(object->name_space) : "";
 }
 
 void PullApi::keep(const http::Request& request, http::Responder responder) const {
@@ -87,11 +97,16 @@ http::Response PullApi::begin(const http::Request& request) {
   if (!image->file.empty() || image->host == content::store_host) {
     return http::text_response(400, "Only images of a registry can be pulled");
   }
-  if (pulls_.size() >= pulls_max) {
+  // The master has checked that the caller may change apps there.
+  const std::string name_space =
+      content::namespace_of(access::place_of_app(pull_parameter(request, "group")));
+  const auto own =
+      std::ranges::count(pulls_, name_space, [](const auto& one) { return one.second.name_space; });
+  if (!access::has_room(pulls_.size(), static_cast<std::size_t>(own), pulls_max)) {
     return http::text_response(429, "This agent has too many pulls; try again in a minute");
   }
   const std::string id = "pull-" + std::to_string(lane_.entropy().next());
-  pulls_[id] = {lane_.now()};
+  pulls_[id] = {lane_.now(), name_space};
   expire_later(id);
   const std::string modules = pull_parameter(request, "modules");
   for (const std::string_view name : text::fields(modules, ",")) {
@@ -103,9 +118,6 @@ http::Response PullApi::begin(const http::Request& request) {
   }
   const bool refreshes = pull_parameter(request, "refresh") == "true";
   const containerizer::ImageWish wanted{*image, refreshes, request.body};
-  // The master has checked that the caller may change apps there.
-  const std::string name_space =
-      content::namespace_of(access::place_of_app(pull_parameter(request, "group")));
   // To ask for the digest of a known tag does not keep its image from being collected.
   const bool only_asks = !refreshes && !host_.images().digest_of(wanted).empty();
   host_.images().provide(wanted, id,
@@ -123,7 +135,8 @@ http::Response PullApi::begin(const http::Request& request) {
                            } else {
                              pull->second.digest = provided.error();
                            }
-                         }));
+                         }),
+                         "", name_space);
   return report(id);
 }
 

@@ -26,6 +26,8 @@ class PullApi {
     // Why the caller may not pull.
     std::function<std::optional<std::string>(const http::Request&)> refusal;
     std::function<bool(std::string_view)> has_module;
+    // Why the namespace may not add to the content store; empty if it may.
+    std::function<std::string(const std::string& name_space)> admit_content;
   };
 
   PullApi(ports::Lane& lane, Host host) : lane_(lane), host_(std::move(host)) {}
@@ -35,9 +37,11 @@ class PullApi {
  private:
   struct Pull {
     Instant asked_at;
+    std::string name_space;
     std::optional<Result<std::string>> digest = {};  // set when it has ended
   };
 
+  std::string why_no_room(const http::Request& request) const;
   http::Response begin(const http::Request& request);
   http::Response report(const std::string& id);
   void keep(const http::Request& request, http::Responder responder) const;

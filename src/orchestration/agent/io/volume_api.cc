@@ -147,6 +147,7 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
   transfer.volume = query_value(request, "volume");
   const std::string mode = query_value(request, "mode");
   transfer.is_upload = mode == "upload";
+  transfer.name_space = query_value(request, "namespace");
   transfer.within = query_value(request, "within");
   const VolumeDriver& driver = driver_of(transfer.volume);
   if (!driver.accepts(transfer.volume, transfer.within)) {
@@ -218,6 +219,15 @@ void VolumeApi::exchange(const http::Request& request, http::Responder responder
   if (transfer->program->is_busy()) {
     responder.respond(http::text_response(409, "the previous piece is still under way"));
     return;
+  }
+  if (transfer->is_upload && !request.body.empty()) {
+    const std::string why = host_.admit_upload(
+        transfer->name_space, upload_path(transfer->volume, request.params.at("id")),
+        transfer->volume);
+    if (!why.empty()) {
+      responder.respond(http::text_response(403, why));
+      return;
+    }
   }
   const auto to = std::make_shared<http::Responder>(std::move(responder));
   const auto done = [this, to, transfer, id = request.params.at("id"),

@@ -35,6 +35,10 @@ class VolumeApi {
     std::function<bool(const std::string& name)> is_mounted;
     // Likewise of the persistent volume with this id.
     std::function<bool(const std::string& id)> is_held;
+    // Why the namespace may not add a piece to this upload of the volume; empty if it may.
+    std::function<std::string(const std::string& name_space, const std::string& upload,
+                              const std::string& volume)>
+        admit_upload;
   };
 
   VolumeApi(ports::Lane& lane, ports::Processes& processes, Host host)
@@ -50,6 +54,7 @@ class VolumeApi {
   struct Transfer {
     std::string volume;
     std::string within;  // set for a host directory: the part of its path whose links are trusted
+    std::string name_space;  // that an upload counts for
     bool is_upload = false;
     bool is_complete = false;  // of an upload: it can be committed
     std::unique_ptr<PipedProgram> program;

@@ -17,7 +17,6 @@
 #include "orchestration/agent/core/core.h"
 #include "orchestration/agent/os/launcher_ports.h"
 #include "orchestration/agent/os/program.h"
-#include "orchestration/agent/runner/disk_guard.h"
 #include "orchestration/containerizer/plan.h"
 
 namespace synod::agent {
@@ -47,7 +46,6 @@ class Warden {
   std::string told_of(const core::ContainerId& container) const;
   // By the last count; 0: not counted.
   std::uint64_t disk_used(const core::ContainerId& container) const;
-  DiskGuard& disk_guard() { return disk_guard_; }
 
  private:
   struct Quota {
@@ -66,7 +64,6 @@ class Warden {
   const core::Core& core_;
   WardenOptions own_;
   Report report_;
-  DiskGuard disk_guard_{ports_, options_, core_, own_.environment, report_};
   bool looking_ = false;
   std::uint64_t oom_kills_ = 0;  // of the machine
   Instant counted_at_;

@@ -18,7 +18,10 @@ class Transfers {
   using Piece = std::function<void(Result<Bytes>)>;
 
   Transfers(Agents& agents, const Operation& operation)
-      : agents_(agents), is_live_(operation.is_live), is_restricted_(operation.is_restricted) {}
+      : agents_(agents),
+        is_live_(operation.is_live),
+        is_restricted_(operation.is_restricted),
+        place_(operation.place) {}
 
   // The next piece of the part's source; an empty one at its end. With the name of an `index`, the
   // agent notes what a live copy contains, and later sends only the changes to it.
@@ -43,6 +46,7 @@ class Transfers {
   Agents& agents_;
   const bool is_live_;
   const bool is_restricted_;
+  const std::string place_;
   Open download_;
   Open upload_;
   ports::Scope scope_;

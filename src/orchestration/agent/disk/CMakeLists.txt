@@ -1,0 +1,4 @@
+synod_folder(agent/disk LINKS synod_access synod_base synod_json synod_ports synod_mesos synod_containerizer synod_content
+  synod_agent_core synod_agent_model synod_agent_os synod_agent_io synod_agent_images synod_agent_fetcher synod_agent_runner)
+include("${PROJECT_SOURCE_DIR}/cmake/shell_scripts.cmake")
+synod_shell_scripts(synod_agent_disk measure_directories.sh)

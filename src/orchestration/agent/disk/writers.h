@@ -1,0 +1,28 @@
+// Where a container writes, and how much it has written.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "orchestration/agent/core/core.h"
+#include "orchestration/agent/disk/disk_ledger.h"
+#include "orchestration/containerizer/plan.h"
+
+namespace synod::agent {
+
+// "/shop/db"; empty without access control.
+std::string path_of_executor(const core::ExecutorSpec& executor);
+// A directory; empty without cgroups.
+std::string cgroup_of(const containerizer::Options& options, const core::Core& core,
+                      const core::Executor& executor);
+// As measure_directories.sh takes them.
+std::vector<DiskLedger::Path> written_paths(const containerizer::Options& options,
+                                            const core::Core& core, const core::Executor& executor);
+// Adds the output of that script to the paths that it was given.
+void add_sizes(std::string_view output, DiskLedger::Sizes& sizes);
+// By its processes and the children that they have waited for, to any disk; nullopt if it has no
+// processes. A journal Lane's business.
+std::optional<std::int64_t> bytes_written(ports::Disk& disk, const std::string& cgroup);
+
+}  // namespace synod::agent

@@ -1,0 +1,189 @@
+"""Teams fill a node's disk on a secure cluster, slowly and fast, and /pay keeps writing."""
+import json
+import os
+import shutil
+import sys
+
+from compose_rig import image_of
+from machines import sandbox
+from machines.checks import demand, eventually
+from namespace_state import says
+
+WORK_DIR = '/var/lib/synod/agent'
+OVER_SHARE = '/shop has used its share'
+STARTS = 'echo start >>/data/starts'
+# Each write needs new blocks. Its failures are noted in memory.
+DATABASE = (f'{STARTS}; : >/dev/shm/failed; while sleep 0.1; do '
+            'dd if=/dev/zero bs=16k count=1 conv=fsync >>/data/log 2>/dev/null || echo >>/dev/shm/failed; done')
+ZEROS = 'dd if=/dev/zero bs=1M count=4000'
+
+
+def with_volume(name, command):
+    volume = {'key': 'volume', 'value': f"{name[1:].replace('/', '-')}:/data"}
+    return {'id': name, 'cmd': command, 'cpus': 0.1, 'mem': 64, 'taskKillGracePeriodSeconds': 1,
+            'container': {'type': 'DOCKER', 'docker': {'image': 'busybox', 'parameters': [volume]}}}
+
+
+def pay_works(rig):
+    rig.synod('exec pay/db -- sh -c "dd if=/dev/zero of=/data/row bs=1M count=5 conv=fsync"')
+    rig.synod('run --foreground --name pay/report -- true', user='pia')
+    for name in 'pay-db', 'shop-web':
+        demand(rig[1].read(f'{WORK_DIR}/volumes/{name}/starts') == 'start\n', f'{name} was restarted')
+
+
+def volumes(rig):
+    rig.apply(with_volume('/shop/db', 'sleep 999'))
+    rig[1].disk.fill(91)
+    leak = 'for i in $(seq 100); do fallocate -l 50000000 /data/$i; sleep 1; done; sleep 999'
+    rig.apply(with_volume('/shop/leak', leak), user='ann')
+    eventually(lambda: demand(OVER_SHARE in rig.laptop.attempt('synod explain shop/leak', 'ann').stdout, 'it runs'), 60)
+    says(rig, 'run --foreground --name shop/new$RANDOM -- true', OVER_SHARE, 'ann')
+    pay_works(rig)
+    space = os.statvfs(rig[1].disk.root)
+    demand(space.f_bavail > space.f_blocks / 40, f'{space.f_bavail} of {space.f_blocks} blocks are free')
+    rig[1].shell(f'test -s {WORK_DIR}/volumes/shop-leak/1')
+    rig.synod('volume backup shop/db /tmp/db.tar; synod wait shop/db --timeout 30s')
+    eventually(lambda: rig[1].shell(f'grep /shop {WORK_DIR}/meta/disk_shares'))
+    rig[1].shell('systemctl restart synod-agent')
+    says(rig, 'run --foreground --name shop/new$RANDOM -- true', OVER_SHARE, 'ann')
+    rig.synod('delete shop/leak', user='ann')
+    eventually(lambda: rig.synod('volume rm shop-leak --agent h1 --yes', user='ann'))
+    eventually(lambda: rig.synod('run --foreground --name shop/new$RANDOM -- true', user='ann'))
+
+
+def compose_files(rig):
+    for project, path in ('layer', ''), ('anonymous', '/data'):
+        leak = f'for i in $$(seq 10); do sleep 1; fallocate -l 100000000 {path}/$$i; done; sleep 999'
+        service = {'image': 'busybox', 'command': ['sh', '-c', leak], 'volumes': ['/data'], 'restart': 'always'}
+        rig.laptop.write(f'/srv/{project}/compose.yaml', json.dumps({'services': {'leak': service}}))
+        rig[1].disk.fill(91)
+        rig.synod(f'compose -f /srv/{project}/compose.yaml up -d')
+        says(rig, f'explain {project}/leak', f'/{project} has used its share')
+        rig.synod(f'compose -f /srv/{project}/compose.yaml stop -t 1')
+
+
+def transfers(rig):
+    rig[1].disk.fill(99)
+    rig.laptop.shell('mkdir -p /tmp/files; echo x >/tmp/files/a')
+    says(rig, 'volume import shop-new /tmp/files --yes', 'kept for running tasks')
+    silent = 'import signal, socket; held = socket.create_server(("127.0.0.1", 5999)); signal.pause()'
+    rig[1].shell(f"systemd-run python3 -c '{silent}'")
+    says(rig, 'run --foreground --name shop/pull --image 127.0.0.1:5999/large -- true', 'kept for running tasks')
+    pay_works(rig)
+    rig[1].disk.free()
+
+
+def inodes(rig):
+    space = os.statvfs(rig[1].disk.root)
+    rig[1].shell(f'mkdir /many; cd /many; seq {space.f_favail - space.f_files // 11} | xargs touch')
+    leak = 'seq 70000 | xargs touch; sleep 60'
+    done = rig.laptop.attempt(f"synod run --foreground --name shop/files -- '{leak}'", 'ann')
+    demand(OVER_SHARE in done.stdout + done.stderr, (done.stdout + done.stderr)[-500:])
+    demand('No space left' not in done.stdout + done.stderr, 'it has taken all inodes')
+    pay_works(rig)
+    rig[1].shell('rm -r /many')
+    eventually(lambda: rig.synod('run --foreground --name shop/new$RANDOM -- true', user='ann'))
+
+
+def failed_writes(rig):
+    return int(rig.synod('exec pay/db -- sh -c "wc -l </dev/shm/failed; : >/dev/shm/failed"'))
+
+
+def free_mib(rig):
+    space = os.statvfs(rig[1].disk.root)
+    return space.f_bavail * space.f_frsize >> 20
+
+
+def pay_pulls(rig, tag):
+    rig.registry.push('library/pay', tag, image_of({'/bin/sh': f'file:{shutil.which("busybox")}', '/tag': tag}))
+    rig.synod(f'run --foreground --name pay/pull --image pay:{tag} -- "echo pulled"', user='pia')
+
+
+def runs_away(rig, team, command, failures_max=0, **fields):
+    """From a disk that is not low yet."""
+    rig[1].disk.fill(87)
+    failed_writes(rig)
+    app = {**with_volume(f'/{team}/leak', f'{command}; sleep 999'), 'mem': 512, 'backoffSeconds': 300, **fields}
+    rig.laptop.write('/srv/leak.json', json.dumps({name: value for name, value in app.items() if value}))
+    try:
+        rig.laptop.attempt('synod apply /srv/leak.json --timeout 2s')
+        eventually(lambda: rig[1].shell(f'journalctl -u synod-agent | grep "/{team} has used its share"'), 60)
+        eventually(lambda: demand(free_mib(rig) > 200, 'the disk stays full'), 10)
+        pay_works(rig)
+        pay_pulls(rig, team)
+        rig.synod(f'zk set -c /pay/{team} written')
+        failures = failed_writes(rig)
+        print(f'{team}: {free_mib(rig)} MiB are free; {failures} writes of /pay have failed')
+        demand(failures <= failures_max, f'{failures} writes of /pay have failed')
+    finally:
+        rig[1].disk.free()
+        eventually(lambda: rig.synod(f'delete {team}/leak'))
+        rig[1].shell(f'rm -rf {WORK_DIR}/volumes/{team}-leak/* /var/tmp/leak /srv/team/leak')
+        rig[1].disk.trim()
+
+
+def slow_measurement(rig):
+    """As with millions of files: du does not finish while the task writes."""
+    rig[1].write('/usr/local/bin/du', '#!/bin/sh\nwhile [ -e /run/slow ]; do sleep 1; done\nexec /usr/bin/du "$@"\n')
+    rig[1].shell('chmod +x /usr/local/bin/du; touch /run/slow')
+    try:
+        runs_away(rig, 'many', f'{ZEROS} of=/data/leak')
+    finally:
+        rig[1].shell('rm /run/slow /usr/local/bin/du')
+
+
+def host_path(rig):
+    rig[1].shell('mkdir -pm 777 /srv/team')
+    rig.synod('acl limit /bind host_paths=/srv/team')
+    mount = {'hostPath': '/srv/team', 'containerPath': '/data', 'mode': 'RW'}
+    runs_away(rig, 'bind', 'fallocate -l 1600000000 /data/leak',
+              container={'type': 'DOCKER', 'docker': {'image': 'busybox'}, 'volumes': [mount]})
+
+
+def images(rig):
+    rig[1].disk.fill(97)
+    for number in range(8):
+        files = {'/bin/sh': f'file:{shutil.which("busybox")}', '/large': str(number) * 70_000_000}
+        rig.registry.push('library/large', str(number), image_of(files))
+        done = rig.laptop.attempt(f'synod run --name hoard/a{number} --image large:{number} --cpus 0.01 "sleep 999"')
+        if done.returncode != 0:
+            break
+    says(rig, f'explain hoard/a{number}', '/hoard has used its share')
+    pay_pulls(rig, 'beside')
+    rig.synod(f'delete hoard/a{number}')
+    rig[1].disk.free()
+
+
+def uploads(rig):
+    rig.apply({**with_volume('/bulk/app', 'sleep 999')})
+    rig[1].disk.fill(97)
+    rig.laptop.shell('mkdir -p /srv/bulk; head -c 450M /dev/zero >/srv/bulk/file')
+    done = rig.laptop.attempt('synod volume import bulk-app /srv/bulk --yes', timeout=200)
+    rig[1].disk.free()
+    demand('/bulk has used its share' in done.stdout + done.stderr, str(done))
+
+
+def test(rig, check):
+    rig.up(control=1)
+    rig.apply(with_volume('/pay/db', DATABASE), with_volume('/shop/web', f'{STARTS}; while sleep 1; do date; done'))
+    rig[1].shell(f'fallocate -l 8G {WORK_DIR}/volumes/pay-db/large')
+    check('dd stops before any other write fails', runs_away, rig, 'dd', f'{ZEROS} of=/data/leak')
+    check('also if its files cannot be measured in time', slow_measurement, rig)
+    check('a deleted file counts while it is open', runs_away, rig, 'open',
+          'exec 3>/leak; rm /leak; fallocate -l 1600000000 /proc/self/fd/3')
+    check("the host's temporary files count",
+          lambda: runs_away(rig, 'tmp', 'fallocate -l 1600000000 /var/tmp/leak', container=None))
+    check('host paths count', host_path, rig)
+    grab = 'for i in $(seq 600); do fallocate -l 99000000000 /data/$MESOS_TASK_ID; sleep 0.1; done'
+    check('the others get the ballast after fallocate has taken all',
+          lambda: runs_away(rig, 'grab', grab, failures_max=50, instances=2))
+    check("one team's images leave room for another's", images, rig)
+    check('uploads count', uploads, rig)
+    check('the task that fills a volume stops, and its data stays', volumes, rig)
+    check("a Compose service's own files and anonymous volumes count", compose_files, rig)
+    check('uploads and pulls leave the last space to tasks', transfers, rig)
+    check('the task that takes the inodes stops', inodes, rig)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
