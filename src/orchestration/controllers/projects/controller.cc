@@ -133,7 +133,7 @@ Status ProjectController::load(const std::string& znode, const Bytes& text) {
   }
   SYNOD_TRY_ASSIGN(Operation operation, operation_from(json));
   operations_[id] = {std::move(operation), std::string(json["author"].as_string()), *caller,
-                     json["changed_ms"].as_int()};
+                     json["changed_ms"].as_int(), text.size()};
   return {};
 }
 
@@ -281,7 +281,7 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
       give_up_directories(key);
     }
     operations_[id] = {std::move(operation), services::author_of(from), from.pass.who(),
-                       lane_.wall().millis};
+                       lane_.wall().millis, from.body.size()};
     save(key, changed);
   }
   runner_.store(id, write_of(id, operations_.at(id)), std::move(stored));

@@ -24,6 +24,7 @@ class ProjectController final : public operations::Controller {
     access::Who caller;
     std::int64_t changed_ms = 0;
     // Not stored.
+    std::size_t size_bytes = 0;  // of its request
     std::uint64_t calls = 0;
     std::shared_ptr<void> call = {};
     http::Response response = {};
@@ -35,6 +36,7 @@ class ProjectController final : public operations::Controller {
 
   void lead(operations::Store& store, const std::map<std::string, Bytes>& znodes);
 
+  const std::map<std::string, Entry>& entries() const { return operations_; }
   const Projects& projects() const { return projects_; }
   // Whether the path lies inside the directory of a project of that group.
   bool has_path(const std::string& group, const std::string& path) const;

@@ -28,6 +28,19 @@ struct Routes {
                projects_max;
   }
 
+  // Finished ones count too, for as long as they are stored.
+  bool has_too_many_operations(const access::Pass& pass, const Key& key) const {
+    constexpr std::size_t bytes_max = 16 << 20;
+    constexpr std::size_t bytes_min = 16 << 10;
+    std::size_t bytes = 0;
+    for (const auto& [id, entry] : controller.entries()) {
+      if (access::top_of(entry.operation.request.project.group) == access::top_of(key.group)) {
+        bytes += std::max(entry.size_bytes, bytes_min);
+      }
+    }
+    return bytes >= bytes_max && has_budget(pass, key.group);
+  }
+
   void list(const http::Request& request, http::Responder responder) const {
     const std::string like = services::query_of(request, "like");
     json::Value rows = json::Value::array();
@@ -61,6 +74,11 @@ struct Routes {
     if (const auto* earlier = controller.find(id);
         earlier != nullptr && earlier->operation.request.project != asked->project) {
       return responder.respond(refusal(409, "The idempotency key is in use"));
+    }
+    if (controller.find(id) == nullptr && has_too_many_operations(request.pass, asked->project)) {
+      return responder.respond(refusal(429,
+                                       "A namespace runs at most 1,024 Compose commands, or 16 MB "
+                                       "of them, in five minutes. Try again later"));
     }
     const auto to = std::make_shared<http::Responder>(std::move(responder));
     const Status begun = controller.begin(id, *std::move(asked), request,

@@ -19,6 +19,18 @@ namespace {
 // Groups that are gone whose last versions are kept, for those who want them back.
 constexpr std::size_t gone_kept_max = 100;
 
+// The oldest of the namespace that has the most; of all, if none has more than a tenth.
+auto group_to_forget(const std::set<std::pair<std::int64_t, std::string>>& gone) {
+  const auto top = [](std::string_view name) { return name.substr(0, name.find('/')); };
+  std::map<std::string_view, std::size_t> counts;
+  for (const auto& [at_ms, name] : gone) {
+    ++counts[top(name)];
+  }
+  return std::ranges::max_element(gone, {}, [&](const auto& one) {
+    return std::max(counts[top(one.second)], gone_kept_max / 10);
+  });
+}
+
 bool is_single_run(const App& app) { return app.restart != RestartPolicy::always; }
 
 bool has_reached(const Core::Entry& entry, std::uint32_t index, Condition condition) {
@@ -145,7 +157,7 @@ void Core::set_group(const std::string& name, std::optional<std::vector<std::str
   groups_.erase(now);
   groups_gone_.emplace(event.at_ms, name);
   if (groups_gone_.size() > gone_kept_max) {
-    const std::string oldest = groups_gone_.extract(groups_gone_.begin()).value().second;
+    const std::string oldest = groups_gone_.extract(group_to_forget(groups_gone_)).value().second;
     past_groups_.erase(oldest);
     effects.push_back(StoreGroup{next_document(), oldest, {}});
   }
