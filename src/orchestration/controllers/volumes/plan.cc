@@ -10,6 +10,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"
 #include "orchestration/services/spec/container.h"
+#include "orchestration/services/spec/walls.h"
 #include "platform/access/limits.h"
 
 namespace synod::services::volume_ops {
@@ -541,7 +542,26 @@ class Planner {
                    target_.name + (target_.is_pod ? " is a pod: scale it to 0 first"
                                                   : " is global, and cannot be stopped")};
     }
+    if (request_.kind == Kind::backup && !request_.is_live) {
+      SYNOD_TRY(operation_.stops ? check_can_restart(target_.app) : Status());
+      for (const Site& other : operation_.others) {
+        SYNOD_TRY(check_can_restart(other.app.empty() ? target_.app : other.app));
+      }
+    }
     return {};
+  }
+
+  // Its tasks keep running after a limit of their namespace is lowered, but no new one starts.
+  Status check_can_restart(const std::string& name) const {
+    const auto entry = situation_.core.apps().find(name);
+    const auto limits = situation_.pass.walls_at("/" + name);
+    if (!limits || entry == situation_.core.apps().end() || entry->second.tasks_on.empty()) {
+      return {};
+    }
+    const auto why = why_beyond(*limits, entry->second.app);
+    return why ? Error{ErrorCode::busy,
+                       name + " is not suspended, because it could not start again: " + *why}
+               : Status();
   }
 
   const Situation& situation_;
