@@ -290,7 +290,10 @@ class AppBackup {
     const bool is_live = volumes_.is_read_only || has_dump;
     const bool has_two_passes = !is_live && !users.empty();
     json::Value request = volume_request("backup", name_, volumes_, instance);
-    CopyWriter copy(session_, repository_);
+    const std::string path = volumes_.path.empty() ? "/" + name_ : volumes_.path;
+    SYNOD_TRY_ASSIGN(CopyLimit limit,
+                     copy_limit(repository_, job_["quotas"], path, "/" + name_, tag));
+    CopyWriter copy(session_, repository_, std::move(limit));
     if (has_two_passes) {
       SYNOD_TRY(check_may_stop(instance));
       VolumeOperation first(session_, target_, app_wait_max);

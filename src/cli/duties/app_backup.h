@@ -12,8 +12,8 @@ namespace synod::cli {
 
 // The jobs for all volumes in `planned`, and in `unprotected` what none of them saves.
 Result<json::Value> plan_backups(Session& session, const Target& target);
-// `job`: a planned one, with its `cycle` and `attempt`. Returns whether an earlier attempt had
-// saved some of its instances.
+// `job`: a planned one, with its `cycle`, `attempt` and `quotas`. Returns whether an earlier
+// attempt had saved some of its instances.
 Result<bool> back_up_app(Session& session, const Target& target, const std::string& master,
                          Repository& repository, const json::Value& job);
 

@@ -6,7 +6,9 @@
 
 #include "cli/client/json_summary.h"
 #include "cli/client/named.h"
+#include "cli/client/state_quotas.h"
 #include "cli/client/waiting.h"
+#include "cli/duties/backup_quota.h"
 #include "cli/duties/duty_client.h"
 #include "cli/duties/volume_restore.h"
 #include "platform/base/text/strings.h"
@@ -24,6 +26,7 @@ struct BackupsFlags {
   std::string password_file;
   std::string env_file;
   std::map<std::string, std::string> periods;  // by field
+  std::string quota;
   std::string cron;
   std::string time_zone;
   Duration limit;
@@ -125,6 +128,10 @@ Status show_schedule(const json::Value& schedule, WallTime now, const std::strin
       if (!schedule[field].as_string().empty()) {
         fmt::print(" {} {}\n", words, schedule[field].as_string());
       }
+    }
+    for (const auto& [place, bytes] : schedule["quotas"].members()) {
+      fmt::print(" quota of {}: {}\n", place == "/" ? "each namespace" : place,
+                 state_size_in_words(bytes));
     }
     for (const auto& [host, problem] : schedule["node_problems"].members()) {
       fmt::print(" warning: the last backup on {} failed: {}\n", host, problem.as_string());
@@ -297,6 +304,10 @@ Status run_backups_verb(const BackupsFlags& given, const std::vector<std::string
   }
   SYNOD_TRY_ASSIGN(json::Value body, repository_access(given, words.size() > 1 ? words[1] : ""));
   Session session(LogLevel::error, machine::Others::nothing);
+  if (!given.quota.empty()) {
+    SYNOD_TRY_ASSIGN(const json::Value quotas, parse_backup_quotas(given.quota));
+    body.set("quotas", quotas);
+  }
   if (!given.cron.empty()) {
     body.set("cron", given.cron);
   }
@@ -345,6 +356,8 @@ int backups_main(const std::vector<std::string>& arguments) {
   text("verify-every=DURATION", &given.periods["verify_every_s"], "enable",
        "how often the newest backups are read back; at first 0s, never");
   text("keep=DURATION", &given.periods["keep_s"], "enable", "the retention; at first 14d");
+  text("quota=SIZES", &given.quota, "enable",
+       "limits each namespace's newest backups, such as 100GB,/shop=1TB; at first none");
   text("time=TIME", &given.choice.before, readers, "ignore later backups: 2026-11-22T21:05:00Z");
   text("ip=ADDRESS", &given.choice.ip, "restore-cluster",
        "this machine's address, if it has several");

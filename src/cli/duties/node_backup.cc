@@ -56,7 +56,8 @@ class BackupRun {
       return json::Value::object();
     }
     SYNOD_TRY_ASSIGN(const bool has_resumed,
-                     back_up_app(session_, target_, paths_.master_socket, repository_, job));
+                     back_up_app(session_, target_, paths_.master_socket, repository_,
+                                 json::Value(job).set("quotas", order["quotas"])));
     return json::Value::object({{"resumed", json::Value::Array(has_resumed ? 1 : 0, job["path"])}});
   }
 
@@ -67,7 +68,7 @@ class BackupRun {
     json::Value problems = json::Value::object();
     json::Value resumed = json::Value::array();
     for (json::Value job : plan["planned"].items()) {
-      job.set("cycle", cycle).set("attempt", 1);
+      job.set("cycle", cycle).set("attempt", 1).set("quotas", order["quotas"]);
       const auto saved =
           std::ranges::count(order["skip"].items(), job["path"]) != 0
               ? Result<bool>(false)

@@ -59,8 +59,11 @@ Result<SavedCopy> open_layout_1(Session& session, Repository& repository,
 
 }  // namespace
 
-CopyWriter::CopyWriter(Session& session, Repository& repository)
-    : session_(session), repository_(repository), id_(to_string(session.lane().entropy().uuid())) {}
+CopyWriter::CopyWriter(Session& session, Repository& repository, CopyLimit limit)
+    : session_(session),
+      repository_(repository),
+      id_(to_string(session.lane().entropy().uuid())),
+      limit_(std::move(limit)) {}
 
 Result<json::Value> CopyWriter::store(const PieceSource& source) {
   const std::string name = fmt::format("{}.{}", id_, ++streams_);
@@ -74,6 +77,11 @@ Result<json::Value> CopyWriter::store(const PieceSource& source) {
     size += piece.size();
     checksum = crc32c(checksum, piece);
     has_ended = piece.empty();
+    pass_size_ += piece.size();
+    size_ = std::max(size_, pass_size_);
+    if (size_ > limit_.bytes) {
+      return Error{ErrorCode::full, limit_.problem};
+    }
     return piece;
   };
   while (!has_ended && size < staging_left_) {
@@ -101,6 +109,7 @@ Status CopyWriter::read_volumes(VolumeOperation& operation, const json::Value& r
                    session_.machine().host().disk_space(repository_.path_of("")));
   const std::uint64_t reserve = std::min(space.total_bytes / 10, std::uint64_t{4} << 30U);
   staging_left_ = space.available_bytes > reserve + staged_size_max ? staged_size_max : 0;
+  pass_size_ = 0;
   const KeepAlive alive(repository_, operation);
   const auto read_part = [&](const json::Value& part, json::Value* volume) -> Status {
     FirstPass& first = first_[fmt::format("{} {} {}", part["instance"].as_int(),
@@ -124,7 +133,8 @@ Status CopyWriter::commit(const std::string& tags, std::int64_t cycle, const jso
     manifest_.set(name, value);
   }
   for (const std::string& name :
-       {std::string(layout_2_member), copy_prefix + id_, cycle_prefix + std::to_string(cycle)}) {
+       {std::string(layout_2_member), copy_prefix + id_, cycle_prefix + std::to_string(cycle),
+        limit_.size_prefix + std::to_string(size_)}) {
     SYNOD_TRY(write_secret(repository_.path_of(name),
                            name == layout_2_member ? json::to_string(manifest_) : name));
     staged_.push_back(name);

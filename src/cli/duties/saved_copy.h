@@ -8,13 +8,14 @@
 #include <string>
 
 #include "cli/data/volume_client.h"
+#include "cli/duties/backup_quota.h"
 #include "cli/duties/repository.h"
 
 namespace synod::cli {
 
 class CopyWriter {
  public:
-  CopyWriter(Session& session, Repository& repository);
+  CopyWriter(Session& session, Repository& repository, CopyLimit limit);
 
   // Begins the backup operation, and reads all of its parts. With `has_two_passes`, a live one is
   // followed by one that stops the app and reads only what has changed.
@@ -33,6 +34,9 @@ class CopyWriter {
   Session& session_;
   Repository& repository_;
   const std::string id_;
+  const CopyLimit limit_;
+  std::uint64_t pass_size_ = 0;
+  std::uint64_t size_ = 0;                  // of the larger pass
   std::map<std::string, FirstPass> first_;  // by instance, kind and name
   json::Value manifest_;
   Repository::Words staged_;

@@ -71,6 +71,7 @@ StoredData stored_data_in(const json::Value& listing) {
   for (const json::Value& target : listing["targets"].items()) {
     AppVolumes& owner = data.owners[*targets.insert(name_of_target(target)).first];
     owner.project = target["project"].as_string();
+    owner.path = target["path"].as_string();
     owner.is_read_only = true;
     for (const json::Value& use : target["uses"].items()) {
       add_volume(use, std::to_string(use["instance"].as_int()), &owner);

@@ -19,6 +19,7 @@ struct AppVolumes {
   bool has_named = false;                     // which its instances may share
   bool is_read_only = false;  // all that it adds to the backups is files that it only reads
   std::string project;        // of Compose
+  std::string path;           // whose grants and quotas apply
   std::set<std::pair<std::string, std::string>> volumes;  // names and agents of those it may share
   std::string saved_with;  // the app whose backup has all of its volumes; empty: its own does
   json::Value target;      // unless it is a whole app, the fields that name it in an operation

@@ -24,6 +24,26 @@ std::string without_login(std::string repository) {
                                                  : repository;
 }
 
+// Namespaces that the request does not name keep theirs.
+Status set_backup_quotas(json::Value& stored, const json::Value& body) {
+  json::Value merged = stored["quotas"];
+  for (const auto& [place, bytes] : body["quotas"].members()) {
+    if (place.rfind('/') != 0 || (!bytes.is_null() && bytes.as_int() <= 0)) {
+      return Error{ErrorCode::invalid_argument,
+                   "a quota is a size above 0, for a namespace such as /shop or for /"};
+    }
+    merged.set(place, bytes);
+  }
+  json::Value quotas = json::Value::object();
+  for (const auto& [place, bytes] : merged.members()) {
+    if (!bytes.is_null()) {
+      quotas.append_member(place, bytes);
+    }
+  }
+  stored.set("quotas", std::move(quotas));
+  return {};
+}
+
 BackupOutcome outcome_from(const json::Value& said) {
   BackupOutcome outcome{std::string(said["problem"].as_string())};
   for (const auto& [id, problem] : said["apps"].members()) {
@@ -66,6 +86,7 @@ BackupDuty::BackupDuty(const master::ExtensionHost& host, const master::Options&
                                  {"cron", ""},
                                  {"time_zone", ""},
                                  {"verify_every_s", 0},
+                                 {"quotas", json::Value::object()},
                                  {"keep_s", 0}}),
             std::bind_front(&BackupDuty::enable, this));
   add_route("POST", {}, [](json::Value stored, const auto&, const auto&) -> Result<json::Value> {
@@ -143,6 +164,7 @@ Result<json::Value> BackupDuty::enable(json::Value stored, const json::Value& bo
     SYNOD_TRY(set_repository(stored, body));
   }
   SYNOD_TRY(set_backup_times(stored, body, lane().wall()));
+  SYNOD_TRY(set_backup_quotas(stored, body));
   stored.set("paused", false);
   BackupSchedule schedule = schedule_from(stored);
   schedule.is_enabled = schedule.is_requested = true;
@@ -263,6 +285,7 @@ json::Value BackupDuty::order_for(const std::string& host) const {
       .set("check", !to_check.empty())
       .set("cycle", schedule.cycle_at.millis)
       .set("keep_s", record()["keep_s"])
+      .set("quotas", record()["quotas"])
       .set("create", !schedule.has_repository() && host == schedule.host)
       .set("skip", json::Value::Array(skipped.begin(), skipped.end()));
 }
@@ -321,6 +344,7 @@ json::Value BackupDuty::document(const nodes::NodeRound& round, const access::Pa
        {"apps", std::move(apps)}});
   if (pass.may(access::Right::read, "/")) {
     all.set("repository", record()["repository"])
+        .set("quotas", record()["quotas"])
         .set("cluster", row(schedule.cluster))
         .set("retention_problem", schedule.retention_problem)
         .set("node_problems", record()["node_problems"])

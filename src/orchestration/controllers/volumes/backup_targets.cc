@@ -54,6 +54,7 @@ class BackupTargets {
              {"volume_id", std::get<2>(key)},
              {"project", row.project},
              {"namespace", row.name_space},
+             {"path", row.place},
              {"uses", row.uses},
              {"volumes", json::Value::Array(row.names.begin(), row.names.end())}}));
       }
