@@ -1,82 +1,15 @@
-"""/shop fills a node's disk and the app scheduler's tables on a secure cluster, and /pay keeps working."""
+"""/shop fills the tables and stores that it shares on a secure cluster, and /pay keeps working."""
 import concurrent.futures
 import contextlib
 import json
-import os
 import resource
 import socket
 import sys
 
-from machines import sandbox
+from machines import sandbox, sftp_server
 from machines.checks import demand, eventually
+from namespace_disks import WORK_DIR, with_volume
 from namespace_state import Team, says, teams
-
-WORK_DIR = '/var/lib/synod/agent'
-OVER_SHARE = '/shop has used its share'
-
-
-def with_volume(name, command):
-    volume = {'key': 'volume', 'value': f"{name[1:].replace('/', '-')}:/data"}
-    return {'id': name, 'cmd': command, 'cpus': 0.1, 'mem': 64, 'taskKillGracePeriodSeconds': 1,
-            'container': {'type': 'DOCKER', 'docker': {'image': 'busybox', 'parameters': [volume]}}}
-
-
-def pay_works(rig):
-    rig.synod('exec pay/db -- sh -c "dd if=/dev/zero of=/data/row bs=1M count=5 conv=fsync"')
-    rig.synod('run --foreground --name pay/report -- true', user='pia')
-    for name in 'pay-db', 'shop-web':
-        demand(rig[1].read(f'{WORK_DIR}/volumes/{name}/starts') == 'start\n', f'{name} was restarted')
-
-
-def volumes(rig):
-    logs = 'echo start >>/data/starts; while sleep 1; do date; done'
-    rig.apply(with_volume('/pay/db', logs), with_volume('/shop/web', logs))
-    rig[1].shell(f'fallocate -l 8G {WORK_DIR}/volumes/pay-db/large')
-    rig[1].disk.fill(91)
-    leak = 'for i in $(seq 100); do fallocate -l 50000000 /data/$i; sleep 1; done; sleep 999'
-    rig.apply(with_volume('/shop/leak', leak), user='ann')
-    eventually(lambda: demand(OVER_SHARE in rig.laptop.attempt('synod explain shop/leak', 'ann').stdout, 'it runs'), 60)
-    says(rig, 'run --foreground --name shop/other -- true', OVER_SHARE, 'ann')
-    pay_works(rig)
-    space = os.statvfs(rig[1].disk.root)
-    demand(space.f_bavail > space.f_blocks / 40, f'{space.f_bavail} of {space.f_blocks} blocks are free')
-    rig[1].shell(f'test -s {WORK_DIR}/volumes/shop-leak/1')
-    rig.synod('delete shop/leak', user='ann')
-    eventually(lambda: rig.synod('volume rm shop-leak --agent h1 --yes', user='ann'))
-    eventually(lambda: rig.synod('run --foreground --name shop/other -- true', user='ann'))
-
-
-def compose_files(rig):
-    for project, path in ('layer', ''), ('anonymous', '/data'):
-        leak = f'for i in $$(seq 10); do sleep 1; fallocate -l 100000000 {path}/$$i; done; sleep 999'
-        service = {'image': 'busybox', 'command': ['sh', '-c', leak], 'volumes': ['/data'], 'restart': 'always'}
-        rig.laptop.write(f'/srv/{project}/compose.yaml', json.dumps({'services': {'leak': service}}))
-        rig[1].disk.fill(91)
-        rig.synod(f'compose -f /srv/{project}/compose.yaml up -d')
-        says(rig, f'explain {project}/leak', f'/{project} has used its share')
-        rig.synod(f'compose -f /srv/{project}/compose.yaml stop -t 1')
-
-
-def transfers(rig):
-    rig[1].disk.fill(98)
-    rig.laptop.shell('mkdir -p /tmp/files; echo x >/tmp/files/a')
-    says(rig, 'volume import shop-new /tmp/files --yes', 'kept for running tasks')
-    silent = 'import signal, socket; held = socket.create_server(("127.0.0.1", 5999)); signal.pause()'
-    rig[1].shell(f"systemd-run python3 -c '{silent}'")
-    says(rig, 'run --foreground --name shop/pull --image 127.0.0.1:5999/large -- true', 'kept for running tasks')
-    pay_works(rig)
-    rig[1].disk.free()
-
-
-def inodes(rig):
-    space = os.statvfs(rig[1].disk.root)
-    rig[1].shell(f'mkdir /many; cd /many; seq {space.f_favail - space.f_files // 11} | xargs touch')
-    leak = 'for i in $(seq 100); do seq -f $i-%g 700 | xargs touch; sleep 1; done'
-    done = rig.laptop.attempt(f"synod run --foreground --name shop/files -- '{leak}'", 'ann')
-    demand(OVER_SHARE in done.stdout + done.stderr, (done.stdout + done.stderr)[-500:])
-    pay_works(rig)
-    rig[1].shell('rm -r /many')
-    eventually(lambda: rig.synod('run --foreground --name shop/other -- true', user='ann'))
 
 
 def forwards(rig):
@@ -140,6 +73,60 @@ def projects(rig):
     demand(add(pay, '/pay/p')[0] == add(shop, '/shop/p0')[0] == 201, 'another project is rejected too')
 
 
+def project_operations(rig):
+    def up(team, group):
+        app = {'id': f'{group}/a', 'cmd': 'true', 'instances': 0, 'labels': {'compose.project': 'p'},
+               'env': {f'V{i}': 'x' * 50_000 for i in range(8)}}
+        answer = team.post(8080, '/synod/v1/projects/operations', {'name': 'p', 'group': group, 'deploy': [app]})
+        answer.read()
+        return answer.status
+    shop, pay = teams(rig)
+    codes = [up(shop, '/shop/p0') for _ in range(45)]
+    demand(codes[0] == 201 and codes[-1] == 429, str(codes))
+    demand(up(pay, '/pay/p') == 201, '/pay is rejected too')
+
+
+def deleted_groups(rig):
+    def add_and_delete(team, name, count):
+        team.post(8080, '/v2/groups', {'id': name, 'groups': [{'id': f'g{i}'} for i in range(count)]}).read()
+        demand(team.post(8080, f'/v2/groups{name}?force=true', {}, 'DELETE').status == 200, f'{name} stays')
+    shop, pay = teams(rig)
+    pay.post(8080, '/v2/groups', {'id': '/pay/history'}).read()
+    add_and_delete(pay, '/pay/history/gone', 1)
+    before = json.load(pay.post(8080, '/v2/groups/pay/history/versions', {}, 'GET'))
+    add_and_delete(shop, '/shop/gone', 120)
+    after = json.load(pay.post(8080, '/v2/groups/pay/history/versions', {}, 'GET'))
+    demand(len(before) == 3 and after == before, f'{before} became {after}')
+
+
+def backups(rig):
+    def problems():
+        return {app['id']: app['problem'] for app in rig.ask('backups')['apps'] if app['problem']}
+    rig.apply(*(with_volume(name, 'sleep 9999') for name in ('/shop/a', '/shop/b', '/pay/a')))
+    for name in 'shop/a', 'shop/b', 'pay/a':
+        rig.synod(f'exec {name} -- sh -c "head -c 3000000 /dev/urandom >/data/file"')
+    said = rig.laptop.attempt(f'synod backups enable {sftp_server.serve(rig)} --quota 5MB', timeout=400)
+    demand('quota of each namespace: 5.0 MB' in said.stdout, str(said))
+    demand(['backup quota of /shop' in one for one in problems().values()] == [True], str(problems()))
+    says(rig, 'backups enable --quota /shop/a=1GB', 'for a namespace')
+    rig.synod('backups enable --quota 1MB,/shop=7MB', timeout=400)  # what /pay has is still saved
+    demand(not problems(), str(problems()))
+
+
+def backup_beyond_limits(rig):
+    app = with_volume('/pay/bound', 'sleep 9999')
+    app['container']['volumes'] = [{'hostPath': '/usr/share', 'containerPath': '/share', 'mode': 'RO'}]
+    rig.synod('acl limit /pay host_paths=/usr/share:ro')
+    eventually(lambda: rig.apply(app))
+    rig.synod('acl limit /pay host_paths=/srv/other')
+    try:
+        says(rig, 'volume backup pay/bound /tmp/bound.tar', 'could not start again')
+        says(rig, 'backups enable --quota none', 'could not start again')
+        rig.synod('exec pay/bound -- ls /share')
+    finally:
+        rig.synod('backups disable')
+
+
 def groups(rig):
     def add(team, name, count):
         return team.post(8080, '/v2/groups', {'id': name, 'groups': [{'id': f'g{i}'} for i in range(count)]})
@@ -168,14 +155,14 @@ def opt_in(rig):
 def test(rig, check):
     rig.up(control=1)
     rig.synod('quota /shop znodes=16MB')
-    check('the task that fills a volume stops, and its data stays', volumes, rig)
-    check("a Compose service's own files and anonymous volumes count", compose_files, rig)
-    check('uploads and pulls leave the last space to tasks', transfers, rig)
-    check('the task that takes the inodes stops', inodes, rig)
+    check('backups have a quota', backups, rig)
+    check('a backup suspends no app that could not start again', backup_beyond_limits, rig)
+    check('the histories of deleted groups have a fair share', deleted_groups, rig)
     check('forwarded connections have a budget', forwards, rig)
     check('event streams have a reserve', streams, rig)
     check('applies have a budget, and their results a fair share', applies, rig)
     check('projects have a budget', projects, rig)
+    check('so have their finished operations', project_operations, rig)
     check('empty groups count as definitions', groups, rig)
     check("another namespace's audit entries survive a restart", audit, rig)
     check('doctor tells an older node how to opt in', opt_in, rig)
