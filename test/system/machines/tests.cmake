@@ -46,7 +46,7 @@ foreach(day leader-lost removed-while-cut-off drained-while-cut-off job-cut-off 
     compose-during-failover 4 12 14)
   synod_machines_test(day_${day} 1200 ${machines} days ${day} --plain)
 endforeach()
-foreach(day scheduled-backups neighbours data-lost shop upgrade)
+foreach(day scheduled-backups neighbours data-lost shop upgrade old-data holder-cut-off)
   synod_machines_test(day_${day} 1800 HUNT ${machines} days ${day})
 endforeach()
 synod_machines_test(days_fresh 9000 HUNT BUSY ${machines} days --fresh 10 --jobs 2)

@@ -34,16 +34,21 @@ def failed_share(attempts, interval, begin, end):
     return sum(weight for weight, ok in judged if not ok) / sum(weight for weight, _ in judged) if judged else 1
 
 
+def judge_client(day, service, node, host, begin, end):
+    client = day.clients[service, node]
+    share = failed_share(client.attempts.copy(), client.interval, begin, end)
+    text = f'without {host}, {share:.0%} of the requests for {service} at {node or "any node"} failed'
+    day.note(text)
+    if share > FAILED_SHARE_MAX:
+        day.report('availability', f'{text}: {client.errors[-1:]}')
+
+
 def judge(day, steps, web_instances):
     if not (loss := single_loss(steps)):
         return
     host, recovered, end = loss
-    for (service, node), client in day.clients.items():
+    for service, node in day.clients:
         is_replicated = service in ('zookeeper', 'orders') or (service in ('web', 'routed') and web_instances > 1)
         begin = recovered + (SHOP_RECOVERY_SECONDS - RECOVERY_SECONDS if service == 'orders' else 0)
         if is_replicated and end - begin >= JUDGED_SECONDS_MIN and str(node) != host and node not in day.leaving:
-            share = failed_share(client.attempts.copy(), client.interval, begin, end)
-            text = f'without {host}, {share:.0%} of the requests for {service} at {node or "any node"} failed'
-            day.note(text)
-            if share > FAILED_SHARE_MAX:
-                day.report('availability', f'{text}: {client.errors[-1:]}')
+            judge_client(day, service, node, host, begin, end)

@@ -235,6 +235,8 @@ class Day:
                 feature.remove()
             workloads.remove(self.rig)
             self.wait('leftovers', lambda: judges.nothing_is_left(self), 60)
+            for feature in self.features.values():
+                feature.finish()
         except Failed as error:
             judge, _, text = str(error).partition(': ')
             self.report(judge, text)

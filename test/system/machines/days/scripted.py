@@ -11,8 +11,11 @@ DAYS = {
                          '0 save; 10 power-cut @master; 45 repair | 0 rewind; 5 repair',
     'neighbours': 'address, routes, locks, greedy: 0 hog 15; 5 repair | 0 cut h3 h1,h2; 1 reroute 1; 50 repair | '
                   '0 cut @address; 50 repair',
+    'holder-cut-off': 'address: 0 move h4; 2 repair | 0 cut @address; 60 repair',
     'data-lost': 'shared, binds, backups, loss: 0 reapply; 0 move-project @db; 5 repair | '
                  '0 move-shared @db; 0 save; 5 repair | 0 lose @db; 45 repair',
     'shop': 'shop, backups: 0 drain @replica; 30 churn; 35 repair | 0 save; 5 repair | 0 power-cut @primary; 55 repair',
+    'old-data': 'archive, backups: 0 move-archive @vacant; 3 crash @scheduler services; 8 repair | '
+                '0 save; 15 power-cut @archive; 25 repair',
     'upgrade': 'locks, upgrades: 0 upgrade; 1 apply 1; 20 crash @master master; 25 repair',
 }

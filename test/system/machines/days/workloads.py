@@ -34,6 +34,9 @@ class Store:
     def read(self, node):
         return fetch(node, f'{self.read_at or self.app.split("/")[-1]}.example.com', f'{self.prefix}/all')
 
+    def inspect(self, day, app, directory):
+        """What else its volume must hold, which that app has mounted there."""
+
     def restored(self, day, file):
         """What a new app finds in it. A directory belongs to its path, and is unpacked instead."""
         rig, probe = day.rig, f'/{self.app.split("/")[1]}/probe'
@@ -43,6 +46,7 @@ class Store:
         rig.apply({'id': probe, 'cmd': 'exec sleep 1000', 'container': PROBES[kind], 'taskKillGracePeriodSeconds': 0})
         rig.synod(f'volume restore {probe} {file} --yes')
         found = eventually(lambda: rig.synod(f"exec {probe} -- sh -c 'cat /data/file 2>/dev/null || cat data/log'"))
+        self.inspect(day, probe, '/data')
         rig.synod(f'delete --wipe {probe}')
         day.remove_volume('probe')
         return found

@@ -2,7 +2,7 @@
 import time
 
 from machines import sftp_server
-from machines.checks import demand
+from machines.checks import demand, eventually
 from machines.days.features.feature import Feature
 
 
@@ -13,6 +13,7 @@ class Backups(Feature):
     def __init__(self, day):
         super().__init__(day)
         self.access, self.compared = sftp_server.serve(self.rig), set()
+        self.znodes = {}  # what each backup of the cluster must hold, by its time
         self.before = {}  # what the schedule said of each app before the request
         self.saved_at = self.asked_at = time.monotonic()
         day.type(f'synod backups enable {self.access}')
@@ -57,6 +58,9 @@ class Backups(Feature):
             return
         times = self.day.wait('backups', self.are_ok, 300)
         listed = self.rig.ask(f'backups list {self.access}', 120)['snapshots']
+        for one in listed:
+            if not one['app']:
+                self.znodes.setdefault(one['time'], self.day.acknowledged('zookeeper', self.asked_at))
         renewed = {store.app for store in self.day.stores.values() if times[store.app] != self.before.get(store.app)}
         for name, store in self.day.stores.items():
             snapshots = [one for one in listed if one['app'] == store.app and one['id'] not in self.compared]
@@ -73,13 +77,29 @@ class Backups(Feature):
         file, written = f'/srv/{snapshot["id"]}.tar', self.day.acknowledged(name, self.asked_at)
         self.rig.laptop.shell(f'synod backups download {self.access} {store.app} {file} --time {snapshot["time"]}',
                               timeout=300)
-        restored = store.restored(self.day, file)
+        self.judge_restored(store.app, snapshot['time'], written, store.restored(self.day, file))
+        self.rig.laptop.shell(f'rm {file}')
+
+    def judge_restored(self, what, when, written, restored):
         missing = [value for value in written if value not in restored]
-        text = f'restored as of {snapshot["time"]}, {store.app} lacks {len(missing)} of {len(written)} earlier writes'
+        text = f'restored as of {when}, {what} lacks {len(missing)} of {len(written)} earlier writes'
         self.day.note(text)
         if missing:
             self.day.report('backups', text)
 
     def remove(self):
-        self.day.insist('synod backups verify', within=200)
+        self.rig.synod('backups verify', timeout=600)
         self.day.insist('synod backups disable')
+
+    def finish(self):
+        """Each backup of the cluster, on a new machine."""
+        demand(self.znodes, 'backups: the cluster is called saved, and has no snapshot')
+        self.day.zookeeper.client.stop()
+        for when, written in self.znodes.items():
+            self.rig.discard(*self.rig.nodes)
+            node = self.rig.boot(5)
+            sftp_server.admit(self.rig, node)
+            self.rig.laptop.copy('/root/restic.pw', node)
+            node.shell(f'synod backups restore-cluster {self.access} --time {when}', timeout=300)
+            self.judge_restored('the cluster', when, written, eventually(lambda: node.shell('synod zk ls /writes')))
+            eventually(lambda: node.shell(f'SYNOD_TOKEN={self.rig.tokens["admin"]} synod inspect shop/db'))

@@ -18,13 +18,13 @@ class Shared(Feature):
         day.add_store('media', workloads.Store('/pay/media', read_at='viewer'))
 
     @staticmethod
-    def app(name, mode):
+    def app(name, mode, volume='uploads'):
         return {'id': f'/pay/{name}', 'cmd': f'printf %s "$SCRIPT" >/tmp/s; {workloads.serve("/tmp/s", "$PORT0")}',
                 'env': {'SCRIPT': workloads.script(name)}, 'cpus': 0.05, 'mem': 64, 'taskKillGracePeriodSeconds': 0,
                 'labels': {'ingress': f'{name}.example.com'}, 'portDefinitions': [{'port': 0}],
                 'dependencies': ['/pay/media'] if mode else [],
                 'container': {'type': 'DOCKER', 'docker': {
-                    'image': 'busybox', 'parameters': [{'key': 'volume', 'value': f'uploads:/seed{mode}'}]}}}
+                    'image': 'busybox', 'parameters': [{'key': 'volume', 'value': f'{volume}:/seed{mode}'}]}}}
 
     @staticmethod
     def draw(dice, host):

@@ -37,6 +37,9 @@ class Feature:
     def remove(self):
         """What deleting the apps does not."""
 
+    def finish(self):
+        """Last of all: it may destroy the cluster."""
+
 
 def install_programs(rig):
     """On each node, in /opt/day."""

@@ -4,7 +4,7 @@ import json
 
 from machines.checks import demand
 from machines.clients import Client, fetch
-from machines.days import workloads
+from machines.days import availability, workloads
 from machines.days.features.feature import Feature
 from machines.days.register import Register
 
@@ -16,7 +16,8 @@ class Address(Feature):
     def __init__(self, day):
         super().__init__(day)
         day.insist(f'synod ingress enable --address {self.address}')
-        day.clients['web', self] = Client(functools.partial(day.put, 'web', self), 0.5)
+        for service in 'web', 'db':
+            day.clients[service, self] = Client(functools.partial(day.put, service, self), 0.5)
 
     def __str__(self):
         return 'the floating address'
@@ -25,6 +26,12 @@ class Address(Feature):
         holders = [str(node) for node in self.rig.nodes if f'{self.address}/32' in node.shell('ip -4 address')]
         demand(len(holders) == 1, f'the address is held by {holders}')
         return {'address': holders[0]}
+
+    def judge(self, steps):
+        """A holder that is cut off may have a web instance of its own. The database shows that it serves no other."""
+        loss = availability.single_loss(steps)
+        if loss and len(steps) == 2 and self.day.placed['db'] != loss[0]:
+            availability.judge_client(self.day, 'db', self, *loss)
 
     def settle(self):
         self.day.wait('convergence', self.roles, 60)
