@@ -122,7 +122,7 @@ def backup_beyond_limits(rig):
     try:
         says(rig, 'volume backup pay/bound /tmp/bound.tar', 'could not start again')
         says(rig, 'backups enable --quota none', 'could not start again')
-        rig.synod('exec pay/bound -- ls /share')
+        rig.synod('exec pay/bound -- sh -c "ls /share"')
     finally:
         rig.synod('backups disable')
 
