@@ -33,6 +33,23 @@ std::string restricted_routes(const Result<Bytes>& listed) {
   return names;
 }
 
+Status check_fit_for_0_7(const Result<Bytes>& routes, const Result<Bytes>& replicas) {
+  if (const std::string names = restricted_routes(routes); !names.empty()) {
+    return Error{ErrorCode::refused,
+                 "0.7.0 cannot enforce allowFrom, and would close the hosts of these routes: " +
+                     names + ". Change or delete them first"};
+  }
+  const json::Value listed = json::parse(replicas.ok() ? *replicas : "").value_or({});
+  for (const json::Value& one : listed["objects"].items()) {
+    if (one["state"].as_string() != "Deleting" && one["state"].as_string() != "Superseded") {
+      return Error{ErrorCode::refused,
+                   "0.7.0 cannot keep replicated volumes. See `synod volume ls`, and first make "
+                   "each local with `synod volume replicate APP --off`"};
+    }
+  }
+  return {};
+}
+
 bool returns_to_0_7(const Upgrade& rollback, const Upgrade& last) {
   return rollback.size == 0 ? last.replaces_0_7 : rollback.file.find("_0.7.") != std::string::npos;
 }
@@ -63,20 +80,20 @@ void Controller::show(const Reply& reply) {
 }
 
 void Controller::begin(const Upgrade& wanted, const Reply& reply) {
-  const auto start = [wanted, reply, this](const Result<Bytes>& routes) {
-    const auto change = [wanted, this,
-                         names = restricted_routes(routes)](Upgrade& upgrade) -> Status {
-      if (!names.empty() && returns_to_0_7(wanted, upgrade)) {
-        return Error{ErrorCode::refused,
-                     "0.7.0 cannot enforce allowFrom, and would close the hosts of these routes: " +
-                         names + ". Change or delete them first"};
-      }
-      return check_start(wanted, upgrade);
+  const auto start = [wanted, reply, this](const Status& fit) {
+    const auto change = [wanted, fit, this](Upgrade& upgrade) {
+      return !fit.ok() && returns_to_0_7(wanted, upgrade) ? fit : check_start(wanted, upgrade);
     };
     submit({change, reply});
   };
-  wanted.is_rollback ? host_.post_to_apps("/synod/v1/objects/route", "", scope_.wrap(start))
-                     : start(Bytes());
+  const auto list_replicas = [start, this](const Result<Bytes>& routes) {
+    host_.post_to_apps("/synod/v1/objects/replica", "",
+                       scope_.wrap([start, routes](const Result<Bytes>& replicas) {
+                         start(check_fit_for_0_7(routes, replicas));
+                       }));
+  };
+  wanted.is_rollback ? host_.post_to_apps("/synod/v1/objects/route", "", scope_.wrap(list_replicas))
+                     : start(Status());
 }
 
 Status Controller::check_start(const Upgrade& wanted, Upgrade& upgrade) const {
