@@ -4,6 +4,7 @@ import sys
 
 from machines import faults, sandbox
 from machines.checks import demand, eventually
+from machines.ledger import Ledger
 from machines.manual import apps
 
 
@@ -43,16 +44,26 @@ def a_worker_keeps_its_volume_through_a_restore(rig):
     eventually(lambda: rig.synod('exec shop/db -- ls data/orders'), 120)
 
 
+def has_one_writer(ledger):
+    eventually(lambda: demand(ledger.starts > 2, 'the unknown task was not replaced'))
+    for _ in range(5):
+        ledger.writes()
+
+
 def test(rig, check):
     rig.up(control=3, workers=1)
     rig.boot(5)
     rig.apply({**apps.DATABASE, 'constraints': [['hostname', 'IS', 'h4']]})
     rig.synod('exec shop/db -- touch data/orders')
+    ledger = Ledger(rig, '/shop/ledger')
+    rig.apply(ledger.app(constraints=[['hostname', 'IS', 'h4']]))
     rig[1].shell('synod cluster backup saved')
+    rig.synod('restart shop/ledger')
     rig[1].copy('/root/saved', rig[5])
     rig[1].copy('/etc/synod/joined.super', rig[5], '/root/super')
     for part in up_takes_over_no_node, recovery_names_the_newest_survivor, a_worker_keeps_its_volume_through_a_restore:
         check(part.__name__.replace('_', ' '), part, rig)
+    check('a task that is newer than the backup gets no second writer', has_one_writer, ledger)
 
 
 sys.exit(sandbox.main(test))

@@ -524,7 +524,9 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   stored_framework_id_ = content.framework_id;
   LinkOptions link = link_options_of(options_, doors_.voucher());
   LinkCallbacks callbacks;
-  callbacks.hear = [this](const core::Event& event) { hear_master(event); };
+  callbacks.hear = [this](const core::Event& event) {
+    replicas_.was_cluster_restored() ? offer_gate_.hear(event) : hear_master(event);
+  };
   callbacks.named = [this](const std::string& id, std::function<void()> stored) {
     const bool is_new = std::exchange(stored_framework_id_, id) != id;
     is_new ? store_->set_framework_id(id, std::move(stored)) : stored();

@@ -47,6 +47,7 @@
 #include "orchestration/services/metronome/job_api.h"
 #include "orchestration/services/metronome/job_keeper.h"
 #include "orchestration/services/names_feed.h"
+#include "orchestration/services/offer_gate.h"
 #include "orchestration/services/port_failures.h"
 #include "orchestration/services/preemptor.h"
 #include "orchestration/services/quota_feed.h"
@@ -242,6 +243,8 @@ class Node : public election::ElectionHandler {
   std::unique_ptr<RecordStore> store_;
   std::unique_ptr<RecordMove> move_;
   std::unique_ptr<SchedulerLink> link_;
+  OfferGate offer_gate_{lane_, [this](const core::Event& event) { hear_master(event); },
+                        [this](const core::Reconcile& question) { link_->perform(question); }};
   std::unique_ptr<QuotaFeed> quotas_;
   std::optional<Instant> between_since_;  // a large change is half done
   std::unique_ptr<election::Detector> detector_;

@@ -61,6 +61,10 @@ class Controller {
 
   const core::Core& core() const { return core_; }
   const NodeLinks& links() const { return links_; }
+  // Or recovered, at any time.
+  bool was_cluster_restored() const {
+    return callbacks_.zxid_epoch() >= replication::zxid_epochs_skipped;
+  }
   Instant now() const { return lane_.now(); }
   const std::map<std::string, Tracked>& all() const { return all_; }
   const std::map<std::string, std::string>& unreplicated() const { return unreplicated_; }
