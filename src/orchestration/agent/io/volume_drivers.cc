@@ -79,11 +79,6 @@ if [ "${1%/*}" = volumes ] && [ ! -e "$1" ] && mkdir -p meta/volumes_removed; th
 fi
 )sh";
 
-std::string upload_path(const std::string& volume, const std::string& id) {
-  return (volume.starts_with('/') ? "volumes" : volume.substr(0, volume.rfind('/'))) + "/.upload-" +
-         id;
-}
-
 std::string script_flag(const VolumeCopy& copy, const char* name) {
   return query_value(copy.request, name) == "true" ? "1" : "";
 }
@@ -202,6 +197,11 @@ const VolumeDriver& driver_of(const std::string& volume) {
     return named;
   }
   return reserved;
+}
+
+std::string upload_path(const std::string& volume, const std::string& id) {
+  return (volume.starts_with('/') ? "volumes" : volume.substr(0, volume.rfind('/'))) + "/.upload-" +
+         id;
 }
 
 VolumeScript upload_of(const VolumeCopy& copy, bool is_alone) {

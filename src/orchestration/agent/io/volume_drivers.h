@@ -41,6 +41,7 @@ class VolumeDriver {
 
 const VolumeDriver& driver_of(const std::string& volume);
 
+std::string upload_path(const std::string& volume, const std::string& id);
 // `is_alone`: whatever other uploads lie on the disk are abandoned.
 VolumeScript upload_of(const VolumeCopy& copy, bool is_alone);
 VolumeScript removal_of_upload(const std::string& volume, const std::string& id);
