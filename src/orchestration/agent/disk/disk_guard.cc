@@ -5,6 +5,7 @@
 
 #include "orchestration/agent/disk/measure_directories.sh.h"
 #include "orchestration/agent/disk/writers.h"
+#include "orchestration/agent/runner/limits.h"
 #include "orchestration/content/peer_images.h"
 #include "platform/access/limits.h"
 #include "platform/ports/submit.h"
