@@ -217,6 +217,9 @@ Result<Json> labels_of(const RunOptions& options) {
     }
     labels.set(assignment.substr(0, equals), assignment.substr(equals + 1));
   }
+  if (options.is_attached()) {
+    labels.set("synod.auto-remove", "true");
+  }
   return labels;
 }
 
@@ -258,7 +261,7 @@ Result<Json> app_of(const RunOptions& options) {
     env.set(name, Json::object({{"secret", name}}));
   }
   app.set("env", env).set("secrets", std::move(secrets));
-  if (!options.labels.empty()) {
+  if (!options.labels.empty() || options.is_attached()) {
     SYNOD_TRY_ASSIGN(Json labels, labels_of(options));
     app.set("labels", std::move(labels));
   }
@@ -512,10 +515,7 @@ int run_main(const std::vector<std::string>& arguments) {
   if (const Status checked = check_run_options(options); !checked.ok()) {
     return fail("run", checked.error());
   }
-  if (options.is_attached()) {
-    options.foreground = true;
-    options.labels.emplace_back("synod.auto-remove=true");
-  }
+  options.foreground |= options.is_attached();
   if (!options.foreground) {
     summarize_as(target_options.output);
   }

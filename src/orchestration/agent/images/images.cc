@@ -123,6 +123,16 @@ bool is_resolution(const std::string& indexed, const std::string& name) {
   return indexed.starts_with(name + "@sha256:");
 }
 
+// A task that names the digest of a pulled tag then needs no registry. `name`: as it is indexed.
+std::set<std::string> pinned_names(const containerizer::ImageReference& image,
+                                   const std::string& name, const std::string& digest) {
+  if (!image.file.empty() || name.find('@') != std::string::npos) {
+    return {};
+  }
+  return {name + "@" + digest,
+          name.substr(0, name.rfind(':')) + "@" + digest + name.substr(image.name.size())};
+}
+
 std::vector<std::string> names_in(ports::Disk& disk, const std::string& directory) {
   auto names = disk.list(directory);
   return names.ok() ? std::move(*names) : std::vector<std::string>();
@@ -492,13 +502,7 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
   if (!result->digest.empty()) {
     image.names.insert(result->digest);
   }
-  // A task that names the digest then needs no registry.
-  if (const containerizer::ImageWish& wish = over->asked.front().wish;
-      wish.image.file.empty() && name.find('@') == std::string::npos) {
-    image.names.insert(name + "@" + result->digest);
-    image.names.insert(name.substr(0, name.rfind(':')) + "@" + result->digest +
-                       name.substr(wish.image.name.size()));
-  }
+  image.names.merge(pinned_names(over->asked.front().wish.image, name, result->digest));
   for (const Asked& asked : over->asked) {
     containers_[asked.container].insert(id);  // M1
   }
