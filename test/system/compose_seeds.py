@@ -259,6 +259,14 @@ def an_emptied_volume_stays_empty_elsewhere(day: Day) -> None:
     compose('down')
 
 
+def a_conversion_leaves_no_detached_run_behind(day: Day) -> None:
+    compose = project(day, 'runs', {'data/row': ''}, a=['./data:/data'])
+    compose('up', '-d')
+    compose('run', '-d', 'a')
+    expect_in(compose('up', '-d', '--portable', code=1), 'would keep writing')
+    compose('down', '--remove-orphans')
+
+
 def a_forgotten_file_can_be_added(day: Day) -> None:
     compose = project(day, 'late', {}, a=['./app.conf:/app.conf'])
     compose('up', '-d', '--portable')
@@ -301,7 +309,7 @@ def main() -> int:
                        a_new_mode_is_deployed, a_global_service_needs_ro, ro_frees_a_path_without_data,
                        a_failed_conversion_starts_its_services_again, a_pause_ends_without_its_client,
                        a_start_during_a_copy_loses_no_write, a_conditional_import_spares_a_running_service,
-                       a_global_writer_is_converted,
+                       a_global_writer_is_converted, a_conversion_leaves_no_detached_run_behind,
                        a_project_stays_with_an_agent_that_is_away,
                        another_checkout_deletes_no_file,
                        a_conversion_includes_every_profile_with_data,

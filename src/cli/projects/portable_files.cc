@@ -148,6 +148,14 @@ compose::Seed deployed_seed(const OpenProject& open, const json::Value::Array& a
                                          : compose::Seed{need->object.text(), need->sum};
 }
 
+// A container of `compose run` cannot be started again, so it has to go before a conversion.
+bool is_writing_one_off(const json::Value& app) {
+  json::Value labels = app["labels"];
+  return !labels[compose::oneoff_label].is_null() &&
+         compose::writes_to_directories(
+             json::Value(app).set("labels", labels.set(compose::oneoff_label, json::Value())));
+}
+
 // The agents on which the project has written to bind mounts that are not volumes yet.
 std::set<std::string> find_unconverted(const json::Value::Array& apps, OpenProject* open) {
   std::set<std::string> agents;
@@ -163,7 +171,7 @@ std::set<std::string> find_unconverted(const json::Value::Array& apps, OpenProje
   for (const json::Value& app : apps) {
     const std::string pin(app["labels"][compose::pin_label].as_string());
     if (is_of_project(app, *open) && app["labels"][compose::portable_label].is_null() &&
-        compose::writes_to_directories(app) && !pin.empty()) {
+        (compose::writes_to_directories(app) || is_writing_one_off(app)) && !pin.empty()) {
       agents.insert(pin.substr(pin.find('=') + 1));
       open->unconverted.emplace(app["id"].as_string());
     }
