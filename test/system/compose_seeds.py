@@ -267,6 +267,19 @@ def a_conversion_leaves_no_detached_run_behind(day: Day) -> None:
     compose('down', '--remove-orphans')
 
 
+def a_stop_during_a_pause_strands_no_other_service(day: Day) -> None:
+    compose = project(day, 'two', {}, a=[], b=[])
+    compose('up', '-d')
+
+    def post(**fields: object) -> str:
+        return subprocess.check_output([
+            'curl', '-s', '--json', json.dumps({'group': '/two', 'name': 'two', **fields}),
+            f'http://{day.c.addresses("services")[0]}/synod/v1/projects/operations'], text=True)
+    post(stop=['/two/a', '/two/b'], start=['/two/a', '/two/b'], pause_seconds=120)
+    expect_in(post(stop=['/two/a']), 'is copying its files')
+    compose('down')
+
+
 def a_forgotten_file_can_be_added(day: Day) -> None:
     compose = project(day, 'late', {}, a=['./app.conf:/app.conf'])
     compose('up', '-d', '--portable')
@@ -310,7 +323,7 @@ def main() -> int:
                        a_failed_conversion_starts_its_services_again, a_pause_ends_without_its_client,
                        a_start_during_a_copy_loses_no_write, a_conditional_import_spares_a_running_service,
                        a_global_writer_is_converted, a_conversion_leaves_no_detached_run_behind,
-                       a_project_stays_with_an_agent_that_is_away,
+                       a_project_stays_with_an_agent_that_is_away, a_stop_during_a_pause_strands_no_other_service,
                        another_checkout_deletes_no_file,
                        a_conversion_includes_every_profile_with_data,
                        an_emptied_volume_stays_empty_elsewhere,

@@ -271,6 +271,10 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
           std::ranges::any_of(entry.operation.steps, is_move)) {
         return Error{ErrorCode::busy, "a command of " + entry.author + " is moving its volumes"};
       }
+      if (services::query_of(from, "paused") != other &&
+          strands_paused_service(entry.operation, operation.request)) {
+        return Error{ErrorCode::busy, "a command of " + entry.author + " is copying its files"};
+      }
     }
     for (const auto& [other, entry] : operations_) {
       if (is_superseded(entry.operation, operation.request)) {

@@ -394,4 +394,14 @@ bool is_superseded(const Operation& earlier, const Request& later) {
   return earlier.request.project == later.project && std::ranges::any_of(earlier.steps, undoes_it);
 }
 
+bool strands_paused_service(const Operation& earlier, const Request& later) {
+  const auto is_handled = [&](const std::string& id) {
+    const bool is_global = earlier.request.changes[id]["constraints"].is_array();
+    return (later.stop.contains(id) && !is_global) || later.start.contains(id) ||
+           later.remove.contains(id) || app_with_id(later.deploy, id) != nullptr;
+  };
+  return std::ranges::count(earlier.steps, Kind::pause, &Step::kind) != 0 &&
+         is_superseded(earlier, later) && !std::ranges::all_of(earlier.request.start, is_handled);
+}
+
 }  // namespace synod::projects

@@ -114,5 +114,7 @@ bool is_paused(const Operation& operation);
 // for the copy, or a conversion that is not deployed yet. True if the operation has changed.
 bool notice_start(Operation* operation, const json::Value& app);
 bool is_superseded(const Operation& earlier, const Request& later);
+// It would end that pause, and leave a service stopped that nobody has asked to stop.
+bool strands_paused_service(const Operation& earlier, const Request& later);
 
 }  // namespace synod::projects
