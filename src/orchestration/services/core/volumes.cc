@@ -6,6 +6,7 @@
 #include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/replicated.h"
 
 namespace synod::services::core {
 
@@ -271,6 +272,10 @@ std::string why_not_these_volumes(const Core& core, const App& app) {
                           (!known->second.removed || !known->second.instances.empty());
   if (known == core.apps().end() && is_pinned_during_move(core, app)) {
     return "the volumes of " + app.name + " are being moved; try again afterwards";
+  }
+  if (has_others && !known->second.removed && known->second.app.labels.contains(replicas_label) &&
+      known->second.app.volumes.empty()) {
+    return app.name + " would start without its data: keep `replicas: 2` on its persistent volumes";
   }
   return has_others
              ? "the persistent volumes of " + app.name +
