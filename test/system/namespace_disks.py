@@ -176,7 +176,7 @@ def test(rig, check):
     check('host paths count', host_path, rig)
     grab = 'for i in $(seq 600); do fallocate -l 99000000000 /data/$MESOS_TASK_ID; sleep 0.1; done'
     check('the others get the ballast after fallocate has taken all',
-          lambda: runs_away(rig, 'grab', grab, failures_max=100, instances=2))
+          lambda: runs_away(rig, 'grab', grab, failures_max=50, instances=2))
     check("one team's images leave room for another's", images, rig)
     check('uploads count', uploads, rig)
     check('the task that fills a volume stops, and its data stays', volumes, rig)
