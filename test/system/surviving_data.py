@@ -21,6 +21,7 @@ def recovery_names_the_newest_survivor(rig):
     def names_h2():
         said = rig[3].shell('synod cluster recover --yes', code=2)
         demand(f'{rig[2].address} has newer data' in said, said)
+    rig[3].shell(f'sed -i s/,{rig[2].address}:2181//g /etc/synod/joined.conf')  # as if h2 had joined later
     rig[3].shell('systemctl stop synod-coordinator')
     for value in 'first', 'last':
         eventually(lambda value=value: rig[2].shell(f'synod zk set -c /newest {value}'))

@@ -10,6 +10,7 @@
 #include "cli/data/recover.h"
 #include "cli/nodes/join.h"
 #include "cli/nodes/node_checks.h"
+#include "coordination/coordinator/config/zoo_config.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
 #include "server/config/installed.h"
@@ -24,6 +25,8 @@
 
 namespace synod::cli {
 namespace {
+
+constexpr std::uint16_t usual_client_port = 2181;
 
 // Server lines would be listed as members, although the new ensemble does not have them.
 std::string without_other_servers(const std::string& config, std::uint32_t own) {
@@ -70,9 +73,28 @@ Result<Survivors> ask_survivors(Session& session, const Target& target) {
   return survivors;
 }
 
+// A node's settings name only the coordinators that there were when it joined.
+Target with_members(Target target, const coordinator::Replayed& replayed) {
+  for (const auto& member : replayed.membership.members()) {
+    const auto config = coordinator::parse_server_lines("server.1=" + member.address).value_or({});
+    for (const coordinator::ServerLine& line : config.servers) {
+      const auto client = line.secure_client ? line.secure_client : line.client;
+      const std::string server = ports::to_string(
+          ports::HostPort{line.peer.host, client ? client->port : usual_client_port});
+      if (std::ranges::count(target.coordinators, server) == 0) {
+        target.coordinators.push_back(server);
+      }
+    }
+  }
+  return target;
+}
+
 Status check_is_newest(Session& session, const Target& target, const std::string& own_host,
                        const coordinator::DataPlace& place) {
-  SYNOD_TRY_ASSIGN(Survivors others, ask_survivors(session, target));
+  const auto replayed = coordinator::replay(session.machine().disk(), place, {});
+  SYNOD_TRY_ASSIGN(
+      Survivors others,
+      ask_survivors(session, replayed.ok() ? with_members(target, *replayed) : target));
   const auto running = others.extract(own_host);
   if (others.empty()) {
     std::puts("No other coordinator answers.");
@@ -80,7 +102,6 @@ Status check_is_newest(Session& session, const Target& target, const std::string
   }
   LogProgress own = running.empty() ? LogProgress() : running.mapped();
   if (running.empty()) {
-    const auto replayed = coordinator::replay(session.machine().disk(), place, {});
     if (!replayed.ok()) {
       return {};  // the recovery reports that, or resumes an interrupted one
     }
