@@ -121,7 +121,7 @@ void Replica::finish(Step step, std::int64_t epoch, const Result<Bytes>& output)
     const bool has_failed_copy = copy_.files.has_failed_copy;
     copy_.files = replication::files_from(*state);
     copy_.files.has_failed_copy = has_failed_copy;
-    inspect_at_ = now + Duration::seconds(10);
+    inspect_at_ = now + Duration::seconds(std::max<std::int64_t>(10, host_.copies()));
   } else {
     copy_.setup = replication::setup_from(*state);
     is_removed_ = step == Step::remove && copy_.setup.epoch == 0;

@@ -22,6 +22,7 @@ class Replica {
         start;
     std::function<bool(const std::string& volume)> is_mounted;  // by a task
     std::function<void()> step_ended;
+    std::function<std::int64_t()> copies;  // on this node
   };
 
   // It does nothing before follow(): a node that boots promotes nothing by itself.

@@ -27,7 +27,8 @@ ReplicaApi::ReplicaApi(ports::Lane& lane, ports::Processes& processes, ports::Di
       volume_group_(std::move(volume_group)),
       address_(std::move(address)),
       replica_host_{lane, std::bind_front(&ReplicaApi::start, this), host_.is_mounted,
-                    [this] { lane_.after(Duration(), scope_.wrap([this] { advance(); })); }} {}
+                    [this] { lane_.after(Duration(), scope_.wrap([this] { advance(); })); },
+                    [this] { return std::ssize(replicas_); }} {}
 
 void ReplicaApi::serve(http::Router& router) {
   router.add("POST", replication::agent_route, {access::Right::read, access::Where::root},

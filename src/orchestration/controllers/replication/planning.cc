@@ -18,6 +18,7 @@ using replication::Stage;
 
 constexpr std::int64_t default_size_mib = 1024;
 constexpr std::ptrdiff_t resources_per_namespace_max = 100;
+constexpr std::ptrdiff_t creations_per_namespace_max = 3;  // at once
 constexpr std::size_t volumes_per_resource_max = 64;
 
 Error impossible(std::string why) { return {ErrorCode::invalid_argument, std::move(why)}; }
@@ -166,6 +167,11 @@ Result<std::string> Planner::add_volumes(const Users& group, Resource* record) c
 }
 
 Status Planner::place(Resource* record, const std::string& data_node) const {
+  if (std::ranges::count_if(records, [record](const Resource* other) {
+        return other->name_space == record->name_space && other->stage == Stage::creating;
+      }) >= creations_per_namespace_max) {
+    return Error{ErrorCode::busy, "other replicated volumes are being created"};
+  }
   const std::int64_t allowed = size_mib_allowed(*record);
   if (record->size_mib == 0) {
     record->size_mib = std::clamp(allowed, replication::size_mib_min, default_size_mib);
