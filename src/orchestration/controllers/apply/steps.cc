@@ -51,8 +51,15 @@ bool is_unchanged(const services::core::Core::Entry& entry, const std::string& d
   };
   const auto own =
       std::ranges::find(entry.status.deployments, deployment, &core::AppDeployment::id);
+  if (own == entry.status.deployments.end()) {
+    return false;
+  }
+  // A failed dependency has kept the last change from starting, so this apply deploys it.
+  const bool is_resumed = own != entry.status.deployments.begin() &&
+                          std::prev(own)->cause.reason == core::reasons::dependency_failed &&
+                          entry.failed_dependency.empty();
   // After a later change, such as its rollback, the app no longer tells what this one did.
-  return own != entry.status.deployments.end() && app.changed_ms <= own->started_ms &&
+  return !is_resumed && app.changed_ms <= own->started_ms &&
          !entry.removed && !app.completes && !entry.waits() &&
          (!entry.former || core::Core::is_relocating(entry)) &&
          std::ranges::none_of(entry.status.deployments, is_change);
