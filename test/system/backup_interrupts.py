@@ -39,6 +39,8 @@ def the_restore_is_repeated(rig):
     eventually(lambda: demand(len(rig.running('sleep 7777')) == len(APPS), 'the commands do not run'), 200)
     faults.power_cut(rig, 'h1')
     faults.repair(rig)
+    # `exec` also enters a task that is still in its restore command.
+    eventually(lambda: demand(len(rig.running('sleep 86400')) == len(APPS), 'the apps do not run'), 120)
     found = inside(rig, 'cat file; echo later >file')
     demand(found == ['saved'] * len(APPS), found)
     for app in APPS:
