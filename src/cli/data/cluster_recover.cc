@@ -27,6 +27,8 @@ namespace synod::cli {
 namespace {
 
 constexpr std::uint16_t usual_client_port = 2181;
+// A survivor that is only slow would lose its newer data.
+constexpr Duration survivor_timeout = Duration::seconds(5);
 
 // Server lines would be listed as members, although the new ensemble does not have them.
 std::string without_other_servers(const std::string& config, std::uint32_t own) {
@@ -59,7 +61,7 @@ Result<Survivors> ask_survivors(Session& session, const Target& target) {
   Survivors survivors;
   for (const std::string& server : target.coordinators) {
     SYNOD_TRY_ASSIGN(const ports::HostPort at, ports::parse_host_port(server, 0));
-    auto values = lines_of_mntr(ask_word(session, at, "mntr", Duration::seconds(2)).value_or(""));
+    auto values = lines_of_mntr(ask_word(session, at, "mntr", survivor_timeout).value_or(""));
     if (values["zk_synod_serving"] == "1") {
       return Error{ErrorCode::busy, server +
                                         " has a quorum, so there is nothing to recover. To "

@@ -508,7 +508,9 @@ void EdgeConnection::sweep(Instant now, bool serving_lost) {
     return;
   }
   if (phase_ != Phase::open) {
-    if (now - established_ > edge().options().handshake_timeout || serving_lost) {
+    // A fresh connection may bring a four-letter word, which needs no quorum.
+    if (now - established_ > edge().options().handshake_timeout ||
+        (serving_lost && phase_ != Phase::fresh)) {
       close("no session was established in time");
     } else {
       sweep_opening(now);
