@@ -17,6 +17,7 @@
 
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/machine/crypto/key_store.h"
+#include "platform/machine/crypto/p256_key.h"
 #include "platform/machine/crypto/result_cache.h"
 
 namespace synod::machine {
@@ -76,8 +77,8 @@ Result<std::string> host_list(const std::vector<std::string>& hosts) {
   return list;
 }
 
-// Everything but issuer and signature.
-Result<Certificate> begin_certificate(const CertificateWish& wish, EVP_PKEY* key) {
+// Everything but key, issuer and signature.
+Result<Certificate> begin_without_key(const CertificateWish& wish) {
   Certificate certificate(X509_new());
   X509* one = certificate.get();
   constexpr int serial_bits = 127;  // positive, and no two alike
@@ -89,11 +90,38 @@ Result<Certificate> begin_certificate(const CertificateWish& wish, EVP_PKEY* key
   if (!numbered || X509_set_version(one, X509_VERSION_3) != 1 ||
       X509_gmtime_adj(X509_getm_notBefore(one), -certificate_backdating_s) == nullptr ||
       X509_gmtime_adj(X509_getm_notAfter(one), wish.days * day_s) == nullptr ||
-      X509_set_pubkey(one, key) != 1 || !add_name(name, "O", wish.organization) ||
-      !add_name(name, "CN", wish.name)) {
+      !add_name(name, "O", wish.organization) || !add_name(name, "CN", wish.name)) {
     return signing_error("certificate of " + wish.name);
   }
   return certificate;
+}
+
+Result<Certificate> begin_certificate(const CertificateWish& wish, EVP_PKEY* key) {
+  SYNOD_TRY_ASSIGN(Certificate certificate, begin_without_key(wish));
+  if (X509_set_pubkey(certificate.get(), key) != 1) {
+    return signing_error("certificate of " + wish.name);
+  }
+  return certificate;
+}
+
+std::string pem_of(const char* label, const std::string& der) {
+  return written_by([&](BIO* bio) {
+    PEM_write_bio(bio, label, "", reinterpret_cast<const unsigned char*>(der.data()),
+                  static_cast<long>(der.size()));
+  });
+}
+
+// Empty if there is no such block.
+std::string der_of(const char* label, const std::string& pem) {
+  BIO* bio = BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()));
+  unsigned char* bytes = nullptr;
+  long size = 0;
+  const auto no_password = [](char*, int, int, void*) { return -1; };
+  PEM_bytes_read_bio(&bytes, &size, nullptr, label, bio, no_password, nullptr);
+  std::string der(bytes, bytes + size);
+  OPENSSL_free(bytes);
+  BIO_free(bio);
+  return der;
 }
 
 Identity identity_of(X509* certificate, EVP_PKEY* key) {
@@ -306,28 +334,29 @@ Result<Identity> app_authority(const std::string& secret) {
 
 Result<KeyPair> make_key() {
   const Key key(EVP_EC_gen("P-256"));
-  if (key == nullptr) {
+  const EncodedKey encoded = key == nullptr ? EncodedKey() : encode_p256_key(key.get());
+  if (encoded.private_key.empty()) {
     return signing_error("a key");
   }
-  return KeyPair{written_by([&](BIO* bio) {
-                   PEM_write_bio_PrivateKey(bio, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
-                 }),
-                 written_by([&](BIO* bio) { PEM_write_bio_PUBKEY(bio, key.get()); })};
+  return KeyPair{pem_of(PEM_STRING_PKCS8INF, encoded.private_key),
+                 pem_of(PEM_STRING_PUBLIC, encoded.public_key)};
 }
 
 Result<std::string> sign_app(const Identity& authority, const std::string& public_key,
                              const std::string& uri, int days) {
   SYNOD_TRY_ASSIGN(const auto issuer, parsed_authority(authority));
-  const auto key = read_back<Key>(public_key, PEM_read_bio_PUBKEY);
-  if (key == nullptr) {
-    return signing_error("the public key of " + uri);
-  }
   if (uri.find_first_of(", \t\r\n") != std::string::npos) {  // OpenSSL reads a list here
     return Error{ErrorCode::invalid_argument, "\"" + uri + "\" is not valid in a certificate"};
   }
   CertificateWish wish;
   wish.days = days;
-  SYNOD_TRY_ASSIGN(const Certificate certificate, begin_certificate(wish, key.get()));
+  SYNOD_TRY_ASSIGN(const Certificate certificate, begin_without_key(wish));
+  if (!set_p256_public_key(certificate.get(), der_of(PEM_STRING_PUBLIC, public_key))) {
+    const auto key = read_back<Key>(public_key, PEM_read_bio_PUBKEY);
+    if (key == nullptr || X509_set_pubkey(certificate.get(), key.get()) != 1) {
+      return signing_error("the public key of " + uri);
+    }
+  }
   if (!end_certificate(certificate.get(), issuer->certificates.front().get(), issuer->key.get(),
                        "serverAuth,clientAuth", "critical,URI:" + uri)) {
     return signing_error("certificate of " + uri);

@@ -64,6 +64,45 @@ TEST(Authority, ACertificateOfAnAppHasItsNameAloneAndEndsAfterADay) {
   EXPECT_TRUE(days == 1 || (days == 0 && seconds > 86'300)) << days << " " << seconds;
 }
 
+template <typename Write>
+std::string text_by(const Write& write) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> bio(BIO_new(BIO_s_mem()), &BIO_free);
+  write(bio.get());
+  char* bytes = nullptr;
+  const long size = BIO_get_mem_data(bio.get(), &bytes);
+  return {bytes, static_cast<std::size_t>(size)};
+}
+
+// One secret in 256 begins with a zero byte.
+TEST(Authority, KeysAndCertificatesAreEncodedAsByOpenSsl) {
+  const Identity authority = app_authority("secret").value();
+  for (int i = 0; i < 300; ++i) {
+    const KeyPair pair = make_key().value();
+    BIO* in = BIO_new_mem_buf(pair.key.data(), static_cast<int>(pair.key.size()));
+    const Key key(PEM_read_bio_PrivateKey(in, nullptr, nullptr, nullptr));
+    BIO_free(in);
+    ASSERT_NE(key, nullptr);
+    ASSERT_EQ(pair.public_key, text_by([&](BIO* bio) { PEM_write_bio_PUBKEY(bio, key.get()); }));
+    ASSERT_EQ(pair.key, text_by([&](BIO* bio) {
+                PEM_write_bio_PrivateKey(bio, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+              }));
+    const std::string made = sign_app(authority, pair.public_key, "spiffe://a/b").value();
+    ASSERT_EQ(X509_check_private_key(certificate_from(made).get(), key.get()), 1);
+  }
+}
+
+TEST(Authority, OtherCurvesAreSignedAndPointsOffTheCurveAreNot) {
+  const Identity authority = app_authority("secret").value();
+  const Key key(EVP_EC_gen("P-384"));
+  const std::string other = text_by([&](BIO* bio) { PEM_write_bio_PUBKEY(bio, key.get()); });
+  const std::string made = sign_app(authority, other, "spiffe://a/b").value();
+  EXPECT_EQ(X509_check_private_key(certificate_from(made).get(), key.get()), 1);
+  std::string damaged = make_key()->public_key;
+  char& in_the_point = damaged[damaged.find('\n') + 50];
+  in_the_point = in_the_point == 'A' ? 'B' : 'A';
+  EXPECT_FALSE(sign_app(authority, damaged, "spiffe://a/b").ok());
+}
+
 TEST(Authority, WhatIsNoKeyOrNoNameIsNotSigned) {
   const Identity authority = app_authority("secret").value();
   EXPECT_FALSE(sign_app(authority, "no key", "spiffe://synod/app/web").ok());
