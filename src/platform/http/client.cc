@@ -9,6 +9,7 @@
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
 #include "platform/ports/socket_path.h"
+#include "platform/ports/sockets/tcp_controls.h"
 
 namespace synod::http {
 namespace {
@@ -46,10 +47,7 @@ std::string bytes_of(const Request& request, const ports::HostPort& to, bool bod
   return bytes;
 }
 
-enum class Kind {
-  one_shot,  // connections are borrowed and given back
-  stream,    // a connection of its own
-};
+enum class Kind { one_shot, stream };
 
 // Resolve, dial, send, read.
 class CallInProgress final : public Call, private WireUser {
@@ -64,10 +62,10 @@ class CallInProgress final : public Call, private WireUser {
         kind_(kind),
         consumer_(std::move(consumer)) {
     set_timer(options_.timeout);
-    if (kind_ == Kind::stream) {
-      resolve();
-    } else {
+    if (shares_connection()) {
       begin(pool_->is_dialling(to_));
+    } else {
+      resolve();
     }
   }
 
@@ -105,10 +103,23 @@ class CallInProgress final : public Call, private WireUser {
   }
 
  private:
+  bool shares_connection() const {
+    return kind_ == Kind::one_shot ||
+           (request_.headers.get("Connection") == "keep-alive" && !options_.body_follows);
+  }
+
+  // A stream may wait for ever. A machine that is lost must end it as soon as it would end a dial.
+  void limit_stalls(Duration limit) {
+    if (reused_ && kind_ == Kind::stream) {
+      ports::limit_stalls(wire_->stream(), limit);
+    }
+  }
+
   void begin(bool waits) {
     wire_ = pool_->borrow(to_);
     if (wire_ != nullptr) {
       reused_ = true;
+      limit_stalls(options_.connect_timeout);
       send();
     } else if (waits) {
       pool_->wait(to_, this);
@@ -204,7 +215,9 @@ class CallInProgress final : public Call, private WireUser {
   }
 
   void on_wire_bytes(ByteView bytes) override {
-    heard_ = true;
+    if (!std::exchange(heard_, true)) {
+      limit_stalls(Duration());
+    }
     input_.append(bytes);
     if (head_shown_ && options_.silence_max > Duration()) {
       set_timer(options_.silence_max);
@@ -257,7 +270,10 @@ class CallInProgress final : public Call, private WireUser {
   }
 
   void complete() {
-    if (kind_ == Kind::one_shot && reader_->keep_alive() && input_.empty() && !ended_by_) {
+    if (shares_connection() && reader_->keep_alive() && input_.empty() && !ended_by_) {
+      if (paused_) {
+        wire_->stream().resume_reading();
+      }
       pool_->give_back(to_, std::move(wire_));
     }
     end({});

@@ -102,6 +102,23 @@ TEST_F(ProxyRelayTest, a_client_that_leaves_closes_the_upstream_request) {
   EXPECT_TRUE(real.eventually([this] { return !stream->is_open(); }));
 }
 
+TEST_F(ProxyRelayTest, a_shared_connection_carries_the_next_request_after_a_whole_response) {
+  upstream.headers = {{"Connection", "keep-alive"}};
+  const auto port_of_a_request = [this](bool ends) {
+    real.on_lane([this] { is_whole.reset(); });
+    send();
+    // More than the relay buffers, so that it pauses its connection.
+    real.on_lane(
+        [&] { ends ? (stream->write_record(Bytes(2 << 20, 'x')), stream->end()) : stream->cut(); });
+    EXPECT_TRUE(real.eventually([&] { return is_whole == ends; }));
+    return received.peer.address.port;
+  };
+  const std::uint16_t first = port_of_a_request(true);
+  EXPECT_EQ(port_of_a_request(true), first);
+  EXPECT_EQ(port_of_a_request(false), first);
+  EXPECT_NE(port_of_a_request(true), first);
+}
+
 TEST_F(ProxyRelayTest, the_caller_may_replace_a_response) {
   upstream.on_head = [](Response&) { return std::optional(text_response(503, "other")); };
   send();

@@ -137,6 +137,8 @@ void ApiServer::pass_to_agent(const http::Request& request, http::Responder resp
   if (beside) {
     way.headers.set(access::at_task_header, to_string(beside->at));
     way.why_over = beside->why_over;
+  } else {
+    way.headers.set("Connection", "keep-alive");  // controllers and Prometheus ask all the time
   }
   relay_.forward(std::move(way), request, std::move(responder));
 }
