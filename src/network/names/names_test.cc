@@ -185,6 +185,36 @@ TEST_F(Names, WhoFollowsHasTheSameTable) {
   EXPECT_TRUE(real.eventually([this] { return has_the_same(); }));
 }
 
+TEST_F(Names, ManyFollowersGetChangesTogetherAndInOrder) {
+  constexpr std::uint32_t count = 300;
+  std::vector<std::unique_ptr<Directory>> tables;
+  std::vector<std::unique_ptr<Follower>> followers;
+  const auto all_have_the_same = [&] {
+    return std::ranges::all_of(tables, [this](const auto& one) {
+      return one->is_known() && one->table().rows() == teller->directory.table().rows();
+    });
+  };
+  real.on_lane([&] { teller->directory.lead(3, "c"); });
+  for (std::uint32_t round = 0; round < 3; ++round) {
+    real.on_lane([&] {
+      while (tables.size() < (round + 1) * count / 3) {
+        tables.push_back(std::make_unique<Directory>(real.lane()));
+        followers.push_back(std::make_unique<Follower>(real.lane(), real.machine().network(),
+                                                       ports::Tls(), *tables.back()));
+        followers.back()->follow({teller->address()});
+      }
+      for (std::uint32_t i = 1; i <= 20; ++i) {
+        teller->put(app("web" + std::to_string(i % 7), 80), instances({i, round + 100}));
+      }
+    });
+    EXPECT_TRUE(real.eventually(all_have_the_same));
+  }
+  real.on_lane([&] {
+    followers.clear();
+    tables.clear();
+  });
+}
+
 TEST_F(Names, AServerThatKnowsLessChangesNothing) {
   real.on_lane([this] {
     teller->directory.lead(3, "c");

@@ -1,6 +1,7 @@
 #include "network/names/streams.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "network/names/core/route_labels.h"
 #include "network/names/table_json.h"
@@ -17,6 +18,10 @@ constexpr std::size_t event_bytes = 32 << 10;
 constexpr Duration beat_interval = Duration::seconds(5);
 // So many readers hear it in one step.
 constexpr std::size_t beats_at_once = 250;
+// A write for each change and reader would block the loop of a large cluster for seconds. With more
+// readers than this, changes are gathered for a time that is several times as long as their writes.
+constexpr std::size_t told_at_once_max = 16;
+constexpr Duration gathering_per_reader = Duration::micros(200);
 
 // "web.shop" of "shop/web", "h1.agent" of "@agent/h1".
 std::string name_of_row(std::string_view row) {
@@ -40,7 +45,36 @@ Streams::~Streams() {
 }
 
 void Streams::write(Reader& reader, const char* event, const std::string& data) {
-  reader.stream->write_record(std::string("event: ") + event + "\ndata: " + data + "\n\n");
+  reader.stream->write_record(std::exchange(reader.unsent, {}) + "event: " + event +
+                              "\ndata: " + data + "\n\n");
+}
+
+void Streams::write_change(std::uint64_t number, const std::string& data) {
+  Reader& reader = readers_.at(number);
+  if (readers_.size() <= told_at_once_max || reader.unsent.size() > ahead_bytes_max) {
+    return write(reader, "change", data);
+  }
+  if (with_unsent_.empty()) {
+    lane_.after(gathering_per_reader * std::min<std::int64_t>(std::ssize(readers_), beats_at_once),
+                scope_.wrap([this] { send_changes(); }));
+  }
+  if (reader.unsent.empty()) {
+    with_unsent_.push_back(number);
+  }
+  reader.unsent.append("event: change\ndata: ").append(data).append("\n\n");
+}
+
+void Streams::send_changes() {
+  for (std::size_t i = 0; i < beats_at_once && !with_unsent_.empty(); ++i) {
+    if (const auto it = readers_.find(with_unsent_.front()); it != readers_.end()) {
+      it->second.stream->write_record(std::exchange(it->second.unsent, {}));
+    }
+    with_unsent_.pop_front();
+  }
+  if (!with_unsent_.empty()) {
+    lane_.after(gathering_per_reader * std::int64_t{beats_at_once},
+                scope_.wrap([this] { send_changes(); }));
+  }
 }
 
 bool Streams::sees(const Reader& reader, const std::string& app) const {
@@ -238,7 +272,7 @@ void Streams::tell_by_name(const core::Change& change) {
       }
       text = change_text(seen);
     }
-    write(readers_.at(number), "change", text);
+    write_change(number, text);
   }
 }
 
@@ -251,7 +285,7 @@ void Streams::tell_whole(const core::Change& change) {
     Reader& reader = readers_.at(number);
     if (reader.is_complete && !reader.pass && (reader.sees_others || !has_others)) {
       whole = whole.empty() ? change_text(change) : whole;
-      write(reader, "change", whole);
+      write_change(number, whole);
       continue;
     }
     core::Change seen{change.to, {}};
@@ -261,7 +295,7 @@ void Streams::tell_whole(const core::Change& change) {
       }
     }
     if (!seen.apps.empty()) {
-      write(reader, "change", change_text(seen));
+      write_change(number, change_text(seen));
     }
   }
 }

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -51,6 +52,7 @@ class Streams final : public DirectoryListener {
     bool sees_others = false;
     std::optional<NameSet> only = {};
     core::Version since = {};  // they have the rows that were not changed after it
+    std::string unsent = {};   // changes
   };
 
   std::uint64_t open(http::Responder responder);
@@ -66,6 +68,8 @@ class Streams final : public DirectoryListener {
   // Goes on with the table while the reader takes it.
   void go_on(Reader& reader);
   static void write(Reader& reader, const char* event, const std::string& data);
+  void write_change(std::uint64_t number, const std::string& data);
+  void send_changes();
   void beat();
 
   ports::Lane& lane_;
@@ -73,6 +77,7 @@ class Streams final : public DirectoryListener {
   std::map<std::uint64_t, Reader> readers_;
   std::set<std::uint64_t> of_whole_;                        // those without `only`
   std::map<std::string, std::set<std::uint64_t>> by_name_;  // the others
+  std::deque<std::uint64_t> with_unsent_;
   std::uint64_t beaten_to_ = 0;
   std::uint64_t readers_made_ = 0;
   ports::TimerId beat_;
