@@ -170,26 +170,28 @@ void print_agents(const ClusterView& view) {
   }
   std::printf(" agents   %zu/%zu%s%s\n", count, view.json["agents"].items().size(), active.c_str(),
               count > named_max ? as_typed(", ...: synod nodes").c_str() : "");
-  std::map<std::string, std::size_t> inactive;  // by state
+  std::map<std::string, std::size_t> listed;  // by state
   for (const Json& agent : view.json["agents"].items()) {
     const std::string state(agent["state"].as_string());
-    if (state != "active" && ++inactive[state] > alike_max) {
-      continue;
-    }
     const std::int64_t now_ms = view.json["now_at_ms"].as_int();
     const bool changes = agent["why"]["next_at_ms"].as_int() > now_ms;
     const std::string note =
         changes ? reason_in_words(agent["why"], now_ms) : std::string(agent["note"].as_string());
+    const std::string warning(agent["warning"].as_string());
+    if ((state == "active" && note.empty() && warning.empty()) ||
+        ++listed[state == "active" ? "with warnings" : state] > alike_max) {
+      continue;
+    }
     if (state != "active" || !note.empty()) {
       std::printf(" agent    %s is %s%s%s\n", std::string(agent["name"].as_string()).c_str(),
                   state.c_str(), note.empty() ? "" : ": ", note.c_str());
     }
-    if (const std::string warning(agent["warning"].as_string()); !warning.empty()) {
+    if (!warning.empty()) {
       std::printf(" agent    %s: %s\n", std::string(agent["name"].as_string()).c_str(),
                   warning.c_str());
     }
   }
-  for (const auto& [state, alike] : inactive) {
+  for (const auto& [state, alike] : listed) {
     if (alike > alike_max) {
       fmt::print(" agents   {} more {}: {}\n", alike - alike_max, state, as_typed("synod nodes"));
     }
