@@ -28,7 +28,7 @@ sys.path.insert(0, os.path.join(ROOT, 'test', 'system'))
 sys.path.insert(0, os.path.join(ROOT, 'bench'))
 from cluster import Failed, free_base_port, wait_for  # noqa: E402
 from namespaces import Unavailable, enter, run  # noqa: E402
-from power_cut import powered_off  # noqa: E402
+from powered_off import powered_off  # noqa: E402
 from pulse import Pulse  # noqa: E402
 from servers import Server, demand, print_logs, wait_until_served  # noqa: E402
 
