@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Start-up, cost at rest, task starts, a rolling update and each kind of failover, beside Nomad. Needs root.
 
+Both systems use mutual TLS and access control. Synod also runs without them, for comparison.
 All runs in a network namespace without a route out. Nomad's cloud probes and update check are off.
 A task counts as running when its own command has written a line.
 """
@@ -26,7 +27,7 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..'))
 from cluster import wait_for  # noqa: E402
 from namespaces import enter, run  # noqa: E402
-from power_cut import powered_off  # noqa: E402
+from powered_off import powered_off  # noqa: E402
 
 Rows = dict[str, float]
 # The floor: the same command into a cgroup of its own, and nothing else.
@@ -123,6 +124,7 @@ class Bench:
             lambda: self.run('first', 1)
         )
         self.remove('first')
+        self.system.check_access_control()
         self.settled_leaders()
 
     def rest(self) -> None:
@@ -274,6 +276,7 @@ def main() -> None:
     parser.add_argument('--tasks', type=int, default=200)
     parser.add_argument('--seconds', type=float, default=10, help='of each measurement at rest')
     parser.add_argument('--rounds', type=int, default=3, help='of each failover')
+    parser.add_argument('--systems', default='synod,plaintext,nomad', help='plaintext is Synod without security')
     parser.add_argument('--only', default=','.join(STEPS + OWN_STEPS))
     options = parser.parse_args()
     enter()
@@ -288,16 +291,19 @@ def main() -> None:
         shutil.rmtree(directory, ignore_errors=True)
         return system.name, rows
 
-    columns = dict([measure(lambda directory: Synod(synod, directory), STEPS)])
-    if set(OWN_STEPS) & set(only):
-        columns['Synod'] = {
-            **measure(lambda directory: Synod(synod, directory, '--agents=1'), OWN_STEPS)[1],
-            **columns['Synod'],
-        }
-    if options.nomad:
-        columns.update([measure(lambda directory: Nomad(os.path.abspath(options.nomad), directory), STEPS)])
+    columns: dict[str, Rows] = {}
+    systems = options.systems.split(',')
+    if 'synod' in systems:
+        columns.update([measure(lambda directory: Synod(synod, directory, True), STEPS)])
+    if 'synod' in systems and set(OWN_STEPS) & set(only):
+        name, own = measure(lambda directory: Synod(synod, directory, True, '--agents=1'), OWN_STEPS)
+        columns[name] = {**own, **columns[name]}
+    if 'plaintext' in systems:
+        columns.update([measure(lambda directory: Synod(synod, directory, False), STEPS)])
+    if 'nomad' in systems and options.nomad:
+        columns.update([measure(lambda directory: Nomad(os.path.abspath(options.nomad), directory, True), STEPS)])
     print(f'| | {" | ".join(columns)} |\n|{" --- |" * (len(columns) + 1)}')
-    for row in columns['Synod']:
+    for row in next(iter(columns.values())):
         print(f'| {row} | {" | ".join(f"{column[row]:.3g}" if row in column else "" for column in columns.values())} |')
 
 

@@ -5,28 +5,16 @@ import contextlib
 import json
 import os
 import signal
+import ssl
 import subprocess
+import time
 import urllib.request
+import uuid
 from typing import Any, Optional
 
 Json = dict[str, Any]
 SERVERS = 3
 NOMAD_PORT = 4600
-
-
-def call(address: str, method: str, path: str, body: Optional[Json] = None, timeout: float = 10) -> Any:
-    """None if it fails."""
-    request = urllib.request.Request(
-        f'http://{address}{path}',
-        json.dumps(body).encode() if body else None,
-        {'Content-Type': 'application/json'},
-        method=method,
-    )
-    try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=timeout) as answer:
-            return json.load(answer)
-    except (OSError, ValueError):
-        return None
 
 
 def processes() -> list[int]:
@@ -49,6 +37,35 @@ def send(pids: list[int], number: int) -> None:
 class System(abc.ABC):
     name: str
     addresses: list[str]  # that take apps
+    tls: Optional[ssl.SSLContext] = None
+    token = ''
+
+    def present(self, authority: str, certificate: str, key: Optional[str] = None) -> None:
+        self.tls = ssl.create_default_context(cafile=authority)
+        self.tls.load_cert_chain(certificate, key)
+
+    def call(self, address: str, method: str, path: str, body: Optional[Json] = None, timeout: float = 10) -> Any:
+        """None if it fails."""
+        request = urllib.request.Request(
+            f'{"https" if self.tls else "http"}://{address}{path}',
+            json.dumps(body).encode() if body else None,
+            {'Content-Type': 'application/json', **({'Authorization': f'Bearer {self.token}'} if self.token else {})},
+            method=method,
+        )
+        opener = urllib.request.build_opener(
+            urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=self.tls)
+        )
+        try:
+            with opener.open(request, timeout=timeout) as answer:
+                return json.load(answer)
+        except (OSError, ValueError):
+            return None
+
+    def check_access_control(self) -> None:
+        token, self.token = self.token, ''
+        if token and self.submit(self.addresses[0], 'denied', 1, 'true'):
+            raise PermissionError(f'{self.name} has accepted an app without a token')
+        self.token = token
 
     @abc.abstractmethod
     def start(self) -> None: ...
@@ -76,13 +93,14 @@ class System(abc.ABC):
 
 
 class Synod(System):
-    name = 'Synod'
-
-    def __init__(self, program: str, directory: str, *flags: str) -> None:
-        self.program, self.directory, self.flags = program, directory, flags
+    def __init__(self, program: str, directory: str, is_secure: bool, *flags: str) -> None:
+        self.program, self.directory, self.is_secure, self.flags = program, directory, is_secure, flags
+        self.name = 'Synod' if is_secure else 'Synod in plaintext'
 
     def run(self, *words: str) -> str:
-        return subprocess.run([self.program, *words, '--dir', self.directory], capture_output=True, text=True).stdout
+        environment = {**os.environ, 'SYNOD_TOKEN': self.token} if self.token else None
+        command = [self.program, *words, '--dir', self.directory]
+        return subprocess.run(command, capture_output=True, text=True, env=environment).stdout
 
     def file(self) -> Any:
         with open(f'{self.directory}/cluster.json') as file:
@@ -92,13 +110,16 @@ class Synod(System):
         return [one for one in self.file()['processes'] if one['role'] == role]
 
     def start(self) -> None:
-        self.run('up', '--detach', *self.flags)
+        self.run('up', '--detach', *self.flags, *['--secure'] * self.is_secure)
+        if self.is_secure:
+            self.token = self.run('acl', 'on', '--admin', 'bench').split()[-1]
+            self.present(f'{self.directory}/tls/client.pem', f'{self.directory}/tls/client.pem')
         self.addresses = [one['address'] for one in self.of_role('services')]
 
     def submit(self, address: str, app: str, count: int, command: str, timeout: float = 10) -> bool:
         check = [{'protocol': 'COMMAND', 'command': {'value': 'true'}}] if app == 'rolled' else []
         return (
-            call(
+            self.call(
                 address,
                 'PUT',
                 f'/v2/apps/{app}',
@@ -117,7 +138,7 @@ class Synod(System):
         )
 
     def remove(self, app: str) -> None:
-        call(self.addresses[0], 'DELETE', f'/v2/apps/{app}?force=true')
+        self.call(self.addresses[0], 'DELETE', f'/v2/apps/{app}?force=true')
 
     def leaders(self) -> dict[str, int]:
         view = json.loads(self.run('status', '--output=json') or '{}')
@@ -146,8 +167,8 @@ class Synod(System):
 class Nomad(System):
     """Three servers and two clients with raw_exec, which like Synod's plain tasks has cgroups and no chroot."""
 
-    def __init__(self, program: str, directory: str) -> None:
-        self.program, self.directory = program, directory
+    def __init__(self, program: str, directory: str, is_secure: bool) -> None:
+        self.program, self.directory, self.is_secure = program, directory, is_secure
         self.name = subprocess.check_output(
             [program, 'version'], text=True, env={'CHECKPOINT_DISABLE': '1'}
         ).splitlines()[0]
@@ -186,7 +207,15 @@ class Nomad(System):
                     'driver.allowlist': 'raw_exec',
                 },
             }
-        os.makedirs(self.directory, exist_ok=True)
+        if self.is_secure:
+            own = f'{self.directory}/global-{"server" if i < SERVERS else "client"}-nomad'
+            config['acl'] = {'enabled': True}
+            config['tls'] = {
+                **dict.fromkeys(('http', 'rpc', 'verify_server_hostname', 'verify_https_client'), True),
+                'ca_file': f'{self.directory}/nomad-agent-ca.pem',
+                'cert_file': f'{own}.pem',
+                'key_file': f'{own}-key.pem',
+            }
         with open(f'{self.directory}/n{i}.json', 'w') as file:
             json.dump(config, file)
         with open(f'{self.directory}/n{i}.log', 'ab') as log:
@@ -198,13 +227,29 @@ class Nomad(System):
             )
 
     def start(self) -> None:
+        os.makedirs(self.directory)
+        if self.is_secure:
+            for words in ['ca', 'create'], *(['cert', 'create', kind] for kind in ('-server', '-client', '-cli')):
+                subprocess.run([self.program, 'tls', *words], cwd=self.directory, stdout=subprocess.DEVNULL, check=True)
+            own = f'{self.directory}/global-cli-nomad'
+            self.present(f'{self.directory}/nomad-agent-ca.pem', f'{own}.pem', f'{own}-key.pem')
         for i in range(SERVERS + 2):
             self.launch(i)
+        if self.is_secure:
+            self.bootstrap()
+
+    def bootstrap(self) -> None:
+        secret, deadline = str(uuid.uuid4()), time.monotonic() + 60
+        while not self.call(self.addresses[0], 'POST', '/v1/acl/bootstrap', {'BootstrapSecret': secret}):
+            if time.monotonic() > deadline:
+                raise TimeoutError('Nomad has not accepted its first token')
+            time.sleep(0.01)
+        self.token = secret
 
     def submit(self, address: str, app: str, count: int, command: str, timeout: float = 10) -> bool:
         # No pauses of its own choosing: by default a restart waits 15 s, and each step of an update 10.
         return (
-            call(
+            self.call(
                 address,
                 'POST',
                 '/v1/jobs',
@@ -238,11 +283,11 @@ class Nomad(System):
         )
 
     def remove(self, app: str) -> None:
-        call(self.addresses[0], 'DELETE', f'/v1/job/{app}')
+        self.call(self.addresses[0], 'DELETE', f'/v1/job/{app}')
 
     def leaders(self) -> dict[str, int]:
-        health = call(self.addresses[0], 'GET', '/v1/operator/autopilot/health') or {}
-        nodes = call(self.addresses[0], 'GET', '/v1/nodes') or []
+        health = self.call(self.addresses[0], 'GET', '/v1/operator/autopilot/health') or {}
+        nodes = self.call(self.addresses[0], 'GET', '/v1/nodes') or []
         if (
             not health.get('Healthy')
             or health['FailureTolerance'] < 1
