@@ -11,11 +11,14 @@
 
 #include <array>
 #include <cstdio>
+#include <cstdlib>
 #include <memory>
+#include <optional>
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
 
+#include "bench/coordination/quorum.h"
 #include "bench/coordination/stop.h"
 #include "bench/coordination/wire.h"
 
@@ -138,8 +141,11 @@ class Tree {
 
 struct Connection {
   int fd = -1;
+  std::uint32_t slot = 0;
   bool greeted = false;
   bool waits_for_room = false;
+  std::optional<std::size_t> peer;  // another server
+  std::uint32_t needs = 0;          // its replies wait until the quorum has chosen this
   std::string in;
   std::string out;
   std::size_t sent = 0;
@@ -149,10 +155,14 @@ class Server {
  public:
   explicit Server(const std::string& directory) : log_(directory + "/log") {}
 
-  int run(int port);
+  int run(int port, int leader);
 
  private:
   void accept_all();
+  std::uint32_t add(int fd);
+  void follow(sockaddr_in leader, int port);
+  bool end_turn();
+  void send_ready();
   bool read(Connection& connection);
   bool send(Connection& connection, std::uint32_t slot);
   void take(Connection& connection, std::string_view frame);
@@ -164,6 +174,8 @@ class Server {
 
   FlushedLog log_;
   Tree tree_;
+  std::optional<Quorum> quorum_;
+  std::vector<std::uint32_t> peers_;
   int epoll_ = -1;
   int listener_ = -1;
   std::vector<std::unique_ptr<Connection>> connections_;
@@ -174,7 +186,7 @@ class Server {
   std::uint64_t sequence_ = 0;
 };
 
-int Server::run(int port) {
+int Server::run(int port, int leader) {
   listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   const int on = 1;
   ::setsockopt(listener_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
@@ -182,12 +194,18 @@ int Server::run(int port) {
   at.sin_family = AF_INET;
   at.sin_port = htons(static_cast<std::uint16_t>(port));
   at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  epoll_ = ::epoll_create1(EPOLL_CLOEXEC);
+  if (leader != 0) {
+    quorum_.emplace(leader == port);
+  }
+  if (leader != 0 && leader != port) {
+    follow(at, leader);  // before any client can come
+  }
   if (!log_.ok() || ::bind(listener_, reinterpret_cast<sockaddr*>(&at), sizeof(at)) != 0 ||
       ::listen(listener_, 1024) != 0) {
     std::perror("do-nothing server");
     return 1;
   }
-  epoll_ = ::epoll_create1(EPOLL_CLOEXEC);
   epoll_event event{};
   event.events = EPOLLIN;
   event.data.u32 = UINT32_MAX;
@@ -195,7 +213,6 @@ int Server::run(int port) {
   std::array<epoll_event, 512> events{};
   while (!stopped()) {
     const int count = ::epoll_wait(epoll_, events.data(), events.size(), -1);
-    touched_.clear();
     for (int i = 0; i < count; ++i) {
       const std::uint32_t slot = events[static_cast<std::size_t>(i)].data.u32;
       if (slot == UINT32_MAX) {
@@ -206,40 +223,89 @@ int Server::run(int port) {
         touched_.push_back(slot);
       }
     }
-    if (!log_.empty() && !log_.flush()) {
+    if (!end_turn()) {
       std::perror("do-nothing server: log");
       return 1;
-    }
-    for (const std::uint32_t slot : touched_) {
-      if (!send(*connections_[slot], slot)) {
-        drop(slot);
-      }
     }
   }
   return 0;
 }
 
+bool Server::end_turn() {
+  if (quorum_) {
+    log_.append(quorum_->propose());
+    send_ready();
+  }
+  if (!log_.empty()) {
+    if (!log_.flush()) {
+      return false;
+    }
+    if (quorum_) {
+      quorum_->flushed();
+    }
+  }
+  send_ready();
+  return true;
+}
+
+void Server::send_ready() {
+  touched_.insert(touched_.begin(), peers_.begin(), peers_.end());
+  std::erase_if(touched_, [this](std::uint32_t slot) {
+    Connection* const connection = connections_[slot].get();
+    if (connection != nullptr && quorum_ && connection->needs > quorum_->chosen()) {
+      return false;
+    }
+    if (connection != nullptr && !send(*connection, slot)) {
+      drop(slot);
+    }
+    return true;
+  });
+}
+
+// A peer's greeting is an empty frame.
+void Server::follow(sockaddr_in leader, int port) {
+  leader.sin_port = htons(static_cast<std::uint16_t>(port));
+  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  while (::connect(fd, reinterpret_cast<sockaddr*>(&leader), sizeof(leader)) != 0 && !stopped()) {
+    ::usleep(2000);
+  }
+  ::fcntl(fd, F_SETFL, O_NONBLOCK);
+  Connection& connection = *connections_[add(fd)];
+  connection.out.assign(4, '\0');
+  take(connection, {});
+  send_ready();
+}
+
 void Server::accept_all() {
   int fd = -1;
   while ((fd = ::accept4(listener_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
-    const int on = 1;
-    ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    if (free_.empty()) {
-      free_.push_back(static_cast<std::uint32_t>(connections_.size()));
-      connections_.emplace_back();
-    }
-    const std::uint32_t slot = free_.back();
-    free_.pop_back();
-    connections_[slot] = std::make_unique<Connection>();
-    connections_[slot]->fd = fd;
-    epoll_event event{};
-    event.events = EPOLLIN;
-    event.data.u32 = slot;
-    ::epoll_ctl(epoll_, EPOLL_CTL_ADD, fd, &event);
+    add(fd);
   }
 }
 
+std::uint32_t Server::add(int fd) {
+  const int on = 1;
+  ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  if (free_.empty()) {
+    free_.push_back(static_cast<std::uint32_t>(connections_.size()));
+    connections_.emplace_back();
+  }
+  const std::uint32_t slot = free_.back();
+  free_.pop_back();
+  connections_[slot] = std::make_unique<Connection>();
+  connections_[slot]->fd = fd;
+  connections_[slot]->slot = slot;
+  epoll_event event{};
+  event.events = EPOLLIN;
+  event.data.u32 = slot;
+  ::epoll_ctl(epoll_, EPOLL_CTL_ADD, fd, &event);
+  return slot;
+}
+
 void Server::drop(std::uint32_t slot) {
+  if (connections_[slot]->peer) {
+    std::_Exit(0);  // the benchmark is over
+  }
   ::close(connections_[slot]->fd);
   connections_[slot].reset();
   free_.push_back(slot);
@@ -308,6 +374,13 @@ void Server::greet(Connection& connection) {
 }
 
 void Server::take(Connection& connection, std::string_view frame) {
+  if (quorum_ && connection.peer) {
+    return quorum_->hear(*connection.peer, frame);
+  }
+  if (quorum_ && frame.empty()) {
+    connection.peer = quorum_->add_peer(&connection.out);
+    return peers_.push_back(connection.slot);
+  }
   if (!connection.greeted) {
     greet(connection);
     return;
@@ -319,7 +392,11 @@ void Server::take(Connection& connection, std::string_view frame) {
                      code == op::ping || code == op::close;
   if (!reads) {
     ++zxid_;
-    log_.append(frame);
+    if (quorum_) {
+      connection.needs = quorum_->write(frame);
+    } else {
+      log_.append(frame);
+    }
   }
   answer(connection.out, xid, code, body);
 }
@@ -411,6 +488,8 @@ void Server::perform_multi(FieldReader& body, FrameWriter& reply) {
 
 }  // namespace
 
-int serve_nothing(int port, const std::string& directory) { return Server(directory).run(port); }
+int serve_nothing(int port, const std::string& directory, int leader) {
+  return Server(directory).run(port, leader);
+}
 
 }  // namespace synod::bench

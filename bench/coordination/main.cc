@@ -30,7 +30,7 @@ ZOOKEEPER_CLASSPATH names another ZooKeeper than Debian's.
   --headline            the twelve workloads of docs/benchmarks.md, three rounds of 10 s each
   --secure              mutual TLS for clients and between servers, and an ACL on every znode
   --servers=N[,N]       sizes of the ensemble (1,3)
-  --systems=A[,B]       of synod, zookeeper, do-nothing (all; the last serves alone only)
+  --systems=A[,B]       of synod, zookeeper, do-nothing (all; three of the last need --work=write)
   --work=A[,B]          only these: read, write, 90/10, 50/50, create+delete, ephemeral, multi-10,
                         children
   --payload=N           only this payload, in bytes
@@ -307,11 +307,15 @@ class Bench {
     return std::make_unique<Servers>(kind, servers);
   }
 
+  bool has_floor(int count) const {
+    return count == 3 && options_.works == std::vector<std::string>{"write"};
+  }
+
   void run_ensembles(int count) {
     std::vector<std::unique_ptr<Servers>> systems;
     for (const Kind kind : {Kind::synod, Kind::zookeeper, Kind::do_nothing}) {
       if (contains(options_.systems, to_string(kind)) &&
-          (kind != Kind::do_nothing || (count == 1 && !options_.secure))) {
+          (kind != Kind::do_nothing || (!options_.secure && (count == 1 || has_floor(count))))) {
         systems.push_back(start(kind, count));
       }
     }
@@ -345,7 +349,11 @@ class Bench {
     std::printf(" start   %s, %d: served after %.0f ms\n", to_string(kind), count,
                 system->start_seconds() * 1000);
     std::fflush(stdout);
-    const std::string error = prepare(system->ports(), 100);
+    std::string error = prepare(system->ports(), 100);
+    // Each do-nothing server has a tree of its own.
+    for (std::size_t i = 1; kind == Kind::do_nothing && i < system->ports().size(); ++i) {
+      error += prepare({system->ports()[i]}, 100);
+    }
     if (!error.empty()) {
       throw std::runtime_error(std::string(to_string(kind)) + ": " + error);
     }
@@ -415,8 +423,8 @@ class Bench {
 
 int run(const std::vector<std::string>& arguments, const std::string& self) {
   stop_on_signals();
-  if (arguments.size() == 3 && arguments[0] == "do-nothing") {
-    return serve_nothing(std::stoi(arguments[1]), arguments[2]);
+  if (arguments.size() == 4 && arguments[0] == "do-nothing") {
+    return serve_nothing(std::stoi(arguments[1]), arguments[2], std::stoi(arguments[3]));
   }
   if (contains(arguments, "--help") && !arguments.empty()) {
     std::fputs(help, stdout);

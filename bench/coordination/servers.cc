@@ -114,7 +114,11 @@ void Servers::start() {
   for (int i = 0; i < count; ++i) {
     const std::string name = std::to_string(i + 1);
     if (kind_ == Kind::do_nothing) {
-      launch(name, {options_.self, "do-nothing", std::to_string(ports_[0]), options_.directory});
+      const std::string home = options_.directory + "/" + name;
+      std::filesystem::create_directories(home);
+      launch(name,
+             {options_.self, "do-nothing", std::to_string(ports_[static_cast<std::size_t>(i)]),
+              home, std::to_string(count == 1 ? 0 : ports_[0])});
       continue;
     }
     const std::string config = write_config(i, peers);
