@@ -31,6 +31,12 @@ WATCHERS = 16
 SMALLEST_KEY_BYTES = 268  # of the quota, for key/1234567 without a value
 
 
+def build_load(directory: str) -> str:
+    sources = map(str, pathlib.Path(HERE).glob('*.go'))
+    subprocess.run(['go', 'build', '-o', f'{directory}/load', *sources], check=True)
+    return f'{directory}/load'
+
+
 class RealEtcd(EtcdServers):
     """On the same ports; ZooKeeper's serve as its peer ports."""
     peer_host = peer_bind = '127.0.0.1'
@@ -240,8 +246,7 @@ def main() -> None:
     parser.add_argument('--only-largest', action='store_true', help='measure nothing but the largest requests')
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
-        subprocess.run(['go', 'build', '-o', f'{directory}/load', f'{HERE}/load.go'], check=True)
-        bench = Bench(f'{directory}/load', options.seconds)
+        bench = Bench(build_load(directory), options.seconds)
         if options.only_largest:
             return bench.largest(options.synod, options.quota)
         with EtcdServers(options.synod, 3) as servers:

@@ -15,7 +15,7 @@ import sys
 import tempfile
 from typing import Iterator
 
-from compare import HERE, VALUE_BYTES, Bench, RealEtcd
+from compare import HERE, VALUE_BYTES, Bench, RealEtcd, build_load
 
 sys.path.append(os.path.join(HERE, '../../test/system'))
 from etcd_servers import EtcdServers, eventually  # noqa: E402
@@ -130,8 +130,7 @@ def main() -> None:
     parser.add_argument('--delays', type=float, nargs='+', default=[0.5, 5], help='one way, in ms')
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
-        subprocess.run(['go', 'build', '-o', f'{directory}/load', f'{HERE}/load.go'], check=True)
-        bench = Bench(f'{directory}/load', options.seconds)
+        bench = Bench(build_load(directory), options.seconds)
         enter()
         run('ip', 'link', 'set', 'lo', 'up')
 

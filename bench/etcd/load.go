@@ -3,7 +3,7 @@
 //
 //	load put|get|watch|gap|range|delete HOST:PORT,... SECONDS CLIENTS VALUE_BYTES [REQUESTS_MAX]
 //
-// It prints one JSON object.
+// The loads zk-set and zk-get take the same arguments, and use ZooKeeper's protocol. It prints one JSON object.
 package main
 
 import (
@@ -54,8 +54,7 @@ func check(err error) {
 }
 
 func dial(address string) *connection {
-	socket, err := net.Dial("tcp", address)
-	check(err)
+	socket := connect(address, "etcd")
 	c := &connection{socket: socket, in: bufio.NewReaderSize(socket, 32<<10), out: bufio.NewWriterSize(socket, 32<<10),
 		next: 1, window: 65535}
 	c.out.WriteString("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
@@ -320,11 +319,13 @@ func main() {
 	}
 	switch os.Args[1] {
 	case "put":
-		throughput("KV/Put", func(n int64) []byte { return putRequest(fmt.Sprint("key/", n), value) },
+		throughput("KV/Put", func(n int64) []byte { return putRequest(fmt.Sprint(keyPrefix, "key/", n), value) },
 			servers, span, numbers[1], int64(numbers[3]))
 	case "get":
-		throughput("KV/Range", func(n int64) []byte { return field(1, fmt.Append(nil, "key/", n%1000+1)) },
+		throughput("KV/Range", func(n int64) []byte { return field(1, fmt.Append(nil, keyPrefix, "key/", n%1000+1)) },
 			servers, span, numbers[1], int64(numbers[3]))
+	case "zk-set", "zk-get":
+		znodeThroughput(os.Args[1] == "zk-set", servers, span, numbers[1], value)
 	case "watch":
 		fanOut(servers, numbers[1], value)
 	case "gap":
