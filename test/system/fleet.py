@@ -3,7 +3,8 @@ import collections
 import contextlib
 import json
 import os
-import select
+import pathlib
+import selectors
 import shutil
 import socket
 import struct
@@ -12,7 +13,7 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import wait_for
+from cluster import Failed, wait_for
 from joining import expect
 from namespaces import Switch
 from secure_join import Nodes
@@ -54,6 +55,12 @@ class Fleet(Nodes):
             self.await_control_plane(1, CONTROL_PLANE)
             self.await_health('Healthy')
             yield self
+        except BaseException:
+            kept = tempfile.mkdtemp(prefix='synod_fleet_logs_')
+            for logs in pathlib.Path(self.directory).glob('*/logs'):
+                shutil.copytree(logs, f'{kept}/{logs.parent.name}')
+            print(f'the logs are in {kept}', flush=True)
+            raise
         finally:
             with ThreadPoolExecutor(8) as pool:
                 list(pool.map(lambda n: self.ask(n, 'down'), reversed(self.numbers)))
@@ -62,7 +69,10 @@ class Fleet(Nodes):
             shutil.rmtree(self.directory, ignore_errors=True)
 
     def await_health(self, text: str) -> None:
-        wait_for(f'`{text}` in the status', lambda: text in str(self.document(1, 'status').get('health')), 90, 1)
+        try:
+            wait_for(f'`{text}` in the status', lambda: text in str(self.document(1, 'status').get('health')), 90, 1)
+        except Failed as error:
+            raise Failed(f'{error}\n{self.ask(1, "status").stdout}{self.logs(1)}') from None
 
     def pid(self, number: int, role: str) -> int:
         with open(self.folder(number) + '/cluster.json') as file:
@@ -77,13 +87,15 @@ class Fleet(Nodes):
         counted: collections.Counter[tuple[int, int]] = collections.Counter()
         with contextlib.ExitStack() as stack:
             taps = {n: stack.enter_context(self.switch.visit(n, tap)) for n in self.numbers}
-            numbers = {one: n for n, one in taps.items()}
+            selector = stack.enter_context(selectors.DefaultSelector())
+            for number, one in taps.items():
+                selector.register(one, selectors.EVENT_READ, number)
             end = time.monotonic() + seconds
             while (left := end - time.monotonic()) > 0:
-                for one in select.select(list(numbers), [], [], left)[0]:
-                    packet, origin = one.recvfrom(256)
+                for key, _ in selector.select(left):
+                    packet, origin = taps[key.data].recvfrom(256)
                     if origin[2] == socket.PACKET_OUTGOING and (port := client_hello_port(packet)):
-                        counted[numbers[one], port] += 1
+                        counted[key.data, port] += 1
         return counted
 
 
