@@ -126,10 +126,12 @@ class PortForwarder {
     while (!found.ok()) {
       const auto agent = TaskAgent::reach(session_, target_, task_);
       agent_ = agent.ok() ? *agent : agent_;
+      // A new leader answers 404 as well, until it has learned whose task this is.
+      const bool is_answering = agent.ok() && agent_.get("/synod/v1/agent").ok();
       found = agent.ok() ? agent_.container() : agent.error();
       if (!found.ok() &&
           (found.error().code == ErrorCode::permission_denied ||
-           (agent.ok() && found.error().code == ErrorCode::not_found) ||
+           (is_answering && found.error().code == ErrorCode::not_found) ||
            session_.lane().now() > deadline || !session_.wait(Duration::millis(500)))) {
         return found.error();
       }
