@@ -143,13 +143,26 @@ def with_an_unplaced_instance(cluster: Cluster) -> None:
     wait_for('the minimum', lambda: state(cluster, 'three')['instances'] == 1, 90, 1)
 
 
+def with_a_waiting_first_member(cluster: Cluster) -> None:
+    """To shrink would stop the only member that runs."""
+    idle = {'instances': 2, 'cpus': 0.1, 'autoscale': {'max': 2, 'cpuPercent': 90, 'scaleDownAfterSeconds': 10}}
+    apply(cluster, app('/members', **idle, stableIdentity=True, constraints=[['name', 'UNIQUE']]))
+    node = json.loads(cluster.run('ps', 'members', '-o', 'json').stdout)['tasks'][0]['agent']
+    cluster.run('drain', '--now', node)
+    kill_leader(cluster, 'schedulers')
+    apply(cluster, app('/timer', **idle))
+    wait_for('a whole window', lambda: state(cluster, 'timer')['instances'] == 1, 90, 1)
+    demand(state(cluster, 'members')['instances'] == 2, 'it has stopped the member that ran')
+    cluster.run('drain', '--off', node)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
     parser.add_argument('--timed', action='store_true', help='only the check that demands a time')
     options = parser.parse_args()
     with Cluster(options.synod, coordinators=1, masters=2, agents=2, services=2) as cluster:
-        untimed = [by_requests, by_cpu, with_a_lost_node, with_an_unplaced_instance]
+        untimed = [by_requests, by_cpu, with_a_lost_node, with_an_unplaced_instance, with_a_waiting_first_member]
         for check in [by_tenfold_cpu] if options.timed else untimed:
             check(cluster)
             print(f' right: {check.__name__}', flush=True)

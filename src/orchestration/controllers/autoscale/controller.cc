@@ -79,6 +79,10 @@ Decision Controller::decide(const core::Core::Entry& entry, Scaled& scaled) cons
                    .requests = scaled.requests};
   for (const auto& [index, instance] : entry.instances) {
     if (instance.phase == core::Phase::running) {
+      // Such an app keeps its lowest numbers, so shrinking would stop this one for those that wait.
+      if ((app.stable_identity || !app.layer.empty()) && !core::is_next(index)) {
+        seen.unplaced = 0;
+      }
       const auto sample = samples_.find(instance.task_id);
       seen.tasks.push_back(
           {instance.task_id, is_warm(entry, instance, seen.now),
