@@ -5,7 +5,7 @@ import shutil
 import sys
 
 from compose_rig import image_of
-from machines import sandbox
+from machines import faults, sandbox
 from machines.checks import demand, eventually
 from namespace_state import says
 
@@ -163,6 +163,17 @@ def uploads(rig):
     demand('/bulk has used its share' in done.stdout + done.stderr, str(done))
 
 
+def reboot(rig):
+    rig[1].disk.fill(91)
+    rig.apply(with_volume('/boot/db', f'{STARTS}; sleep 9999'),
+              with_volume('/boot/leak', 'for i in $(seq 99); do sleep 0.5; fallocate -l 50000000 /data/$i; done'))
+    says(rig, 'explain boot/leak', '/boot has used its share')
+    rig[1].shell(f'fallocate -l {free_mib(rig) - 250}M /more')  # the reboot frees the ballast
+    eventually(lambda: rig[1].shell(f'grep /boot {WORK_DIR}/meta/disk_shares && sync -f /'))
+    faults.reboot(rig, 'h1')
+    eventually(lambda: demand(rig[1].read(f'{WORK_DIR}/volumes/boot-db/starts') == 'start\n' * 2, 'it stays down'), 60)
+
+
 def test(rig, check):
     rig.up(control=1)
     rig.apply(with_volume('/pay/db', DATABASE), with_volume('/shop/web', f'{STARTS}; while sleep 1; do date; done'))
@@ -183,6 +194,7 @@ def test(rig, check):
     check("a Compose service's own files and anonymous volumes count", compose_files, rig)
     check('uploads and pulls leave the last space to tasks', transfers, rig)
     check('the task that takes the inodes stops', inodes, rig)
+    check('an app that was left running starts after a reboot', reboot, rig)
 
 
 if __name__ == '__main__':

@@ -99,9 +99,13 @@ DiskGuard::DiskGuard(const LauncherPorts& ports, Host host)
       scope_.wrap([this](const Stored& stored) {
         is_enabled_ = stored.is_enabled;
         saved_ = stored.shares;
-        if (const auto both = json::parse(saved_).value_or({}); both.items().size() == 2) {
-          accounts_[0].ledger.restore(both.items()[0]);
-          accounts_[1].ledger.restore(both.items()[1]);
+        const json::Value::Array saved = json::parse(saved_).value_or({}).items();
+        for (std::size_t i = 0; i < saved.size(); ++i) {
+          if (i < accounts_.size()) {
+            accounts_.at(i).ledger.restore(saved[i]);
+          } else {
+            apps_[std::string(saved[i].as_string())] = {ports_.lane.now()};
+          }
         }
         if (is_enabled_) {
           set_space(stored.space);
@@ -418,8 +422,18 @@ void DiskGuard::save() {
     return;
   }
   saved_at_ = ports_.lane.now();
-  const std::string text = json::to_string(
-      json::Value::array().push(accounts_[0].ledger.to_json()).push(accounts_[1].ledger.to_json()));
+  json::Value all =
+      json::Value::Array{accounts_[0].ledger.to_json(), accounts_[1].ledger.to_json()};
+  // Then come the apps that were left running, which must start again after a reboot.
+  for (const auto& [name, app] : apps_) {
+    const auto is_over = [top = access::top_of(name)](const Account& one) {
+      return one.ledger.is_over(top);
+    };
+    if (!app.is_stopped && std::ranges::any_of(accounts_, is_over)) {
+      all.push(name);
+    }
+  }
+  const std::string text = json::to_string(all);
   if (text == saved_) {
     return;
   }
