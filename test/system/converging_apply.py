@@ -8,6 +8,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from cluster import Cluster, Failed
@@ -16,6 +17,7 @@ from machines.manual.apps import WEB
 from ports import free_base_port
 
 CHECKED = [{'protocol': 'COMMAND', 'command': {'value': 'test -e up'}, 'intervalSeconds': 1, 'delaySeconds': 0}]
+BACKEND = {**WEB, 'instances': 1, 'cpus': 0.01, 'labels': {}}
 
 
 def service(name: str, version: str = '1', first: str = 'true', **more: Any) -> dict[str, Any]:
@@ -55,38 +57,95 @@ def an_unchanged_app_without_its_node(cluster: Cluster, _: str) -> None:
     until('the dependent', lambda: version(cluster, 'a/api') == '2')
 
 
-def a_path_is_restricted_first_and_switched_last(cluster: Cluster, shared: str) -> None:
-    def rule(path: str, **more: Any) -> dict[str, Any]:
-        return {'matches': [{'path': {'value': path}}], 'backendRefs': [{'name': 'next', 'port': 80}], **more}
-
+@contextlib.contextmanager
+def ingress_of(cluster: Cluster, host: str) -> Iterator[Callable[..., str]]:
+    """Yields a function that returns the body at a path."""
     def get(path: str, client: str = '127.0.0.1') -> str:
-        return subprocess.run(['curl', '-s', '--interface', client, '-H', 'Host: shop.example.com',
+        return subprocess.run(['curl', '-s', '--interface', client, '-H', f'Host: {host}',
                                f'127.0.0.1:{port}{path}'], capture_output=True, text=True).stdout
+    port = free_base_port()
+    with subprocess.Popen([cluster.synod, 'ingress', '--dir', cluster.directory, '--ip=127.0.0.1', f'--port={port}'],
+                          stderr=subprocess.DEVNULL) as ingress:
+        try:
+            yield get
+        finally:
+            ingress.kill()
 
+
+def rule(path: str, **more: Any) -> dict[str, Any]:
+    return {'matches': [{'path': {'value': path}}], 'backendRefs': [{'name': 'next', 'port': 80}], **more}
+
+
+def route(space: str, *rules: Any) -> dict[str, Any]:
+    return {**ROUTE, 'metadata': {'name': 'site', 'namespace': space},
+            'spec': {'parentRefs': [{'name': 'external'}], 'hostnames': [f'{space}.example.com'], 'rules': rules}}
+
+
+def site(space: str) -> dict[str, Any]:
+    return {**BACKEND, 'id': f'/{space}/site', 'labels': {'ingress': f'{space}.example.com'}}
+
+
+def start_apply(cluster: Cluster, *objects: Any) -> str:
+    with open(path := f'{cluster.directory}/detached.json', 'w') as f:
+        json.dump(objects, f)
+    return str(re.findall(r'apply:\w+', cluster.run('apply', '--detach', path).stdout)[0])
+
+
+def a_path_is_restricted_first_and_switched_last(cluster: Cluster, shared: str) -> None:
     def is_served_by(name: str) -> None:
         demand('may not use' in get('/admin'), 'the path is public')
         for body in get('/'), get('/admin/hooks'), get('/admin', '127.0.0.2'):
             demand(name in body, body)
-    port, web = free_base_port(), {**WEB, 'instances': 1, 'cpus': 0.01, 'labels': {}}
-    rules = [rule('/admin', allowFrom=['127.0.0.2']), rule('/admin/hooks')]
-    with open(path := f'{cluster.directory}/restricted.json', 'w') as f:
-        json.dump([{**ROUTE, 'spec': {**ROUTE['spec'], 'parentRefs': [{'name': 'external'}], 'rules': rules}},
-                   {**web, 'id': '/shop/site', 'labels': {'ingress': 'shop.example.com'}},
-                   service('/shop/slow', first=f'until test -e {shared}/go; do sleep 0.2; done'),
-                   {**web, 'id': '/shop/next'}], f)
-    with subprocess.Popen([cluster.synod, 'ingress', '--dir', cluster.directory, '--ip=127.0.0.1', f'--port={port}'],
-                          stderr=subprocess.DEVNULL) as ingress:
-        try:
-            cluster.run('apply', '--detach', path)
-            until('the label', lambda: 'shop_site' in get('/'))
-            is_served_by('shop_site')
-            kill_leader(cluster, 'schedulers')
-            os.mkdir(f'{shared}/go')
-            until('the new backend', lambda: 'shop_next' in get('/admin', '127.0.0.2'))
-            is_served_by('shop_')
-            demand(names(cluster, 'routes') == ['shop/site'], 'the pending lists stay')
-        finally:
-            ingress.kill()
+    with ingress_of(cluster, 'shop.example.com') as get:
+        start_apply(cluster, route('shop', rule('/admin', allowFrom=['127.0.0.2']), rule('/admin/hooks')), site('shop'),
+                    service('/shop/slow', first=f'until test -e {shared}/go; do sleep 0.2; done'),
+                    {**BACKEND, 'id': '/shop/next'})
+        until('the label', lambda: 'shop_site' in get('/'))
+        is_served_by('shop_site')
+        kill_leader(cluster, 'schedulers')
+        os.mkdir(f'{shared}/go')
+        until('the new backend', lambda: 'shop_next' in get('/admin', '127.0.0.2'))
+        is_served_by('shop_')
+        demand(names(cluster, 'routes') == ['shop/site'], 'the pending lists stay')
+
+
+def a_route_is_skipped_with_its_backend(cluster: Cluster, shared: str) -> None:
+    """Two pushes overlap, and the second changes the new backend."""
+    def push(second_gate: str) -> str:
+        return start_apply(cluster, service('/f/slow', first=f'until test -e {shared}/f1; do sleep 0.2; done'),
+                           {**BACKEND, 'id': '/f/next', 'cmd': f'{second_gate}; {BACKEND["cmd"]}'},
+                           route('f', rule('/api'), rule('/admin', allowFrom=['127.0.0.2'])))
+    apply(cluster, site('f'))
+    with ingress_of(cluster, 'f.example.com') as get:
+        until('the label', lambda: 'f_site' in get('/api'))
+        first, _ = push('true'), push(f'until test -e {shared}/f2; do sleep 0.2; done')
+        os.mkdir(f'{shared}/f1')
+        demand(cluster.run('wait', first, check=False).returncode == 1, 'the first is not superseded')
+        demand('f/site' not in names(cluster, 'routes'), f'the route precedes its backend: {get("/api")}')
+        until('the old backend', lambda: 'f_site' in get('/api') and 'may not use' in get('/admin'))
+        os.mkdir(f'{shared}/f2')
+        until('the new backend', lambda: 'f_next' in get('/api'))
+
+
+def an_allow_list_outlasts_its_pruned_app(cluster: Cluster, _: str) -> None:
+    def prune(*objects: Any) -> str:
+        with open(f'{directory}/all.json', 'w') as f:
+            json.dump([app('/g/other', instances=0), *objects], f)
+        return str(cluster.run('apply', '--prune', directory).stdout)
+    os.mkdir(directory := f'{cluster.directory}/pruned')
+    restricted = route('g', rule('/admin', allowFrom=['127.0.0.2'], backendRefs=[{'name': 'site', 'port': 80}]))
+    with ingress_of(cluster, 'g.example.com') as get:
+        prune(site('g'), restricted)
+        apply(cluster, app('/g/client', instances=0, dependencies=['/g/site']))
+        for _ in 'first', 'again':
+            said = prune()
+            until('the label', lambda: 'g_site' in get('/'))
+            demand('may not use' in get('/admin') and 'it restricts g/site' in said, said)
+        cluster.run('delete', 'g/client')
+        demand('kept' not in (said := prune()) and 'g/site' not in str(names(cluster, 'routes')), said)
+        for rest in [], [site('g')]:
+            prune(site('g'), restricted)
+            demand('pending' not in prune(*rest) + str(names(cluster, 'routes')), 'the lists stay')
 
 
 def an_unchanged_ensemble_without_a_member(cluster: Cluster, _: str) -> None:
@@ -168,7 +227,8 @@ def main() -> int:
         os.chmod(shared, 0o777)
         for check in (an_unchanged_app_without_its_node, an_unchanged_app_that_crashes, crashes_are_not_final,
                       a_held_canary_holds_its_dependents, attempts_of_a_job, an_unchanged_ensemble_without_a_member,
-                      a_path_is_restricted_first_and_switched_last, variables):
+                      a_path_is_restricted_first_and_switched_last, a_route_is_skipped_with_its_backend,
+                      an_allow_list_outlasts_its_pruned_app, variables):
             try:
                 check(cluster, shared)
                 print(f' right: {check.__name__}', flush=True)

@@ -805,6 +805,7 @@ groups:
       name.route: string A route's name.
       url: string The URL of the request whose rule is wanted.
       method: string Its method.
+      running_app: ['string An app that has left the set too. The allow lists for its hosts stay.']
       header: ['string One of its headers, as `NAME:VALUE`.']
       format: json|prometheus `prometheus` returns the totals as metrics.
       index: integer For a blocking query, the last `X-Consul-Index`.
@@ -832,6 +833,7 @@ groups:
         internal: true
         at: {scheduler: read}
         does: Delete the HTTPRoutes that have left a set of files
+        query: [running_app]
         body: {applySet!: string, keep!: [string], only: [string], namespaces: [string]}
       GET /synod/v1/certificates: {at: {scheduler: see}, does: List the certificates of the ingresses}
       POST /synod/v1/certificates/{host}/retry: {at: {scheduler: own /}, does: Repeat a failed ACME order, gives: {204: null}}

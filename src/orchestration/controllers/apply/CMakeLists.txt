@@ -1,3 +1,3 @@
 synod_folder(controllers/apply LINKS synod_base synod_json synod_ports synod_access synod_http synod_operations
   synod_controllers_apply_core synod_services_core synod_services_spec synod_services_explain synod_services_marathon
-  synod_services_apply)
+  synod_services_apply synod_routing)

@@ -38,6 +38,25 @@ std::string rejection_in_words(const Json& body) {
   return text;
 }
 
+// Routes are pruned twice, and the later report counts. Allow lists that existed only in between
+// are not reported.
+void note_pruned(Record& record, const Json& report) {
+  const bool is_route = report["kind"].as_string() == "route";
+  const auto is_same = [&report](const Json& one) {
+    return one["id"] == report["id"] && one["kind"] == report["kind"];
+  };
+  if (is_route && std::ranges::any_of(record.pruned.items(), is_same)) {
+    Json::Array others = record.pruned.items();
+    std::erase_if(others, is_same);
+    record.pruned = std::move(others);
+  }
+  if (!is_route || report["in_use"].as_bool() ||
+      (record.apply.prune &&
+       record.apply.prune->routes.contains(std::string(report["id"].as_string())))) {
+    record.pruned.push(report);
+  }
+}
+
 std::string common_path(const std::vector<std::string>& paths) {
   std::string common = paths.empty() ? "" : paths.front();
   for (const std::string& path : paths) {
@@ -223,9 +242,9 @@ operations::Action ApplyController::call(Entry& entry, std::string name, http::R
                     entry.degraded_ensembles.insert(entry.record.apply.status.current);
                   }
                   for (Json one : body["pruned"].items()) {
-                    entry.record.pruned.push(one.set("kind", path.ends_with("jobs")     ? "job"
-                                                             : path.ends_with("routes") ? "route"
-                                                                                        : "app"));
+                    note_pruned(entry.record, one.set("kind", path.ends_with("jobs")     ? "job"
+                                                              : path.ends_with("routes") ? "route"
+                                                                                         : "app"));
                   }
                   done(Bytes());
                 }));
@@ -255,9 +274,12 @@ std::optional<std::string> ApplyController::answer_of(Entry& entry,
       return ask(fmt::format("submit {}", step), submission_of(record, step));
     case Action::prune: break;
   }
-  for (const Kind kind : {Kind::route, Kind::job, Kind::app}) {
-    if (auto answer = ask(fmt::format("prune {}s", to_string(kind)), pruning_of(record, kind));
-        answer != "") {
+  // A route keeps its backends in use, but its allow lists must outlast the apps.
+  for (const auto& [name, kind] : {std::pair("prune routes", Kind::route),
+                                   {"prune jobs", Kind::job},
+                                   {"prune apps", Kind::app},
+                                   {"prune allow lists", Kind::route}}) {
+    if (auto answer = ask(name, pruning_of(core_, record, kind)); answer != "") {
       return answer;
     }
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "network/routing/issuer.h"
 #include "orchestration/services/apply/prune.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
@@ -54,9 +55,25 @@ Prune prune_from(const Json& json) {
   return prune;
 }
 
-std::vector<std::string> needs_of(const Json& apps) {
+std::vector<std::string> backends_of(const Json& route) {
+  std::vector<std::string> backends;
+  routing::Problems ignored;  // its submission reports them
+  for (const auto& rule : routing::read_route_or_issuer(route, &ignored).rules) {
+    for (const routing::Backend& backend : rule->backends) {
+      if (backend.is_used()) {
+        backends.push_back("/" + backend.app);
+      }
+    }
+  }
+  return backends;
+}
+
+std::vector<std::string> needs_of(Kind kind, const Json& definition) {
+  if (kind == Kind::route) {
+    return backends_of(definition);
+  }
   std::vector<std::string> needs;
-  for (const Json& object : apps.items()) {
+  for (const Json& object : definition.items()) {
     services::core::App app;
     app.name = services::core::absolute_name(object["id"].as_string(), "");
     services::Faults ignored;  // its submission reports them
@@ -84,8 +101,9 @@ Step step_of_request(const Json& json, const std::string& at, services::Faults* 
     }
     step.paths.push_back(kind == Kind::job ? access::place_of_job(name) : "/" + name);
   }
-  step.definition = json::to_string(kind == Kind::app ? json["objects"] : objects.front());
-  step.needs = needs_of(kind == Kind::app ? json["objects"] : Json());
+  const Json& definition = kind == Kind::app ? json["objects"] : objects.front();
+  step.definition = json::to_string(definition);
+  step.needs = needs_of(*kind, definition);
   return step;
 }
 
@@ -215,7 +233,7 @@ Result<Record> decode(ByteView text, ByteView steps) {
                            std::string(one["set"].as_string()),
                            std::string(one["definition"].as_string())});
     apply.steps.back().needs =
-        needs_of(json::parse(one["definition"].as_string(), stored_limits).value_or({}));
+        needs_of(*kind, json::parse(one["definition"].as_string(), stored_limits).value_or({}));
     for (const Json& path : one["paths"].items()) {
       apply.steps.back().paths.emplace_back(path.as_string());
     }

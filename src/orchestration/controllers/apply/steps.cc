@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "network/routing/allow_lists.h"
 #include "orchestration/services/apply/merge.h"
 #include "orchestration/services/explain/idempotency.h"
 #include "orchestration/services/explain/status_view.h"
@@ -113,6 +114,25 @@ Rollout rollout_of_unchanged(const services::core::Core& core, const std::string
   return rollout;
 }
 
+// Names the apps that have left the set and still run. Their labels may publish restricted paths.
+std::string leftover_apps_query(const services::core::Core& core, const Apply& apply,
+                                const Prune& prune) {
+  std::set<std::string> applied;
+  for (const Step& step : apply.steps) {
+    if (step.kind == Kind::app) {
+      applied.insert(step.paths.begin(), step.paths.end());
+    }
+  }
+  std::string query;
+  for (const auto& [name, entry] : core.apps()) {
+    if ((entry.app.apply_set.name == prune.set || prune.apps.contains("/" + name)) &&
+        !applied.contains("/" + name) && services::core::is_shown(entry) && !entry.places.empty()) {
+      query += (query.empty() ? "" : "&") + ("running_app=" + http::percent_encode(name));
+    }
+  }
+  return query;
+}
+
 }  // namespace
 
 http::Request submission_of(const Record& record, std::size_t step) {
@@ -147,10 +167,18 @@ http::Request restriction_of(const Record& record, std::size_t step) {
   return request;
 }
 
-http::Request pruning_of(const Record& record, Kind kind) {
+http::Request pruning_of(const services::core::Core& core, const Record& record, Kind kind) {
   Prune prune = record.apply.prune.value_or(Prune());
-  const std::set<std::string>& only = prune.of(kind);
-  http::Request request = request_of(record, "POST", fmt::format("prune/{}s", to_string(kind)));
+  std::set<std::string> only = prune.of(kind);
+  std::string query;
+  if (kind == Kind::route) {
+    for (const std::string& path : prune.routes) {
+      only.insert("/" + routing::allow_lists_name(path.substr(path.starts_with('/') ? 1 : 0)));
+    }
+    query = leftover_apps_query(core, record.apply, prune);
+  }
+  http::Request request =
+      request_of(record, "POST", fmt::format("prune/{}s", to_string(kind)), query);
   request.body = json::to_string(Json::object({{"applySet", prune.set},
                                                {"keep", Json::array()},
                                                {"only", Json::Array(only.begin(), only.end())}}));

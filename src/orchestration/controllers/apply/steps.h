@@ -13,7 +13,7 @@ http::Request submission_of(const Record& record, std::size_t step);
 // publish their paths. None once an app has been submitted.
 std::vector<std::size_t> steps_to_restrict(const Apply& apply);
 http::Request restriction_of(const Record& record, std::size_t step);
-http::Request pruning_of(const Record& record, Kind kind);
+http::Request pruning_of(const services::core::Core& core, const Record& record, Kind kind);
 http::Request ensemble_query_of(const Record& record, std::size_t step);
 
 // Known before the step is submitted, so that a new leader finds it and does not repeat it.

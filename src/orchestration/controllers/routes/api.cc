@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "network/names/core/exposure.h"
 #include "network/routing/allow_lists.h"
 #include "network/routing/issuer.h"
 #include "orchestration/controllers/routes/views.h"
@@ -34,6 +35,19 @@ std::function<void()> responding(http::Responder responder, const http::Response
   return [to = std::make_shared<http::Responder>(std::move(responder)), response] {
     to->respond(response);
   };
+}
+
+bool has_only_allow_lists(const routing::HttpRoute& route) {
+  return std::ranges::all_of(route.rules,
+                             [](const auto& rule) { return routing::only_restricts(*rule); });
+}
+
+bool may_share_host(const names::core::App& app, const routing::HttpRoute& route) {
+  return std::ranges::any_of(names::core::exposure_of(app).routes, [&route](const auto& label) {
+    return std::ranges::any_of(route.hosts, [&label](const std::string& host) {
+      return host == label.host || host.starts_with('*') || label.host.starts_with('*');
+    });
+  });
 }
 
 class RouteApi {
@@ -118,16 +132,33 @@ class RouteApi {
       return responder.respond(refusal(faults));
     }
     std::vector<std::string> leaving;
+    std::map<std::string, Record> staying;  // allow lists, by their new names
     for (const auto& [name, record] : registry_.all()) {
-      if (!forbidden_route(request.pass, is_dry_run ? Right::read : Right::change, name) &&
-          pruning.selects("/" + name, record.set)) {
-        pruning.report("/" + name, "delete");
-        leaving.push_back(name);
+      if (staying.contains(name) ||
+          forbidden_route(request.pass, is_dry_run ? Right::read : Right::change, name) ||
+          !pruning.selects("/" + name, record.set)) {
+        continue;
       }
+      const Json lists = routing::allow_lists_of(record.route, record.definition);
+      const std::string app = lists.is_null() ? "" : running_app_behind(request, record.route);
+      if (!app.empty() && has_only_allow_lists(record.route)) {
+        pruning.report("/" + name, "keep", "it restricts " + app + ", which still runs", true);
+        continue;
+      }
+      if (!app.empty()) {
+        routing::Problems none;
+        staying[routing::allow_lists_name(name)] = {routing::read_http_route(lists, &none), lists,
+                                                    record.set, routing::stored_size_of(lists)};
+      }
+      pruning.report("/" + name, "delete");
+      leaving.push_back(name);
     }
     const auto respond = responding(std::move(responder), answer(200, pruning.answer()));
     if (is_dry_run || leaving.empty()) {
       return respond();
+    }
+    for (auto& [name, lists] : staying) {
+      registry_.put(std::move(lists), [] {});
     }
     for (const std::string& name : leaving) {
       registry_.remove(
@@ -136,6 +167,19 @@ class RouteApi {
   }
 
  private:
+  // One of the request's running_app whose labels would publish what the route restricts, or "".
+  std::string running_app_behind(const http::Request& request,
+                                 const routing::HttpRoute& route) const {
+    for (const std::string& app : services::all_of(request, "running_app")) {
+      const names::core::Row* row = registry_.table().find(app);
+      if (row != nullptr && request.pass.may(Right::see, "/" + app) &&
+          may_share_host(row->app, route)) {
+        return app;
+      }
+    }
+    return "";
+  }
+
   void put_allow_lists(const access::Pass& pass, const Record& coming,
                        http::Responder responder) const {
     const Json lists = routing::allow_lists_of(coming.route, coming.definition);
@@ -155,10 +199,8 @@ class RouteApi {
   // Writes become durable in order, so the route itself has taken over by then.
   void remove_allow_lists(const std::string& route) const {
     const std::string name = routing::allow_lists_name(route);
-    const auto only_restricts = [](const auto& rule) { return routing::only_restricts(*rule); };
     if (const Record* lists = registry_.find(name);
-        lists != nullptr && name != route &&
-        std::ranges::all_of(lists->route.rules, only_restricts)) {
+        lists != nullptr && name != route && has_only_allow_lists(lists->route)) {
       registry_.remove(name, [] {});
     }
   }

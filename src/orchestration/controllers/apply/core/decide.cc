@@ -39,6 +39,17 @@ void take_rollout(std::size_t step, const Rollout& rollout, Status* status) {
   }
 }
 
+// The backend may not exist yet. The route is skipped only at its turn, because its allow lists
+// must still precede the apps.
+bool has_skipped_backend(const std::vector<Step>& steps, const Status& status) {
+  return status.current < steps.size() && steps[status.current].kind == Kind::route &&
+         std::ranges::any_of(status.skipped, [&](std::size_t i) {
+           const auto& needs = steps[status.current].needs;
+           return i < status.current && steps[i].kind == Kind::app &&
+                  std::ranges::find_first_of(needs, steps[i].paths) != needs.end();
+         });
+}
+
 // The failure of an unchanged object counts only where nothing else can be done without it.
 std::set<std::size_t> decisive_steps(const Apply& apply, const Status& next) {
   if (next.current == apply.steps.size()) {
@@ -52,7 +63,8 @@ std::set<std::size_t> decisive_steps(const Apply& apply, const Status& next) {
 
 std::set<std::size_t> awaited_steps(const std::vector<Step>& steps, const Status& status) {
   std::set<std::size_t> awaited;
-  if (status.current >= steps.size() || (status.paused.empty() && status.unready.empty())) {
+  if (status.current >= steps.size() || steps[status.current].kind != Kind::app ||
+      (status.paused.empty() && status.unready.empty())) {
     return awaited;
   }
   const Step& current = steps[status.current];
@@ -112,8 +124,8 @@ Status decide(const Apply& apply, const View& view) {
     }
     take_rollout(step, rollout, &next);
   }
-  while (next.skipped.contains(next.current)) {
-    ++next.current;
+  while (next.skipped.contains(next.current) || has_skipped_backend(apply.steps, next)) {
+    next.skipped.insert(next.current++);
   }
   next.is_held =
       (next.current != apply.status.current || (next.is_held && !view.is_held_unchanged)) &&
@@ -188,8 +200,8 @@ bool supersede(Apply& earlier, Kind kind, const std::set<std::string>& paths) {
        ++i) {
     const Step& step = earlier.steps[i];
     const auto path = std::ranges::find_if(step.paths, is_changed);
-    if (step.kind != kind ||
-        (path == step.paths.end() && std::ranges::none_of(step.needs, is_left_out))) {
+    const bool is_dependent = kind == Kind::app && std::ranges::any_of(step.needs, is_left_out);
+    if (step.kind != kind || (path == step.paths.end() && !is_dependent)) {
       continue;
     }
     if (path != step.paths.end()) {

@@ -26,7 +26,7 @@ struct Step {
   std::vector<std::string> paths;  // "/shop/web"; several apps make one deployment
   std::string set = {};
   std::string definition = {};          // JSON; dropped when the apply ends
-  std::vector<std::string> needs = {};  // the paths of its dependencies, which may be groups
+  std::vector<std::string> needs = {};  // its dependencies (apps or groups), or a route's backends
 };
 
 struct Prune {
