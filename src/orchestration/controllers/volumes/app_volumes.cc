@@ -39,6 +39,24 @@ void locate(const core::Core& core, const core::Core::Entry& entry, Mounter* mou
   }
 }
 
+// A definition can name the volume of another namespace, but its agent starts no such task.
+void drop_foreign_volumes(const core::Core& core, Mounter* mounter) {
+  const core::Core::Entry& entry = core.apps().at(mounter->app);
+  const auto runs_with = [&](const std::string& name) {
+    const auto one = entry.instances.find(mounter->instance);
+    return one != entry.instances.end() && one->second.phase == core::Phase::running &&
+           std::ranges::count(core::Core::ran(entry, one->second).claims, name,
+                              &volumes::Claim::name) != 0;
+  };
+  std::erase_if(mounter->volumes, [&](const AppVolume& volume) {
+    const volumes::Volume* known = core.volumes().find({mounter->agent_id, volume.name});
+    return volume.is(volumes::Kind::named) && known != nullptr &&
+           !volumes::is_visible(*known, mounter->place) &&
+           !known->users.contains(core::user_of(entry.app, mounter->instance).name) &&
+           !runs_with(volume.name);
+  });
+}
+
 // A stopped service with a pin has no record of its agent, and that agent may have been removed.
 void locate_by_pins(const core::Core& core, const std::map<std::string, std::string>& agents,
                     std::vector<Mounter>* all) {
@@ -64,6 +82,7 @@ void locate_by_pins(const core::Core& core, const std::map<std::string, std::str
       one.agent_id = by_pin.contains(one.pin)          ? by_pin[one.pin]
                      : agents.contains(one.agent_name) ? agents.at(one.agent_name)
                                                        : one.agent_name;
+      drop_foreign_volumes(core, &one);
     }
   }
 }
@@ -111,6 +130,7 @@ Mounter mounter_of(const core::Core& core, const core::Core::Entry& entry, std::
     }
   }
   locate(core, entry, &mounter);
+  drop_foreign_volumes(core, &mounter);
   return mounter;
 }
 
