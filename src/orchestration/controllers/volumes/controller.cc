@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/shares.h"
 #include "orchestration/services/records/record_nodes.h"
+#include "platform/access/limits.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services::volume_ops {
@@ -21,16 +23,27 @@ operations::Claim claim_of(const Operation& operation) {
           locks_of(operation)};
 }
 
+bool share_an_agent(const Part& a, const Part& b) {
+  return std::ranges::any_of(
+      std::array{a.from_agent, a.to_agent, a.former_agent}, [&b](const std::string& id) {
+        return !id.empty() && (id == b.from_agent || id == b.to_agent || id == b.former_agent);
+      });
+}
+
+// On other agents, another namespace means its own volume by the same name.
 bool shares_data(const Operation& a, const Operation& b) {
   const auto affects_b = [&b](const std::string& app) {
     return !app.empty() && (app == b.app || std::ranges::count(b.others, app, &Site::app) != 0);
   };
+  const auto is_in_b = [&](const Part& one) {
+    return one.is_in_catalog() && std::ranges::any_of(b.parts, [&](const Part& other) {
+             return other.kind == one.kind && other.name == one.name &&
+                    (one.kind == "directory" || share_an_agent(one, other) ||
+                     access::top_of(a.place) == access::top_of(b.place));
+           });
+  };
   return affects_b(a.app) || std::ranges::any_of(a.others, affects_b, &Site::app) ||
-         std::ranges::any_of(a.parts, [&b](const Part& one) {
-           return one.is_in_catalog() && std::ranges::any_of(b.parts, [&one](const Part& other) {
-                    return other.kind == one.kind && other.name == one.name;
-                  });
-         });
+         std::ranges::any_of(a.parts, is_in_b);
 }
 
 }  // namespace

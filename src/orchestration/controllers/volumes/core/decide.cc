@@ -303,12 +303,12 @@ std::set<operations::Lock> locks_of(const Operation& operation) {
     locks.insert(operations::app_lock(other.app));
   }
   for (const Part& part : operation.parts) {
-    if (part.kind == "named") {
-      locks.insert(operations::volume_lock(part.name));
-    }
     for (const std::string& agent : {part.from_agent, part.to_agent}) {
       if (!agent.empty()) {
         locks.insert(operations::shared_node_lock(agent));
+      }
+      if (!agent.empty() && part.kind == "named") {
+        locks.insert(operations::volume_lock(agent + "/" + part.name));
       }
     }
   }
