@@ -96,6 +96,25 @@ Error does_not_fit(const std::string& name, const forecast::RelocationForecast& 
               (why.empty() ? "no such agent is offered to the app scheduler" : why)};
 }
 
+// The snapshot still counts an agent that has just gone silent as active. And a node has only one
+// volume of each name, which may be that of another namespace.
+std::set<std::string> unusable_agents(const Situation& situation, const VolumeSet& set) {
+  std::set<std::string> nodes;
+  for (const AgentFacts& agent : situation.facts.agents) {
+    if (!agent.is_reachable()) {
+      nodes.insert(agent.id);
+    }
+  }
+  for (const AppVolume& volume : set.volumes) {
+    for (const volumes::Volume* one : situation.core.volumes().named(volume.name)) {
+      if (one->kind == volumes::Kind::named && !volumes::is_visible(*one, situation.target.place)) {
+        nodes.insert(one->node.id);
+      }
+    }
+  }
+  return nodes;
+}
+
 // Instances that share a volume or a pin need one agent.
 Status place_sites(const Situation& situation, const forecast::Snapshot* snapshot,
                    std::vector<Site>* sites) {
@@ -120,6 +139,7 @@ Status place_sites(const Situation& situation, const forecast::Snapshot* snapsho
     if (!target.app.empty()) {
       groups[at->second].instances.emplace(target.app, site.instance);
     }
+    groups[at->second].excluded.merge(unusable_agents(situation, set));
     for (const Mounter& other : set.others) {
       groups[at->second].instances.emplace(other.app, other.instance);
     }

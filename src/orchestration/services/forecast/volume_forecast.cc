@@ -65,12 +65,12 @@ std::vector<RelocationForecast> forecast_group_relocations(
   }
   std::vector<RelocationForecast> forecasts;
   for (const GroupRelocation& group : groups) {
-    std::set<std::string> failed;
+    auto failed = group.agent_id.empty() ? group.excluded : std::set<std::string>();
     const bool may_retry = group.instances.size() > 1 && group.agent_id.empty();
     const auto before = may_retry ? std::optional(state) : std::nullopt;
     forecasts.push_back(place_group(apps, group, &failed, &state));
     while (before && forecasts.back().agent_id.empty() && !failed.contains("") &&
-           failed.size() < tries_max) {
+           failed.size() < group.excluded.size() + tries_max) {
       state = *before;
       if (RelocationForecast next = place_group(apps, group, &failed, &state);
           !next.agent_id.empty()) {

@@ -20,7 +20,8 @@ struct Relocation {
 // Instances that need one agent. Their Compose pins would follow them.
 struct GroupRelocation {
   std::set<core::Core::Place> instances;
-  std::string agent_id;  // "": the best one
+  std::string agent_id;                 // "": the best one
+  std::set<std::string> excluded = {};  // from the search for that
 };
 
 struct RelocationForecast {
