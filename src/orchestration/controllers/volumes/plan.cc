@@ -551,14 +551,22 @@ class Planner {
     return {};
   }
 
-  // Its tasks keep running after a limit of their namespace is lowered, but no new one starts.
+  // Its tasks keep running after a limit of their namespace is lowered or their node is cordoned,
+  // but no new one starts.
   Status check_can_restart(const std::string& name) const {
     const auto entry = situation_.core.apps().find(name);
-    const auto limits = situation_.pass.walls_at("/" + name);
-    if (!limits || entry == situation_.core.apps().end() || entry->second.tasks_on.empty()) {
+    if (entry == situation_.core.apps().end() || entry->second.tasks_on.empty()) {
       return {};
     }
-    const auto why = why_beyond(*limits, entry->second.app);
+    const auto limits = situation_.pass.walls_at("/" + name);
+    auto why = limits ? why_beyond(*limits, entry->second.app) : std::nullopt;
+    for (const Part& part : operation_.parts) {
+      const AgentFacts& agent = *facts_.find(part.from_agent);
+      if (agent.state != "active" && entry->second.tasks_on.contains(agent.id)) {
+        why = fmt::format("{0} accepts no tasks. Stop the app, or: synod drain --off {0}",
+                          agent.name);
+      }
+    }
     return why ? Error{ErrorCode::busy,
                        name + " is not suspended, because it could not start again: " + *why}
                : Status();

@@ -1,0 +1,73 @@
+"""A backup takes no app down, and two teams whose volumes have the same name keep their backups apart."""
+import json
+import sys
+
+from machines import sandbox, sftp_server
+from machines.checks import demand, eventually
+
+
+def app(name, *volumes, on=None):
+    mounts = [{'key': 'volume', 'value': f'{volume}:/{volume}'} for volume in volumes]
+    return {'id': name, 'cmd': 'trap exit TERM; sleep 9999 & wait', 'cpus': 0.05, 'mem': 64,
+            'constraints': [['hostname', 'LIKE', on]] if on else [],
+            'container': {'type': 'DOCKER', 'docker': {'image': 'busybox', 'parameters': mounts}}}
+
+
+def inside(rig, name, script):
+    return eventually(lambda: rig.synod(f"exec {name} -- sh -c '{script}'"), 30).strip()
+
+
+def a_cordoned_node_keeps_its_app_running(rig):
+    rig.synod('drain h2 --keep')
+    out = rig.laptop.attempt('cd; timeout 20 synod volume backup shop/db cordoned.tar', user='ann')
+    running = rig.running('sleep 9999')
+    rig.synod('drain --off h2')
+    demand(rig[2] in running and 'could not start again' in out.stderr, out)
+
+
+def an_upload_holds_no_volume_of_another_team(rig):
+    """The import runs tar once it has begun."""
+    rig.laptop.write('/srv/bin/tar', """#!/bin/sh -e
+        su - pia -c 'synod volume backup pay/db db.tar' >&2
+        exec /bin/tar "$@" """)
+    rig.laptop.shell('cd /srv; mkdir new; echo shop >new/f; chmod +x bin/tar; '
+                     'PATH=/srv/bin:$PATH synod volume import data new --for /shop --yes; test -e ~pia/db.tar')
+
+
+def a_restore_avoids_a_node_where_the_name_is_taken(rig):
+    rig.apply({'id': '/filler', 'cmd': 'sleep 1000', 'instances': 2, 'constraints': [['hostname', 'IS', 'h1']]})
+    rig[3].lose_power()
+    eventually(lambda: demand('unavailable' in rig.synod('volume ls pay/db'), 'h3 is still there'), 120)
+    rig.synod('backups restore pay/db --lost --yes', user='pia', timeout=300)
+    demand(inside(rig, 'pay/db', 'cat /data/f') == 'pay', 'it has other data')
+
+
+def a_taken_name_takes_no_backup(rig, access):
+    """The name sorts before that of the volume's owner."""
+    rig.apply(app('/pay/app', 'own', on='h2'), user='pia')
+    rig.laptop.write('/srv/app.json', json.dumps(app('/pay/app', 'own', 'data', on='h2')))
+    rig.laptop.attempt('synod apply /srv/app.json --timeout 1s', user='pia')
+    eventually(lambda: demand('another namespace' in rig.laptop.attempt('synod explain pay/app').stdout, 'it runs'))
+    rig.laptop.attempt(f'synod backups enable {access}', timeout=300)
+    inside(rig, 'shop/db', 'echo later >/data/f')
+    rig.laptop.attempt('synod backups restore pay/app --yes', timeout=300)
+    demand(inside(rig, 'shop/db', 'cat /data/f') == 'later', "the restore of another team's app has replaced it")
+    rig.synod('backups restore shop/db --yes', user='ann', timeout=300)
+    demand(inside(rig, 'shop/db', 'cat /data/f') == 'shop', 'it has not gone back')
+
+
+def test(rig, check):
+    rig.up(control=1, workers=2)
+    rig.apply(app('/shop/db', 'data', on='h2'), user='ann')
+    rig.apply(app('/pay/db', 'data', on='h3'), user='pia')
+    rig.apply(app('/pay/db', 'data'), user='pia')
+    for team in 'shop', 'pay':
+        inside(rig, f'{team}/db', f'echo {team} >/data/f')
+    check('a cordoned node keeps its app running', a_cordoned_node_keeps_its_app_running, rig)
+    check('an upload holds no volume of another team', an_upload_holds_no_volume_of_another_team, rig)
+    check('a taken name takes no backup', a_taken_name_takes_no_backup, rig, sftp_server.serve(rig))
+    check('a restore avoids a node where the name is taken', a_restore_avoids_a_node_where_the_name_is_taken, rig)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
