@@ -10,9 +10,14 @@ services:
   app: {<<: *idle, volumes: ["media:/media", "./uploads:/uploads", "/srv/films:/films"]}
   web: {<<: *idle, volumes: ["media:/media:ro", "./web.conf:/web.conf:ro"]}
   db: {<<: *idle, volumes: ["/db"]}
+  one: {<<: *idle, volumes: ["./state:/state"], labels: {backup.command: "true", backup.restore-command: "true"}}
+  two:
+    <<: *idle
+    volumes: ["./state:/state"]
+    labels: {backup.command: "cd /state; mv file dump", backup.restore-command: "cd /state; cp dump file"}
 volumes: {media: {}}
 '''
-PLACES = [('app', '/media'), ('app', '/uploads'), ('db', '/db')]
+PLACES = [('app', '/media'), ('app', '/uploads'), ('db', '/db'), ('two', '/state')]
 
 
 def write(rig, word):
@@ -64,6 +69,7 @@ def test(rig, check):
     printed = rig.synod(f'backups enable {sftp_server.serve(rig)}', timeout=300)
     print(printed)
     check('a directory without a backup is named', demand, '/srv/films' in printed, printed)
+    check('each service of a directory makes its dump', rig[2].shell, 'test -e /srv/blog/state/dump')
     check('the project goes back', goes_back, rig)
     check('it is saved and restored while it is down', is_saved_while_down, rig, compose)
     check('it outlives its node', outlives_its_node, rig)

@@ -14,13 +14,15 @@ def service(*volumes, **labels):
 
 def dumping(name, volume):
     file = f'/{volume}/{name}'
-    return service(volume, znodes=f'/shop/{name}', command=f'cp {file} {file}.dump\necho torn >{file}',
+    return service(volume, znodes=f'/shop/{name}',
+                   command=f'grep -q torn {file} || cp {file} {file}.dump\necho torn >{file}',
                    restore_command=f'cp {file}.dump {file}')
 
 
-# `app` sorts first. `wide` has a further volume, and so a backup of its own.
+# `app` sorts first. `wide` and `zone` have a further volume, and so a backup of their own.
 SERVICES = {'app': service('data'), 'db': dumping('db', 'data'), 'index': dumping('index', 'data'),
             'queue': service('spool', znodes='/shop/queue'), 'wide': service('spool', 'more'),
+            'zone': service('data', 'own', command='true', restore_command='true'),
             'bare': service(znodes='/shop/bare')}
 FILES = {'db': '/data/db', 'index': '/data/index', 'queue': '/spool/queue'}
 
@@ -72,7 +74,7 @@ def a_failing_line_fails_the_backup(rig):
 def test(rig, check):
     rig.up(control=1)
     rig.laptop.write('/srv/site/compose.yaml', json.dumps(
-        {'services': SERVICES, 'volumes': {'data': {}, 'spool': {}, 'more': {}}}))
+        {'services': SERVICES, 'volumes': {'data': {}, 'spool': {}, 'more': {}, 'own': {}}}))
     rig.synod('compose -f /srv/site/compose.yaml --group /shop/site up -d', user='ann')
     rig.laptop.shell('mkdir photos; touch photos/one; synod volume import photos photos --for /pay --agent h1')
     write(rig, 'first')
@@ -84,6 +86,7 @@ def test(rig, check):
     check('znodes without a volume are a warning', demand, 'site/bare has data without' in out.stdout, out)
     check('the project goes back', go_back, rig, 'shop/site', FILES)
     check('an app goes back with its sharers', go_back, rig, 'shop/site/db', ('db', 'index'))
+    check('a live copy of further volumes has their dumps', go_back, rig, 'shop/site/zone', ('db', 'index'))
     check('a file loads its dumps', a_file_loads_its_dumps, rig, access)
     check('a team has its idle volume', a_team_has_its_idle_volume, rig)
     check('a failing line fails the backup', a_failing_line_fails_the_backup, rig)

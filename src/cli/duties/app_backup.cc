@@ -145,13 +145,21 @@ class AppBackup {
     return take_volumes(data);
   }
 
+  // Also if it has a backup of its own, since a restore of this one replaces all of its data too.
+  bool has_all_volumes_of(const AppVolumes& other) const {
+    return other.saved_with == name_ ||
+           (volumes_.target.is_null() && !other.has_persistent && !other.volumes.empty() &&
+            std::ranges::includes(volumes_.volumes, other.volumes));
+  }
+
   Status read_sharers(const StoredData& data) {
     for (const auto& [name, volumes] : data.owners) {
-      if (volumes.saved_with != name_ || !joins_backup(name, volumes)) {
+      if (name == name_ || !has_all_volumes_of(volumes) ||
+          access::top_of("/" + name) != access::top_of("/" + name_)) {
         continue;
       }
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
-      if (app["labels"]["backup.mode"].as_string() == "off") {
+      if (app.is_null() || app["labels"]["backup.mode"].as_string() == "off") {
         continue;
       }
       SYNOD_TRY_ASSIGN(const json::Value state,

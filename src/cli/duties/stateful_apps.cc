@@ -9,6 +9,7 @@ namespace synod::cli {
 namespace {
 
 void add_volume(const json::Value& row, const std::string& number, AppVolumes* owner) {
+  owner->has_persistent |= row["type"].as_string() == "persistent";
   if (row["type"].as_string() != "persistent") {
     owner->has_named |= row["type"].as_string() != "anonymous";
     owner->volumes.emplace(row["name"].as_string(), row["agent_id"].as_string());

@@ -17,6 +17,7 @@ struct AppVolumes {
 
   std::map<std::string, Instance> instances;  // by number; what is no app has the instance 1
   bool has_named = false;                     // which its instances may share
+  bool has_persistent = false;                // which `volumes` leaves out
   bool is_read_only = false;  // all that it adds to the backups is files that it only reads
   std::string project;        // of Compose
   std::string path;           // whose grants and quotas apply

@@ -180,20 +180,25 @@ class Listing {
       return;
     }
     const bool is_directory = own.is(volumes::Kind::directory);
-    const auto writer = writers_.find(volume.key());
-    const char* state = is_deleting                     ? "deleting"
-                        : !is_reachable(volume.node.id) ? "unavailable"
-                        : !is_directory                 ? "missing"
-                        : writer == writers_.end()      ? "no app"
-                        : writer->second->has_task      ? "in use"
-                                                        : "idle";
+    const bool is_there = !is_deleting && is_reachable(volume.node.id);
+    const char* state = is_deleting     ? "deleting"
+                        : !is_there     ? "unavailable"
+                        : !is_directory ? "missing"
+                                        : "no app";
     json::Value one =
         row(volume.name, is_directory ? "directory" : "named", volume.node, state, {});
     one.set("owner", place_of(volume));
     if (is_directory) {
       const DirectoryRule rule = situation_.rule_of(own);
       one.set("path", own.path).set("project", place_of(volume)).set("in_backups", rule.is_default);
-      directories.push(one.set("instance", writer == writers_.end() ? "" : writer->second->name()));
+      if (!writers_.contains(volume.key())) {
+        directories.push(one);
+      }
+      for (auto [it, end] = writers_.equal_range(volume.key()); it != end; ++it) {
+        const char* use = it->second->has_task ? "in use" : "idle";
+        directories.push(
+            one.set("instance", it->second->name()).set("state", is_there ? use : state));
+      }
     } else if (is_missing(volume.key())) {
       rows.push(one.set("path", own.path));  // so that `down --volumes` removes the record
     } else if (!is_reachable(volume.node.id)) {
@@ -206,9 +211,9 @@ class Listing {
   const Records& records_;
   const std::string& only_;
   std::map<std::string, const AgentFacts*> agents_;
-  std::map<volumes::Key, const StoredVolume*> stored_;  // by agent and path
-  std::set<volumes::Key> listed_;                       // likewise
-  std::map<volumes::Key, const Mounter*> writers_;      // of directories
+  std::map<volumes::Key, const StoredVolume*> stored_;   // by agent and path
+  std::set<volumes::Key> listed_;                        // likewise
+  std::multimap<volumes::Key, const Mounter*> writers_;  // of directories
 };
 
 json::Value unlisted_row(const Situation& situation, const AgentFacts& agent) {
