@@ -110,6 +110,30 @@ TEST_F(VolumeBindings, nothing_starts_on_a_locked_volume_or_beside_it) {
   EXPECT_EQ(where("db"), "1@a3");
 }
 
+TEST_F(VolumeBindings, a_suspended_instance_keeps_its_room_while_it_is_wanted) {
+  on_launch_ = [this](const App&, const TaskLaunch&, const std::string& agent) {
+    set_free(agents_[agent], "cpus", 1000);
+  };
+  App db = on("a1", writer("db"));
+  App rival = on("a1", app("rival"));
+  db.cpus_milli = rival.cpus_milli = 3000;
+  start(db);
+  start(rival);
+  for (const std::uint32_t instances : {1U, 0U}) {
+    step(Suspend{now_, 1, "db", "backup", Suspension{{1}, "backup"}});
+    set_free(agents_["a1"], "cpus", 4000);
+    pass(2);
+    fail_over();
+    pass(2);
+    EXPECT_EQ(where("db") + where("rival"), "");
+    db.instances = instances;
+    start(db);
+    step(Suspend{now_, 1, "db", "backup"});
+    pass(2);
+    EXPECT_EQ(where(instances == 1 ? "db" : "rival"), "1@a1");
+  }
+}
+
 TEST_F(VolumeBindings, a_single_writer_returns_to_its_directory_after_it_had_replicas) {
   start(with_directory(1));
   const std::string before = where("stack/db");

@@ -254,7 +254,7 @@ Cause placement_cause(const Core::Entry& entry, const Instance& instance) {
   if (!instance.preempted_by.empty()) {
     return {reasons::preempted, name + " was " + preemption_text(entry.app, instance.preempted_by)};
   }
-  if (instance.nomination) {
+  if (instance.nomination && !instance.nomination->victims.empty()) {
     return {reasons::waiting_for_offer, name +
                                             " is waiting for the instances that it preempted on " +
                                             instance.nomination->agent_name + " to stop"};

@@ -38,6 +38,12 @@ bool must_rest(const Core::Entry& entry, const Instance& instance) {
          !(is_over(instance.phase) && entry.app.keeps_result);
 }
 
+// After its suspension it can start nowhere else. A persistent volume has a reservation for that.
+bool needs_its_room(const Core::Entry& entry, const Instance& instance) {
+  return is_suspended(entry, instance.index) && entry.app.volumes.empty() &&
+         !entry.app.claims.empty();
+}
+
 // Whether anybody who asks for the app goes on to be served without it.
 bool others_serve(const Core::Entry& entry, const Instance& instance) {
   return !entry.removed && !entry.places.empty() &&
@@ -86,6 +92,11 @@ Instant alarm_of_phase(const Core::Entry& entry, const Instance& instance, const
 
 void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now) {
   phase = phase == Phase::waiting && is_suspended(entry, instance.index) ? Phase::resting : phase;
+  const bool keeps_room = phase == Phase::resting && needs_its_room(entry, instance);
+  if (keeps_room && instance.phase == Phase::stopping) {
+    instance.nomination = {instance.agent_id, instance.agent_name, {}};
+    nominees_.insert({entry.app.name, instance.index});
+  }
   instance.phase = phase;
   const bool goes_on = phase == Phase::launching || phase == Phase::running ||
                        phase == Phase::leaving || phase == Phase::stopping;
@@ -96,7 +107,8 @@ void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now)
     instance.healthy.reset();
     instance.probe.clear();
   }
-  if (phase != Phase::waiting && phase != Phase::storing && phase != Phase::launching) {
+  if (phase != Phase::waiting && phase != Phase::storing && phase != Phase::launching &&
+      !keeps_room) {
     drop_nomination(entry, instance);
   }
   const App& runs = ran(entry, instance);
@@ -318,6 +330,7 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
       stop(entry, instance, now, effects);
     }
   } else if (surplus && instance.task_id.empty()) {
+    drop_nomination(entry, instance);
     if (has_volumes(entry, instance) || keeps_named_volumes(entry, instance) ||
         (!entry.removed && returns_to_its_files(entry.app, instance))) {
       rest(entry, instance, now);

@@ -550,7 +550,7 @@ std::string name_of(const Entry& entry, const core::Instance& instance) {
 std::optional<Why> why_of(const Entry& entry, const core::Instance& instance,
                           const Surroundings& around) {
   if ((!instance.preempted_by.empty() && instance.phase != Phase::resting) ||
-      (instance.nomination && instance.task_id.empty())) {
+      (instance.nomination && instance.task_id.empty() && !instance.nomination->victims.empty())) {
     const std::string& by = instance.preempted_by;
     return Why{instance.nomination ? "no_offer" : "no_room", !instance.nomination,
                !by.empty() && around.sees && around.sees(by)
