@@ -1,10 +1,23 @@
 #!/usr/bin/python3
 """A restored cluster finds a volume that was replicated, and switched over, after its backup."""
+import json
 import sys
 
 from machines import sandbox
-from machines.ledger import Ledger
+from machines.checks import demand, eventually
+from machines.ledger import LABELS, Ledger
 from machines.rig import at_once
+
+
+def new_app_needs_consent(rig):
+    """It could be one whose data is on a node that has not joined again."""
+    new = Ledger(rig, '/shop/new')
+    rig.laptop.write('/srv/new.json', json.dumps(new.app(cpus=0.05, mem=64, labels=LABELS)))
+    rig.synod('apply --detach /srv/new.json')
+    eventually(lambda: demand('--lose-data' in (said := rig.synod('get conditions')), said))
+    demand(not new.starts, 'it has started')
+    rig.synod('volume replicate shop/new --lose-data', timeout=300)
+    new.writes()
 
 
 def test(rig, check):
@@ -13,7 +26,8 @@ def test(rig, check):
     guests, db = rig.add_guests(2), Ledger(rig, '/shop/db')
     rig.apply(db.app(labels={'synod.storage.size': '128'}), user='ann')
     db.writes()
-    rig[1].shell('synod cluster backup saved')
+    rig[1].shell('synod cluster backup saved; systemctl restart synod-coordinator')  # which begins a zxid epoch
+    rig.wait_until_healthy()
     rig.synod('volume replicate shop/db', user='ann', timeout=300)
     standby = db.copies()[1]
     rig.synod(f'volume promote shop/db {standby.address}', timeout=200)
@@ -30,6 +44,7 @@ def test(rig, check):
     check('it is replicated again', db.copies)
     rig.synod('restart shop/db', timeout=200)
     check('its app has every record', db.writes, standby)
+    check('an empty volume needs consent', new_app_needs_consent, rig)
 
 
 if __name__ == '__main__':

@@ -219,7 +219,7 @@ int volume_main(const std::vector<std::string>& arguments) {
   flags.toggle("yes", &given.yes, "restore, import, move, rm: replace or delete existing data");
   flags.toggle("off", &given.off, "replicate: make the volumes local ones again");
   flags.toggle("lose-data", &given.lose_data,
-               "promote, replicate --off: proceed although no current copy is available");
+               "promote, replicate: proceed although no current copy is available");
   add_timeout_flag(flags, &given.limit);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -232,7 +232,7 @@ int volume_main(const std::vector<std::string>& arguments) {
         {"host-paths", verb == "backup" || verb == "move"},
         {"for", verb == "import"},
         {"off", verb == "replicate"},
-        {"lose-data", verb == "promote" || given.off},
+        {"lose-data", verb == "promote" || verb == "replicate"},
         {"force", copies_data},
         {"yes", copies_data && verb != "backup"},
         {"output", verb != "backup" || words.back() != "-"}}) {

@@ -1,2 +1,3 @@
 synod_folder(controllers/replication LINKS synod_base synod_json synod_ports synod_access synod_http synod_conditions
-  synod_operations synod_replication synod_replication_core synod_services_core synod_services_forecast)
+  synod_operations synod_replication synod_replication_core synod_services_core synod_services_forecast
+  TEST_LINKS synod_sim)

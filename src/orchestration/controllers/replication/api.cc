@@ -47,7 +47,8 @@ Status check_right(const access::Pass& pass, const std::string& name_space) {
 // The next record to store; nullopt: all is as requested.
 using Next = Result<std::optional<Resource>>;
 
-Next replicate(Controller& controller, const access::Pass& pass, const std::string& target) {
+Next replicate(Controller& controller, const access::Pass& pass, const std::string& target,
+               bool loses_data) {
   std::optional<Resource> next;
   bool has_volumes = false;
   for (const auto& [name, entry] : controller.core().apps()) {
@@ -61,7 +62,7 @@ Next replicate(Controller& controller, const access::Pass& pass, const std::stri
     if (const std::string why = core::why_not_replicable(entry.app); !why.empty()) {
       return with_context(name + " cannot have replicated volumes", rejected(why));
     }
-    SYNOD_TRY_ASSIGN(const Resource record, controller.plan(entry.app));
+    SYNOD_TRY_ASSIGN(const Resource record, controller.plan(entry.app, loses_data));
     if (record.id.empty() || record != controller.all().at(record.id).record) {
       next = record;
     }
@@ -147,7 +148,7 @@ Next next_change(Controller& controller, const access::Pass& pass, const json::V
     return rejected("the body needs target, and either replicate or promote");
   }
   if (asked["replicate"].as_bool()) {
-    return replicate(controller, pass, target);
+    return replicate(controller, pass, target, loses_data);
   }
   const std::vector<const Tracked*> found = visible_resources(controller, pass, target);
   if (found.empty() || std::ranges::any_of(found, [&](const Tracked* one) {

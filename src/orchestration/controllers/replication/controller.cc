@@ -167,7 +167,7 @@ void Controller::need_survey() {
   wake();
 }
 
-Result<Resource> Controller::plan(const core::App& app) {
+Result<Resource> Controller::plan(const core::App& app, bool may_start_empty) {
   scan_apps();
   Result<Resource> record = planner().resource_for(app);
   if (!record.ok()) {
@@ -177,8 +177,9 @@ Result<Resource> Controller::plan(const core::App& app) {
     if (one.storing || one.is_in_doubt || one.record.is_ending) {
       return Error{ErrorCode::busy, "its replicated volumes are being changed"};
     }
-  } else if (!record->names(replication::Content::to_create).empty()) {
-    SYNOD_TRY(search_.check_nothing_is_hidden());
+  } else if (!may_start_empty && !record->names(replication::Content::to_create).empty()) {
+    need_survey();  // it finds what a returning node has
+    SYNOD_TRY(search_.check_nothing_is_hidden(app.name, lane_.wall()));
   }
   return record;
 }
@@ -359,7 +360,7 @@ void Controller::search(Polls* polls) {
     adopt_from(agent, *links_.report(agent));
   }
   if (std::ranges::none_of(all_, [](const auto& one) { return one.second.is_in_doubt; })) {
-    search_.end_if_all_answered();
+    search_.end_if_all_answered(lane_.wall());
   }
   std::erase_if(superseded_, [&](const auto& one) {
     const std::string& agent = one.second.primary.id;
@@ -371,9 +372,17 @@ void Controller::search(Polls* polls) {
 void Controller::adopt_from(const std::string& agent, const NodeReport& report) {
   for (const auto& [id, found] : report.records) {
     const Resource& record = found;
-    if (all_.contains(id) || !may_be_restored(record, callbacks_.zxid_epoch()) ||
-        record.stage == Stage::deleting ||
+    if (!was_cluster_restored() || record.stage == Stage::deleting ||
         (record.primary.id != agent && record.standby.id != agent)) {
+      continue;
+    }
+    if (const auto known = all_.find(id); known != all_.end()) {
+      // Both of its former nodes may have been replaced.
+      Tracked& one = known->second;
+      if (one.is_in_doubt && !one.storing && record.epoch > one.record.epoch &&
+          record.name_space == one.record.name_space) {
+        one.record = record;
+      }
       continue;
     }
     const auto has_its_volume = [&record](const auto& other) {
@@ -382,6 +391,7 @@ void Controller::adopt_from(const std::string& agent, const NodeReport& report) 
     if (std::ranges::any_of(all_, has_its_volume)) {
       superseded_.emplace(id, record);
     } else {
+      superseded_.erase(id);
       all_.try_emplace(id, Tracked{record, now(), {}, true});
     }
   }

@@ -54,7 +54,8 @@ class Controller {
   std::string why_not(const core::App& app) const;
 
   // The record that replicates the app's volumes. Error `busy`: ask again.
-  Result<replication::Resource> plan(const core::App& app);
+  // `may_start_empty`: although a node may have its data from before a restore.
+  Result<replication::Resource> plan(const core::App& app, bool may_start_empty = false);
   // Precondition: it is not being stored. This ends any doubt about it.
   void store(replication::Resource record, const Done& done = nullptr);
   void switch_over(const std::string& id);

@@ -39,6 +39,13 @@ bool is_name_reserved(const std::vector<const Resource*>& records, const Resourc
   });
 }
 
+// After a restore, a node can have resources that the leader leaves alone.
+bool has_other_with_number(const NodeReport* report, const Resource& own) {
+  return report != nullptr && std::ranges::any_of(report->records, [&](const auto& other) {
+           return other.first != own.id && other.second.number == own.number;
+         });
+}
+
 bool has_room(const placement::Node& node, const Users& users) {
   std::int64_t cpus = 0;
   std::int64_t mem = 0;
@@ -181,7 +188,11 @@ Status Planner::place(Resource* record, const std::string& data_node) const {
                                   record->size_mib, record->name_space));
   }
   record->number = replication::first_number;
-  while (std::ranges::count(records, record->number, &Resource::number) != 0) {
+  const auto has_number = [&](const placement::Node& node) {
+    return has_other_with_number(links.report(node.id), *record);
+  };
+  while (std::ranges::count(records, record->number, &Resource::number) != 0 ||
+         (nodes != nullptr && std::ranges::any_of(nodes->nodes, has_number))) {
     ++record->number;
   }
   if (record->number >= replication::first_number + replication::numbers ||
@@ -226,7 +237,8 @@ std::string Planner::why_unfit(const Resource& record, const placement::Node& no
       copy->second.device.disk > replication::Disk::failed) {
     return "its old copy is better than a new one";
   }
-  if (std::ranges::any_of(records, [&](const Resource* other) {  // only after a restore
+  if (has_other_with_number(report, record) ||
+      std::ranges::any_of(records, [&](const Resource* other) {  // only after a restore
         return other->number == record.number && other->id != record.id &&
                other->nodes().contains(node.id);
       })) {

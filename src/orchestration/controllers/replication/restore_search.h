@@ -1,5 +1,6 @@
 // After a restore or recovery of the cluster, only the nodes may know a replicated volume. So each
-// node is asked once, and the end of that search is stored.
+// node is asked once, and the end of that search is stored. A restored cluster knows no node before
+// it joins again, so no search is sure to be complete.
 //
 // Threads  Confined to the leading app scheduler's Lane.
 #pragma once
@@ -26,18 +27,21 @@ class RestoreSearch {
   // Returns the nodes that have just answered.
   std::vector<std::string> review(Instant now, Polls* polls);
   // Precondition: all that was found is stored.
-  void end_if_all_answered();
+  void end_if_all_answered(WallTime now);
 
   bool is_active() const { return !is_complete_ || !awaited_.empty(); }
-  // Fails while both copies of a volume could be on nodes that have not answered.
-  Status check_nothing_is_hidden() const;
+  // Fails while a node that may have the app's data has not answered, or may still join again.
+  Status check_nothing_is_hidden(const std::string& app, WallTime now) const;
 
  private:
+  void save();
+
   const NodeLinks& links_;
   const ListNodes list_;
   operations::Store* store_ = nullptr;
   std::int64_t zxid_epoch_ = 0;
   std::int64_t searched_epoch_ = 0;
+  WallTime searched_at_;
   bool is_complete_ = true;
   bool knows_nodes_ = false;
   Instant lists_at_;

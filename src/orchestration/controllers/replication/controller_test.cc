@@ -1,0 +1,270 @@
+// The controller on a simulated network, against agents that follow every record at once.
+#include "orchestration/controllers/replication/controller.h"
+
+#include <gtest/gtest.h>
+
+#include "platform/http/server.h"
+#include "sim/machine.h"
+#include "sim/world.h"
+
+namespace synod::services::replicas {
+namespace {
+
+using replication::Resource;
+using replication::Stage;
+
+constexpr std::int64_t restored_epoch = 1 + replication::zxid_epochs_skipped;
+constexpr Duration two_days = Duration::seconds(2 * 86'400);
+
+struct FakeAgent {
+  std::string address;
+  std::map<std::string, Resource> copies = {};
+  bool is_on = true;
+};
+
+class FakeCluster : public operations::Store {
+ public:
+  explicit FakeCluster(sim::SimProcess& process)
+      : lane_(process.main_lane()),
+        master_(lane_, process.network(), {},
+                [this](const http::Request& request, http::Responder to) {
+                  to.respond(answer(*json::parse(request.body)));
+                }),
+        links_(lane_, process.network(), {}, [] {
+          return ports::HostPort{"10.0.0.9", 5050};
+        }) {
+    EXPECT_TRUE(master_.listen({"10.0.0.9", 5050}).ok());
+  }
+
+  void lead(std::int64_t zxid_epoch, const std::vector<core::Record>& apps) {
+    core_.emplace();
+    submit(core::Lead{lane_.now(), "token", apps});
+    controller.emplace(
+        lane_, *core_, links_,
+        Controller::Callbacks{[this](auto, const auto& done) { done(snapshot()); },
+                              [this](const core::Event& event) { submit(event); },
+                              [] { return true; }, [zxid_epoch] { return zxid_epoch; },
+                              [this](const auto& done) { done(names()); }});
+    std::vector<Bytes> records;
+    for (const auto& [name, text] : stored_) {
+      records.push_back(text);
+    }
+    controller->lead(*this, records);
+  }
+
+  void put(operations::Write write, std::function<void(Status)> done) override {
+    stored_.erase(write.name);
+    if (write.data) {
+      stored_[write.name] = *write.data;
+    }
+    lane_.post([done] { done({}); });
+  }
+
+  std::map<std::string, FakeAgent> agents;
+  std::optional<Controller> controller;
+
+ private:
+  void submit(const core::Event& event) {
+    core::Effects ignored;
+    core_->step(event, ignored);
+  }
+
+  RestoreSearch::Names names() const {
+    RestoreSearch::Names all;
+    for (const auto& [id, agent] : agents) {
+      all[id] = id;
+    }
+    return all;
+  }
+
+  forecast::SnapshotPtr snapshot() const {
+    forecast::Snapshot made{lane_.now(), {}};
+    for (const auto& [id, agent] : agents) {
+      if (agent.is_on) {
+        placement::Node& node = made.nodes.emplace_back();
+        node.id = node.name = id;
+        node.attributes = std::make_shared<placement::Attributes>();
+      }
+    }
+    return std::make_shared<forecast::Snapshot>(made);
+  }
+
+  static replication::Copy copy_of(const Resource& record, const std::string& self) {
+    const bool is_primary = record.primary.id == self;
+    return {{replication::Link::connected, replication::Disk::up_to_date,
+             replication::Disk::up_to_date, is_primary},
+            {.epoch = record.epoch, .is_open = is_primary, .links = record.names()},
+            {.is_mounted = is_primary, .volumes = record.names()}};
+  }
+
+  http::Response answer(const json::Value& request) {
+    const std::string self(request["self"].as_string());
+    if (!agents.contains(self) || !agents.at(self).is_on) {
+      return http::text_response(503, "");
+    }
+    FakeAgent& agent = agents.at(self);
+    std::set<std::string> followed;
+    for (const json::Value& one : request["records"].items()) {
+      const Resource record = *replication::resource_from(one);
+      agent.copies[record.id] = record;
+      followed.insert(record.id);
+      if (record.stage == Stage::deleting || record.former.contains(self)) {
+        agent.copies.erase(record.id);
+      }
+    }
+    json::Value copies = json::Value::object();
+    for (const auto& [id, record] : agent.copies) {
+      json::Value copy = to_json(copy_of(record, self));
+      copies.set(id, followed.contains(id) ? copy : copy.set("record", to_json(record)));
+    }
+    return http::json_response(200, json::to_string(json::Value::object({{"copies", copies},
+                                                                         {"address", agent.address},
+                                                                         {"inability", ""},
+                                                                         {"free_mib", 9000}})));
+  }
+
+  ports::Lane& lane_;
+  http::Server master_;
+  NodeLinks links_;
+  std::optional<core::Core> core_;
+  std::map<std::string, Bytes> stored_;
+};
+
+class ReplicationController : public testing::Test {
+ protected:
+  ReplicationController() {
+    sim::MachineOptions options;
+    options.name = "leader";
+    options.address = "10.0.0.9";
+    process_ = &world_.add_machine(options).start(
+        "services", [](sim::SimProcess& one) { return std::make_shared<FakeCluster>(one); });
+    world_.run_for(Duration::seconds(1));
+    for (const std::string id : {"1", "2", "3", "4"}) {
+      cluster().agents[id] = {"10.0.0." + id};
+    }
+  }
+  ~ReplicationController() override { cluster().controller.reset(); }
+
+  FakeCluster& cluster() { return *process_->program<FakeCluster>(); }
+  const std::map<std::string, Tracked>& all() { return cluster().controller->all(); }
+
+  static Resource resource(const std::string& primary, const std::string& standby,
+                           std::int64_t zxid_epoch) {
+    Resource record{.id = "old",
+                    .number = replication::first_number,
+                    .name_space = "/shop",
+                    .stage = Stage::serving,
+                    .sync = replication::Sync::current,
+                    .primary = {primary, primary, "10.0.0." + primary},
+                    .standby = {standby, standby, "10.0.0." + standby},
+                    .volumes = {{"db", replication::Content::ready}},
+                    .size_mib = 64};
+    record.epoch = next_epoch(record, zxid_epoch);
+    return record;
+  }
+
+  void on_nodes(const Resource& record) {
+    for (const std::string& node : record.nodes()) {
+      cluster().agents.at(node).copies[record.id] = record;
+    }
+  }
+
+  void in_store(const Resource& record) {
+    run([&] {
+      cluster().put({"@replicated:" + record.id, json::to_string(to_json(record))}, [](auto) {});
+    });
+  }
+
+  void run(const std::function<void()>& what) {
+    process_->main_lane().deliver(world_.now(), what);
+    world_.run_for(Duration::seconds(30));
+  }
+
+  // With an app that asks for two copies of this volume.
+  void lead(std::int64_t zxid_epoch, const std::string& volume = "db") {
+    core::Record record;
+    record.app.name = "shop/" + volume;
+    record.app.labels[core::replicas_label] = "2";
+    record.app.claims = {{volumes::Kind::named, volume, true}};
+    run([&] { cluster().lead(zxid_epoch, {record}); });
+  }
+
+  void create_as_requested(const std::string& app) {
+    for (int attempt = 0; attempt < 10; ++attempt) {
+      process_->main_lane().deliver(world_.now(), [&] {
+        Controller& controller = *cluster().controller;
+        const auto record = controller.plan(controller.core().apps().at(app).app, true);
+        if (record.ok() && record->id.empty()) {
+          controller.store(*record);
+        }
+      });
+      world_.run_for(Duration::seconds(1));
+    }
+  }
+
+  sim::World world_{{}};
+  sim::SimProcess* process_ = nullptr;
+};
+
+TEST_F(ReplicationController, ARestoreFindsAVolumeThatLaterCoordinatorsStored) {
+  on_nodes(resource("1", "2", 3));
+  lead(restored_epoch);
+  ASSERT_EQ(all().size(), 1U);
+  EXPECT_EQ(all().begin()->first, "old");
+  EXPECT_FALSE(all().begin()->second.is_in_doubt);
+}
+
+TEST_F(ReplicationController, ARestoreFindsAVolumeWhoseCopiesHaveBothMoved) {
+  in_store(resource("1", "2", 1));
+  on_nodes(resource("3", "4", 2));
+  lead(restored_epoch);
+  EXPECT_EQ(all().at("old").record.primary.id, "3");
+  EXPECT_FALSE(all().at("old").is_in_doubt);
+}
+
+TEST_F(ReplicationController, ARestoreCreatesNoEmptyVolumeBeforeItsNodesHaveJoinedAgain) {
+  lead(restored_epoch);
+  lead(restored_epoch + 1);
+  EXPECT_TRUE(all().empty());
+  EXPECT_TRUE(cluster().controller->unreplicated().contains("shop/db"));
+  cluster().agents.insert({{"5", {"10.0.0.5"}}, {"6", {"10.0.0.6"}}});
+  on_nodes(resource("5", "6", 1));
+  world_.run_for(Duration::seconds(30));
+  EXPECT_TRUE(all().contains("old"));
+}
+
+TEST_F(ReplicationController, ARestoreWaitsForOneAbsentNodeAndThenForADay) {
+  cluster().agents.at("4").is_on = false;
+  lead(restored_epoch);
+  process_->machine().jump_wall(two_days);
+  world_.run_for(Duration::seconds(30));
+  EXPECT_TRUE(all().empty());
+  cluster().agents.erase("4");
+  world_.run_for(Duration::seconds(30));
+  process_->machine().jump_wall(two_days);
+  world_.run_for(Duration::seconds(30));
+  EXPECT_EQ(all().size(), 1U);
+}
+
+TEST_F(ReplicationController, ElectionsDoNotAddUpToARestore) {
+  lead(200);
+  lead(300, "new");
+  EXPECT_EQ(all().size(), 2U);
+}
+
+TEST_F(ReplicationController, ANewVolumeLeavesASupersededOneItsPort) {
+  Resource recreated = resource("3", "4", restored_epoch);
+  recreated.id = "recreated";
+  recreated.number += 1;
+  in_store(recreated);
+  on_nodes(resource("1", "2", 1));
+  lead(restored_epoch, "new");
+  create_as_requested("shop/new");
+  ASSERT_EQ(all().size(), 2U);
+  for (const auto& [id, one] : all()) {
+    EXPECT_NE(one.record.number, replication::first_number);
+  }
+}
+
+}  // namespace
+}  // namespace synod::services::replicas
