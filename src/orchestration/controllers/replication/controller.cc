@@ -279,6 +279,7 @@ void Controller::round() {
   publish(&events);
   suspend_users(core_, stopped, now(), &events);
   links_.poll(polls);
+  find_removed_nodes(polls);
   std::ranges::for_each(events, callbacks_.submit);
   if (!polls.empty() || search_.is_active() || !wanting_.empty() || !impatient_.empty() ||
       now() < surveys_until_) {
@@ -497,7 +498,25 @@ bool Controller::has_no_copy(const Tracked& one, const std::string& agent) const
   const NodeReport* report = links_.report(agent);
   return report != nullptr
              ? report->asked_at > one.changed_at && !report->copies.contains(one.record.id)
-             : links_.silent_for(agent) > absent_node_patience;
+             : links_.silent_for(agent) > absent_node_patience && removed_.contains(agent);
+}
+
+// A node that is still part of the cluster may return, and must then delete its copies.
+void Controller::find_removed_nodes(const Polls& polls) {
+  std::set<std::string> absent;
+  for (const auto& [agent, poll] : polls) {
+    if (links_.silent_for(agent) > absent_node_patience) {
+      absent.insert(agent);
+    }
+  }
+  if (absent.empty() || now() < lists_nodes_at_) {
+    return;
+  }
+  lists_nodes_at_ = now() + Duration::seconds(600);
+  callbacks_.all_nodes(scope_.wrap([this, absent](const RestoreSearch::Names& all) {
+    removed_ = absent;
+    std::erase_if(removed_, [&all](const std::string& agent) { return all.contains(agent); });
+  }));
 }
 
 void Controller::advance(Tracked& one) {

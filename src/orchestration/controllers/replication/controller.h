@@ -87,6 +87,7 @@ class Controller {
   void advance(Tracked& one);
   void resolve_doubt(Tracked& one);
   bool has_no_copy(const Tracked& one, const std::string& agent) const;
+  void find_removed_nodes(const Polls& polls);
   void publish(Events* events) const;
   Planner planner() const;
   void need_survey();
@@ -108,6 +109,8 @@ class Controller {
   std::map<std::string, std::string> unreplicated_;  // by app: why
   std::map<std::string, Instant> leaving_until_;     // by node
   std::map<std::string, int> failures_;
+  std::set<std::string> removed_;  // nodes that have been silent for a day, too
+  Instant lists_nodes_at_;
   forecast::SnapshotPtr nodes_;
   Instant nodes_asked_at_;
   Instant surveys_since_;

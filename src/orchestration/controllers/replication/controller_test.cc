@@ -266,5 +266,33 @@ TEST_F(ReplicationController, ANewVolumeLeavesASupersededOneItsPort) {
   }
 }
 
+TEST_F(ReplicationController, ADeletionThatAwaitsALostNodeFreesTheNameOnTheOthers) {
+  Resource deleted = resource("1", "2", 1);
+  deleted.stage = Stage::deleting;
+  in_store(deleted);
+  cluster().agents.erase("4");
+  cluster().agents.at("2").is_on = false;
+  lead(1);
+  EXPECT_EQ(all().size(), 2U);
+}
+
+TEST_F(ReplicationController, ANodeThatReturnsAfterADayDeletesItsFormerCopy) {
+  Resource record = resource("1", "2", 1);
+  record.former = {"3", "4"};
+  in_store(record);
+  on_nodes(record);
+  cluster().agents.at("3").is_on = false;
+  cluster().agents.erase("4");
+  lead(1);
+  process_->pause();
+  world_.run_for(two_days);
+  process_->resume();
+  world_.run_for(Duration::seconds(30));
+  EXPECT_EQ(all().at("old").record.former, std::set<std::string>{"3"});
+  cluster().agents.at("3").is_on = true;
+  world_.run_for(Duration::seconds(30));
+  EXPECT_TRUE(cluster().agents.at("3").copies.empty());
+}
+
 }  // namespace
 }  // namespace synod::services::replicas

@@ -32,10 +32,14 @@ std::set<std::string> volumes_of(const Users& users) {
 }
 
 // A standby's names are not in the catalog.
-bool is_name_reserved(const std::vector<const Resource*>& records, const Resource& own,
-                      const std::string& node, const std::string& name) {
-  return std::ranges::any_of(records, [&](const Resource* other) {
-    return other->id != own.id && other->volumes.contains(name) && other->nodes().contains(node);
+bool is_name_reserved(const Planner& planner, const Resource& own, const std::string& node,
+                      const std::string& name) {
+  const NodeReport* report = planner.links.report(node);
+  return std::ranges::any_of(planner.records, [&](const Resource* other) {
+    const bool is_deleted =
+        other->stage == Stage::deleting && report != nullptr && !report->copies.contains(other->id);
+    return other->id != own.id && other->volumes.contains(name) && other->nodes().contains(node) &&
+           !is_deleted;
   });
 }
 
@@ -157,7 +161,7 @@ Result<std::string> Planner::add_volumes(const Users& group, Resource* record) c
       for (const replication::Member& node : {record->primary, record->standby}) {
         const bool is_source =
             node == record->primary && record->volumes[name] == Content::to_import;
-        if (is_name_reserved(records, *record, node.id, name) ||
+        if (is_name_reserved(*this, *record, node.id, name) ||
             (!is_source && core.volumes().find({node.id, name}) != nullptr)) {
           return impossible(node.name + " has another volume named " + name);
         }
@@ -257,7 +261,7 @@ std::string Planner::why_unfit(const Resource& record, const placement::Node& no
     return fmt::format("its disk has no {} MiB to spare", record.size_mib);
   }
   for (const auto& [name, content] : record.volumes) {
-    if (is_name_reserved(records, record, node.id, name) ||
+    if (is_name_reserved(*this, record, node.id, name) ||
         (core.volumes().find({node.id, name}) != nullptr &&
          (content != Content::to_import || !record.primary.id.empty()))) {
       return "it has another volume named " + name;
