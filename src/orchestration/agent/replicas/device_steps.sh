@@ -24,6 +24,8 @@ step_record() {
   store record.json "${RECORD:?}" 4000
   store epoch "$EPOCH"
   sync -- "$home/record.json" "$home/epoch"
+  load "$run/connection" ''
+  [ "$value" = "$(endpoint "$SELF") $(endpoint "$PEER")" ] || step_disconnect # an address has changed
 }
 
 take_down() {

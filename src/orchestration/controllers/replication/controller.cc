@@ -53,6 +53,14 @@ std::int64_t room_to_grow(const NodeReport& report, const std::string& id) {
                                                                        : report.files_free_mib;
 }
 
+void follow_addresses(const NodeLinks& links, Resource* record) {
+  for (replication::Member* member : {&record->primary, &record->standby}) {
+    if (const NodeReport* report = links.report(member->id); report != nullptr) {
+      member->host = report->address.empty() ? member->host : report->address;
+    }
+  }
+}
+
 std::string why_not_created(const Tracked& one) {
   const Resource& record = one.record;
   for (const auto& [copy, member] :
@@ -535,6 +543,7 @@ void Controller::advance(Tracked& one) {
   auto [next, stops_users] = decide(record, one.seen);
   one.stops_users = stops_users || (one.stops_users && next != record);
   std::erase_if(next.former, is_clean);
+  follow_addresses(links_, &next);
   next.synchronous = synchronous_volumes(next, users_of(next));
   if (record.stage == Stage::creating && next.stage == Stage::deleting && !record.is_ending) {
     one.failure = why_not_created(one);

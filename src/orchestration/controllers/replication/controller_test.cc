@@ -266,6 +266,13 @@ TEST_F(ReplicationController, ANewVolumeLeavesASupersededOneItsPort) {
   }
 }
 
+TEST_F(ReplicationController, ACopyFollowsTheAddressOfItsNode) {
+  in_store(resource("1", "2", 1));
+  cluster().agents.at("1").address = "10.1.0.1";
+  lead(1);
+  EXPECT_EQ(cluster().agents.at("2").copies.at("old").primary.host, "10.1.0.1");
+}
+
 TEST_F(ReplicationController, ADeletionThatAwaitsALostNodeFreesTheNameOnTheOthers) {
   Resource deleted = resource("1", "2", 1);
   deleted.stage = Stage::deleting;
