@@ -232,7 +232,10 @@ print_setup() {
 
 umask 066
 export LVM_SUPPRESS_FD_WARNINGS=1
-if [ ! -d "$run" ] || [ ! -d "$home" ]; then mkdir -p -- "$run" "$home"; fi
+if [ ! -d "$run" ] || [ ! -d "$home" ]; then
+  rm -f -- "$run/links" # those of a former work directory, if the node has joined again
+  mkdir -p -- "$run" "$home"
+fi
 # A step of the previous agent may still run.
 exec 9>"$run/device.lock"
 flock 9
