@@ -28,7 +28,10 @@ void Replica::follow(const replication::Resource& record, const std::string& sel
   }
 }
 
-void Replica::advance(const replication::Device& device) {
+void Replica::advance(const replication::Device& with_its_number) {
+  // Until it has attached its disk, a device with that number may be another resource's.
+  const replication::Device device =
+      copy_.setup.is_attached ? with_its_number : replication::Device();
   // The counters are those of the local disk.
   if (!device.has_requests || !copy_.device.has_requests || device.is_frozen ||
       device.disk == replication::Disk::failed || device.written_kib != copy_.device.written_kib ||

@@ -30,8 +30,8 @@ class Replica {
       : host_(host), record_(std::move(record)) {}
 
   void follow(const replication::Resource& record, const std::string& self);
-  // `device` must be newer than the end of the last step.
-  void advance(const replication::Device& device);
+  // The device's state must be newer than the end of the last step.
+  void advance(const replication::Device& with_its_number);
 
   const replication::Resource& record() const { return record_; }
   const replication::Copy& copy() const { return copy_; }
