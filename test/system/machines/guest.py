@@ -79,10 +79,6 @@ class Guest(Machine):
         super().__init__(number, base, directory, switch)
 
     def configure(self):
-        init = pathlib.Path(self.bundle, 'init')
-        init.write_text(INIT.format(base=self.disk.base, extras=self.kernel.extras, number=self.number,
-                                    address=self.address, gateway=self.address.rpartition('.')[0] + '.254'))
-        init.chmod(0o755)
         shutil.copy(guest_commands.__file__, f'{self.root}/etc')
         run('cp', '-a', *glob.glob(f'{self.kernel.extras}/etc/drbd*'), f'{self.root}/etc')
         os.makedirs(f'{self.root}/var/lib/drbd')
@@ -114,6 +110,10 @@ class Guest(Machine):
         return self.shell(f'cat {path}') if self.has_started else super().read(path)
 
     def start(self):
+        init = pathlib.Path(self.bundle, 'init')
+        init.write_text(INIT.format(base=self.disk.base, extras=self.kernel.extras, number=self.number,
+                                    address=self.address, gateway=self.address.rpartition('.')[0] + '.254'))
+        init.chmod(0o755)
         if not self.has_started:
             self.disk.unmount()
             self.has_started = True

@@ -1,0 +1,90 @@
+#!/usr/bin/python3
+"""The two nodes of a replicated volume change, and there is no spare. CHECKS=a,b in the environment picks some."""
+import os
+import sys
+
+from machines import sandbox
+from machines.checks import demand, eventually
+from machines.ledger import LABELS, Ledger
+
+# In use as a raw device, so nothing keeps mkfs from it.
+FOREIGN = """modprobe -a drbd loop; fallocate -l 16M /srv/data; fallocate -l 4M /srv/meta
+data=$(losetup -f --show /srv/data) meta=$(losetup -f --show /srv/meta)
+drbdmeta --force 17000 v08 $meta flex-external create-md
+drbdsetup new-resource own; drbdsetup new-minor own 17000 0; drbdsetup attach 17000 $data $meta flexible
+drbdsetup primary 17000 --force; yes | head -c 8M | dd of=/dev/drbd17000 bs=1M conv=fsync"""
+FOREIGN_STATE = 'drbdsetup role 17000; head -c 8M /srv/data | cksum'
+
+
+def foreign_device(rig, db):
+    """It has the minor number that the volume gets."""
+    guests = rig.nodes[1:]
+    for guest in guests:
+        guest.shell(FOREIGN)
+    before = [guest.shell(FOREIGN_STATE) for guest in guests]
+    rig.apply(db.app(labels=LABELS, instances=0), user='ann')
+    for guest in guests:
+        eventually(lambda: guest.shell('journalctl -u synod-agent | grep "replicas.*failed"'))
+    after = [guest.shell(FOREIGN_STATE) for guest in guests]
+    for guest in guests:
+        guest.shell('drbdsetup down own')
+    demand(after == before, f'{before} became {after}')
+
+
+def creation(rig, db):
+    rig.apply(db.app(labels=LABELS, instances=0), user='ann')
+    rig.synod('scale shop/db 1', user='ann', timeout=300)
+    db.writes(db.copies()[0])
+
+
+def rejoined_standby(rig, db):
+    """As a new agent, without a reboot."""
+    standby = db.copies()[1]
+    rig.synod(f'node remove {standby.address}', timeout=200)
+    eventually(lambda: standby.shell('test -d /var/lib/synod/agent.left'))
+    db.copies('Degraded')
+    eventually(lambda: rig.join(standby, 'worker'))
+    db.copies(within=240)
+    rig.synod(f'volume promote shop/db {standby.address}', timeout=200)
+    db.writes(standby, 45)
+
+
+def new_addresses(rig, db):
+    for guest in db.copies():
+        guest.shell('sync')
+        guest.lose_power()
+        guest.address = rig.router.addresses[guest.number] = f'{guest.address}0'
+    for guest in rig.nodes[1:]:
+        guest.power_on()
+        rig.join(guest, 'worker')
+    db.writes()
+    db.copies()
+
+
+def removed_primary(rig, db):
+    """It is removed before the other copy is promoted."""
+    primary, standby = db.copies()
+    primary.lose_power()
+    standby.lose_power()
+    standby.power_on()
+    db.copies('Unavailable')
+    rig.synod(f'node remove {primary.address} --lose-data', timeout=200)
+    eventually(lambda: rig.synod(f'volume promote shop/db {standby.address} --lose-data', user='ann'))
+    db.writes(standby)
+
+
+CHECKS = foreign_device, creation, rejoined_standby, new_addresses, removed_primary
+
+
+def test(rig, check):
+    rig.up(control=1)
+    rig.synod(f'drain --keep {rig[1].address}')
+    rig.add_guests(2)
+    db = Ledger(rig, '/shop/db')
+    for one in CHECKS:
+        if one is creation or one.__name__ in os.environ.get('CHECKS', one.__name__).split(','):
+            check(one.__name__.replace('_', ' '), one, rig, db)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test, kernel='packaged'))
