@@ -14,7 +14,7 @@ using replication::Resource;
 using replication::Stage;
 
 constexpr std::int64_t restored_epoch = 1 + replication::zxid_epochs_skipped;
-constexpr Duration two_days = Duration::seconds(2 * 86'400);
+constexpr Duration two_days = Duration::seconds(172'800);
 
 struct FakeAgent {
   std::string address;
@@ -46,6 +46,7 @@ class FakeCluster : public operations::Store {
                               [] { return true; }, [zxid_epoch] { return zxid_epoch; },
                               [this](const auto& done) { done(names()); }});
     std::vector<Bytes> records;
+    records.reserve(stored_.size());
     for (const auto& [name, text] : stored_) {
       records.push_back(text);
     }
@@ -171,7 +172,8 @@ class ReplicationController : public testing::Test {
 
   void in_store(const Resource& record) {
     run([&] {
-      cluster().put({"@replicated:" + record.id, json::to_string(to_json(record))}, [](auto) {});
+      cluster().put({"@replicated:" + record.id, json::to_string(to_json(record))},
+                    [](const Status&) {});
     });
   }
 
