@@ -99,6 +99,9 @@ def copies(rig: Any) -> None:
     ann(rig, 'mkdir -p tree/in; head -c 3000000 /dev/urandom >"tree/in/a b"')
     for place in 'box:/www/tree', 'web.1:tree':
         ann(rig, f'rm -rf back; synod cp tree {place}; synod cp {place} back; diff -r tree back')
+    ann(rig, 'synod exec box -- busybox chmod 6775 /www/index.html')
+    mode = rig.synod('cp /shop/box:/www/index.html /root/copied; stat -c %a /root/copied').split()[-1]
+    demand(mode == '775', f'root got a file with the mode {mode}')
     ann(rig, 'synod cp box:/none .', 'none', 1)
     ann(rig, 'synod cp tree web:tree', 'ambiguous', 2)
 

@@ -113,6 +113,10 @@ class Copier {
     SYNOD_TRY(run_here({"mkdir", files}));
     SYNOD_TRY(run_here({"tar", keeps_owners_ ? "--same-owner" : "--no-same-owner",
                         "--numeric-owner", "-C", files, "-xf", archive()}));
+    // The files now belong to the caller, whose rights a task's program must not get.
+    SYNOD_TRY(keeps_owners_ ? Status()
+                            : run_here({"find", files, "-type", "f", "-perm", "/6000", "-exec",
+                                        "chmod", "ug-s", "{}", "+"}));
     // An existing directory keeps its owner and mode.
     if (std::error_code ignored; from.name() == "." && std::filesystem::is_directory(to, ignored)) {
       return run_here({"find", files, "-mindepth", "1", "-maxdepth", "1", "-exec", "cp", "-a",
