@@ -60,9 +60,8 @@ bool is_unchanged(const services::core::Core::Entry& entry, const std::string& d
                           std::prev(own)->cause.reason == core::reasons::dependency_failed &&
                           entry.failed_dependency.empty();
   // After a later change, such as its rollback, the app no longer tells what this one did.
-  return !is_resumed && app.changed_ms <= own->started_ms &&
-         !entry.removed && !app.completes && !entry.waits() &&
-         (!entry.former || core::Core::is_relocating(entry)) &&
+  return !is_resumed && app.changed_ms <= own->started_ms && !entry.removed && !app.completes &&
+         !entry.waits() && (!entry.former || core::Core::is_relocating(entry)) &&
          std::ranges::none_of(entry.status.deployments, is_change);
 }
 
