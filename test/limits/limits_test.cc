@@ -767,6 +767,8 @@ std::string page() {
       "Maximum sizes and counts of HTTP requests, files and command lines. Input above a limit is "
       "rejected at once, with a\nmessage that names it: `an app has more than 2000 labels (limit "
       "app_labels)`. Stored data is not affected when a\nlimit changes.\n\n"
+      "The largest cluster that was tested had 1,000 secure nodes, of which 997 were simulated.\n"
+      "[Benchmarks](benchmarks.md#a-secure-cluster) has the method and the results.\n\n"
       "<!-- Generated from src/platform/base/input_limits.h by `SYNOD_REWRITE=1 ./dev test "
       "test/limits`. -->\n";
   for (const limits::Part& part : limits::table()) {
