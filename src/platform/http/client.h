@@ -77,7 +77,8 @@ class Client {
   // Host, content-length and user-agent fields are added where absent.
   [[nodiscard]] std::unique_ptr<Call> request(const ports::HostPort& to, Request request,
                                               const CallOptions& options, Done done);
-  // A response whose body is delivered piece by piece. The connection is its own.
+  // A response whose body is delivered piece by piece. The connection is its own, unless the
+  // request has the field `Connection: keep-alive` and no body follows.
   [[nodiscard]] std::unique_ptr<Call> stream(const ports::HostPort& to, Request request,
                                              const CallOptions& options, StreamConsumer consumer);
 
