@@ -134,6 +134,9 @@ def actions_are_seen_as_they_work(cluster, page):
     demand('asked: ' in status and '0/1 ready' in status and 'exit status 3' in status, status)
     queue = page.get('/v2/queue?embed=why')['queue']
     demand('no such table' in queue[0]['why']['text'], f'{queue}')
+    # The row of the app comes from the scheduler, and may be ahead of the master's row of its task.
+    stream.until('the end of its task', lambda rows: any(task['name'] == 'asked.1' and task['ended_at_ms']
+                                                         for task in rows['tasks'].values()))
     ended = [task for task in stream.rows['tasks'].values() if task['name'] == 'asked.1' and task['ended_at_ms']]
     demand(ended and ended[0]['last_line'] == 'no such table' and ended[0]['why']['kind'] == 'ended', f'{ended}')
     status, answer = page.ask('/v2/apps/asked?force=true', 'PUT', {'cmd': 'exec sleep 1000', 'env': {'A': '1'}})
