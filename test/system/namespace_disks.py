@@ -99,9 +99,9 @@ def pay_pulls(rig, tag):
     rig.synod(f'run --foreground --name pay/pull --image pay:{tag} -- "echo pulled"', user='pia')
 
 
-def runs_away(rig, team, command, failures_max=0, **fields):
-    """From a disk that is not low yet."""
-    rig[1].disk.fill(87)
+def runs_away(rig, team, command, failures_max=0, percent=87, **fields):
+    """By default from a disk that is not low yet."""
+    rig[1].disk.fill(percent)
     failed_writes(rig)
     app = {**with_volume(f'/{team}/leak', f'{command}; sleep 999'), 'mem': 512, 'backoffSeconds': 300, **fields}
     rig.laptop.write('/srv/leak.json', json.dumps({name: value for name, value in app.items() if value}))
@@ -120,6 +120,12 @@ def runs_away(rig, team, command, failures_max=0, **fields):
         eventually(lambda: rig.synod(f'delete {team}/leak'))
         rig[1].shell(f'rm -rf {WORK_DIR}/volumes/{team}-leak/* /var/tmp/leak /srv/team/leak')
         rig[1].disk.trim()
+
+
+def takes_the_last(rig, team, command, failures_max):
+    """The agent holds its ballast, and the host has left less than a tenth of the reserve."""
+    eventually(lambda: rig[1].shell('ls -l /proc/$(systemctl show -P MainPID synod-agent)/fd | grep meta/ballast'))
+    runs_away(rig, team, command, failures_max, percent=99.2)
 
 
 def slow_measurement(rig):
@@ -188,6 +194,9 @@ def test(rig, check):
     grab = 'for i in $(seq 600); do fallocate -l 99000000000 /data/$MESOS_TASK_ID; sleep 0.1; done'
     check('the others get the ballast after fallocate has taken all',
           lambda: runs_away(rig, 'grab', grab, failures_max=50, instances=2))
+    check('also on a disk that was almost full', takes_the_last, rig, 'last', grab, 50)
+    check('a slow writer there gets the ballast, and then stops', takes_the_last, rig, 'slow',
+          'for i in $(seq 600); do fallocate -l 4000000 /data/$i; sleep 0.2; done', 0)
     check("one team's images leave room for another's", images, rig)
     check('uploads count', uploads, rig)
     check('the task that fills a volume stops, and its data stays', volumes, rig)

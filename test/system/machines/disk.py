@@ -49,7 +49,7 @@ class Disk:
     def fill(self, percent=100):
         self.free()
         space = os.statvfs(self.root)
-        blocks = space.f_blocks if percent == 100 else space.f_bavail - space.f_blocks * (100 - percent) // 100
+        blocks = space.f_blocks if percent == 100 else space.f_bavail - int(space.f_blocks * (100 - percent) / 100)
         with open(f'{self.root}/filler', 'wb') as f, contextlib.suppress(OSError):  # it keeps what it got
             os.posix_fallocate(f.fileno(), 0, blocks * space.f_frsize)
 

@@ -332,6 +332,11 @@ void DiskGuard::keep_ballast(const Sample& sample) {
     culprits_.clear();
     ballast_.release();
   }
+  // Nobody is to blame, for example if the host's own files have filled the disk.
+  if (culprits_.empty() && free_bytes(space_) < reserve_bytes(space_) / 64 &&
+      accounts_[0].ledger.is_settled()) {
+    ballast_.release();
+  }
   if (free_bytes(space_) > 2 * ballast_bytes(space_)) {
     culprits_.clear();
     if (!containers_.empty()) {

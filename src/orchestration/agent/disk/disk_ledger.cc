@@ -25,9 +25,12 @@ bool overlap(std::string_view a, std::string_view b) {
 }  // namespace
 
 void DiskLedger::set_space(std::int64_t free, std::int64_t reserve, Instant now) {
-  if (free >= reserve) {
-    for (auto& [name, share] : shares_) {
+  for (auto& [name, share] : shares_) {
+    if (free >= reserve) {
       share.added = share.estimate = share.begun.estimate = 0;
+    }
+    if (free > reserve / 2) {
+      share.limit = -1;
     }
   }
   free_ = free;
@@ -35,12 +38,17 @@ void DiskLedger::set_space(std::int64_t free, std::int64_t reserve, Instant now)
   now_ = now;
 }
 
-// One that has added little is not to blame, however little is left. Nor is one that has lost its
-// share because another has exceeded its own.
+// One that has added little is not to blame, nor is one that has lost its share because another
+// has exceeded its own, unless it has itself taken the last space.
 bool DiskLedger::is_over(const std::string& name_space) const {
   const auto share = shares_.find(name_space);
-  const std::int64_t own =
-      share == shares_.end() ? 0 : share->second.added + share->second.estimate;
+  if (share == shares_.end()) {
+    return false;
+  }
+  if (share->second.limit >= 0) {
+    return true;
+  }
+  const std::int64_t own = share->second.added + share->second.estimate;
   return own > std::max(free_, reserve_ / 10) &&
          std::ranges::none_of(shares_,
                               [own](const auto& one) { return one.second.added > 2 * own; });
@@ -55,6 +63,12 @@ std::set<std::string> DiskLedger::culprits() const {
     }
   }
   return names;
+}
+
+bool DiskLedger::is_settled() const {
+  return std::ranges::none_of(shares_, [this](const auto& one) {
+    return one.second.is_measuring || is_outdated(one.second);
+  });
 }
 
 // What two namespaces write counts for neither, or one could have the other stopped.
@@ -103,7 +117,9 @@ bool DiskLedger::is_measured(const std::string& writer) const {
 // The step is so small that what a namespace has grown before another's sudden write, and is
 // charged along with it, stays below the tenth that is never blamed.
 bool DiskLedger::is_outdated(const Share& share) const {
-  const std::int64_t step = is_low() ? reserve_ / 32 : share.measured.free / 16;
+  const std::int64_t step = is_low()
+                                ? std::clamp(share.measured.free / 4, reserve_ / 128, reserve_ / 32)
+                                : share.measured.free / 16;
   return std::abs(free_ - share.measured.free) > step || share.estimate > 0 ||
          share.new_paths > new_paths_max || now_ - share.measured.at > measurement_age_max;
 }
@@ -141,6 +157,11 @@ void DiskLedger::charge(Share& share, std::int64_t growth) {
     growth = scaled(growth, reserve_ - free_, lost);
   }
   share.added = is_low() ? std::max<std::int64_t>(share.added + growth, 0) : 0;
+  if (free_ < reserve_ / 10 && growth > std::max({free_, reserve_ / 256, lost / 2})) {
+    share.limit = share.added / 2;
+  } else if (share.added <= share.limit) {
+    share.limit = -1;
+  }
   share.estimate -= share.begun.estimate;
   share.interval = share.begun.at - share.measured.at;
   share.measured = share.begun;
@@ -260,7 +281,9 @@ json::Value DiskLedger::to_json() const {
       for (const auto& [path, directory] : share.directories) {
         sizes.append_member(path, directory.size);
       }
-      all.set(name, json::Value::object({{"added", share.added}, {"sizes", std::move(sizes)}}));
+      all.set(name,
+              json::Value::object(
+                  {{"added", share.added}, {"limit", share.limit}, {"sizes", std::move(sizes)}}));
     }
   }
   return all;
@@ -270,6 +293,7 @@ void DiskLedger::restore(const json::Value& stored) {
   for (const auto& [name, one] : stored.members()) {
     Share& share = shares_[name];
     share.added = one["added"].as_int();
+    share.limit = one["limit"].as_int(-1);
     share.new_paths = new_paths_max + 1;
     for (const auto& [path, size] : one["sizes"].members()) {
       share.directories[path].size = size.as_int();

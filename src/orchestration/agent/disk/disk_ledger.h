@@ -34,6 +34,8 @@ class DiskLedger {
   bool is_over(const std::string& name_space) const;
   // The namespaces that are over their share, and took most of what was lost last.
   std::set<std::string> culprits() const;
+  // Every loss of space has been measured, so culprits() is complete.
+  bool is_settled() const;
 
   // A writer is a container, a pull or an upload. A known one gets more paths.
   void add_writer(const std::string& writer, const std::string& name_space,
@@ -83,7 +85,8 @@ class DiskLedger {
     bool has_unmeasured = false;
     bool is_measuring = false;
     bool measures_all = false;
-    std::int64_t left = -1;  // free after the last measurement, if it had taken much of the loss
+    std::int64_t left = -1;   // free after the last measurement, if it had taken much of the loss
+    std::int64_t limit = -1;  // of `added`, since it took most of the last space in one step
   };
 
   bool claim(const std::string& name_space, const std::string& path);

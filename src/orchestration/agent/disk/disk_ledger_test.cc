@@ -66,6 +66,29 @@ TEST_F(LowDisk, nobody_is_stopped_for_files_of_the_host) {
   EXPECT_TRUE(ledger.culprits().empty());
 }
 
+TEST_F(LowDisk, one_write_that_takes_the_last_space_is_blamed_however_little_that_was) {
+  write({{"host", 9300}});
+  EXPECT_EQ(write({{"shop/leak", 590}, {"pay/db", 10}}), "shop/leak;");
+  EXPECT_EQ(ledger.culprits(), std::set<std::string>{"shop"});
+  write({{"ballast", -2500}});
+  const json::Value stored = ledger.to_json();
+  ledger = {};
+  ledger.restore(stored);
+  write({});
+  EXPECT_TRUE(ledger.is_over("shop"));
+  write({{"shop/leak", -400}});
+  EXPECT_FALSE(ledger.is_over("shop"));
+}
+
+TEST_F(LowDisk, a_slow_writer_on_an_almost_full_disk_stops_last_but_before_it_is_full) {
+  write({{"host", 9300}});
+  while (free > 0 && write({{"shop/leak", 10}}).empty()) {
+    EXPECT_TRUE(ledger.is_settled());
+  }
+  EXPECT_GT(free, 0);
+  EXPECT_LT(free, 100);
+}
+
 TEST_F(LowDisk, an_existing_volume_of_a_new_task_is_no_growth) {
   sizes["old"] = 50'000;
   ledger.add_writer("new", "shop", {{"old"}});
