@@ -19,6 +19,7 @@ namespace {
 constexpr Duration gather_for = Duration::millis(5);
 // What others wait for in one turn, in instances that are compared.
 constexpr std::size_t turn_max = 2000;
+constexpr Duration pause_per_instance = Duration::micros(10);
 constexpr Duration look_interval = Duration::seconds(1);
 
 // "10.0.0.1" of "slave(1)@10.0.0.1:5051".
@@ -315,9 +316,11 @@ void NamesFeed::refresh() {
     put_replicas(app, core_, directory_);
   }
   directory_.tell(stale_.empty() && core_.knows_what_runs(lane_.now()));
-  if (!stale_.empty()) {
-    // At most half of the time is spent here, however much changes.
-    timer_ = lane_.after(gather_for, scope_.wrap([this] { refresh(); }));
+  if (!stale_.empty() || instances > turn_max) {
+    // At most half of the time is spent here, however much changes. A large app is compared whole.
+    const auto beyond = static_cast<std::int64_t>(instances - std::min(instances, turn_max));
+    timer_ =
+        lane_.after(gather_for + pause_per_instance * beyond, scope_.wrap([this] { refresh(); }));
   }
   ask_for_sites();
 }

@@ -1,8 +1,32 @@
 #include "network/names/core/table.h"
 
 #include <algorithm>
+#include <iterator>
 
 namespace synod::names::core {
+namespace {
+
+// Both are in order, so one pass finds it.
+AppChange difference_of(const Instances& before, const Instances& after) {
+  AppChange difference;
+  auto was = before.begin();
+  for (const auto& [id, instance] : after) {
+    for (; was != before.end() && was->first < id; ++was) {
+      difference.gone.push_back(was->first);
+    }
+    const bool is_known = was != before.end() && was->first == id;
+    if (!is_known || was->second != instance) {
+      difference.instances.push_back(instance);
+    }
+    std::advance(was, is_known ? 1 : 0);
+  }
+  for (; was != before.end(); ++was) {
+    difference.gone.push_back(was->first);
+  }
+  return difference;
+}
+
+}  // namespace
 
 const Row* Table::find(std::string_view app) const {
   const auto it = rows_.find(app);
@@ -127,21 +151,15 @@ void Table::put(App app, Instances instances) {
   std::erase_if(change.instances, [&](const Instance& one) { return is_changed(one.id); });
   std::erase_if(change.gone,
                 [&next](const std::string& id) { return next.instances.contains(id); });
-  for (const auto& [id, instance] : next.instances) {
-    if (const auto known = before.find(id); known == before.end() || known->second != instance) {
-      change.instances.push_back(instance);
-    }
+  AppChange difference = difference_of(before, next.instances);
+  std::ranges::copy(difference.instances, std::back_inserter(change.instances));
+  std::ranges::copy(difference.gone, std::back_inserter(change.gone));
+  if (is_new || is_other(next.app.name)) {
+    return take(std::move(next));
   }
-  for (const auto& [id, instance] : before) {
-    if (!next.instances.contains(id)) {
-      change.gone.push_back(id);
-    }
-  }
-  if (!is_new) {
-    forget(it->second);
-  }
-  index(next);
-  rows_[next.app.name] = std::move(next);
+  difference.name = next.app.name;
+  it->second.app = std::move(next.app);
+  apply_instances(difference, next.changed);
 }
 
 void Table::remove(std::string_view app) {
