@@ -22,6 +22,12 @@ constexpr std::size_t beats_at_once = 250;
 // readers than this, changes are gathered for a time that is several times as long as their writes.
 constexpr std::size_t told_at_once_max = 16;
 constexpr Duration gathering_per_reader = Duration::micros(200);
+// Nor is a large change, or the whole table, written to all of them in one step.
+constexpr std::size_t turn_bytes_max = 1 << 20;
+
+std::shared_ptr<const std::string> event_of(const std::string& name, const std::string& data) {
+  return std::make_shared<const std::string>("event: " + name + "\ndata: " + data + "\n\n");
+}
 
 // "web.shop" of "shop/web", "h1.agent" of "@agent/h1".
 std::string name_of_row(std::string_view row) {
@@ -44,36 +50,54 @@ Streams::~Streams() {
   lane_.cancel(beat_);
 }
 
-void Streams::write(Reader& reader, const char* event, const std::string& data) {
-  reader.stream->write_record(std::exchange(reader.unsent, {}) + "event: " + event +
-                              "\ndata: " + data + "\n\n");
+std::size_t Streams::flush(Reader& reader) {
+  std::string all;
+  for (const Text& event : std::exchange(reader.unsent, {})) {
+    all += *event;
+  }
+  if (!all.empty()) {
+    reader.stream->write_record(all);
+  }
+  return all.size();
 }
 
-void Streams::write_change(std::uint64_t number, const std::string& data) {
+std::size_t Streams::write(Reader& reader, const char* event, const std::string& data) {
+  reader.unsent.push_back(event_of(event, data));
+  return flush(reader);
+}
+
+void Streams::write_change(std::uint64_t number, const Text& event) {
+  readers_.at(number).unsent.push_back(event);
+  serve(number, gathering_per_reader * std::min<std::int64_t>(std::ssize(readers_), beats_at_once));
+}
+
+void Streams::serve(std::uint64_t number, Duration delay) {
   Reader& reader = readers_.at(number);
-  if (readers_.size() <= told_at_once_max || reader.unsent.size() > ahead_bytes_max) {
-    return write(reader, "change", data);
+  if (readers_.size() <= told_at_once_max) {
+    flush(reader);
+    go_on(reader);
+  } else if (!std::exchange(reader.is_queued, true)) {
+    if (queued_.empty()) {
+      lane_.after(delay, scope_.wrap([this] { serve_queued(); }));
+    }
+    queued_.push_back(number);
   }
-  if (with_unsent_.empty()) {
-    lane_.after(gathering_per_reader * std::min<std::int64_t>(std::ssize(readers_), beats_at_once),
-                scope_.wrap([this] { send_changes(); }));
-  }
-  if (reader.unsent.empty()) {
-    with_unsent_.push_back(number);
-  }
-  reader.unsent.append("event: change\ndata: ").append(data).append("\n\n");
 }
 
-void Streams::send_changes() {
-  for (std::size_t i = 0; i < beats_at_once && !with_unsent_.empty(); ++i) {
-    if (const auto it = readers_.find(with_unsent_.front()); it != readers_.end()) {
-      it->second.stream->write_record(std::exchange(it->second.unsent, {}));
+void Streams::serve_queued() {
+  std::size_t served = 0;
+  for (std::size_t bytes = 0; served < beats_at_once && bytes < turn_bytes_max && !queued_.empty();
+       ++served) {
+    if (const auto it = readers_.find(queued_.front()); it != readers_.end()) {
+      it->second.is_queued = false;
+      bytes += flush(it->second);
+      bytes += go_on(it->second);
     }
-    with_unsent_.pop_front();
+    queued_.pop_front();
   }
-  if (!with_unsent_.empty()) {
-    lane_.after(gathering_per_reader * std::int64_t{beats_at_once},
-                scope_.wrap([this] { send_changes(); }));
+  if (!queued_.empty()) {
+    lane_.after(gathering_per_reader * static_cast<std::int64_t>(served),
+                scope_.wrap([this] { serve_queued(); }));
   }
 }
 
@@ -92,8 +116,8 @@ std::uint64_t Streams::open(http::Responder responder) {
   reader.stream = responder.stream(std::move(head));
   reader.stream->on_closed(scope_.wrap([this, number] { close(number); }));
   reader.stream->on_drained(scope_.wrap([this, number] {
-    if (const auto it = readers_.find(number); it != readers_.end()) {
-      go_on(it->second);
+    if (const auto it = readers_.find(number); it != readers_.end() && !it->second.is_complete) {
+      serve(number);
     }
   }));
   if (beat_ == ports::TimerId()) {
@@ -128,7 +152,7 @@ void Streams::follow(const http::Request& request, http::Responder responder, bo
   const auto cluster = request.query.find("cluster");
   const bool resumes = since != request.query.end() && cluster != request.query.end() &&
                        cluster->second == directory_.cluster();
-  begin(reader, resumes ? core::version_of(since->second) : core::Version());
+  begin(number, resumes ? core::version_of(since->second) : core::Version());
 }
 
 void Streams::follow_only(http::Responder responder, NameSet names) {
@@ -145,7 +169,7 @@ void Streams::follow_only(http::Responder responder, NameSet names) {
   Reader& reader = readers_[number];
   reader.only = std::move(names);
   follow_backends(number);
-  begin(reader);
+  begin(number);
 }
 
 // A rule must never arrive before its backends. They may be called directly, and have rules too.
@@ -168,7 +192,9 @@ void Streams::follow_backends(std::uint64_t number) {
   }
 }
 
-void Streams::begin(Reader& reader, core::Version since) {
+void Streams::begin(std::uint64_t number, core::Version since) {
+  Reader& reader = readers_.at(number);
+  reader.unsent.clear();  // the new table has them
   reader.since = since;
   reader.told_to.clear();
   reader.is_complete = false;
@@ -178,7 +204,7 @@ void Streams::begin(Reader& reader, core::Version since) {
   if (reader.only) {
     begin_only(reader);
   } else {
-    go_on(reader);
+    serve(number);
   }
 }
 
@@ -205,7 +231,8 @@ void Streams::complete(Reader& reader) {
       json::to_string(json::Value::object({{"version", to_string(directory_.table().version())}})));
 }
 
-void Streams::go_on(Reader& reader) {
+std::size_t Streams::go_on(Reader& reader) {
+  std::size_t bytes = 0;
   const core::Rows& rows = directory_.table().rows();
   while (!reader.is_complete && reader.stream->is_open() &&
          reader.stream->buffered() < ahead_bytes_max) {
@@ -225,11 +252,12 @@ void Streams::go_on(Reader& reader) {
         append_row(out, row);
       }
     }
-    write(reader, "apps", out.end_array().end_object().take());
+    bytes += write(reader, "apps", out.end_array().end_object().take());
     if (next == rows.end()) {
       complete(reader);
     }
   }
+  return bytes;
 }
 
 void Streams::on_change(const core::Change& change) {
@@ -257,34 +285,34 @@ void Streams::tell_by_name(const core::Change& change) {
       parts[number].push_back(i);
     }
   }
-  std::map<std::vector<std::size_t>, std::string> texts;  // each is made once
+  std::map<std::vector<std::size_t>, Text> texts;  // each is made once
   for (const auto& [number, part] : parts) {
     if (anew.contains(number)) {
       follow_backends(number);
-      begin(readers_.at(number));
+      begin(number);
       continue;
     }
-    std::string& text = texts[part];
-    if (text.empty()) {
+    Text& text = texts[part];
+    if (text == nullptr) {
       core::Change seen{change.to, {}};
       for (const std::size_t i : part) {
         seen.apps.push_back(change.apps[i]);
       }
-      text = change_text(seen);
+      text = event_of("change", change_text(seen));
     }
     write_change(number, text);
   }
 }
 
 void Streams::tell_whole(const core::Change& change) {
-  std::string whole;  // made once for all who see everything
+  Text whole;  // made once for all who see everything
   const bool has_others =
       std::any_of(change.apps.begin(), change.apps.end(),
                   [](const core::AppChange& one) { return core::is_other(one.name); });
   for (const std::uint64_t number : of_whole_) {
     Reader& reader = readers_.at(number);
     if (reader.is_complete && !reader.pass && (reader.sees_others || !has_others)) {
-      whole = whole.empty() ? change_text(change) : whole;
+      whole = whole == nullptr ? event_of("change", change_text(change)) : whole;
       write_change(number, whole);
       continue;
     }
@@ -295,7 +323,7 @@ void Streams::tell_whole(const core::Change& change) {
       }
     }
     if (!seen.apps.empty()) {
-      write_change(number, change_text(seen));
+      write_change(number, event_of("change", change_text(seen)));
     }
   }
 }
@@ -303,7 +331,7 @@ void Streams::tell_whole(const core::Change& change) {
 void Streams::on_replaced() {
   for (auto& [number, reader] : readers_) {
     follow_backends(number);
-    begin(reader);
+    begin(number);
   }
 }
 
@@ -311,7 +339,7 @@ void Streams::judge_again(const std::function<access::Pass(const access::Who&)>&
   for (auto& [number, reader] : readers_) {
     if (reader.pass) {
       reader.pass = pass_of(reader.pass->who());
-      begin(reader);  // they may see more now, or less
+      begin(number);  // they may see more now, or less
     }
   }
 }

@@ -17,6 +17,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "network/names/directory.h"
 #include "platform/http/server.h"
@@ -44,6 +45,7 @@ class Streams final : public DirectoryListener {
   void on_replaced() override;
 
  private:
+  using Text = std::shared_ptr<const std::string>;  // an event, shared by its readers
   struct Reader {
     std::unique_ptr<http::ResponseStream> stream;
     std::optional<access::Pass> pass;  // none: they see all
@@ -51,8 +53,9 @@ class Streams final : public DirectoryListener {
     bool is_complete = false;
     bool sees_others = false;
     std::optional<NameSet> only = {};
-    core::Version since = {};  // they have the rows that were not changed after it
-    std::string unsent = {};   // changes
+    core::Version since = {};       // they have the rows that were not changed after it
+    std::vector<Text> unsent = {};  // changes
+    bool is_queued = false;
   };
 
   std::uint64_t open(http::Responder responder);
@@ -64,12 +67,15 @@ class Streams final : public DirectoryListener {
   void tell_whole(const core::Change& change);
 
   bool sees(const Reader& reader, const std::string& app) const;
-  void begin(Reader& reader, core::Version since = {});
-  // Goes on with the table while the reader takes it.
-  void go_on(Reader& reader);
-  static void write(Reader& reader, const char* event, const std::string& data);
-  void write_change(std::uint64_t number, const std::string& data);
-  void send_changes();
+  void begin(std::uint64_t number, core::Version since = {});
+  // Goes on with the table while the reader takes it. These return the bytes that they wrote.
+  std::size_t go_on(Reader& reader);
+  static std::size_t write(Reader& reader, const char* event, const std::string& data);
+  static std::size_t flush(Reader& reader);
+  void write_change(std::uint64_t number, const Text& event);
+  // Writes what the reader lacks: at once if there are few, else in its turn.
+  void serve(std::uint64_t number, Duration delay = {});
+  void serve_queued();
   void beat();
 
   ports::Lane& lane_;
@@ -77,7 +83,7 @@ class Streams final : public DirectoryListener {
   std::map<std::uint64_t, Reader> readers_;
   std::set<std::uint64_t> of_whole_;                        // those without `only`
   std::map<std::string, std::set<std::uint64_t>> by_name_;  // the others
-  std::deque<std::uint64_t> with_unsent_;
+  std::deque<std::uint64_t> queued_;
   std::uint64_t beaten_to_ = 0;
   std::uint64_t readers_made_ = 0;
   ports::TimerId beat_;
