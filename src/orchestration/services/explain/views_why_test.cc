@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "orchestration/services/explain/change_words.h"
+#include "orchestration/services/marathon/app_details.h"
 #include "orchestration/services/marathon/views_console.h"
 #include "orchestration/services/spec/app_json.h"
 
@@ -49,6 +50,15 @@ class WhyTest : public testing::Test {
     core::Tried::Agents agents = entry_.tried.last();
     agents[agent] = {std::make_shared<core::Offer>(offer), why, 0};
     entry_.tried.agents = std::make_shared<core::Tried::Agents>(std::move(agents));
+  }
+
+  // The app goes after `portions`.
+  json::Value details(int portions = 1) const {
+    AppDetails details(app_row(entry_, around_), {.output = true, .runs = true});
+    Bytes text;
+    while (details.append(portions-- > 0 ? &entry_ : nullptr, around_, {}, text)) {
+    }
+    return json::parse(text).value();
   }
 
   // "kind: text | next"; "" if all is well.
@@ -196,16 +206,16 @@ TEST_F(WhyTest, while_a_change_is_rolled_out_its_failures_come_first) {
 }
 
 TEST_F(WhyTest, a_rollout_is_told_place_by_place) {
-  EXPECT_TRUE(rollout_view(entry_, around_).is_null());
+  EXPECT_TRUE(details()["rollout"].is_null());
   entry_.former = entry_.app;
   entry_.app.version = 3;
   run(1 + core::next_place);
-  const json::Value early = rollout_view(entry_, around_);  // it runs, for how long nobody knows
+  const json::Value early = details()["rollout"];  // it runs, for how long nobody knows
   EXPECT_EQ(early["done"].as_int(), 0);
   EXPECT_EQ(early["serving"].as_int(), 2);
   EXPECT_EQ(early["pairs"].items()[0]["new"]["state"].as_string(), "starting");
   entry_.instances.at(1 + core::next_place).proven = true;
-  const json::Value rollout = rollout_view(entry_, around_);
+  const json::Value rollout = details()["rollout"];
   EXPECT_EQ(rollout["done"].as_int(), 1);
   EXPECT_EQ(rollout["of"].as_int(), 2);
   EXPECT_EQ(rollout["serving"].as_int(), 3);
@@ -217,6 +227,20 @@ TEST_F(WhyTest, a_rollout_is_told_place_by_place) {
   const json::Value row = app_row(entry_, around_);
   EXPECT_EQ(row["states"]["old"].as_int(), 2);
   EXPECT_EQ(row["states"]["healthy"].as_int(), 3);
+}
+
+TEST_F(WhyTest, a_large_app_is_described_in_portions_also_if_it_goes_meanwhile) {
+  constexpr std::uint32_t count = 2 * AppDetails::portion_rows + 1;
+  entry_.former = entry_.app;
+  for (std::uint32_t index = 1; index <= count; ++index) {
+    entry_.places.insert(index);
+    run(index);
+  }
+  EXPECT_EQ(details(1)["tasks"].items().size(), AppDetails::portion_rows);
+  EXPECT_EQ(details(3)["rollout"]["pairs"].items().size(), AppDetails::portion_rows);
+  const json::Value whole = details(5);
+  EXPECT_EQ(whole["tasks"].items().size(), count);
+  EXPECT_EQ(whole["rollout"]["pairs"].items().size(), count);
 }
 
 TEST_F(WhyTest, an_app_is_in_trouble_since_its_first_failure_in_a_row) {

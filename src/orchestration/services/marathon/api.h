@@ -47,6 +47,7 @@
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/pod_instances.h"
 #include "platform/base/unique_function.h"
+#include "platform/http/long_answer.h"
 #include "platform/http/prometheus.h"
 #include "platform/http/router.h"
 #include "platform/http/server.h"
@@ -188,9 +189,10 @@ class Api {
   void changes(const http::Request& request, http::Responder responder);
   // Calls back once `around_` is up to date, also on room for what waits: soon, or at once.
   void look_around(std::function<void()> then, bool needs_snapshot = false);
-  json::Value notes_of(const std::string& app) const;
   // `is_alone`: with what is too much for lists.
-  json::Value whole_app(const Entry& entry, bool is_alone) const;
+  json::Value app_head(const Entry& entry, bool is_alone) const;
+  http::MoreText apps_in_detail(std::string head, const std::optional<std::string>& only,
+                                const access::Pass& pass);
   void history(const http::Request& request, http::Responder responder);
   // Rows of apps are made later, a few at a time.
   void refresh_rows();

@@ -7,6 +7,7 @@
 #include "orchestration/services/forecast/rebalance_plan.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
+#include "orchestration/services/marathon/app_details.h"
 #include "orchestration/services/marathon/views_console.h"
 #include "orchestration/services/spec/pods.h"
 #include "platform/base/text/strings.h"
@@ -28,6 +29,22 @@ bool sees_app_or_job(const core::Core& core, Reach& reach, const std::string& na
   return core.apps().contains(name) || name.find('/') != std::string::npos
              ? reach.sees(name)
              : reach.pass().may(access::Right::see, access::place_of_job(name));
+}
+
+Json notes_view(const Notes& all, const std::string& app) {
+  Json notes = Json::array();
+  for (const KeptNote* kept : all.of(app)) {
+    const core::Note& note = kept->note;
+    notes.push(
+        Json::object({{"sequence", kept->number},
+                      {"at_ms", kept->at_ms},
+                      {"task", note.index == 0 ? "" : app + "." + std::to_string(note.index)},
+                      {"task_id", note.task_id},
+                      {"agent_id", note.agent_id},
+                      {"kind", note.kind},
+                      {"text", note.text}}));
+  }
+  return notes;
 }
 
 }  // namespace
@@ -72,23 +89,7 @@ void Api::look_around(std::function<void()> then, bool needs_snapshot) {
   });
 }
 
-Json Api::notes_of(const std::string& app) const {
-  Json notes = Json::array();
-  for (const KeptNote* kept : notes_.of(app)) {
-    const core::Note& note = kept->note;
-    notes.push(
-        Json::object({{"sequence", kept->number},
-                      {"at_ms", kept->at_ms},
-                      {"task", note.index == 0 ? "" : app + "." + std::to_string(note.index)},
-                      {"task_id", note.task_id},
-                      {"agent_id", note.agent_id},
-                      {"kind", note.kind},
-                      {"text", note.text}}));
-  }
-  return notes;
-}
-
-Json Api::whole_app(const Entry& entry, bool is_alone) const {
+Json Api::app_head(const Entry& entry, bool is_alone) const {
   Json app = app_row(entry, around_);
   if (is_pod(entry.app)) {
     Json containers = Json::array();
@@ -101,16 +102,7 @@ Json Api::whole_app(const Entry& entry, bool is_alone) const {
   for (const auto& [member, value] : command.members()) {
     app.set(member, value);
   }
-  Json tasks = Json::array();
-  for (const auto& [index, instance] : entry.instances) {
-    Json row = instance_row(entry, instance, around_, lane_.now());
-    if (is_alone) {
-      row.set("runs", runs_view(entry, instance, around_));
-    }
-    tasks.push(std::move(row));
-  }
-  app.set("tasks", std::move(tasks)).set("notes", notes_of(entry.app.name));
-  app.set("rollout", rollout_view(entry, around_));
+  app.set("notes", notes_view(notes_, entry.app.name));
   if (is_alone && exposure_ != nullptr && core::is_shown(entry)) {
     Json warnings = Json::array();
     for (const auto& texts : {exposure_->warnings(entry.app), exposure_->obstacles(entry.app)}) {
@@ -128,6 +120,36 @@ Json Api::whole_app(const Entry& entry, bool is_alone) const {
   return is_alone ? app.set("versions", versions_view(core_, entry.app.name, around_)) : app;
 }
 
+http::MoreText Api::apps_in_detail(std::string head, const std::optional<std::string>& only,
+                                   const access::Pass& pass) {
+  return [this, head = std::move(head), only, reach = Reach(pass), comma = "",
+          last = std::optional<std::string>(),
+          open = std::optional<AppDetails>()](Bytes& text) mutable {
+    text += std::exchange(head, "");
+    const auto& apps = core_.apps();
+    const auto next = open   ? apps.find(*last)
+                      : only ? (last ? apps.end() : apps.find(*only))
+                             : (last ? apps.upper_bound(*last) : apps.begin());
+    const Entry* entry = next == apps.end() ? nullptr : &next->second;
+    if (!open && entry == nullptr) {
+      text += "]}";
+      return false;
+    }
+    around_.sees = [&](const std::string& other) { return sees_app_or_job(core_, reach, other); };
+    last = open ? last : next->first;
+    if (!open && reach.sees(*entry)) {
+      text += std::exchange(comma, ",");
+      open.emplace(app_head(*entry, only.has_value()),
+                   AppDetails::Shown{reach.reads(*entry), only.has_value()});
+    }
+    if (open && !open->append(entry, around_, lane_.now(), text)) {
+      open.reset();
+    }
+    around_.sees = nullptr;
+    return true;
+  };
+}
+
 void Api::services(const http::Request& request, http::Responder responder) {
   const auto query = request.query.find("app");
   const std::optional<std::string> only =
@@ -136,15 +158,6 @@ void Api::services(const http::Request& request, http::Responder responder) {
   auto to = std::make_shared<http::Responder>(std::move(responder));
   const auto tell = [this, only, to, pass = request.pass] {
     const LeaderStatus leader_status = leader_status_();
-    auto text_of = [this, reach = Reach(pass)](const Entry& entry, bool is_alone) mutable {
-      if (!reach.sees(entry)) {
-        return std::string();
-      }
-      around_.sees = [&](const std::string& other) { return sees_app_or_job(core_, reach, other); };
-      const Json app = whole_app(entry, is_alone);
-      around_.sees = nullptr;
-      return json::to_string(reach.reads(entry) ? with_output(app) : without_output(app));
-    };
     std::string head =
         json::to_string(Json::object({{"leader", leader_status.leader},
                                       {"subscribed", leader_status.subscribed},
@@ -152,16 +165,8 @@ void Api::services(const http::Request& request, http::Responder responder) {
                                       {"framework_id", leader_status.framework_id}}));
     head.back() = ',';
     head += "\"apps\":[";
-    if (!only) {
-      answer_in_turns({std::move(head), ",", "]}",
-                       [text_of](const Entry& entry) mutable { return text_of(entry, false); }},
-                      http::json_response(200, ""), std::move(*to));
-      return;
-    }
-    if (const auto app = core_.apps().find(*only); app != core_.apps().end()) {
-      head += text_of(app->second, true);
-    }
-    to->respond(http::json_response(200, head + "]}"));
+    http::answer_at_length(turns_, http::json_response(200, ""), std::move(*to),
+                           apps_in_detail(std::move(head), only, pass));
   };
   const Entry* alone = only ? find(*only) : nullptr;
   look_around(tell, alone != nullptr && !forecast::only_node_of(*alone).empty());

@@ -377,10 +377,7 @@ Json canary_view(const Entry& entry, const Surroundings& around) {
                        {"answers", answers_view(entry)}});
 }
 
-Json rollout_view(const Entry& entry, const Surroundings& around) {
-  if (!entry.former && entry.deployment.empty()) {
-    return {};
-  }
+Json rollout_pair(const Entry& entry, std::uint32_t place, const Surroundings& around) {
   const auto side = [&](const core::Instance& instance) {
     return Json::object(
         {{"task_id", instance.task_id},
@@ -390,23 +387,26 @@ Json rollout_view(const Entry& entry, const Surroundings& around) {
                        : state_in_console(entry, instance)},
          {"since_at_ms", around.wall_of(instance.since)}});
   };
-  Json pairs = Json::array();
+  Json pair = Json::object({{"place", place}, {"old", Json()}, {"new", Json()}});
+  for (const std::uint32_t index : {place, place + core::next_place}) {
+    if (const auto it = entry.instances.find(index); it != entry.instances.end()) {
+      pair.set(is_old(entry, it->second) ? "old" : "new", side(it->second));
+    }
+  }
+  return pair;
+}
+
+Json rollout_view(const Entry& entry, const Surroundings& around) {
+  if (!entry.former && entry.deployment.empty()) {
+    return {};
+  }
   std::uint64_t done = 0;
   std::uint64_t serving = 0;
-  for (const std::uint32_t place : entry.places) {
-    Json pair = Json::object({{"place", place}, {"old", Json()}, {"new", Json()}});
-    for (const std::uint32_t index : {place, place + core::next_place}) {
-      const auto it = entry.instances.find(index);
-      if (it == entry.instances.end()) {
-        continue;
-      }
-      const bool good = serves_in_rollout(entry, it->second);
-      const bool old = is_old(entry, it->second);
-      pair.set(old ? "old" : "new", side(it->second));
-      done += good && !old ? 1 : 0;
-      serving += good ? 1 : 0;
+  for (const auto& [index, instance] : entry.instances) {
+    if (entry.places.contains(core::place_of(index)) && serves_in_rollout(entry, instance)) {
+      done += is_old(entry, instance) ? 0 : 1;
+      ++serving;
     }
-    pairs.push(std::move(pair));
   }
   const core::App& app = entry.app;
   const std::uint64_t wanted = entry.places.size();
@@ -421,7 +421,6 @@ Json rollout_view(const Entry& entry, const Surroundings& around) {
                        {"serving", serving},
                        {"serving_min", (wanted * app.serving_min_milli + 999) / 1000},
                        {"extra_max", wanted * app.surplus_max_milli / 1000},
-                       {"pairs", pairs},
                        {"waits_for", texts_of({entry.after.begin(), entry.after.end()})}});
 }
 

@@ -21,8 +21,11 @@ json::Value instance_row(const core::Core::Entry& entry, const core::Instance& i
 // What ran in its place before, oldest first.
 json::Value runs_view(const core::Core::Entry& entry, const core::Instance& instance,
                       const Surroundings& around);
-// The change under way, place by place; null if there is none.
+// The change under way, without its "pairs"; null if there is none.
 json::Value rollout_view(const core::Core::Entry& entry, const Surroundings& around);
+// The old and the new instance in one place.
+json::Value rollout_pair(const core::Core::Entry& entry, std::uint32_t place,
+                         const Surroundings& around);
 // What the app was, the newest first, each with what it changed and how it fared.
 json::Value versions_view(const core::Core& core, const std::string& name,
                           const Surroundings& around);
