@@ -79,6 +79,11 @@ class Node:
             self.joined = await first.ask(self.master, '/synod/v1/nodes/join', token=self.all.token, host=self.host,
                                           public_key=self.all.public_key)
 
+    async def ask_for_subnet(self) -> None:
+        role = await self.questions.ask(self.master, '/synod/v1/nodes/self', host=self.host)
+        if role['subnet']:
+            self.info[5] = {1: 'container_subnet', 2: TEXT, 5: {1: role['subnet']}}
+
     async def boot(self) -> None:
         file = self.all.key.with_name(f'{self.host}.pem')
         file.write_text(self.joined['certificates'])
@@ -86,9 +91,7 @@ class Node:
         serving.verify_mode = ssl.CERT_REQUIRED
         for context in self.tls, serving:
             context.load_cert_chain(file, self.all.key)
-        role = await self.questions.ask(self.master, '/synod/v1/nodes/self', host=self.host)
-        if role['subnet']:
-            self.info[5] = {1: 'container_subnet', 2: TEXT, 5: {1: role['subnet']}}
+        await self.retry(self.ask_for_subnet)
         self.server = await asyncio.start_server(self.serve, self.host, 5051, ssl=serving)
         # The agent, the renewal of its certificate and its data plane have one each.
         self.watch('/mesos', self.elected)
