@@ -280,7 +280,7 @@ class CallInProgress final : public Call, private WireUser {
   }
 
   void on_wire_end(const Error& reason) override {
-    if (reused_ && !heard_ && may_repeat(request_.method)) {
+    if (reused_ && !heard_ && may_repeat(request_.method) && reason.code != ErrorCode::timed_out) {
       // The server closed an idle connection while the request was under way.
       reused_ = false;
       lane_.after(Duration(), scope_.wrap([this] {

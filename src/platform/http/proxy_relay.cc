@@ -1,5 +1,7 @@
 #include "platform/http/proxy_relay.h"
 
+#include <utility>
+
 #include "platform/http/framing.h"
 #include "platform/ports/lane.h"
 
@@ -8,6 +10,7 @@ namespace synod::http {
 namespace {
 
 constexpr std::size_t relayed_bytes_max = 1 << 20;
+constexpr std::size_t relay_idle_max = 3000;  // Prometheus asks every agent in turn
 constexpr Duration judge_interval = Duration::seconds(1);
 
 // Such a field would let other pages read the response.
@@ -29,7 +32,7 @@ struct Relay::Exchange {
 };
 
 Relay::Relay(ports::Lane& lane, ports::Network& network, const ports::Tls& tls)
-    : lane_(lane), client_(lane, network, {.tls = tls}) {}
+    : lane_(lane), client_(lane, network, {.tls = tls, .idle_connections_max = relay_idle_max}) {}
 
 Relay::~Relay() = default;
 
@@ -66,7 +69,7 @@ void Relay::forward(Upstream upstream, const Request& request, Responder respond
   exchange.call =
       client_.stream(exchange.upstream.to, std::move(asked), options, std::move(consumer));
   exchange.responder.on_closed(scope_.wrap([this, number] { forget(number); }));
-  if (exchange.upstream.why_over && !judges_) {
+  if ((exchange.upstream.why_over || exchange.upstream.is_gone) && !judges_) {
     judges_ = true;
     judge_later();
   }
@@ -89,9 +92,15 @@ void Relay::judge_later() {
     judges_ = false;
     for (auto it = exchanges_.begin(); it != exchanges_.end();) {
       Exchange& exchange = *it->second;
+      const bool awaits_head = exchange.upstream.is_gone && !exchange.has_head;
+      if (awaits_head && exchange.upstream.is_gone()) {
+        on_end(exchange, Error{ErrorCode::timed_out, "it has stopped responding"});
+        it = exchanges_.erase(it);
+        continue;
+      }
       const auto last = exchange.upstream.why_over ? exchange.upstream.why_over() : std::nullopt;
       if (!last) {
-        judges_ = judges_ || exchange.upstream.why_over;
+        judges_ = judges_ || awaits_head || exchange.upstream.why_over;
         ++it;
         continue;
       }
@@ -150,7 +159,7 @@ void Relay::on_end(Exchange& exchange, const Status& end) {
   if (exchange.answer != nullptr) {
     end.ok() ? exchange.answer->end() : exchange.answer->cut();
   }
-  if (exchange.has_head) {
+  if (std::exchange(exchange.has_head, true)) {
     return;
   }
   const Error error = end.ok() ? Error{ErrorCode::closed, "no response"} : end.error();

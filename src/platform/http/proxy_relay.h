@@ -36,6 +36,8 @@ class Relay {
     std::function<void(const Error&, Responder)> on_failure = {};
     // Polled every second. A value ends the response, and is the last piece of its body.
     std::function<std::optional<Bytes>()> why_over = {};
+    // Polled until the response head: a frozen server's kernel keeps its connections open.
+    std::function<bool()> is_gone = {};
   };
 
   Relay(ports::Lane& lane, ports::Network& network, const ports::Tls& tls = {});

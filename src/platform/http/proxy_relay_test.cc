@@ -119,6 +119,19 @@ TEST_F(ProxyRelayTest, a_shared_connection_carries_the_next_request_after_a_whol
   EXPECT_NE(port_of_a_request(true), first);
 }
 
+TEST_F(ProxyRelayTest, a_request_to_a_frozen_server_fails_once_that_is_known_to_be_gone) {
+  std::optional<Responder> unanswered;
+  real.on_lane([&] {
+    upstream_server =
+        serve([&](const Request&, Responder responder) { unanswered = std::move(responder); });
+    upstream.to.port = upstream_server->address().port;
+    upstream.is_gone = [&] { return unanswered.has_value(); };
+  });
+  send();
+  EXPECT_EQ(head.status, 502);
+  real.on_lane([&] { unanswered.reset(); });
+}
+
 TEST_F(ProxyRelayTest, the_caller_may_replace_a_response) {
   upstream.on_head = [](Response&) { return std::optional(text_response(503, "other")); };
   send();

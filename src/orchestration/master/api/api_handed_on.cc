@@ -139,6 +139,7 @@ void ApiServer::pass_to_agent(const http::Request& request, http::Responder resp
     way.why_over = beside->why_over;
   } else {
     way.headers.set("Connection", "keep-alive");  // controllers and Prometheus ask all the time
+    way.is_gone = [this, agent] { return subscribers_.find(reports_.stream_of(agent)) == nullptr; };
   }
   relay_.forward(std::move(way), request, std::move(responder));
 }
