@@ -264,8 +264,17 @@ Status ClusterCertificates::revoke(const std::string& name) {
   SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session_, target_));
   Confirmation wanted;
   for (const json::Value& agent : view.json["agents"].items()) {
-    if (is_running(agent) && node_at(state, agent)["name"].as_string() == name) {
+    const std::string certified(node_at(state, agent)["name"].as_string());
+    if (is_running(agent) && certified == name) {
       wanted.except = agent["address"].as_string();
+    }
+    const bool names_node =
+        name == host_in(agent["address"].as_string()) || name == agent["hostname"].as_string();
+    if (names_node && !certified.empty() && certified != name) {
+      std::fprintf(stderr,
+                   "synod tls: warning: the node %s stays in the cluster, because its certificate "
+                   "is named %s\n",
+                   name.c_str(), certified.c_str());
     }
   }
   if (!wanted.except.empty() && !flags_.force) {
