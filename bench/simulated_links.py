@@ -49,6 +49,23 @@ def decode(data: bytes) -> dict[int, Any]:
     return dict(fields_of(data))
 
 
+class Drain(asyncio.BufferedProtocol):
+    """Counts what arrives, without decrypting it: real nodes do that on their own processors."""
+    buffer = bytearray(1 << 20)
+
+    def __init__(self, count: Callable[[int], None]) -> None:
+        self.count, self.ended = count, asyncio.Event()
+
+    def get_buffer(self, sizehint: int) -> bytearray:
+        return self.buffer
+
+    def buffer_updated(self, nbytes: int) -> None:
+        self.count(nbytes)
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self.ended.set()
+
+
 class Connection:
     """HTTP from one address; one request at a time."""
 
@@ -56,6 +73,7 @@ class Connection:
         self.host, self.tls, self.turn = host, tls, asyncio.Lock()
         self.server: Address | None = None
         self.ends: Ends | None = None
+        self.tcp: asyncio.WriteTransport | None = None
 
     def close(self) -> None:
         if self.ends:
@@ -67,7 +85,12 @@ class Connection:
         async with self.turn:
             if self.ends is None or self.ends[1].is_closing() or self.ends[0].at_eof() or server != self.server:
                 self.close()
-                self.ends = await asyncio.open_connection(*server, ssl=self.tls, local_addr=(self.host, 0))
+                self.ends = ends = await asyncio.open_connection(*server, local_addr=(self.host, 0))
+                self.tcp = ends[1].transport
+                await ends[1].start_tls(self.tls, server_hostname=server[0])
+                if self.ends is not ends:
+                    ends[1].transport.abort()
+                    raise EOFError('it was closed during its handshake')
             self.server, (reader, writer) = server, self.ends
             writer.write(f'{line} HTTP/1.1\r\nHost: {server[0]}\r\nContent-Type: {kind}\r\n'
                          f'Accept: {kind}\r\nContent-Length: {len(body)}\r\n\r\n'.encode() + body)
@@ -85,11 +108,12 @@ class Connection:
             raise EOFError('the stream has ended')
         return decode((await self.ends[0].readexactly(int(size, 16) + 2))[:-2].partition(b'\n')[2])
 
-    async def skip(self) -> int:
-        """Discards what a stream has sent, and counts it."""
-        if not self.ends or not (data := await self.ends[0].read(1 << 20)):
-            raise EOFError('the stream has ended')
-        return len(data)
+    async def skip(self, count: Callable[[int], None]) -> None:
+        """Discards the rest of a stream."""
+        if self.tcp and not self.tcp.is_closing():
+            self.tcp.set_protocol(drain := Drain(count))
+            await drain.ended.wait()
+        raise EOFError('the stream has ended')
 
 
 class Session:

@@ -5,6 +5,7 @@ dial the targets of its probes, report usage, poll for their role and certificat
 for each task, and receive the whole service table. They have no container overlay.
 """
 import asyncio
+import asyncio.sslproto
 import collections
 import contextlib
 import errno
@@ -26,6 +27,7 @@ from simulated_links import BROKEN, Address, Connection, decode, encode, fields_
 
 NETWORK = '10.9.0.0/16'
 ZONES = 3
+STARTS_AT_ONCE = 100  # all nodes share one thread, and their pongs must not wait behind 10,000 starts
 AGENT_PATH, PROTOBUF = '/synod/v1/agent', 'application/x-protobuf'
 # The numbers of types and fields are those of src/orchestration/mesos/internal.proto.
 SUBSCRIBE, UPDATE, PONG, USAGE = 1, 2, 3, 5
@@ -176,10 +178,11 @@ class Node:
 
         async def start() -> None:
             stream = self.header[4].decode()
-            await self.questions.ask(self.master, f'{AGENT_PATH}/secrets', stream_id=stream,
-                                     identities=[{**names, 'container': str(uuid.uuid4())}])
-            await self.questions.ask(self.master, f'{AGENT_PATH}/certificates', stream_id=stream,
-                                     key=self.all.public_key, **names)
+            async with self.all.starts:
+                await self.questions.ask(self.master, f'{AGENT_PATH}/secrets', stream_id=stream,
+                                         identities=[{**names, 'container': str(uuid.uuid4())}])
+                await self.questions.ask(self.master, f'{AGENT_PATH}/certificates', stream_id=stream,
+                                         key=self.all.public_key, **names)
             self.update(task, TASK_RUNNING)
             statistics = {1: time.time(), 2: 1.0, 3: 1.0, 5: 1 << 20}
             self.usage[given[2]] = encode({2: {1: framework, 2: given[2], 3: statistics},
@@ -207,9 +210,7 @@ class Node:
         with contextlib.closing(self.table):
             await self.table.request(random.choice(self.schedulers), 'GET /synod/v1/table?others=true', b'',
                                      'text/event-stream')
-            while True:
-                size = await self.table.skip()
-                self.all.table_bytes += size
+            await self.table.skip(self.all.count_table)
 
     async def probe(self, targets: list[str]) -> list[str]:
         """All at once, and without a task for each: these are a fifth of the simulation's work."""
@@ -245,6 +246,10 @@ class SimulatedNodes:
         self.reports = self.table_bytes = 0
         self.errors: collections.Counter[str] = collections.Counter()  # each was followed by another try
         self.crash: BaseException | None = None
+        self.starts = asyncio.Semaphore(STARTS_AT_ONCE)
+
+    def count_table(self, size: int) -> None:
+        self.table_bytes += size
 
     def check(self) -> None:
         """Raises what has ended a node's work: the master's load would be too low without it."""
@@ -253,6 +258,8 @@ class SimulatedNodes:
 
     async def join(self, count: int) -> None:
         gc.set_threshold(100_000)  # its passes would take a third of the simulation's time
+        # By default each connection has a buffer of 256 KiB, and each read allocates another.
+        asyncio.sslproto.SSLProtocol.max_size = 16 << 10
         self.nodes = [Node(self, number) for number in range(count)]
         for node in self.nodes:  # of joins at once, all but one would have to try again
             await node.join()
