@@ -49,6 +49,8 @@ struct RunOptions {
 };
 
 constexpr Duration app_poll_interval = Duration::millis(25);
+// Each answer describes every instance.
+constexpr Duration poll_interval_per_instance = Duration::micros(300);
 // How long all must have run before `run` calls it a success.
 constexpr Duration settle_time = Duration::millis(150);
 // An app that found no offer for this long is told why.
@@ -338,7 +340,8 @@ class Follower {
       } else if (app.error().code == ErrorCode::not_found) {
         return fail("run", app.error());
       }
-      if (!session_.wait(app_poll_interval)) {
+      const std::int64_t instances = app.ok() ? (*app)["instances"].as_int() : 0;
+      if (!session_.wait(std::max(app_poll_interval, poll_interval_per_instance * instances))) {
         std::printf("\n left queued: %s cancels it\n", as_typed("synod kill " + name_).c_str());
         return exit_success;
       }
@@ -348,9 +351,18 @@ class Follower {
  private:
   std::int64_t elapsed() const { return (session_.lane().now() - started_).millis(); }
 
+  // A launch that was lost, as when a node is briefly silent, says nothing about the app.
+  static bool is_only_replaced(const Json& app, const Json& note) {
+    return std::ranges::any_of(app["tasks"].items(), [&note](const Json& task) {
+      const std::string_view phase = task["phase"].as_string();
+      return task["name"] == note["task"] && task["crashes"].as_int(1) == 0 &&
+             task["failures"].as_int() == 0 && phase != "finished" && phase != "failed";
+    });
+  }
+
   static const Json* ending(const Json& app) {
     for (const Json& note : app["notes"].items()) {
-      if (note["kind"].as_string() == "ended") {
+      if (note["kind"].as_string() == "ended" && !is_only_replaced(app, note)) {
         return &note;
       }
     }

@@ -312,6 +312,7 @@ Json instance_row(const Entry& entry, const core::Instance& instance, const Surr
                     {"stays", core::Core::ran(entry, instance).keeps == core::Keeps::volumes},
                     {"restarts", instance.restarts},
                     {"failures", instance.failures},
+                    {"crashes", instance.crashes.count},
                     {"age_ms", std::max<std::int64_t>(now_ms - from_ms, 0)},
                     {"since_at_ms", from_ms},
                     {"staged_at_ms", instance.staged_ms},
