@@ -11,6 +11,7 @@ from order import REQUIRED, Check
 SECONDS = pathlib.Path(__file__).with_name('seconds.txt')
 # Only these have real threads.
 THREADED = ('machine_test', 'coordinator_threads_test')
+SANITIZED = 4  # times as long, as cmake/synod.cmake allows
 
 
 def read_seconds() -> dict[str, float]:
@@ -27,6 +28,8 @@ def scripts_of(name: str, command: list[str]) -> set[str]:
     scripts = {os.path.relpath(word) for word in command if word.endswith('.py')}
     if name.startswith('interop_'):
         scripts.add(name.replace('_', '/', 1))
+    elif name == 'documents_test':
+        scripts |= {'docs', 'README.md', 'README.zh-CN.md'}
     elif name.startswith('system_day_'):
         scripts.add('test/system/machines/days')
     elif (page := name.removeprefix('system_page_')) != name:
@@ -52,7 +55,8 @@ def tests_of(preset: str, slots: int) -> list[Check]:
                       ['env', f'SYNOD_TEST_PRESET={preset}', *ctest, '--output-on-failure', '--no-tests=error',
                        '-R', f'^{re.escape(name)}$'],
                       slots=properties.get('PROCESSORS', 1), is_system='system' in labels)
-        check.seconds = seconds.get(check.name, properties.get('TIMEOUT', 0) / 4 if check.is_system else 30)
+        guess = properties.get('TIMEOUT', 0) / 4 if check.is_system else max(30, SANITIZED * seconds.get(name, 0))
+        check.seconds = seconds.get(check.name, guess)
         check.build = ['ninja', '-C', build, f'-j{slots // 2}', *targets] if targets else []
         folder = folders.get(name, 'bench')
         check.sources = frozenset(scripts_of(name, command) | (set() if check.is_system else {folder, f'src/{folder}'}))

@@ -3,7 +3,7 @@ import pathlib
 import tempfile
 import unittest
 
-from order import REQUIRED, Check, in_order, next_check, relevance_of
+from order import REQUIRED, Check, in_order, next_check, relevance_of, with_owners
 from runner import Runner
 
 
@@ -17,8 +17,18 @@ class Order(unittest.TestCase):
         checks = [Check(f'{name}_test', [], sources=frozenset({f'src/{name}'})) for name in ('duties', 'backup')]
         checks += [Check(f'system_{name}', [], sources=frozenset({f'test/{name}.py'}), is_system=True)
                    for name in ('backup_faults', 'shop', 'names')]
-        self.assertEqual([one.name for one in checks if relevance_of(one, changed, history)],
+        self.assertEqual([one.name for one in checks if relevance_of(one, with_owners(changed, checks), history)],
                          ['duties_test', 'system_backup_faults', 'system_shop'])
+
+    def test_a_file_below_a_folder_selects_the_nearest_one_with_tests(self):
+        checks = [Check(name, [], sources=frozenset({name})) for name in ('ui', 'src/master', 'src/master/core')]
+        changed = with_owners({'ui/src/page.ts', 'src/master/core/testdata/offers.txt', 'README.md'}, checks)
+        self.assertEqual([one.name for one in checks if relevance_of(one, changed, [])], ['ui', 'src/master/core'])
+
+    def test_a_build_without_an_end_does_not_keep_the_others_from_theirs(self):
+        checks = [Check('tidy:all', [], 0, relevance=1), *(Check(str(i), [], 1, relevance=1) for i in range(9))]
+        for seed in 'abc':
+            self.assertEqual(in_order(checks, {}, seed, 100)[-1].name, 'tidy:all')
 
     def test_changed_checks_come_first_and_the_others_take_turns(self):
         checks = [Check(str(i), [], 1, group=str(i % 2), relevance=i == 9) for i in range(10)]
@@ -55,10 +65,16 @@ class Running(unittest.TestCase):
                               shell('required', 'true', 101, relevance=REQUIRED))
         self.assertEqual((set(runner.passed), runner.failed), ({'short', 'required'}, set()))
 
+    def test_a_system_test_starts_only_if_its_second_try_would_fit(self):
+        runner = self.run_all(100, shell('unit', 'true', 60), shell('long', 'true', 60, is_system=True),
+                              shell('short', 'true', 40, is_system=True))
+        self.assertEqual((set(runner.passed), runner.failed), ({'unit', 'short'}, set()))
+
     def test_the_deadline_ends_all_and_fails_what_is_required(self):
         runner = self.run_all(0.5, shell('slow', 'exec sleep 900'), shell('unbuilt', 'true', build=['sleep', '900']),
                               shell('required', 'exec sleep 900', relevance=REQUIRED))
         self.assertEqual((runner.passed, runner.failed), ({}, {'required'}))
+        self.assertEqual(runner.stopped, {'slow'})
 
     def test_a_test_that_ctest_skips_has_not_passed(self):
         (self.folder / 'CTestTestfile.cmake').write_text(

@@ -14,7 +14,7 @@ from collections.abc import Collection
 
 import catalog
 import changes
-from order import REQUIRED, Check, in_order, relevance_of
+from order import REQUIRED, Check, in_order, relevance_of, with_owners
 from runner import CLEANUP_S, Runner
 
 PASSED_AT = pathlib.Path(os.environ.get('XDG_CACHE_HOME') or pathlib.Path.home() / '.cache', 'synod', 'checks.json')
@@ -40,6 +40,7 @@ def rated_checks(flags: argparse.Namespace, slots: int) -> list[Check]:
     checks += [check for preset in ('release', 'asan', 'tsan') for check in catalog.tests_of(preset, slots)]
     if unknown := set(flags.require) - {check.name for check in checks if not check.build}:
         sys.exit(f'./dev check: --require takes system tests, not {", ".join(sorted(unknown))}')
+    changed = with_owners(changed, checks)
     for check in checks:
         is_required = check.relevance == REQUIRED or check.name in flags.require
         check.relevance = REQUIRED if is_required else relevance_of(check, changed, history)
@@ -83,7 +84,8 @@ def main() -> int:
     if flags.record:
         catalog.write_seconds(catalog.read_seconds() | earlier | runner.passed)
     skipped = {check.name for check in checks} - set(runner.passed) - runner.failed
-    name_them('not run, for lack of time', skipped - runner.unavailable)
+    name_them('not run, for lack of time', skipped - runner.unavailable - runner.stopped)
+    name_them('stopped at the time limit', runner.stopped)
     name_them('cannot run on this machine', runner.unavailable)
     failed_once = set(re.findall(r'Test +#\d+: (\S+) \.*\*\*\*(?:Failed|Timeout|Exception)', log)) | runner.retried
     name_them('passed only on the second try', failed_once - runner.failed)

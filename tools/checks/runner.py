@@ -57,6 +57,7 @@ class Runner:
         self.failed: set[str] = set()
         self.unavailable: set[str] = set()
         self.retried: set[str] = set()
+        self.stopped: set[str] = set()  # they may have hung
 
     def run(self, seconds: float, overtime: float) -> None:
         """Only required checks and second tries use the overtime. They fail if that does not suffice."""
@@ -66,7 +67,7 @@ class Runner:
                 self.collect()
                 if left <= 0:
                     self.stop_optional()
-                self.start(left)
+                self.start(left, overtime)
                 if not self.running and not self.builder:
                     break
                 time.sleep(0.05)
@@ -82,11 +83,12 @@ class Runner:
         stop(jobs)
         for job in jobs:
             print(f' stopped  {job.check.name}, after {time.monotonic() - job.began:.0f} s')
+        self.stopped |= {job.check.name for job in self.running if job in jobs}
         self.running = [job for job in self.running if job not in jobs]
         self.builder = None if self.builder in jobs else self.builder
 
-    def start(self, left: float) -> None:
-        while check := next_check(self.queue, [job.check for job in self.running], self.slots, left):
+    def start(self, left: float, overtime: float) -> None:
+        while check := next_check(self.queue, [job.check for job in self.running], self.slots, left, overtime):
             self.queue.remove(check)
             self.running.append(Job(check, check.command, self.logs))
         unbuilt = next((one for one in self.queue if one.build and one.seconds < left), None)
