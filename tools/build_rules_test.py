@@ -16,8 +16,8 @@ target_precompile_headers(sample PRIVATE <packaged.h>)
 '''
 RETRIED = '''
 add_test(unit sh -c "rm unit.fails && exit 1; exit 0")
-add_test(cluster sh -c "rm cluster.fails && exit 1; exit 0")
-set_tests_properties(cluster PROPERTIES LABELS system)
+add_test(cluster sh -c "rm cluster.fails && exit 1; rm skipped.fails && exit 77; exit 0")
+set_tests_properties(cluster PROPERTIES LABELS system SKIP_RETURN_CODE 77)
 '''
 
 
@@ -62,7 +62,7 @@ class BuildRules(unittest.TestCase):
     def test_only_tests_of_clusters_are_retried(self):
         (self.folder / 'CTestTestfile.cmake').write_text(RETRIED)
         self.assertEqual(self.call(ROOT / 'tools/retry_system_tests', '.').returncode, 1, 'no test has run')
-        for failing, code in ((['cluster'], 0), (['unit'], 1), (['unit', 'cluster'], 1)):
+        for failing, code in ((['cluster'], 0), (['unit'], 1), (['unit', 'cluster'], 1), (['cluster', 'skipped'], 1)):
             for name in failing:
                 (self.folder / f'{name}.fails').touch()
             self.assertNotEqual(self.call('ctest').returncode, 0)
