@@ -5,6 +5,7 @@ imports them. Tests are linted, their types are not checked.
 """
 import json
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -15,6 +16,7 @@ from source_files import source_files
 
 TOOLS = os.path.dirname(os.path.abspath(__file__))
 EXEMPT = 'tools/lint_exempt.txt'
+UNLISTED = 'test/unlisted.txt'
 TYPESCRIPT = os.path.join(TOOLS, 'typescript')
 TSC = ['--noEmit', '--pretty', 'false', '--strict', '--target', 'es2020', '--lib', 'es2020,dom,dom.iterable',
        '--module', 'esnext', '--moduleResolution', 'bundler', '--allowImportingTsExtensions']
@@ -27,7 +29,7 @@ Findings = list[str]
 def check(root: str) -> Findings:
     """`path:line: rule: what is wrong`, for each."""
     kinds = new_scripts(root)
-    findings: Findings = []
+    findings = check_listed(root)
     if kinds['shell']:
         findings += told_by(root, 'shellcheck', ['shellcheck', '--format=gcc', *kinds['shell']])
     if kinds['python']:
@@ -39,6 +41,20 @@ def check(root: str) -> Findings:
         findings += check_typescript_types(root, [path for path in kinds['typescript'] if not is_test(path)])
         findings += check_published(root)
     return findings
+
+
+def check_listed(root: str) -> Findings:
+    """ctest runs each Python program in test/, or UNLISTED says why not."""
+    texts = {path: pathlib.Path(root, path).read_text(encoding='utf-8') for path in source_files(root)
+             if re.fullmatch(rf'test/.*\.py|.*\.cmake|.*CMakeLists\.txt|{UNLISTED}', path)
+             and os.path.isfile(os.path.join(root, path))}
+    lists = '\n'.join(text for path, text in texts.items() if path.endswith(('.cmake', 'CMakeLists.txt')))
+    named = set(re.findall(r'(\w+)\.py\b', lists) + re.findall(r' -m [\w.]+\.(\w+)', lists))
+    named.update(' '.join(re.findall(r'foreach\(name ([^)]*)', lists)).split())
+    excused = re.findall(r'(?m)^(\S+) +\S', texts.get(UNLISTED, ''))
+    return [f'{path}:1: unlisted: no test of ctest runs it; add one, or a line with the reason to {UNLISTED}'
+            for path, text in texts.items() if re.search(r'(?m)^(if __name__ ==|sys\.exit\()', text)
+            and pathlib.PurePath(path).stem not in named and path not in excused]
 
 
 # What others published and the tree holds, with the file of the package that it is.

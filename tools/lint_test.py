@@ -187,6 +187,15 @@ class LintTest(unittest.TestCase):
         self.write('tools/lint_exempt.txt', f'# a word\n{path}\n')
         self.assertEqual(self.lint('--no-format')[0], 0)
 
+    def test_a_test_that_no_list_names(self):
+        for name in 'plain', 'looped', 'manual', 'upgrade':
+            self.write(f'test/{name}.py', "if __name__ == '__main__':\n    pass\n")
+        self.write('test/library.py', '')
+        self.write('test/CMakeLists.txt', 'add_test(a plain.py)\nforeach(name looped)\nforeach(day upgrade)\n')
+        self.write('test/unlisted.txt', 'test/manual.py  It needs a human.\n')
+        self.assertEqual([line.split(': ')[:2] for line in self.lint()[1].splitlines()],
+                         [['test/upgrade.py:1', 'unlisted']])
+
     def test_a_shell_script(self):
         self.scripts('tools/run', '#!/bin/sh\necho $1\n', 'shellcheck: ')
 
