@@ -108,8 +108,16 @@ def only_synod_fails(d: Difference, verbs: set[str], message: str) -> bool:
 
 
 def is_crash_loop(d: Difference) -> bool:
-    crashed = [step.detail for step in d.steps if (step.project, step.action) == (d.steps[-1].project, 'crash')]
-    return any(only_synod_fails(d, {'up'}, rf'\b{name}(\.\d)? is in a crash loop') for name in crashed)
+    """The service has crashed twice since its project was last down."""
+    crashes: Counter[str] = Counter()
+    for step in (one for one in d.steps if one.project == d.steps[-1].project):
+        words = set(step.detail.split()) if step.action == 'compose' else set()
+        if step.action == 'crash':
+            crashes[step.detail] += 1
+        elif 'down' in words and not words & set(NAMES):
+            crashes.clear()
+    return any(only_synod_fails(d, {'up'}, rf'\b{name}(\.\d)? is in a crash loop')
+               for name, count in crashes.items() if count > 1)
 
 
 def is_by_reboot(d: Difference, only_in_docker: bool) -> bool:

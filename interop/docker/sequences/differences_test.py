@@ -45,11 +45,15 @@ class Excuses(unittest.TestCase):
         self.assertEqual(stale(UP, Step('p', 'crash', 'b')), [])
 
     def test_a_failure_is_excused_for_its_command_and_service(self):
-        def may_fail(command, message):
-            steps = [Step('p', 'crash', 'a'), Step('p', 'crash', 'a'), Step('p', 'compose', command)]
+        crash = Step('p', 'crash', 'a')
+
+        def may_fail(command, message, before=(crash, crash)):
+            steps = [*before, Step('p', 'compose', command)]
             seen = {'command exit': '0'}, {'command exit': '1', 'command errors': message}
             return any(rule(Difference(steps, 'command', 'exit', *seen)) for rule in INTENDED.values())
         self.assertEqual([name for name in FILE if may_fail(UP, f'p/{name} is in a crash loop')], ['a'])
+        for before in [crash], [crash, crash, Step('p', 'compose', 'down -v')]:
+            self.assertFalse(may_fail(UP, 'p/a is in a crash loop', before))
         self.assertEqual([verb for verb in ('start', 'down') if may_fail(verb, 'p has no containers')], ['start'])
 
 
