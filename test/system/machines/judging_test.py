@@ -1,12 +1,13 @@
 """The rig's judges reject what they must. Needs no machines."""
 import os
 import unittest
+from unittest import mock
 
 from machines import faults, manual
 from machines.checks import Checks
-from machines.days import availability, coverage, plan, scripted, verdict
+from machines.days import availability, coverage, judges, plan, scripted, verdict
 from machines.days.commands import COMMANDS
-from machines.days.features import FEATURE_OF, FEATURES, locks
+from machines.days.features import FEATURE_OF, FEATURES, backups, locks
 from machines.days.heartbeats import Heartbeats, Process
 from machines.days.register import Register
 from machines.expected_failures import EXPECTED, IN_RANDOM_DAYS
@@ -78,6 +79,26 @@ class Judging(unittest.TestCase):
         if os.environ.get('SYNOD_REWRITE'):
             coverage.UNDRAWN.write_text(coverage.undrawn())
         self.assertEqual(coverage.UNDRAWN.read_text(), coverage.undrawn(), 'draw it, or list it with SYNOD_REWRITE=1')
+
+    def test_a_server_may_be_killed_but_must_not_crash(self):
+        day, node = mock.Mock(), mock.Mock()
+        day.members.return_value = [node]
+        node.attempt().stdout = ('{"UNIT": "synod-master.service", "EXIT_STATUS": "9"}\n'
+                                 '{"UNIT": "synod-agent.service", "EXIT_STATUS": "6"}\n')
+        judges.no_server_has_crashed(day)
+        day.report.assert_called_once_with('crash', f'synod-agent.service on {node} ended with SIGABRT')
+
+    def test_a_backup_that_succeeds_has_saved_something(self):
+        for succeeds in False, True:
+            day = mock.Mock(stores={'db': mock.Mock(app='/db')})
+            day.wait.return_value, day.rig.ask.return_value = {'/db': 1}, {'snapshots': []}
+            with mock.patch.object(backups.sftp_server, 'serve'):
+                feature = backups.Backups(day)
+            day.report.reset_mock()
+            day.type.return_value = succeeds
+            feature.save()
+            feature.settle()
+            self.assertEqual(day.report.called, succeeds)
 
     def test_a_holder_writes_nothing_after_its_successor(self):
         def twice(*proofs):

@@ -69,7 +69,8 @@ def job(day, seconds):
 
 
 def recreate(day):
-    day.type(f'{workloads.COMPOSE} up -d --spread --force-recreate', 'pia')
+    if day.type(f'{workloads.COMPOSE} up -d --spread --force-recreate', 'pia'):
+        day.recreated |= day.project_tasks
 
 
 def down(day):

@@ -3,7 +3,6 @@ import concurrent.futures
 import functools
 import math
 import re
-import signal
 import time
 
 from cluster import Failed
@@ -18,8 +17,7 @@ from machines.days.register import Register
 
 COMMAND_SECONDS = 75  # then the operator interrupts it
 CONVERGENCE_SECONDS = 150
-CRASHES = {code for number in (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, signal.SIGILL, signal.SIGFPE)
-           for code in (-number, 128 + number)}
+CRASHES = {code for number in judges.CRASH_SIGNALS for code in (-number, 128 + number)}
 
 
 class Day:
@@ -34,6 +32,7 @@ class Day:
         self.leaving, self.removed = set(), set()  # nodes
         self.drained = set()  # their names
         self.replaced = set()  # processes that must end
+        self.project_tasks, self.recreated = set(), set()  # as the round began, and those that must end
         self.may_be_down = set()  # services
         self.afterwards = []  # what is typed at the end of the round, and by whom
         self.given_up_since, self.has_restored = {}, False  # the first by store
@@ -144,6 +143,7 @@ class Day:
         roles.update({role: names[one['address'].partition(':')[0]] for role in ('master', 'scheduler')
                       for one in status[f'{role}s'] if one['leader']})
         demand({'db', 'store', 'single', 'worker', 'master', 'scheduler'} <= set(roles), f'status names only {roles}')
+        self.project_tasks = workloads.project_tasks(status)
         roles['free'] = [name for name in map(str, self.members()) if name not in (roles['db'], roles['store'])][-1]
         for feature in self.features.values():
             roles.update(feature.roles())
@@ -215,6 +215,7 @@ class Day:
         self.wait('convergence', lambda: judges.clients_work(self, now))  # a backup may have been retried
         self.may_be_down.clear()
         self.wait('writes', lambda: judges.no_write_is_lost(self), 60)
+        judges.no_server_has_crashed(self)
         self.note('settled')
 
     def play(self, steps):

@@ -1,6 +1,8 @@
 """What must hold during a day, after each of its rounds, and at its end."""
 import contextlib
+import json
 import re
+import signal
 import time
 
 from cluster import Failed, wait_for
@@ -8,6 +10,7 @@ from machines.checks import demand, eventually
 from machines.days import workloads
 
 OUTAGE_SECONDS = 30
+CRASH_SIGNALS = (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, signal.SIGILL, signal.SIGFPE)
 # These say nothing of an outage, or go on firing long after one.
 UNRELATED_ALERTS = {'SynodNodeLossNotSurvived', 'SynodAppOnOneNode', 'SynodCapacityLow', 'SynodFrequentElections',
                     'SynodAppRestartingOften', 'SynodDeploymentRolledBack', 'SynodJobFailed', 'SynodBackupOld',
@@ -57,6 +60,15 @@ def nothing_ran_twice(day, since):
         day.report('once', f'the run {run} started twice')
 
 
+def no_server_has_crashed(day):
+    """systemd restarts it too soon for a client to notice."""
+    for node in day.members():
+        ends = node.attempt('journalctl -q -o json --output-fields=UNIT,EXIT_STATUS EXIT_CODE=killed EXIT_CODE=dumped')
+        for end in map(json.loads, ends.stdout.splitlines()):
+            if end.get('UNIT', '').startswith('synod-') and (number := int(end['EXIT_STATUS'])) in CRASH_SIGNALS:
+                day.report('crash', f'{end["UNIT"]} on {node} ended with {signal.Signals(number).name}')
+
+
 def has_converged(day):
     status, nodes = day.rig.ask('status'), day.rig.ask('nodes')
     demand(status['health']['state'] == 'Healthy', f'status says: {status["health"]["text"]}')
@@ -75,6 +87,9 @@ def commands_had_their_effect(day):
         left = [one.name for one in running() if one.address == node.address]
         demand(not left, f'{node} is removed, and runs {left}')
     demand(not day.replaced & set(running()), f'not restarted: {day.replaced & set(running())}')
+    if day.recreated:
+        kept = day.recreated & workloads.project_tasks(day.rig.ask('status'))
+        demand(not kept, f'not recreated: {kept}')
     seen = {'web': len(running('web')), 'db': len(running('db')), **{'db_node': one.address for one in running('db')}}
     versions = {(one.name, one.version) for one in running() if one.name in workloads.in_directory(1)}
     allowed = day.settings['version'].allowed()

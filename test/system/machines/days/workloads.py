@@ -93,6 +93,11 @@ def write_project(rig, name, **front):
             'front': {**service, 'command': ['sh', '-c', 'nc -ll -p 80 -e nc store 80'], **front}}}))
 
 
+def project_tasks(status):
+    return {task['id'] for task in status['tasks']
+            if task['id'].startswith('pay_till_') and task['state'] == 'TASK_RUNNING'}
+
+
 def deploy(rig):
     for node in rig.nodes:
         node.write('/opt/task.py', pathlib.Path(__file__).with_name('task.py').read_text())

@@ -16,6 +16,7 @@ class Backups(Feature):
         self.znodes = {}  # what each backup of the cluster must hold, by its time
         self.before = {}  # what the schedule said of each app before the request
         self.saved_at = self.asked_at = time.monotonic()
+        self.is_promised = False  # by a command that has succeeded
         day.type(f'synod backups enable {self.access}')
         self.settle()
 
@@ -26,7 +27,8 @@ class Backups(Feature):
     def save(self):
         self.day.may_be_down.update(name for name, store in self.day.stores.items() if not store.is_replicated)
         self.asked_at = self.asked_at or time.monotonic()
-        self.day.type('synod backups now')
+        if self.day.type('synod backups now'):
+            self.is_promised = True
 
     def rewind(self):
         """With consent to lose what was written since the last backup."""
@@ -64,13 +66,13 @@ class Backups(Feature):
         renewed = {store.app for store in self.day.stores.values() if times[store.app] != self.before.get(store.app)}
         for name, store in self.day.stores.items():
             snapshots = [one for one in listed if one['app'] == store.app and one['id'] not in self.compared]
-            if store.app in renewed and not snapshots:
+            if (self.is_promised or store.app in renewed) and not snapshots:
                 self.day.report('backups', f'{store.app} is called saved, and has no new snapshot')
             for snapshot in snapshots:
                 self.compare(name, store, snapshot)
         if len(renewed) == len(self.day.stores):
             self.saved_at = self.asked_at
-        self.before, self.asked_at = times, None
+        self.before, self.asked_at, self.is_promised = times, None, False
 
     def compare(self, name, store, snapshot):
         self.compared.add(snapshot['id'])
