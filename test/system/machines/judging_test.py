@@ -1,17 +1,35 @@
 """The rig's judges reject what they must. Needs no machines."""
 import os
+import subprocess
 import unittest
 from unittest import mock
 
 from machines import faults, manual
 from machines.checks import Checks
-from machines.days import availability, coverage, judges, plan, scripted, verdict
+from machines.days import availability, coverage, day as playing, judges, plan, scripted, verdict
 from machines.days.commands import COMMANDS
 from machines.days.features import FEATURE_OF, FEATURES, backups, locks
 from machines.days.heartbeats import Heartbeats, Process
 from machines.days.register import Register
 from machines.expected_failures import EXPECTED, IN_RANDOM_DAYS
 from machines.software import HERE
+
+
+def violations(steps, codes, removed=()):
+    """Of a round whose commands exit with these codes, the last one from then on; and how many were typed."""
+    nodes = {f'h{n}': mock.Mock(__str__=lambda self: self.address, address=f'h{n}') for n in range(1, 5)}
+    day, codes = playing.Day(mock.Mock(), False, False), list(codes)
+    day.rig.laptop.attempt.side_effect = lambda *_: subprocess.CompletedProcess(
+        '', codes.pop(0) if codes[1:] else codes[0], '', '')
+    day.rig.laptop.shell.return_value, day.rig.ask.return_value = '', {'volumes': [{'agent': 'h1'}]}
+    day.rig.router.address.return_value, day.rig.nodes = '', []
+    day.settings, day.stores = mock.MagicMock(), {'pages': None}
+    day.removed = {nodes[name] for name in removed}
+    day.roles, day.settle = lambda: {'pages': 'h2'}, mock.Mock()
+    with mock.patch.object(playing, 'INSIST_SECONDS', -1), mock.patch('time.sleep'), \
+            mock.patch.object(faults, 'named', lambda _, name: [nodes[name]]):
+        day.play_round(plan.parse(steps)[0])
+    return [text.partition(':')[0] for text in day.violations], day.rig.laptop.attempt.call_count
 
 
 class Judging(unittest.TestCase):
@@ -79,6 +97,21 @@ class Judging(unittest.TestCase):
         if os.environ.get('SYNOD_REWRITE'):
             coverage.UNDRAWN.write_text(coverage.undrawn())
         self.assertEqual(coverage.UNDRAWN.read_text(), coverage.undrawn(), 'draw it, or list it with SYNOD_REWRITE=1')
+
+    def test_a_failed_command_must_succeed_after_the_repair(self):
+        words = {'scale': 2, 'apply': 1, 'restart': 'web', 'move': 'h3', 'drain': 'h3', 'remove': 'h3', 'job': 8}
+        for verb in COMMANDS:
+            with self.subTest(verb):
+                step = f'0 {verb} {words.get(verb, "")}'
+                self.assertEqual(violations(step, [1]), (['repetition'], 2))
+                # A job that has not run is the concern of another judge.
+                self.assertEqual(violations(step, [1, 0])[0], ['effect'] * (verb == 'job'))
+        self.assertEqual(violations('0 scale 2', [0]), ([], 1))
+
+    def test_a_failure_with_an_expected_reason_is_not_repeated(self):
+        for step in 'remove h1', 'remove h2', 'remove h4', 'drain h4', 'move h4':
+            self.assertEqual(violations(f'0 {step}', [1], removed=['h4']), ([], 1), step)
+        self.assertEqual(violations('0 drain h1', [1], removed=['h4']), (['repetition'], 2))
 
     def test_a_server_may_be_killed_but_must_not_crash(self):
         day, node = mock.Mock(), mock.Mock()

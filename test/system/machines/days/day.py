@@ -17,6 +17,7 @@ from machines.days.register import Register
 
 COMMAND_SECONDS = 75  # then the operator interrupts it
 CONVERGENCE_SECONDS = 150
+INSIST_SECONDS = 60
 CRASHES = {code for number in judges.CRASH_SIGNALS for code in (-number, 128 + number)}
 
 
@@ -35,6 +36,7 @@ class Day:
         self.project_tasks, self.recreated = set(), set()  # as the round began, and those that must end
         self.may_be_down = set()  # services
         self.afterwards = []  # what is typed at the end of the round, and by whom
+        self.command_seconds = COMMAND_SECONDS
         self.given_up_since, self.has_restored = {}, False  # the first by store
 
     def note(self, text):
@@ -94,7 +96,7 @@ class Day:
     def type(self, command, user='root', **settings):
         """Whether it succeeds."""
         begin = time.monotonic()
-        out = self.rig.laptop.attempt(f'exec {command}', user, COMMAND_SECONDS)
+        out = self.rig.laptop.attempt(f'exec {command}', user, self.command_seconds)
         for name, value in settings.items():
             self.settings[name].write(value, begin, time.monotonic(), out.returncode == 0)
         said = '\n'.join((out.stdout + out.stderr).splitlines()[-4:])
@@ -103,7 +105,7 @@ class Day:
             self.report('crash', f'{command} -> {out.returncode}')
         return out.returncode == 0
 
-    def insist(self, command, user='root', within=60):
+    def insist(self, command, user='root', within=INSIST_SECONDS):
         self.wait('convergence', lambda: demand(self.type(command, user), f'{command} fails'), within)
 
     def remove_volume(self, name, user='root'):
@@ -152,7 +154,7 @@ class Day:
     def operate(self, verb, words):
         if verb in COMMANDS:
             return COMMANDS[verb](self, *words)
-        getattr(self.features[FEATURE_OF[verb]], verb.replace('-', '_'))(*words)
+        return getattr(self.features[FEATURE_OF[verb]], verb.replace('-', '_'))(*words)
 
     def inject(self, verb, words):
         if verb in ('reboot', 'crash', 'close') and not all(
@@ -161,6 +163,7 @@ class Day:
         faults.FAULTS[verb](self.rig, *words)
 
     def take_steps(self, steps):
+        """Returns the verbs that have failed, with their words."""
         roles, begin, futures = eventually(self.roles), time.monotonic(), []
         self.placed = roles
         taken, web_instances = [], len(self.heartbeats.running('web'))
@@ -174,11 +177,11 @@ class Day:
                 taken.append((time.monotonic(), verb, words))
                 futures.append(hardware.submit(self.inject, verb, words) if verb in faults.FAULTS else
                                people.submit(self.operate, verb, words))
-        for future in futures:
-            future.result()
+        failed = [(verb, words) for (_, verb, words), future in zip(taken, futures) if future.result() is False]
         availability.judge(self, taken, web_instances)
         for feature in self.features.values():
             feature.judge(taken)
+        return failed
 
     def wait(self, judge, does, within=CONVERGENCE_SECONDS):
         try:
@@ -218,14 +221,33 @@ class Day:
         judges.no_server_has_crashed(self)
         self.note('settled')
 
+    def repeat(self, verb, words):
+        """Alone and in a healthy cluster, where neither a fault nor another command excuses a failure."""
+        step, self.placed = ' '.join([verb, *words]), eventually(self.roles)
+        if reason := judges.reason_to_fail(self, verb, words):
+            return self.note(f'not again: {step}, for {reason}')
+        self.note(f'again: {step}')
+        self.command_seconds = CONVERGENCE_SECONDS  # a long job may have to wait for its scheduled run
+        try:
+            eventually(lambda: demand(self.operate(verb, words), 'it fails'), INSIST_SECONDS, 2)
+        except Failed as error:
+            self.report('repetition', f'{step} in the repaired cluster: {error}')
+        self.command_seconds = COMMAND_SECONDS
+        self.settle()
+
+    def play_round(self, steps):
+        failed = self.take_steps(steps)
+        self.settle()
+        for verb, words in failed:
+            self.repeat(verb, words)
+
     def play(self, steps):
         try:
             self.set_up(plan.features(steps))
             for self.round, parsed in zip(steps.split('|'), plan.parse(steps)):
                 begin = time.monotonic()
                 try:
-                    self.take_steps(parsed)
-                    self.settle()
+                    self.play_round(parsed)
                 finally:
                     judges.nothing_ran_twice(self, begin)
             self.round = steps

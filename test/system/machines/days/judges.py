@@ -104,6 +104,16 @@ def commands_had_their_effect(day):
     return seen
 
 
+def reason_to_fail(day, verb, words):
+    """Why this step cannot succeed in the repaired cluster either, or None."""
+    if gone := set(words) & set(map(str, day.removed)):
+        return f'{gone.pop()} is removed'
+    if verb == 'remove':
+        holders = {one['agent'] for one in day.rig.ask('volume ls')['volumes']} | set(map(day.placed.get, day.stores))
+        return f'{words[0]} has data' if words[0] in holders else None
+    return None
+
+
 def clients_work(day, since):
     for (_, node), client in day.clients.items():
         if node not in day.removed:

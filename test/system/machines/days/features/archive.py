@@ -51,7 +51,7 @@ class Archive(Feature):
 
     def move_archive(self, host):
         self.day.may_be_down.add('archive')
-        self.day.type(f'synod volume move pay/archive {host}', 'pia')
+        return self.day.type(f'synod volume move pay/archive {host}', 'pia')
 
     def settle(self):
         self.store.inspect(self.day, self.store.app, '/seed')

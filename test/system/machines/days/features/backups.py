@@ -27,14 +27,15 @@ class Backups(Feature):
     def save(self):
         self.day.may_be_down.update(name for name, store in self.day.stores.items() if not store.is_replicated)
         self.asked_at = self.asked_at or time.monotonic()
-        if self.day.type('synod backups now'):
+        if succeeded := self.day.type('synod backups now'):
             self.is_promised = True
+        return succeeded
 
     def rewind(self):
         """With consent to lose what was written since the last backup."""
         self.day.may_be_down.add('db')
         self.day.give_up('db', self.saved_at)
-        self.day.type('synod backups restore shop/db --yes', 'ann')
+        return self.day.type('synod backups restore shop/db --yes', 'ann')
 
     def has_ended(self):
         status = self.rig.ask('backups')

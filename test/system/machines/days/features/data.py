@@ -33,11 +33,10 @@ class Shared(Feature):
     def reapply(self):
         self.day.may_be_down.add('media')
         self.day.afterwards.append((self.APPLY, 'pia'))
-        if self.day.type('synod delete pay/viewer pay/media', 'pia'):
-            self.day.type(self.APPLY, 'pia')
+        return self.day.type('synod delete pay/viewer pay/media', 'pia') and self.day.type(self.APPLY, 'pia')
 
     def move_shared(self, host):
-        self.day.type(f'synod volume move pay/media {host}', 'pia')
+        return self.day.type(f'synod volume move pay/media {host}', 'pia')
 
     def remove(self):
         self.day.insist('synod delete pay/viewer pay/media', 'pia')
@@ -68,7 +67,7 @@ class Binds(Feature):
         return [f'move-project {host}']
 
     def move_project(self, host):
-        self.day.type(f'synod volume move wiki {host} --yes')
+        return self.day.type(f'synod volume move wiki {host} --yes')
 
     def remove(self):
         self.day.insist('synod compose -f /srv/wiki/compose.yaml down')

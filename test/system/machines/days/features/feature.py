@@ -11,7 +11,7 @@ from machines.rig import at_once
 class Feature:
     """Its constructor sets it up."""
     chance = 0.3  # that a random day has it
-    verbs = ()  # its steps, each the name of a method
+    verbs = ()  # its steps, each the name of a method, which returns False to be repeated after the repair
 
     def __init__(self, day):
         self.day, self.rig = day, day.rig

@@ -54,13 +54,13 @@ class Shop(Feature):
         return {'primary': senders[0], 'replica': receivers[0]}
 
     def hand_over(self):
-        self.day.type('synod restart market/db')
+        return self.day.type('synod restart market/db')
 
     def churn(self):
         """The primary drops the log that a replica which is away would need."""
         self.rig.laptop.write('/srv/churn.sql', 14 * 'SELECT txid_current(); SELECT pg_switch_wal(); CHECKPOINT;')
-        self.day.type("synod exec -i market/web.1 -- sh -c '/usr/lib/postgresql/*/bin/psql -qo /dev/null' "
-                      '</srv/churn.sql')
+        return self.day.type("synod exec -i market/web.1 -- sh -c '/usr/lib/postgresql/*/bin/psql -qo /dev/null' "
+                             '</srv/churn.sql')
 
     def settle(self):
         self.day.wait('convergence', self.roles)

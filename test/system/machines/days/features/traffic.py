@@ -67,7 +67,7 @@ class Routes(Feature):
         return f'synod apply /srv/route{name}.json'
 
     def reroute(self, name):
-        self.day.type(self.command(name), 'ann', route=name)
+        return self.day.type(self.command(name), 'ann', route=name)
 
     def served(self):
         def serves(node, name):
