@@ -554,6 +554,9 @@ synod_system_test(system_long_faults 900 TIMED HUNT ${system}
 synod_system_test(system_long_hosts 600 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/hosts.py" --synod $<TARGET_FILE:synod> --long --some 2)
 set_tests_properties(system_long_hosts PROPERTIES SKIP_RETURN_CODE 77)
+# Its first run builds every release.
+synod_system_test(system_upgrade 21600 TIMED HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/upgrade.py"
+  --synod $<TARGET_FILE:synod>)
 # The same masters and agents on Debian's Apache ZooKeeper instead of our coordinators.
 synod_system_test(system_chaos_on_apache_zookeeper 240 BUSY ${system}
   "${PROJECT_SOURCE_DIR}/interop/ensemble.py" --apache -- sh -c
@@ -572,6 +575,9 @@ foreach(name c kazoo node etcd-node etcd-go openid go back-to-back mesos-framewo
     set_tests_properties(interop_${name} PROPERTIES SKIP_RETURN_CODE 77)
   endif()
 endforeach()
+synod_system_test(interop_docker 3600 TIMED HUNT "${PROJECT_SOURCE_DIR}/interop/run" docker)
+synod_system_test(interop_guides 7200 TIMED HUNT "${PROJECT_SOURCE_DIR}/interop/run" guides)
+set_tests_properties(interop_docker interop_guides PROPERTIES SKIP_RETURN_CODE 77)
 # The alert rules by promtool; and a real Prometheus beside a real cluster in which each of them is made to fire.
 synod_system_test(interop_alert_rules 120 "${PROJECT_SOURCE_DIR}/interop/prometheus/run" rules)
 synod_system_test(interop_prometheus 600 BUSY HUNT "${PROJECT_SOURCE_DIR}/interop/run" prometheus)
