@@ -11,6 +11,7 @@ add_test(NAME machines_test COMMAND ${system} -m machines.judging_test
 synod_tests_of(test/system TESTS machines_test)
 
 synod_machines_test(power_cut 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/power_cut.py")
+synod_machines_test(own_kernel 900 TIMED ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/own_kernel.py")
 set(replicated "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_volumes.py")
 synod_machines_test(replicated_failover 1200 TIMED env CHECKS=power_cut,partition ${system} ${replicated})
 synod_machines_test(replicated_volumes 3600 TIMED HUNT ${system} ${replicated})
