@@ -120,6 +120,26 @@ def a_restore_sets_newer_data_aside(cluster, apps):
     expect('the nodes', cluster.run('nodes').stdout, r'a1 .*reserved: 0\.1 CPUs, 64 MiB memory, 16 MiB disk')
 
 
+def no_app_stops_for_a_silent_agent(cluster):
+    """The agent falls silent while the move waits, and the master has not noticed when it goes on."""
+    app, services = App(cluster, 'kept'), cluster.addresses('services')[0]
+    app.has_started(1)
+    call(services, 'PUT', '/v2/apps/kept', {'minAvailable': 1})
+    target = agent_row(cluster, 'a2' if app.agent() == 'a1' else 'a1')
+    route = '/synod/v1/volume-operations'
+    route += '/' + call(services, 'POST', route, {'kind': 'move', 'app': 'kept', 'agent_id': target['id']})['id']
+    os.kill(target['pid'], signal.SIGSTOP)
+    try:
+        call(services, 'PUT', '/v2/apps/kept?force=true', {'minAvailable': 0})
+        wait_for('the move to miss the agent', lambda: 'agent' in call(services, 'GET', route)['waits_for'],
+                 timeout=60, interval=0.2)
+        expect('its step', call(services, 'GET', route)['step'], 'stopping')
+        expect('its tasks', str(call(services, 'GET', '/v2/apps/kept')['app']['tasksRunning']), '1')
+    finally:
+        os.kill(target['pid'], signal.SIGCONT)
+    app.has_started(2, target['name'])
+
+
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
@@ -138,6 +158,7 @@ def main() -> int:
         cluster.run('drain', '--off', 'a2')
         a_backup_is_whole_or_fails(apps[0])
         a_restore_sets_newer_data_aside(cluster, apps)
+        no_app_stops_for_a_silent_agent(cluster)
     return 0
 
 

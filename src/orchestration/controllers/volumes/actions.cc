@@ -131,14 +131,26 @@ void Actions::check_agents(const Operation& operation, const Agents::Answered& d
         part.to_agent != app.homes[part.instance] && part.to_agent != part.former_agent;
   }
   gets_instance.erase("");
-  agents_.look([gets_instance, done](const Result<Facts>& facts) {
+  agents_.look([this, gets_instance, done](const Result<Facts>& facts) {
+    std::set<std::string> ids;
     for (const auto& [id, gets] : gets_instance) {
+      ids.insert(id);
       if (const Status fit = facts.ok() ? check_agent(*facts, id, gets) : facts.error();
           !fit.ok()) {
         return done(fit.error());
       }
     }
-    done(Bytes());
+    // The master notices a silent agent only at its next ping.
+    agents_.list({facts.ok() ? facts->agents : std::vector<AgentFacts>(), false}, ids,
+                 [ids, done](const Facts& asked) {
+                   for (const std::string& id : ids) {
+                     if (const AgentFacts& agent = *asked.find(id); !agent.volumes.ok()) {
+                       return done(Error{ErrorCode::unreachable,
+                                         "the agent " + agent.name + " does not answer"});
+                     }
+                   }
+                   done(Bytes());
+                 });
   });
 }
 
