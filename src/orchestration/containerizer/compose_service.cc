@@ -12,6 +12,7 @@
 #include "orchestration/containerizer/preparation.h"
 #include "orchestration/containerizer/share_network.sh.h"
 #include "orchestration/containerizer/shell_word.h"
+#include "orchestration/containerizer/superseded.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
 #include "platform/access/rights.h"
@@ -41,6 +42,25 @@ std::string exposed_by(const ImageFiles& image) {
 std::string place_of_service(const Request& request, const mesos::VolumeLabels& labels) {
   const auto walls = access::walls_from(request.walls);
   return walls.ok() ? walls->place : labels.app;
+}
+
+// A writer whose scheduler does not require the current copy makes this one current again.
+std::string superseded_lines(const Options& options, const Mount& mount,
+                             const std::set<std::string>& existing) {
+  if (!mount.is_named && (!is_of_host(mount) || mount.file)) {
+    return "";
+  }
+  const std::string name = mount.is_named ? mount.source.substr(mount.source.rfind('/') + 1)
+                                          : access::place_of_app(mount.source);
+  const std::string note =
+      quoted(options.work_dir + "/" + superseded_note(mount.is_named ? "volumes/" + name : name));
+  if (!existing.contains(current_copy_mark + name)) {
+    return mount.read_only ? "" : fmt::format("[ ! -e {0} ] || rm -f -- {0}\n", note);
+  }
+  return fmt::format(
+      "[ ! -e {0} ] || {{ read -r newer <{0}; refuse \"$newer has a newer copy of \"{1}\". To use "
+      "that: synod volume move APP $newer\"; }}\n",
+      note, quoted(name));
 }
 
 }  // namespace
@@ -93,6 +113,7 @@ std::string require_data(const Options& options, const Request& request, Contain
   for (Mount& mount : container.mounts) {
     const std::string source = quoted(std::as_const(mount.source));
     const std::string name = mount.source.substr(mount.source.rfind('/') + 1);
+    lines += superseded_lines(options, mount, existing);
     // The scheduler does not hear of a removal by this agent's own API.
     const std::string removed = quoted(options.work_dir + "/meta/volumes_removed/" + name);
     if (mount.is_named && existing.contains(name)) {

@@ -735,7 +735,11 @@ void Node::perform(const core::Effect& effect) {
       shared_networks_.on_running(note->app);
     }
   } else if (link_ != nullptr) {
-    for (const core::Effect& told : pods_.for_master(effect)) {
+    for (core::Effect& told : pods_.for_master(effect)) {
+      if (auto* accept = std::get_if<core::Accept>(&told);
+          accept != nullptr && replicas_.was_cluster_restored()) {
+        volume_ops::require_current_copies(core_.volumes(), accept);
+      }
       link_->perform(told);
     }
   }

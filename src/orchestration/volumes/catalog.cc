@@ -27,6 +27,12 @@ void add_writer(const User& user, Volume* volume) {
   }
 }
 
+// A restored cluster knows no node until it joins again. What a task has written there must not
+// be created anew then.
+State state_on_return(const Volume& lost) {
+  return lost.users.empty() ? State::unverified : State::current;
+}
+
 }  // namespace
 
 void Catalog::load(const Stored& stored, std::string token) {
@@ -122,9 +128,13 @@ void Catalog::describe(const Node& node) {
     return;
   }
   for (const Volume* known : on_node(node.id)) {
-    if (known->node != node) {
+    if (known->node != node || known->state == State::lost) {
       Volume volume = *known;
       volume.node = node;
+      if (volume.state == State::lost) {
+        volume.state = state_on_return(volume);
+        volume.expires_ms = 0;
+      }
       put(std::move(volume));
     }
   }
@@ -145,7 +155,7 @@ void Catalog::on(const NodesSeen& seen) {
     }
     Volume volume = known;
     if (volume.is_live() || volume.state == State::lost) {
-      volume.state = is_gone ? State::lost : State::unverified;
+      volume.state = is_gone ? State::lost : state_on_return(volume);
     }
     const bool expires = is_gone || (volume.kind == Kind::directory && !volume.is_live());
     volume.expires_ms = !expires                 ? 0

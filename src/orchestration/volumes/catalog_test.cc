@@ -32,6 +32,16 @@ TEST_F(VolumeCatalog, a_volume_that_has_vanished_keeps_its_record) {
   EXPECT_TRUE(must_exist(catalog_, key_));
 }
 
+TEST_F(VolumeCatalog, a_volume_must_still_exist_when_its_node_joins_a_restored_cluster) {
+  catalog_.use(user_, claims_, node_, State::current);
+  for (const bool offers_first : {true, false}) {
+    catalog_.apply(NodesSeen{{{"S2", true}}});
+    offers_first ? catalog_.describe(node_) : catalog_.apply(NodesSeen{{{"S1", true}}});
+    list(node_, false);
+    EXPECT_TRUE(must_exist(catalog_, key_));
+  }
+}
+
 TEST_F(VolumeCatalog, a_listing_that_a_removal_has_overtaken_adopts_nothing) {
   const Listed earlier{node_, catalog_.revision(), found_};
   catalog_.apply(Marked{key_, std::nullopt});

@@ -47,3 +47,10 @@ list() {
 
 measure 'du -sxDB1 --time=ctime --time-style=+%s%3N' "$@" |
   { measure 'stat -L -c %u:%g/%n' "$@" | list "$@"; } 3<&0
+
+# A superseded copy has no first field.
+for note in meta/superseded/*; do
+  if [ -f "$note" ] && { IFS= read -r successor && IFS= read -r volume; } <"$note"; then
+    printf '\0%s\0%s\0\0\0\0' "$volume" "$successor"
+  fi
+done

@@ -7,6 +7,7 @@
 #include "orchestration/agent/io/list_volumes.sh.h"
 #include "orchestration/agent/io/replicated_volume.sh.h"
 #include "orchestration/agent/io/volume_drivers.h"
+#include "orchestration/containerizer/superseded.h"
 #include "platform/base/text/strings.h"
 #include "platform/json/value.h"
 #include "platform/ports/entropy.h"
@@ -18,10 +19,21 @@ constexpr std::size_t transfers_max = 1000;
 // An upload waits for the others of its restore, and for its app to stop.
 constexpr Duration transfer_idle_max = Duration::seconds(std::int64_t{6} * 3600);
 
+// $1 the note, $2 the name of the agent with the newer copy, $3 the volume.
+constexpr char note_successor_script[] = R"sh(
+mkdir -p -- "${1%/*}" && printf '%s\n' "$2" "$3" >"${1%/*}/.$$" && sync -- "${1%/*}/.$$" &&
+  mv -T -- "${1%/*}/.$$" "$1" && sync -- "${1%/*}" meta
+)sh";
+
 std::string volumes_document(const Bytes& output) {
   json::Value volumes = json::Value::array();
+  json::Value superseded = json::Value::object();
   const auto fields = text::split(output, '\0');
   for (std::size_t i = 0; i + 5 < fields.size(); i += 6) {
+    if (fields[i].empty()) {
+      superseded.set(fields[i + 1], fields[i + 2]);
+      continue;
+    }
     const auto number = [usage = text::split(fields[i + 1], '\t')](std::size_t at) {
       std::int64_t value = 0;
       if (at < usage.size()) {
@@ -37,7 +49,8 @@ std::string volumes_document(const Bytes& output) {
                                       {"owner", fields[i + 4]},
                                       {"project_name", fields[i + 5]}}));
   }
-  return json::to_string(json::Value::object({{"volumes", std::move(volumes)}}));
+  return json::to_string(json::Value::object(
+      {{"volumes", std::move(volumes)}, {"superseded", std::move(superseded)}}));
 }
 
 http::Response not_a_volume() {
@@ -68,6 +81,7 @@ void VolumeApi::serve(http::Router& router) {
                });
   };
   on("GET", "/synod/v1/volumes", &VolumeApi::list);
+  on("PUT", "/synod/v1/volumes", &VolumeApi::note_successor);
   on("DELETE", "/synod/v1/volumes", &VolumeApi::remove);
   on("POST", "/synod/v1/volumes/transfers", &VolumeApi::begin);
   on("POST", "/synod/v1/volumes/transfers/{id}", &VolumeApi::exchange);
@@ -129,6 +143,20 @@ bool VolumeApi::refuse_if_mounted(const std::string& volume, http::Responder& re
 void VolumeApi::list(const http::Request& request, http::Responder responder) {
   run({"list", list_volumes_sh}, {query_value(request, "sizes")}, std::move(responder),
       volumes_document);
+}
+
+void VolumeApi::note_successor(const http::Request& request, http::Responder responder) {
+  const std::string volume = query_value(request, "volume");
+  const std::string successor = query_value(request, "superseded_by");
+  if (!driver_of(volume).accepts(volume, volume.starts_with('/') ? volume : "")) {
+    responder.respond(not_a_volume());
+  } else if (successor.empty() ||
+             successor.find_first_of(std::string("\n\0", 2)) != std::string::npos) {
+    responder.respond(http::text_response(400, "superseded_by must be the name of an agent"));
+  } else {
+    run({"note-successor", note_successor_script},
+        {containerizer::superseded_note(volume), successor, volume}, std::move(responder));
+  }
 }
 
 void VolumeApi::remove(const http::Request& request, http::Responder responder) {
@@ -267,8 +295,9 @@ void VolumeApi::commit(const http::Request& request, http::Responder responder) 
   const std::string& id = request.params.at("id");
   commits_[id] = http::text_response(503, "the commit is under way");
   lane_.after(transfer_idle_max, scope_.wrap([this, id] { commits_.erase(id); }));
-  const VolumeScript script =
+  VolumeScript script =
       driver_of(transfer->volume).commit({host_, request, transfer->volume, transfer->within, id});
+  script.text.insert(0, "rm -f " + containerizer::superseded_note(transfer->volume) + "\n");
   run({script.name, script.text}, script.arguments, std::move(responder), nullptr, id);
   transfers_.erase(id);
 }

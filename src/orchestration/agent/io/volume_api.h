@@ -63,6 +63,7 @@ class VolumeApi {
   using Work = void (VolumeApi::*)(const http::Request&, http::Responder);
 
   void list(const http::Request& request, http::Responder responder);
+  void note_successor(const http::Request& request, http::Responder responder);
   void remove(const http::Request& request, http::Responder responder);
   void begin(const http::Request& request, http::Responder responder);
   void exchange(const http::Request& request, http::Responder responder);

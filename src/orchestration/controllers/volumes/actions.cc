@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "orchestration/controllers/volumes/adoption.h"
+#include "orchestration/controllers/volumes/superseded.h"
 #include "orchestration/services/records/volume_json.h"
 #include "platform/access/limits.h"
 #include "platform/ports/entropy.h"
@@ -233,11 +234,12 @@ void Actions::record(const Operation& operation) {
     }
     const volumes::Volume* former = core_.volumes().find({part.former_agent, part.name});
     if (operation.kind != Kind::remove) {
-      changes.emplace_back(
-          volumes::Placed{result_of(core_, operation, part), part.former_agent,
-                          operation.kind == Kind::move ? State::deleting : State::set_aside,
-                          operation.kind == Kind::move ? std::set<std::string>()
-                                                       : staying_with(core_, former, part)});
+      const bool was_moved = operation.kind == Kind::move && part.upload != no_upload;
+      changes.emplace_back(volumes::Placed{result_of(core_, operation, part), part.former_agent,
+                                           was_moved ? State::deleting : State::set_aside,
+                                           operation.kind == Kind::move
+                                               ? std::set<std::string>()
+                                               : staying_with(core_, former, part)});
     } else if (former != nullptr && volumes::is_visible(*former, operation.place)) {
       changes.emplace_back(volumes::Marked{former->key(), State::set_aside});
     }

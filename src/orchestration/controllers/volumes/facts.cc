@@ -232,8 +232,11 @@ void Agents::list_one(const std::shared_ptr<Listing>& listing, AgentFacts& agent
         ask_master("GET", "/slaves?slave_id=" + http::percent_encode(agent.id), {}, "",
                    [this, listing, &agent, listed](const Result<Bytes>& page) {
                      if (listed.ok() && page.ok()) {
-                       agent.volumes =
-                           volumes_in(parsed(listed), reservations_in(parsed(page), agent.id));
+                       const json::Value all = parsed(listed);
+                       agent.volumes = volumes_in(all, reservations_in(parsed(page), agent.id));
+                       for (const auto& [path, successor] : all["superseded"].members()) {
+                         agent.superseded[path] = successor.as_string();
+                       }
                      } else {
                        agent.volumes = with_context("agent " + agent.name,
                                                     listed.ok() ? page.error() : listed.error());

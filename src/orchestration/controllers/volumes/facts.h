@@ -29,6 +29,8 @@ struct AgentFacts {
   std::optional<bool> has_overlay = {};         // if it was probed, and has answered
   std::string machine = {};                     // its address
   std::string pin = {};                         // as a Compose service names it: "name=a1"
+  // By a volume's path: the name of the agent whose copy has superseded this one's.
+  std::map<std::string, std::string> superseded = {};
 
   bool is_reachable() const {
     return state == "active" || state == "draining" || state == "deactivated";

@@ -18,6 +18,8 @@ void Inventory::hear(const core::Event& event) {
   bool is_due = std::holds_alternative<core::Subscribed>(event);
   if (const auto* lost = std::get_if<core::AgentLost>(&event)) {
     is_due = core_.volumes().has_node(lost->agent_id);
+  } else if (const auto* changes = std::get_if<core::ChangeVolumes>(&event)) {
+    superseded_.hear(*changes);
   } else if (const auto* offers = std::get_if<core::Offers>(&event)) {
     is_due = std::ranges::any_of(
         offers->offers, [this](const core::Offer& one) { return !listed_.contains(one.agent_id); });
@@ -140,6 +142,7 @@ void Inventory::round() {
     facts->has_sizes = false;
     list(*std::move(facts), ids, [this](const Facts& all) {
       repeat_deletions(all);
+      superseded_.repeat(all);
       if (!agents_in_doubt(all).empty()) {
         schedule(inventory_retry);
       }

@@ -4,7 +4,7 @@
 // Threads  Confined to its Lane.
 #pragma once
 
-#include "orchestration/controllers/volumes/facts.h"
+#include "orchestration/controllers/volumes/superseded.h"
 
 namespace synod::services::volume_ops {
 
@@ -35,6 +35,7 @@ class Inventory {
   const core::Core& core_;
   Agents& agents_;
   const std::function<void(const core::Event&)> submit_;
+  SupersededCopies superseded_{core_, agents_};
   std::set<std::string> listed_;  // agents that have been asked, and have no new volumes
   std::set<volumes::Key> deleting_;
   bool is_scheduled_ = false;

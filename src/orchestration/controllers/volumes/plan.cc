@@ -7,6 +7,7 @@
 #include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/manifest.h"
 #include "orchestration/controllers/volumes/sites.h"
+#include "orchestration/controllers/volumes/superseded.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"
 #include "orchestration/services/spec/container.h"
@@ -445,11 +446,53 @@ class Planner {
     return {};
   }
 
+  // The name of the agent that has a newer copy, of which the catalog does not know; else empty.
+  std::string successor_of(const AppVolume& volume) const {
+    const AgentFacts* agent = facts_.find(set_.agent_id);
+    return agent != nullptr && agent->superseded.contains(volume.path) &&
+                   is_taken_for_current(situation_.core.volumes(), {agent->id, volume.name})
+               ? agent->superseded.at(volume.path)
+               : "";
+  }
+
+  // Read-only directories have no record, and have moved with the rest.
+  bool has_moved_before(const AppVolume& volume) const {
+    const auto has_successor = [this](const AppVolume& one) { return !successor_of(one).empty(); };
+    return has_successor(volume) ||
+           (request_.kind == Kind::move && volume.is(directory) && !volume.writes &&
+            std::ranges::any_of(set_.volumes, has_successor));
+  }
+
+  // The move that a restored cluster has forgotten is recorded again, and copies nothing.
+  Status add_moved_part(const AppVolume& volume, Part part) {
+    const std::string successor = successor_of(volume);
+    if (request_.kind != Kind::move || (!successor.empty() && successor != site_.agent_name)) {
+      return Error{
+          ErrorCode::busy,
+          fmt::format("{0} has a newer copy of {1} than {2}. First: synod volume move {3} {0}",
+                      successor, volume.name, set_.agent_name, target_.name)};
+    }
+    SYNOD_TRY(check_name_is_free(volume));
+    SYNOD_TRY(find(site_.agent_id, volume));
+    part.from_agent = set_.agent_id;
+    part.to_agent = site_.agent_id;
+    part.from_path = part.to_path = volume.path;
+    part.upload = no_upload;
+    part.is_committed = true;
+    operation_.parts.push_back(std::move(part));
+    operation_.notes.push_back(
+        fmt::format("kept the newer {} on {}", volume.name, site_.agent_name));
+    return {};
+  }
+
   Status add_part(const AppVolume& volume) {
     const Kind kind = request_.kind;
     Part part{site_.instance, volume_kind_name(volume.kind), volume.name};
     part.mounted_by = volume.writes ? volume.mounted_by : "";
     part.former_agent = set_.agent_id;
+    if ((kind == Kind::backup || kind == Kind::move) && has_moved_before(volume)) {
+      return add_moved_part(volume, std::move(part));
+    }
     std::optional<StoredVolume> there;
     if (facts_.is_reachable(set_.agent_id)) {
       SYNOD_TRY_ASSIGN(there, find(set_.agent_id, volume));
