@@ -2,8 +2,14 @@
 import json
 import sys
 
-from machines import sandbox, sftp_server
+from machines import faults, sandbox, sftp_server
 from machines.checks import demand, eventually
+
+# It holds the download of the file whose name matches /srv/held, for as long as that exists.
+HELD_RESTIC = """#!/bin/sh
+while echo "$*" | grep -sqf /srv/held; do touch /srv/waits; sleep 0.2; done
+exec /usr/bin/restic "$@"
+"""
 
 
 def app(name, *volumes, on=None):
@@ -34,12 +40,38 @@ def an_upload_holds_no_volume_of_another_team(rig):
                      'PATH=/srv/bin:$PATH synod volume import data new --for /shop --yes; test -e ~pia/db.tar')
 
 
+def a_node_that_returns_keeps_its_data(rig):
+    """It returns before the operation has begun, and then during its upload."""
+    rig[1].write('/usr/local/bin/restic', HELD_RESTIC)
+    rig[1].shell('chmod +x /usr/local/bin/restic')
+    for number, held in enumerate((r'dump.*layout', r'dump.*\.[0-9]$')):
+        inside(rig, 'pay/db', f'echo {number} >/data/f')
+        rig[1].write('/srv/held', held)
+        faults.stall(rig, 'h3')
+        eventually(lambda: demand('unavailable' in rig.synod('volume ls pay/db'), 'h3 is still there'))
+        rig.synod('backups restore pay/db --lost --yes --timeout 1ms', user='pia', code=4)
+        eventually(lambda: rig[1].shell('rm /srv/waits'))
+        faults.repair(rig)
+        eventually(lambda: demand('in use' in rig.synod('volume ls pay/db'), 'h3 is not back'))
+        rig[1].shell('rm /srv/held')
+        eventually(lambda: rig[1].shell('pgrep -f "node-[b]ackup"', code=1), 120)
+        rig[1].shell('rm -f /srv/waits')
+        demand(inside(rig, 'pay/db', 'cat /data/f') == str(number), 'its newer data was replaced')
+
+
 def a_restore_avoids_a_node_where_the_name_is_taken(rig):
     rig.apply({'id': '/filler', 'cmd': 'sleep 1000', 'instances': 2, 'constraints': [['hostname', 'IS', 'h1']]})
     rig[3].lose_power()
     eventually(lambda: demand('unavailable' in rig.synod('volume ls pay/db'), 'h3 is still there'), 120)
     rig.synod('backups restore pay/db --lost --yes', user='pia', timeout=300)
     demand(inside(rig, 'pay/db', 'cat /data/f') == 'pay', 'it has other data')
+
+
+def apps_that_share_one_volume_move_together(rig):
+    rig.synod('backups restore pay/one pay/two --lost --yes', user='pia', timeout=300)
+    inside(rig, 'pay/one', 'echo later >>/both/f')
+    found = [inside(rig, f'pay/{name}', f'cat /{name}/f /both/f').split() for name in ('one', 'two')]
+    demand(found == [['one', 'one', 'two', 'later'], ['two', 'one', 'two', 'later']], found)
 
 
 def a_taken_name_takes_no_backup(rig, access):
@@ -59,14 +91,19 @@ def a_taken_name_takes_no_backup(rig, access):
 def test(rig, check):
     rig.up(control=1, workers=2)
     rig.apply(app('/shop/db', 'data', on='h2'), user='ann')
-    rig.apply(app('/pay/db', 'data', on='h3'), user='pia')
-    rig.apply(app('/pay/db', 'data'), user='pia')
+    for on in 'h3', None:
+        rig.apply(app('/pay/db', 'data', on=on), app('/pay/one', 'one', 'both', on=on),
+                  app('/pay/two', 'two', 'both', on=on), user='pia')
+    for name in 'one', 'two':
+        inside(rig, f'pay/{name}', f'echo {name} | tee -a /{name}/f /both/f')
     for team in 'shop', 'pay':
         inside(rig, f'{team}/db', f'echo {team} >/data/f')
     check('a cordoned node keeps its app running', a_cordoned_node_keeps_its_app_running, rig)
     check('an upload holds no volume of another team', an_upload_holds_no_volume_of_another_team, rig)
     check('a taken name takes no backup', a_taken_name_takes_no_backup, rig, sftp_server.serve(rig))
+    check('a node that returns keeps its data', a_node_that_returns_keeps_its_data, rig)
     check('a restore avoids a node where the name is taken', a_restore_avoids_a_node_where_the_name_is_taken, rig)
+    check('apps that share one volume move together', apps_that_share_one_volume_move_together, rig)
 
 
 if __name__ == '__main__':

@@ -12,19 +12,24 @@ def service(*volumes, **labels):
             'labels': {f'backup.{key.replace("_", "-")}': value for key, value in labels.items()}}
 
 
-def dumping(name, volume):
+def dumping(name, volume, *more):
     file = f'/{volume}/{name}'
-    return service(volume, znodes=f'/shop/{name}',
+    return service(volume, *more, znodes=f'/shop/{name}',
                    command=f'grep -q torn {file} || cp {file} {file}.dump\necho torn >{file}',
                    restore_command=f'cp {file}.dump {file}')
 
 
-# `app` sorts first. `wide` and `zone` have a further volume, and so a backup of their own.
+def counting(name):
+    """Each start adds a line to both of its volumes."""
+    script = f'echo | tee -a /spool/{name} /{name}/starts; exec sleep 9999'
+    return {**service('spool', name), 'command': ['sh', '-c', script]}
+
+
+# `app` sorts first. `wide`, `deep` and `zone` have a further volume, and so a snapshot of their own.
 SERVICES = {'app': service('data'), 'db': dumping('db', 'data'), 'index': dumping('index', 'data'),
-            'queue': service('spool', znodes='/shop/queue'), 'wide': service('spool', 'more'),
-            'zone': service('data', 'own', command='true', restore_command='true'),
-            'bare': service(znodes='/shop/bare')}
-FILES = {'db': '/data/db', 'index': '/data/index', 'queue': '/spool/queue'}
+            'queue': service('spool', znodes='/shop/queue'), 'wide': counting('wide'), 'deep': counting('deep'),
+            'zone': dumping('zone', 'data', 'own'), 'bare': service(znodes='/shop/bare')}
+FILES = {'db': '/data/db', 'index': '/data/index', 'queue': '/spool/queue', 'zone': '/data/zone'}
 
 
 def inside(rig, name, script):
@@ -45,11 +50,26 @@ def go_back(rig, target, names):
     demand(set(found.values()) == {('first', 'first')}, found)
 
 
+def volumes_are_of_one_moment(rig):
+    def agree(name):
+        counts = inside(rig, name, f'wc -l </spool/{name}; wc -l </{name}/starts').split()
+        demand(counts[0] == counts[1], f'the volumes of {name} have {counts} starts')
+    for name in 'wide', 'deep':
+        eventually(lambda name=name: agree(name), 15)
+
+
+def no_writer_is_left_with_live_files(rig):
+    write(rig, 'later')
+    out = rig.laptop.attempt('synod backups restore shop/site/db --yes', 'ann', 400)
+    demand(out.returncode == 1 and 'Restore both' in out.stderr, out)
+    demand(inside(rig, 'zone', 'cat /data/zone') == 'later', 'the refusal has changed data')
+
+
 def a_file_loads_its_dumps(rig, access):
     write(rig, 'later')
     printed = rig.synod(f'backups download {access} shop/site/db f; synod volume restore shop/site/db f --yes')
     demand(inside(rig, 'db', 'cat /data/db') == inside(rig, 'index', 'cat /data/index') == 'first', printed)
-    demand('no znodes' in printed, printed)
+    demand('no znodes' in printed and 'zone also writes' in printed, printed)
     write(rig, 'newer')
     rig.synod('volume backup shop/site/db live --live; synod volume restore shop/site/db live --yes')
     demand(inside(rig, 'db', 'cat /data/db') == 'newer', 'an old dump was loaded')
@@ -74,7 +94,7 @@ def a_failing_line_fails_the_backup(rig):
 def test(rig, check):
     rig.up(control=1)
     rig.laptop.write('/srv/site/compose.yaml', json.dumps(
-        {'services': SERVICES, 'volumes': {'data': {}, 'spool': {}, 'more': {}, 'own': {}}}))
+        {'services': SERVICES, 'volumes': {'data': {}, 'spool': {}, 'wide': {}, 'deep': {}, 'own': {}}}))
     rig.synod('compose -f /srv/site/compose.yaml --group /shop/site up -d', user='ann')
     rig.laptop.shell('mkdir photos; touch photos/one; synod volume import photos photos --for /pay --agent h1')
     write(rig, 'first')
@@ -85,7 +105,10 @@ def test(rig, check):
     check('an app with a command is not stopped', demand, inside(rig, 'db', 'ls /dev/shm'), 'it has restarted')
     check('znodes without a volume are a warning', demand, 'site/bare has data without' in out.stdout, out)
     check('the project goes back', go_back, rig, 'shop/site', FILES)
-    check('an app goes back with its sharers', go_back, rig, 'shop/site/db', ('db', 'index'))
+    check('the volumes of an app are of one moment', volumes_are_of_one_moment, rig)
+    check('no writer is left with files that were copied live', no_writer_is_left_with_live_files, rig)
+    check('apps go back together, with their sharers', go_back, rig, 'shop/site/db shop/site/zone',
+          ('db', 'index', 'zone'))
     check('a live copy of further volumes has their dumps', go_back, rig, 'shop/site/zone', ('db', 'index'))
     check('a file loads its dumps', a_file_loads_its_dumps, rig, access)
     check('a team has its idle volume', a_team_has_its_idle_volume, rig)

@@ -590,7 +590,8 @@ groups:
         does: Begin a backup, restore, import, move or removal
         body: {kind!: backup|restore|import|move|remove, app: string, instance: integer, agent_id: string, volume: string,
                path: string, live: boolean, 'yes': boolean, force: boolean, manifest: object, only: [string],
-               volume_id: string, host_paths: boolean, restricted: boolean, if_stopped: boolean}
+               volume_id: string, host_paths: boolean, restricted: boolean, if_stopped: boolean,
+               with_apps: [string]}
       GET /synod/v1/volume-operations/{id}: {at: {scheduler: change}, does: Get an operation}
       POST /synod/v1/volume-operations/{id}:
         {internal: true, at: {scheduler: change}, does: Send or receive a piece of its data, query: [piece], body: bytes, gives: {200: bytes}}

@@ -81,6 +81,11 @@ Result<std::vector<std::string>> markers_for(Session& session, const Target& tar
       fmt::print(stderr, " {}\n", torn_files_warning(dumped));
     }
   }
+  for (const json::Value& other : manifest["other_writers"].items()) {
+    if (origin == "/" + name && !manifest["consistent"].as_bool()) {
+      fmt::print(stderr, " {}\n", unloaded_dump_warning(std::string(other.as_string()), name));
+    }
+  }
   return markers;
 }
 
@@ -117,6 +122,11 @@ std::string torn_files_warning(const std::string& app) {
   return "warning: " + app +
          " has no backup.restore-command. Its files were copied while it wrote them, and may be "
          "damaged: load its dump before you use it";
+}
+
+std::string unloaded_dump_warning(const std::string& writer, const std::string& app) {
+  return "warning: " + writer + " also writes to the volumes of " + app +
+         ". Its files there were copied meanwhile, and may be damaged: restore it too";
 }
 
 Result<json::Value> read_volume_manifest(ports::File& file) {

@@ -11,6 +11,7 @@
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
 #include "orchestration/services/spec/failover/restore_step.h"
+#include "orchestration/volumes/volume.h"
 #include "platform/access/limits.h"
 #include "server/calls/services_client.h"
 #include "server/config/flags.h"
@@ -20,6 +21,7 @@ namespace {
 
 constexpr Duration app_wait_max = Duration::seconds(600);
 constexpr Duration command_time_max = Duration::seconds(3600);
+constexpr std::int64_t default_limit_s = 86'400;
 constexpr Duration check_time_max = Duration::seconds(60);
 
 std::string number_of(const json::Value& task) {
@@ -54,6 +56,74 @@ Result<Duration> backup_timeout(const json::Value& app) {
 bool joins_backup(const std::string& name, const AppVolumes& volumes) {
   return !volumes.saved_with.empty() &&
          access::top_of("/" + name) == access::top_of("/" + volumes.saved_with);
+}
+
+bool has_backup_labels(const json::Value& app) {
+  return std::ranges::any_of(app["labels"].members(),
+                             [](const auto& label) { return label.first.starts_with("backup."); });
+}
+
+// Unless that app opts out.
+bool is_saved_with_other(const std::string& name, const AppVolumes& volumes,
+                         const json::Value& app) {
+  return has_backup_labels(app) ? joins_backup(name, volumes) : !volumes.saved_with.empty();
+}
+
+// Whether one operation can copy its volumes and another app's, and stop it for that.
+bool can_be_grouped(const AppVolumes& volumes, const json::Value& app) {
+  const std::string_view mode = app["labels"]["backup.mode"].as_string();
+  return !app.is_null() && volumes.target.is_null() && volumes.instances.size() == 1 &&
+         volumes.instances.contains("1") && (mode.empty() || mode == "each") &&
+         app["minAvailable"].as_int() == 0;
+}
+
+// Apps that have further volumes beside a shared one become one job. Copies from two moments could
+// not restore both.
+void join_groups(const StoredData& data, const std::map<std::string, json::Value>& apps,
+                 std::map<std::string, json::Value>* jobs) {
+  std::vector<std::string> names;
+  std::multimap<std::pair<std::string, std::string>, std::string> users;
+  for (const auto& [name, job] : *jobs) {
+    if (!apps.contains(name) || !can_be_grouped(data.owners.at(name), apps.at(name))) {
+      continue;
+    }
+    names.push_back(name);
+    for (const auto& volume : data.owners.at(name).volumes) {
+      users.emplace(volume, name);
+    }
+  }
+  // Only the first of a group may have persistent volumes.
+  std::ranges::stable_partition(
+      names, [&](const auto& one) { return data.owners.at(one).has_persistent; });
+  std::set<std::string> taken;
+  for (const std::string& first : names) {
+    if (data.owners.at(first).path.empty() || !taken.insert(first).second) {
+      continue;
+    }
+    std::vector<std::string> group = {first};
+    for (std::size_t i = 0; i < group.size(); ++i) {
+      for (const auto& volume : data.owners.at(group[i]).volumes) {
+        for (auto [it, end] = users.equal_range(volume); it != end; ++it) {
+          if (!data.owners.at(it->second).has_persistent &&
+              volumes::namespace_of("/" + it->second) == volumes::namespace_of("/" + first) &&
+              taken.insert(it->second).second) {
+            group.push_back(it->second);
+          }
+        }
+      }
+    }
+    for (std::size_t i = 1; i < group.size(); ++i) {
+      const json::Value other = jobs->extract(group[i]).mapped();
+      const json::Value& job = jobs->at(first);
+      json::Value others = json::Value(job["others"]).push(other["path"]);
+      for (const json::Value& one : other["others"].items()) {
+        others.push(one);
+      }
+      const std::int64_t limit_s = std::max(job["limit_s"].as_int(default_limit_s),
+                                            other["limit_s"].as_int(default_limit_s));
+      jobs->at(first).set("others", others).set("limit_s", limit_s);
+    }
+  }
 }
 
 // Of those with a job, which must then take turns.
@@ -119,16 +189,19 @@ class AppBackup {
     }
     // Before the volumes, so that a log position in it is never ahead of them.
     SYNOD_TRY_ASSIGN(state_, read_app_state(session_, target_, "/" + name_, app_["labels"]));
+    SYNOD_TRY(read_group(data));
     SYNOD_TRY(read_sharers(data));
     SYNOD_TRY(save_copies());
     return !finished_.empty();
   }
 
  private:
-  struct Sharer {
+  struct User {
     json::Value app;
     json::Value state;
+    std::set<std::string> within;           // the other apps of the group that have all its volumes
     std::vector<std::string> running = {};  // its instances
+    bool has_dump = false;
   };
 
   Status take_volumes(const StoredData& data) {
@@ -145,29 +218,61 @@ class AppBackup {
     return take_volumes(data);
   }
 
-  // Also if it has a backup of its own, since a restore of this one replaces all of its data too.
-  bool has_all_volumes_of(const AppVolumes& other) const {
-    return other.saved_with == name_ ||
-           (volumes_.target.is_null() && !other.has_persistent && !other.volumes.empty() &&
-            std::ranges::includes(volumes_.volumes, other.volumes));
+  // Also if it has a backup of its own, since a restore of the app replaces all of its data too.
+  bool has_all_volumes_of(const std::string& app, const std::string& name,
+                          const AppVolumes& other) const {
+    const AppVolumes& own = group_.at(app);
+    return name != app && access::top_of("/" + name) == access::top_of("/" + app) &&
+           (other.saved_with == app ||
+            (own.target.is_null() && !other.has_persistent && !other.volumes.empty() &&
+             std::ranges::includes(own.volumes, other.volumes)));
+  }
+
+  Status read_group(const StoredData& data) {
+    group_[name_] = volumes_;
+    const json::Value::Array& others = job_["others"].items();
+    for (const json::Value& path : others) {
+      const std::string name(path.as_string().substr(1));
+      const auto found = data.owners.find(name);
+      if (found == data.owners.end()) {
+        continue;
+      }
+      SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
+      const std::string& with = found->second.saved_with;
+      if (!is_saved_with_other(name, found->second, app) ||
+          (with != name_ && std::ranges::count(others, json::Value("/" + with)) == 0)) {
+        group_[name] = found->second;
+      }
+    }
+    return {};
   }
 
   Status read_sharers(const StoredData& data) {
     for (const auto& [name, volumes] : data.owners) {
-      if (name == name_ || !has_all_volumes_of(volumes) ||
-          access::top_of("/" + name) != access::top_of("/" + name_)) {
+      std::set<std::string> within;
+      for (const auto& member : group_) {
+        if (has_all_volumes_of(member.first, name, volumes)) {
+          within.insert(member.first);
+        }
+      }
+      if (within.empty() && !group_.contains(name)) {
+        continue;
+      }
+      if (name == name_) {
+        users_[name] = {app_, state_, within};
         continue;
       }
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
-      if (app.is_null() || app["labels"]["backup.mode"].as_string() == "off") {
+      if (!group_.contains(name) &&
+          (app.is_null() || app["labels"]["backup.mode"].as_string() == "off")) {
         continue;
       }
       SYNOD_TRY_ASSIGN(const json::Value state,
                        read_app_state(session_, target_, "/" + name, app["labels"]));
-      sharers_[name] = {app, state};
+      users_[name] = {app, state, within};
       for (const auto& [number, one] : volumes.instances) {
         if (one.is_in_use) {
-          sharers_[name].running.push_back(number);
+          users_[name].running.push_back(number);
         }
       }
     }
@@ -269,23 +374,86 @@ class AppBackup {
     SYNOD_TRY(check_started(name, numbers));
     for (const std::string& number : numbers) {
       SYNOD_TRY(run_in(fmt::format("{}.{}", name, number), command, services::backup_command_label,
-                       std::max(timeout_, command_time_max)));
+                       std::max({timeout_, backup_timeout(app).value_or({}), command_time_max})));
     }
     return true;
   }
 
-  // Returns the manifest's `sharers`.
-  Result<json::Value> dump_sharers(bool is_live) {
-    json::Value all = json::Value::object();
-    for (const auto& [name, one] : sharers_) {
-      SYNOD_TRY_ASSIGN(const bool has_dump, is_live ? dump(name, one.app, one.running) : false);
-      all.set(name, json::Value::object(
-                        {{"state", one.state},
-                         {"has_dump", has_dump},
-                         {"has_restore_command",
-                          !one.app["labels"][services::restore_command_label].is_null()}}));
+  // Whether the copy can be live: each volume then has an app whose command vouches for it.
+  Result<bool> dump_all(const std::vector<std::string>& own) {
+    users_.at(name_).running = own;
+    bool is_live = true;
+    for (const bool is_member : {true, false}) {
+      for (auto& [name, one] : users_) {
+        if (group_.contains(name) == is_member) {
+          SYNOD_TRY_ASSIGN(one.has_dump,
+                           is_member || is_live ? dump(name, one.app, one.running) : false);
+          is_live &= one.has_dump || !is_member;
+        }
+      }
     }
-    return all;
+    return is_live;
+  }
+
+  // A directory that the group only reads stays, because the listing names just one of its readers.
+  bool is_of_others(const std::string& app, const json::Value& volume) const {
+    const auto is_it = [&](const auto& one) { return one.first == volume["name"].as_string(); };
+    const auto has_it = [&](const auto& member) {
+      const bool is_directory = volume["kind"].as_string() == "directory";
+      return std::ranges::any_of(is_directory ? member.second.written : member.second.volumes,
+                                 is_it);
+    };
+    return volume["kind"].as_string() == "persistent"
+               ? app != name_
+               : std::ranges::none_of(group_.at(app).volumes, is_it) &&
+                     std::ranges::any_of(group_, has_it);
+  }
+
+  // Each app of a group gets a snapshot with its part of the copy.
+  json::Value manifest_of(const std::string& app, json::Value manifest, bool is_live) const {
+    const auto describe = [is_live](const User& one) {
+      return json::Value::object(
+          {{"state", one.state},
+           {"has_dump", one.has_dump && is_live},
+           {"has_restore_command", !one.app["labels"][services::restore_command_label].is_null()}});
+    };
+    json::Value sharers = json::Value::object();
+    json::Value group = json::Value::array();
+    for (const auto& [name, one] : users_) {
+      if (one.within.contains(app)) {
+        sharers.set(name, describe(one));
+      } else if (name != app && group_.contains(name) &&
+                 writes_to(group_.at(name), group_.at(app))) {
+        group.push(name);
+      }
+    }
+    json::Value::Array instances = manifest["instances"].items();
+    for (json::Value& instance : instances) {
+      json::Value::Array volumes = instance["volumes"].items();
+      std::erase_if(volumes, [&](const json::Value& one) { return is_of_others(app, one); });
+      instance.set("volumes", std::move(volumes));
+    }
+    if (app != name_) {
+      manifest.set("app", "/" + app);
+    }
+    const json::Value own = describe(users_.at(app));
+    return manifest.set("instances", std::move(instances))
+        .set("state", own["state"])
+        .set("has_restore_command", own["has_restore_command"])
+        .set("sharers", sharers)
+        .set("other_writers", group)
+        .set("consistent", !is_live || volumes_.is_read_only);
+  }
+
+  // A retry looks for the snapshot of the job's own app, so that is the last.
+  Status commit(CopyWriter& copy, const std::string& tag, bool is_live) const {
+    std::vector<std::pair<std::string, json::Value>> snapshots;
+    for (const auto& [app, volumes] : group_) {
+      snapshots.emplace(app == name_ ? snapshots.end() : snapshots.begin(),
+                        fmt::format("app=/{},instance={}", app, tag),
+                        manifest_of(app, copy.manifest(), is_live));
+    }
+    return copy.commit(snapshots, job_["cycle"].as_int());
   }
 
   Status save_copy(const std::string& instance, const std::string& tag) {
@@ -293,11 +461,17 @@ class AppBackup {
       return {};
     }
     const std::vector<std::string> users = running(instance);
-    SYNOD_TRY_ASSIGN(const bool has_dump, dump(name_, app_, users));
-    SYNOD_TRY_ASSIGN(const json::Value sharers, dump_sharers(has_dump));
-    const bool is_live = volumes_.is_read_only || has_dump;
-    const bool has_two_passes = !is_live && !users.empty();
+    SYNOD_TRY_ASSIGN(const bool has_dumps, dump_all(users));
+    const bool is_live = volumes_.is_read_only || has_dumps;
+    const bool has_two_passes = !is_live && std::ranges::any_of(users_, [](const auto& one) {
+      return !one.second.running.empty();
+    });
     json::Value request = volume_request("backup", name_, volumes_, instance);
+    for (const auto& [app, volumes] : group_) {
+      if (app != name_) {
+        request.set("with_apps", json::Value(request["with_apps"]).push(app));
+      }
+    }
     const std::string path = volumes_.path.empty() ? "/" + name_ : volumes_.path;
     SYNOD_TRY_ASSIGN(CopyLimit limit,
                      copy_limit(repository_, job_["quotas"], path, "/" + name_, tag));
@@ -316,13 +490,7 @@ class AppBackup {
     }
     // An app that did not run before is not waited for.
     const Status resumed = users.empty() ? last.await("done") : last.finish({}, instance);
-    SYNOD_TRY(copy.commit(
-        fmt::format("app=/{},instance={}", name_, tag), job_["cycle"].as_int(),
-        json::Value::object({{"state", state_},
-                             {"sharers", sharers},
-                             {"consistent", !is_live || volumes_.is_read_only},
-                             {"has_restore_command",
-                              !app_["labels"][services::restore_command_label].is_null()}})));
+    SYNOD_TRY(commit(copy, tag, is_live));
     SYNOD_TRY(resumed);
     return is_live ? Status() : await_health();
   }
@@ -383,8 +551,10 @@ class AppBackup {
   json::Value state_;
   Duration timeout_;
   AppVolumes volumes_;
-  std::map<std::string, Sharer> sharers_;
-  std::set<std::string> finished_;  // instances
+  std::map<std::string, AppVolumes>
+      group_;                          // it, and the apps whose volumes are copied with its own
+  std::map<std::string, User> users_;  // those, and the apps that have no further volumes
+  std::set<std::string> finished_;     // instances
 };
 
 }  // namespace
@@ -402,11 +572,8 @@ Result<json::Value> plan_backups(Session& session, const Target& target) {
   std::map<std::string, json::Value> jobs;
   for (const auto& [name, app] : labelled) {
     const std::string& other = data.owners.at(name).saved_with;
-    const bool has_own_labels = std::ranges::any_of(app["labels"].members(), [](const auto& label) {
-      return label.first.starts_with("backup.");
-    });
-    if (has_own_labels ? joins_backup(name, data.owners.at(name)) && labelled.contains(other)
-                       : !other.empty()) {
+    if (is_saved_with_other(name, data.owners.at(name), app) &&
+        (labelled.contains(other) || !has_backup_labels(app))) {
       jobs[other].set("others", json::Value(jobs[other]["others"]).push("/" + name));
       continue;
     }
@@ -420,6 +587,7 @@ Result<json::Value> plan_backups(Session& session, const Target& target) {
   for (const std::string& name : with_common_volumes(data, jobs)) {
     jobs[name].set("suspends", true);
   }
+  join_groups(data, labelled, &jobs);
   json::Value planned = json::Value::array();
   json::Value unprotected = json::Value::object();
   SYNOD_TRY(add_state_without_volumes(session, target, data, &unprotected));

@@ -167,13 +167,26 @@ Result<std::vector<Repository::Snapshot>> Repository::snapshots() {
 }
 
 Status Repository::save(const std::string& tags, const Words& members) {
+  Status saved = save_at("", tags, members);
+  remove_files(members);
+  return saved;
+}
+
+Status Repository::save_at(const std::string& time, const std::string& tags, const Words& members) {
   Words arguments = {"backup", "--force", "--host=synod", "--tag=synod," + tags};
+  if (!time.empty()) {
+    arguments.push_back("--time=" + time.substr(0, utc_time_size));
+    std::ranges::replace(arguments.back(), 'T', ' ');
+  }
   arguments.insert(arguments.end(), members.begin(), members.end());
-  const auto saved = restic(std::move(arguments));
+  SYNOD_TRY(restic(std::move(arguments)));
+  return {};
+}
+
+void Repository::remove_files(const Words& members) const {
   for (const std::string& member : members) {
     std::remove(path_of(member).c_str());
   }
-  return saved.ok() ? Status() : saved.error();
 }
 
 Status Repository::save_stream(const std::string& name, const PieceSource& source) {

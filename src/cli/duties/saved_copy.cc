@@ -8,6 +8,7 @@
 #include "cli/data/volume_copy.h"
 #include "cli/duties/volume_changes.h"
 #include "platform/base/checksum.h"
+#include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
 #include "server/config/secret_file.h"
 
@@ -128,18 +129,24 @@ Status CopyWriter::read_volumes(VolumeOperation& operation, const json::Value& r
   return {};
 }
 
-Status CopyWriter::commit(const std::string& tags, std::int64_t cycle, const json::Value& fields) {
-  for (const auto& [name, value] : fields.members()) {
-    manifest_.set(name, value);
+Status CopyWriter::commit(const std::vector<std::pair<std::string, json::Value>>& snapshots,
+                          std::int64_t cycle) {
+  const std::string time = snapshots.size() == 1 ? "" : text::utc_seconds(session_.lane().wall());
+  for (const auto& snapshot : snapshots) {
+    Repository::Words members = {
+        layout_2_member, copy_prefix + id_, cycle_prefix + std::to_string(cycle),
+        limit_.size_prefix + std::to_string(&snapshot == &snapshots.back() ? size_ : 0)};
+    const Repository::Words own = members;
+    for (const std::string& name : own) {
+      SYNOD_TRY(write_secret(repository_.path_of(name),
+                             name == layout_2_member ? json::to_string(snapshot.second) : name));
+    }
+    members.insert(members.end(), staged_.begin(), staged_.end());
+    const Status saved = repository_.save_at(time, snapshot.first, members);
+    repository_.remove_files(!saved.ok() || &snapshot == &snapshots.back() ? members : own);
+    SYNOD_TRY(saved);
   }
-  for (const std::string& name :
-       {std::string(layout_2_member), copy_prefix + id_, cycle_prefix + std::to_string(cycle),
-        limit_.size_prefix + std::to_string(size_)}) {
-    SYNOD_TRY(write_secret(repository_.path_of(name),
-                           name == layout_2_member ? json::to_string(manifest_) : name));
-    staged_.push_back(name);
-  }
-  return repository_.save(tags, staged_);
+  return {};
 }
 
 Result<SavedCopy> open_copy(Session& session, Repository& repository,

@@ -20,8 +20,11 @@ class CopyWriter {
   // Begins the backup operation, and reads all of its parts. With `has_two_passes`, a live one is
   // followed by one that stops the app and reads only what has changed.
   Status read_volumes(VolumeOperation& operation, const json::Value& request, bool has_two_passes);
-  // `fields` are added to the manifest.
-  Status commit(const std::string& tags, std::int64_t cycle, const json::Value& fields);
+  const json::Value& manifest() const { return manifest_; }
+  // Saves one snapshot for each of these tags and manifests, all with one time. The last has the
+  // size that quotas count.
+  Status commit(const std::vector<std::pair<std::string, json::Value>>& snapshots,
+                std::int64_t cycle);
 
  private:
   struct FirstPass {

@@ -8,11 +8,14 @@
 namespace synod::cli {
 namespace {
 
-void add_volume(const json::Value& row, const std::string& number, AppVolumes* owner) {
+void add_volume(const json::Value& row, const std::string& number, bool writes, AppVolumes* owner) {
   owner->has_persistent |= row["type"].as_string() == "persistent";
   if (row["type"].as_string() != "persistent") {
     owner->has_named |= row["type"].as_string() != "anonymous";
     owner->volumes.emplace(row["name"].as_string(), row["agent_id"].as_string());
+    if (writes) {
+      owner->written.emplace(row["name"].as_string(), row["agent_id"].as_string());
+    }
   }
   AppVolumes::Instance& instance = owner->instances[number];
   instance.is_lost |=
@@ -64,7 +67,9 @@ StoredData stored_data_in(const json::Value& listing) {
             name.empty() ? std::string(row["owner"].as_string()) : "/" + name.substr(0, dot),
             row["name"].as_string());
       } else if (dot != std::string::npos) {
-        add_volume(row, name.substr(dot + 1), &data.owners[name.substr(0, dot)]);
+        add_volume(row, name.substr(dot + 1),
+                   std::ranges::count(row["users"].items(), row["instance"]) != 0,
+                   &data.owners[name.substr(0, dot)]);
       }
     }
   }
@@ -75,7 +80,7 @@ StoredData stored_data_in(const json::Value& listing) {
     owner.path = target["path"].as_string();
     owner.is_read_only = true;
     for (const json::Value& use : target["uses"].items()) {
-      add_volume(use, std::to_string(use["instance"].as_int()), &owner);
+      add_volume(use, std::to_string(use["instance"].as_int()), use["writes"].as_bool(), &owner);
       owner.is_read_only &= !use["writes"].as_bool();
     }
     if (!target["volume_id"].as_string().empty()) {
@@ -95,6 +100,16 @@ Result<StoredData> stored_data(Session& session, const Target& target) {
 
 bool is_within_name(std::string_view name, std::string_view group) {
   return group.empty() || name == group || (name.starts_with(group) && name[group.size()] == '/');
+}
+
+bool writes_to(const AppVolumes& writer, const AppVolumes& other) {
+  return std::ranges::any_of(writer.written, [&other](const auto& one) {
+    return other.volumes.contains(one) ||
+           std::ranges::any_of(other.written, [&one](const auto& its) {
+             return one.second == its.second &&
+                    (is_within_name(one.first, its.first) || is_within_name(its.first, one.first));
+           });
+  });
 }
 
 json::Value volume_request(const char* kind, const std::string& name, const AppVolumes& volumes,

@@ -22,6 +22,7 @@ struct AppVolumes {
   std::string project;        // of Compose
   std::string path;           // whose grants and quotas apply
   std::set<std::pair<std::string, std::string>> volumes;  // names and agents of those it may share
+  std::set<std::pair<std::string, std::string>> written;  // likewise
   std::string saved_with;  // the app whose backup has all of its volumes; empty: its own does
   json::Value target;      // unless it is a whole app, the fields that name it in an operation
 };
@@ -38,6 +39,8 @@ Result<StoredData> stored_data(Session& session, const Target& target);
 // `instance`: a number, or empty for all.
 json::Value volume_request(const char* kind, const std::string& name, const AppVolumes& volumes,
                            const std::string& instance);
+// Whether it writes to a volume of the other, or above or below a directory that it writes to.
+bool writes_to(const AppVolumes& writer, const AppVolumes& other);
 // "shop/db" is within "shop/db", "shop" and "".
 bool is_within_name(std::string_view name, std::string_view group);
 

@@ -73,11 +73,14 @@ void add_missing_instances(const std::string& name, const json::Value& definitio
 // What one operation restores.
 struct Restoration {
   SavedCopy copy;
-  std::map<std::string, json::Value> states;  // by app
+  std::map<std::string, std::set<std::string>> markers;  // by file
+  std::map<std::string, json::Value> states;             // by app
+  std::set<std::string> apps;
+  std::string instance;  // empty: all
 
   void add_states(const std::string& name, const json::Value& manifest) {
-    const json::Value apps = json::Value(manifest["sharers"]).set(name, manifest);
-    for (const auto& [app, saved] : apps.members()) {
+    const json::Value all = json::Value(manifest["sharers"]).set(name, manifest);
+    for (const auto& [app, saved] : all.members()) {
       if (!saved["state"].is_null()) {
         states.emplace(app, saved["state"]);
       }
@@ -92,23 +95,37 @@ struct Restoration {
   }
 };
 
-// Adds the volumes that `all` lacks. The app scheduler finds those of a project by kind and name.
-void merge_copy(const SavedCopy& copy, std::set<std::string>* seen, SavedCopy* all) {
-  json::Value instances = all->manifest["instances"];
-  for (json::Value instance : copy.manifest["instances"].items()) {
+// By a volume's kind and name: the id of the copy that supplies it, and its file.
+using Supplied = std::map<std::string, std::pair<std::string, std::string>>;
+
+// Adds the volumes that `all` lacks, and says whether there were any. The app scheduler finds
+// them by kind and name.
+bool merge_copy(const Restoration& one, const std::string& id, Supplied* supplied,
+                Restoration* all) {
+  const std::size_t before = supplied->size();
+  json::Value instances = all->copy.manifest["instances"];
+  for (json::Value instance : one.copy.manifest["instances"].items()) {
     json::Value volumes = json::Value::array();
     for (json::Value volume : instance["volumes"].items()) {
-      if (seen->insert(fmt::format("{} {}", volume["kind"].as_string(), volume["name"].as_string()))
-              .second) {
-        const std::string file = fmt::format("volume-{}.tar", seen->size());
-        all->volumes[file] = copy.volumes.at(std::string(volume["file"].as_string()));
+      const std::string own(volume["file"].as_string());
+      const auto [source, is_new] = supplied->try_emplace(
+          fmt::format("{} {}", volume["kind"].as_string(), volume["name"].as_string()), id,
+          fmt::format("volume-{}.tar", supplied->size() + 1));
+      const std::string& file = source->second.second;
+      if (is_new) {
+        all->copy.volumes[file] = one.copy.volumes.at(own);
         volumes.push(volume.set("file", file));
+      }
+      if (one.markers.contains(own) && (is_new || (!id.empty() && source->second.first == id))) {
+        all->markers[file].insert(one.markers.at(own).begin(), one.markers.at(own).end());
       }
     }
     instances.push(instance.set("volumes", volumes));
   }
-  all->manifest = json::Value(all->manifest.is_null() ? copy.manifest : all->manifest)
-                      .set("instances", instances);
+  all->copy.manifest =
+      json::Value(all->copy.manifest.is_null() ? one.copy.manifest : all->copy.manifest)
+          .set("instances", instances);
+  return supplied->size() > before;
 }
 
 class VolumeRestore {
@@ -130,8 +147,11 @@ class VolumeRestore {
       SYNOD_TRY(note(project, restore_project(project)));
       std::erase_if(chosen_, [&](const auto& one) { return is_within_name(one.first, project); });
     }
-    for (const auto& [name, volumes] : chosen_) {
-      SYNOD_TRY(note(name, restore_app(name, volumes)));
+    while (!chosen_.empty()) {
+      const auto& [name, volumes] = *chosen_.begin();
+      const std::set<std::string> group = group_of(name);
+      SYNOD_TRY(note(name, group.size() == 1 ? restore_app(name, volumes) : restore_group(group)));
+      std::erase_if(chosen_, [&group](const auto& one) { return group.contains(one.first); });
     }
     // After the loss of the cluster, apps may also need what the operator restores next.
     for (const std::string& name :
@@ -143,12 +163,21 @@ class VolumeRestore {
 
  private:
   bool replaces() const { return choice_.yes && !choice_.only_lost; }
-  bool has_backup(const std::string& name) const {
-    return std::ranges::count(source_.snapshots, "/" + name, &Snapshot::app) != 0;
+  bool has_backup(const std::string& name) const { return newest_copies_.contains(name); }
+
+  // Its id; empty if the app has no backup, or one of 0.7.0.
+  std::string newest_copy(const std::string& name) const {
+    return newest_copies_.contains(name) ? newest_copies_.at(name) : "";
   }
 
   Status choose() {
-    SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_));
+    for (const Snapshot& one : source_.snapshots) {
+      if (!one.app.empty()) {
+        newest_copies_.emplace(one.app.substr(1), one.member_after(copy_prefix));
+      }
+    }
+    SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_));
+    owners_ = data.owners;
     for (const auto& [name, volumes] : data.owners) {
       const std::string& other = volumes.saved_with;
       if (choice_.includes(name) && (other.empty() || !has_backup(other))) {
@@ -221,18 +250,55 @@ class VolumeRestore {
     return {};
   }
 
-  // A copy that was made live gets the marker of the app's restore command.
-  Result<SavedCopy> open(const Snapshot& snapshot) {
+  // A copy that was made live gets the marker of the app's restore command. `together`: the apps
+  // that the same operation restores.
+  Result<Restoration> open(const Snapshot& snapshot, const std::set<std::string>& together) {
     const std::string name = snapshot.app.substr(1);
-    SYNOD_TRY_ASSIGN(SavedCopy copy, open_copy(session_, *source_.repository, snapshot));
-    SYNOD_TRY(check_own_volumes(copy, snapshot.app));
-    for (const auto& [app, had_command] : dumps_in(copy.manifest, name)) {
-      SYNOD_TRY(add_marker(app, had_command, &copy));
+    Restoration one;
+    SYNOD_TRY_ASSIGN(one.copy, open_copy(session_, *source_.repository, snapshot));
+    SYNOD_TRY(check_own_volumes(one.copy, snapshot.app));
+    SYNOD_TRY(check_other_writers(snapshot, one.copy.manifest, together));
+    for (const auto& [app, had_command] : dumps_in(one.copy.manifest, name)) {
+      SYNOD_TRY(add_marker(app, had_command, &one));
     }
-    return copy;
+    return one;
   }
 
-  Status add_marker(const std::string& name, bool had_command, SavedCopy* copy) {
+  // An app with further volumes gets its files in a live copy repaired only by its own restore.
+  Status check_other_writers(const Snapshot& snapshot, const json::Value& manifest,
+                             const std::set<std::string>& together) {
+    const std::string name = snapshot.app.substr(1);
+    const auto own = owners_.find(name);
+    if (manifest["consistent"].as_bool() || own == owners_.end()) {
+      return {};
+    }
+    const std::string id = snapshot.member_after(copy_prefix);
+    for (const auto& [other, its] : owners_) {
+      if (other == name || !writes_to(its, own->second) || !manifest["sharers"][other].is_null()) {
+        continue;
+      }
+      const std::string& saved_as = newest_copy(other) == id ? other : its.saved_with;
+      const bool has_same_copy = !id.empty() && newest_copy(saved_as) == id;
+      SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, other));
+      const bool is_vouched_for = app["labels"][services::backup_command_label].is_null() &&
+                                  !its.has_persistent &&
+                                  std::ranges::includes(own->second.volumes, its.written);
+      if ((has_same_copy && together.contains(saved_as)) || app.is_null() || is_vouched_for ||
+          app["labels"]["backup.mode"].as_string() == "off") {
+        continue;
+      }
+      if (choice_.is_job && app["instances"].as_int() != 0) {
+        return Error{ErrorCode::refused,
+                     fmt::format("{0} shares a volume with {1}, and would start on files that were "
+                                 "copied while it wrote them. {2}: synod stop {0}",
+                                 other, name, has_same_copy ? "Restore both, or first" : "First")};
+      }
+      say_(unloaded_dump_warning(other, name));
+    }
+    return {};
+  }
+
+  Status add_marker(const std::string& name, bool had_command, Restoration* what) {
     SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
     const bool has_command = !app["labels"][services::restore_command_label].as_string().empty();
     if (!has_command && choice_.is_job && app["instances"].as_int() != 0) {
@@ -249,34 +315,31 @@ class VolumeRestore {
     // A later command must not load this dump over what the app has written since.
     if (has_command || (app.is_null() && had_command)) {
       restored_.insert(name);
-      for (auto& [file, read] : copy->volumes) {
-        read = [plain = read, marker = services::restore_marker(name)] {
-          return with_empty_file(plain(), marker);
-        };
+      for (const auto& [file, read] : what->copy.volumes) {
+        what->markers[file].insert(services::restore_marker(name));
       }
     }
     return {};
   }
 
-  // In one operation, so that its services stop together and move to one node.
-  Status restore_project(const std::string& project) {
+  // In one operation, so that the apps stop together and move to one node. `takes`: whether an
+  // app's newest backup belongs to it.
+  Status restore_together(const std::set<std::string>& names, const json::Value& request,
+                          const std::function<bool(const std::string&)>& takes) {
     Restoration all;
+    all.apps = names;
     std::set<std::string> apps;
-    std::set<std::string> volumes;
+    Supplied supplied;
     std::string newest_cycle;
     for (const Snapshot& one : source_.snapshots) {
       const std::string name = one.app.empty() ? "" : one.app.substr(1);
-      const bool is_current =
-          name == project || chosen_.contains(name) || chosen_.contains(project);
-      if (is_within_name(name, project) && is_current && apps.insert(name).second) {
-        SYNOD_TRY_ASSIGN(const SavedCopy copy, open(one));
-        const std::size_t before = volumes.size();
-        merge_copy(copy, &volumes, &all.copy);
+      if (takes(name) && apps.insert(name).second) {
+        SYNOD_TRY_ASSIGN(const Restoration its, open(one, names));
+        const bool adds = merge_copy(its, one.member_after(copy_prefix), &supplied, &all);
         newest_cycle = apps.size() == 1 ? one.member_after(cycle_prefix) : newest_cycle;
         // Another app's copy may have brought all of its volumes.
-        if (volumes.size() > before || chosen_.contains(name) ||
-            one.member_after(cycle_prefix) == newest_cycle) {
-          all.add_states(name, copy.manifest);
+        if (adds || chosen_.contains(name) || one.member_after(cycle_prefix) == newest_cycle) {
+          all.add_states(name, its.copy.manifest);
         }
       }
     }
@@ -284,8 +347,51 @@ class VolumeRestore {
       return Error{ErrorCode::not_found, "the repository has no backup of it"};
     }
     restored_.merge(apps);
-    return while_stopped(all.apps_with_state(),
-                         [&] { return restore(volume_request("restore", project, {}, ""), all); });
+    return while_stopped(all.apps_with_state(), [&] { return restore(request, all); });
+  }
+
+  Status restore_project(const std::string& project) {
+    std::set<std::string> names;
+    for (const auto& [name, volumes] : chosen_) {
+      if (is_within_name(name, project)) {
+        names.insert(name);
+      }
+    }
+    return restore_together(
+        names, volume_request("restore", project, {}, ""), [&](const std::string& name) {
+          return is_within_name(name, project) &&
+                 (names.contains(name) || name == project || names.contains(project));
+        });
+  }
+
+  // The chosen apps whose backup is one copy with that of `name`.
+  std::set<std::string> group_of(const std::string& name) const {
+    const auto is_due = [this](const AppVolumes& app) {
+      return app.instances.size() == 1 && (app.instances.begin()->second.is_lost || replaces());
+    };
+    std::set<std::string> group = {name};
+    const std::string id = is_due(chosen_.at(name)) ? newest_copy(name) : "";
+    for (const auto& [other, volumes] : chosen_) {
+      if (!id.empty() && is_due(volumes) && newest_copy(other) == id) {
+        group.insert(other);
+      }
+    }
+    return group;
+  }
+
+  Status restore_group(const std::set<std::string>& group) {
+    const auto found = std::ranges::find_if(
+        group, [this](const std::string& one) { return chosen_.at(one).has_persistent; });
+    const std::string& first = found == group.end() ? *group.begin() : *found;
+    json::Value others = json::Value::array();
+    for (const std::string& name : group) {
+      if (name != first) {
+        others.push(name);
+      }
+    }
+    return restore_together(group,
+                            volume_request("restore", first, {}, "").set("with_apps", others),
+                            [&group](const std::string& name) { return group.contains(name); });
   }
 
   Status restore_app(const std::string& name, const AppVolumes& volumes) {
@@ -318,8 +424,7 @@ class VolumeRestore {
     if (is_whole && steps.back().second->instance == "all") {
       steps = {{"", steps.back().second}};
     }
-    Restoration next;
-    SYNOD_TRY_ASSIGN(next.copy, open(*steps[0].second));
+    SYNOD_TRY_ASSIGN(Restoration next, open(*steps[0].second, {}));
     if (is_whole) {
       next.add_states(name, next.copy.manifest);
     }
@@ -332,8 +437,10 @@ class VolumeRestore {
     return while_stopped(stopped, [&]() -> Status {
       for (std::size_t i = 0; i < steps.size(); ++i) {
         if (i != 0 && steps[i].second != steps[i - 1].second) {
-          SYNOD_TRY_ASSIGN(next.copy, open(*steps[i].second));
+          SYNOD_TRY_ASSIGN(next, open(*steps[i].second, {}));
         }
+        next.apps = {name};
+        next.instance = steps[i].first;
         SYNOD_TRY(restore(volume_request("restore", name, volumes, steps[i].first), next));
         next.states.clear();
       }
@@ -391,8 +498,27 @@ class VolumeRestore {
     return done;
   }
 
+  // The data of a node that has returned meanwhile is newer than any backup.
+  Status check_still_lost(const Restoration& what) {
+    if (replaces()) {
+      return {};
+    }
+    SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_));
+    for (const std::string& app : what.apps) {
+      for (const auto& [number, one] : data.owners[app].instances) {
+        if (!one.is_lost && (what.instance.empty() || what.instance == number)) {
+          return Error{
+              ErrorCode::busy,
+              fmt::format("{}.{} has its volumes again, and no data was changed", app, number)};
+        }
+      }
+    }
+    return {};
+  }
+
   // The znodes and keys are written once all data has been read, and before an instance can start.
   Status upload(VolumeOperation& operation, const Restoration& what) {
+    SYNOD_TRY(check_still_lost(what));
     const json::Value::Array parts = operation.state()["parts"].items();
     for (const json::Value& part : parts) {
       const auto volume = what.copy.volumes.find(std::string(part["file"].as_string()));
@@ -400,10 +526,16 @@ class VolumeRestore {
         return Error{ErrorCode::not_found,
                      fmt::format("the backup has no volume {}", part["name"].as_string())};
       }
-      const PieceSource source = volume->second();
+      PieceSource source = volume->second();
+      if (const auto markers = what.markers.find(volume->first); markers != what.markers.end()) {
+        for (const std::string& marker : markers->second) {
+          source = with_empty_file(std::move(source), marker);
+        }
+      }
       SYNOD_TRY(upload_part(operation, [&]() -> Result<Bytes> {
         Result<Bytes> piece = source();
         if (piece.ok() && piece->empty() && &part == &parts.back()) {
+          SYNOD_TRY(check_still_lost(what));
           has_changed_data_ = true;
           for (const auto& [name, state] : what.states) {
             SYNOD_TRY(write_app_state(session_, target_, "/" + name, state,
@@ -473,7 +605,9 @@ class VolumeRestore {
   const OpenRepository& source_;
   const RestoreChoice& choice_;
   const std::function<void(const std::string&)>& say_;
-  std::map<std::string, AppVolumes> chosen_;
+  std::map<std::string, std::string> newest_copies_;  // by app
+  std::map<std::string, AppVolumes> owners_;
+  std::map<std::string, AppVolumes> chosen_;  // and not restored yet
   std::set<std::string> restored_;
   bool has_changed_data_ = false;
 };

@@ -43,9 +43,11 @@ const json::Value* saved_volume(const Situation& situation, std::uint32_t number
 void add_saved_anonymous(const Situation& situation, std::uint32_t number, VolumeSet* set) {
   const Target& target = situation.target;
   for (const Mounter& mounter : situation.mounters) {
-    const bool is_member = target.app.empty() ? mounter.agent_id == set->agent_id &&
-                                                    core::group_of(mounter.app) == target.name
-                                              : mounter.name() == target.name_of(number);
+    const bool is_member =
+        target.app.empty()
+            ? mounter.agent_id == set->agent_id && core::group_of(mounter.app) == target.name
+            : mounter.name() == target.name_of(number) ||
+                  situation.request.with_apps.contains(mounter.app);
     for (const json::Value& saved :
          is_member ? situation.request.manifest["instances"].items() : json::Value::Array()) {
       for (const json::Value& one : saved["volumes"].items()) {

@@ -163,7 +163,36 @@ VolumeSet Situation::set_of(std::uint32_t number) const {
   } else if (!target.app.empty()) {
     add_volumes_of(mounter_of(core, core.apps().at(target.app), number), &set);
   }
+  for (std::size_t i = 0; !request.with_apps.empty() && i < mounters.size(); ++i) {
+    if (request.with_apps.contains(mounters[i].app)) {
+      for (const AppVolume& volume : mounters[i].volumes) {
+        add_volume(volume, &set);
+      }
+    }
+  }
   return set;
+}
+
+Status check_with_apps(const Situation& situation) {
+  const Target& target = situation.target;
+  const std::string agent = situation.request.with_apps.empty() ? "" : situation.set_of(1).agent_id;
+  for (const std::string& app : situation.request.with_apps) {
+    const auto one = std::ranges::find(situation.mounters, app, &Mounter::app);
+    if (one == situation.mounters.end() || !situation.may(access::Right::change, one->place)) {
+      return Error{ErrorCode::not_found, "there is no app \"" + app + "\" with volumes"};
+    }
+    // Only the app of an operation can tell its persistent volumes by their names.
+    if (target.app.empty() || target.sets.size() != 1 ||
+        std::ranges::count(situation.mounters, app, &Mounter::app) != 1 ||
+        (!one->agent_id.empty() && one->agent_id != agent) ||
+        std::ranges::count(one->volumes, volumes::Kind::persistent, &AppVolume::kind) != 0) {
+      return Error{ErrorCode::busy,
+                   target.name + " and " + app +
+                       " are copied together only with one instance each, on one node, and if the "
+                       "latter has no persistent volume"};
+    }
+  }
+  return {};
 }
 
 VolumeSet Situation::moving_with(std::uint32_t number) const {

@@ -19,6 +19,7 @@ struct Request {
   std::string volume_id;                  // in place of the target
   std::optional<std::uint32_t> instance;  // else all
   std::set<std::string> only;             // names of volumes; empty: all
+  std::set<std::string> with_apps;        // whose volumes count as those of the target, an app
   std::string agent_id;
   std::string volume;  // of an import
   std::string path;    // that is to own it
@@ -81,6 +82,8 @@ struct Situation {
 
 // The place whose permissions apply to a recorded volume.
 std::string place_of(const volumes::Volume& volume);
+// Precondition: the situation has its target.
+Status check_with_apps(const Situation& situation);
 // not_found also for what the caller may not see.
 Result<Target> find_target(const Situation& situation);
 
