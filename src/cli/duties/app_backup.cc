@@ -11,7 +11,6 @@
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
 #include "orchestration/services/spec/failover/restore_step.h"
-#include "orchestration/volumes/volume.h"
 #include "platform/access/limits.h"
 #include "server/calls/services_client.h"
 #include "server/config/flags.h"
@@ -95,6 +94,8 @@ void join_groups(const StoredData& data, const std::map<std::string, json::Value
   // Only the first of a group may have persistent volumes.
   std::ranges::stable_partition(
       names, [&](const auto& one) { return data.owners.at(one).has_persistent; });
+  // Apps outside folders may share volumes too.
+  const auto folder_of = [](const std::string& app) { return app.substr(0, app.find('/') + 1); };
   std::set<std::string> taken;
   for (const std::string& first : names) {
     if (data.owners.at(first).path.empty() || !taken.insert(first).second) {
@@ -105,8 +106,7 @@ void join_groups(const StoredData& data, const std::map<std::string, json::Value
       for (const auto& volume : data.owners.at(group[i]).volumes) {
         for (auto [it, end] = users.equal_range(volume); it != end; ++it) {
           if (!data.owners.at(it->second).has_persistent &&
-              volumes::namespace_of("/" + it->second) == volumes::namespace_of("/" + first) &&
-              taken.insert(it->second).second) {
+              folder_of(it->second) == folder_of(first) && taken.insert(it->second).second) {
             group.push_back(it->second);
           }
         }

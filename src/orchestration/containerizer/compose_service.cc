@@ -12,7 +12,7 @@
 #include "orchestration/containerizer/preparation.h"
 #include "orchestration/containerizer/share_network.sh.h"
 #include "orchestration/containerizer/shell_word.h"
-#include "orchestration/containerizer/superseded.h"
+#include "orchestration/containerizer/volumes/superseded.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
 #include "platform/access/rights.h"

@@ -7,7 +7,7 @@
 #include "orchestration/agent/io/list_volumes.sh.h"
 #include "orchestration/agent/io/replicated_volume.sh.h"
 #include "orchestration/agent/io/volume_drivers.h"
-#include "orchestration/containerizer/superseded.h"
+#include "orchestration/containerizer/volumes/superseded.h"
 #include "platform/base/text/strings.h"
 #include "platform/json/value.h"
 #include "platform/ports/entropy.h"

@@ -1,6 +1,6 @@
 #include "orchestration/controllers/volumes/superseded.h"
 
-#include "orchestration/containerizer/superseded.h"
+#include "orchestration/containerizer/volumes/superseded.h"
 
 namespace synod::services::volume_ops {
 namespace {
