@@ -291,6 +291,39 @@ def a_forgotten_file_can_be_added(day: Day) -> None:
     compose('down')
 
 
+def a_file_that_becomes_a_directory_follows_no_link(day: Day) -> None:
+    compose = project(day, 'grown', {'conf': 'one'}, a=['./conf:/conf'])
+    compose('up', '-d', '--portable')
+    os.remove(f'{compose.directory}/conf')
+    day.hub.write('grown', {'conf/a': 'two'})
+    os.symlink(outside := day.hub.write('outside', {'private': ''}), f'{compose.directory}/conf/link')
+    compose('up', '-d', '--overwrite', 'conf')
+    expect('the files', day.inside('grown/a', 'readlink /conf/link; cat /conf/a'), [outside, 'two'])
+    compose('down')
+
+
+def a_directory_that_becomes_a_file_keeps_its_data(day: Day) -> None:
+    compose = project(day, 'shrunk', {}, a=['./data:/data'], b=[])
+    compose('up', '-d', '--portable')
+    day.inside('shrunk/a', 'touch /data/row')
+    day.hub.write('shrunk', {'data': ''})
+    compose('up', '-d', 'b')
+    expect_in(compose('up', '-d', code=1), './data is a file here, but a directory in the cluster')
+    os.remove(f'{compose.directory}/data')
+    compose('up', '-d')
+    expect('the files', day.inside('shrunk/a', 'ls /data'), ['row'])
+    compose('down')
+
+
+def a_link_to_a_volume_shows_its_data(day: Day) -> None:
+    compose = project(day, 'alias', {'data/local': ''}, a=['./data:/data'], b=['./current:/data:ro'])
+    os.symlink('data', f'{compose.directory}/current')
+    compose('up', '-d', '--portable')
+    day.inside('alias/a', 'mv /data/local /data/live')
+    expect('the files', day.inside('alias/b', 'ls /data'), ['live'])
+    compose('down')
+
+
 def debug_opens_no_image_of_another_namespace(day: Day) -> None:
     pay, shop = day.compose('pay', 'services: {a: {build: src}}'), project(day, 'shop', {}, a=[])
     day.hub.write('pay', {'src/Dockerfile': 'FROM box\nCOPY x /', 'src/x': 'private'})
@@ -327,6 +360,8 @@ def main() -> int:
                        another_checkout_deletes_no_file,
                        a_conversion_includes_every_profile_with_data,
                        an_emptied_volume_stays_empty_elsewhere,
+                       a_file_that_becomes_a_directory_follows_no_link,
+                       a_directory_that_becomes_a_file_keeps_its_data, a_link_to_a_volume_shows_its_data,
                        a_forgotten_file_can_be_added, debug_opens_no_image_of_another_namespace)
     finally:
         hub.close()

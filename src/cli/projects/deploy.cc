@@ -537,7 +537,7 @@ class Deployer {
                             .prunes = open_.flags.removes_orphans,
                             .no_dependencies = choices_.no_dependencies};
     if (open_.project.is_portable) {
-      asked.volume_paths = projects::to_json(open_.volume_paths);
+      asked.volume_paths = projects::to_json(files_.volume_paths());
       for (const std::string& path : open_.released_paths) {
         asked.volume_paths.set(path, "content");
       }

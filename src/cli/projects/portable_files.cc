@@ -63,6 +63,12 @@ bool is_mounted_by_others(const OpenProject& open, const json::Value::Array& app
   });
 }
 
+std::string without_local_links(const std::string& path) {
+  std::error_code error;
+  const std::string real = std::filesystem::weakly_canonical(path, error);
+  return error ? path : real;
+}
+
 // An import replaces only one copy, and a global service cannot be stopped for it.
 bool is_on_each_node(const OpenProject& open, const compose::PortablePath& path,
                      const json::Value& found) {
@@ -89,12 +95,12 @@ bool is_empty_local_directory(const std::string& path) {
 }
 
 // Another checkout lacks the files that Git ignores. Empty if `here` has all those of the volume.
-std::string why_files_would_go(const json::Value& found, const std::string& here) {
+std::string why_files_would_go(const json::Value& found, const std::string& here, bool was_file) {
   std::string names = text::from_base64(found["files"].as_string()).value_or("");
-  if (names.empty() || !DiskFiles().is_directory(here)) {
+  if (names.empty() || names == "/" || (was_file && !DiskFiles().is_directory(here))) {
     return "";
   }
-  if (names != "/" && !names.ends_with(std::string_view("\0/", 2))) {
+  if (!names.ends_with(std::string_view("\0/", 2))) {
     return "it has too many files to compare";
   }
   names.pop_back();
@@ -201,7 +207,7 @@ Status release_unwritten_paths(Session& session, const Target& target,
                                const json::Value::Array& apps, OpenProject* open) {
   const auto paths_with = [open](const compose::VolumePaths& known) {
     compose::Project copy = open->project;
-    return compose::make_portable(&copy, open->group, known, DiskFiles());
+    return compose::make_portable(&copy, open->group, known, DiskFiles(), without_local_links);
   };
   const compose::PortablePaths fresh = paths_with({});
   for (const auto& [path, one] : paths_with(open->volume_paths)) {
@@ -213,10 +219,42 @@ Status release_unwritten_paths(Session& session, const Target& target,
     }
     SYNOD_TRY_ASSIGN(const json::Value found,
                      compare_with_seed(session, target, open->group, one.volume));
-    if ((found["state"].as_string() == "unchanged" && why_files_would_go(found, here).empty()) ||
+    if ((found["state"].as_string() == "unchanged" &&
+         why_files_would_go(found, here, open->volume_paths.at(path)).empty()) ||
         found["state"].as_string() == "new") {
       open->volume_paths.erase(path);
       open->released_paths.insert(path);
+    }
+  }
+  return {};
+}
+
+// A checkout's directory names its project, and the project its volumes.
+Status check_not_renamed(Session& session, const Target& target, const json::Value::Array& apps,
+                         const OpenProject& open) {
+  const auto stored = ask_scheduler(session, target, "GET", "/synod/v1/projects");
+  if (!stored.ok()) {
+    return stored.error();
+  }
+  for (const json::Value& row : (*stored)["projects"].items()) {
+    const auto [key, other] = projects::project_from(row);
+    if (key.group != open.group || std::ranges::count(apps, key, projects::key_of) != 0) {
+      continue;
+    }
+    for (const auto& [path, is_file] : other.volume_paths) {
+      if (!open.volume_paths.contains(path)) {
+        continue;
+      }
+      const std::string volume = compose::volume_of_path(key.group, key.name, path);
+      SYNOD_TRY_ASSIGN(const json::Value found,
+                       compare_with_seed(session, target, key.group, volume));
+      if (found["state"].as_string() != "new") {
+        return Error{ErrorCode::busy,
+                     fmt::format("{0} has the data of {1} under the project name {2}, not {3}. "
+                                 "Nothing was changed; pass --project-name {2} to use it, or "
+                                 "--leave-data to start without it",
+                                 key.group, path, key.name, open.project.name)};
+      }
     }
   }
   return {};
@@ -243,15 +281,18 @@ Status choose_portability(Session& session, const Target& target, const json::Va
     return {};
   }
   SYNOD_TRY(release_unwritten_paths(session, target, apps, open));
-  open->paths =
-      compose::make_portable(&open->project, open->group, open->volume_paths, DiskFiles());
+  open->paths = compose::make_portable(&open->project, open->group, open->volume_paths, DiskFiles(),
+                                       without_local_links);
   for (const auto& [path, one] : open->paths) {
     if (one.kind == PathKind::volume) {
-      open->volume_paths[path] = one.is_file;
+      open->volume_paths.try_emplace(path, one.is_file);
     }
   }
   if (open->volume_paths.empty() || open->flags.leaves_data) {
     return {};
+  }
+  if (!open->was_portable && open->flags.name.empty()) {
+    SYNOD_TRY(check_not_renamed(session, target, apps, *open));
   }
   const std::set<std::string> agents = find_unconverted(apps, open);
   return agents.empty() ? Status() : check_data_is_here(session, target, agents);
@@ -283,8 +324,9 @@ std::vector<std::string> PortableFiles::archiver(const std::string& path) const 
   if (!DiskFiles().exists(here)) {
     words.emplace_back("--files-from=/dev/null");
   } else if (one.is_file) {
-    words.insert(words.end(), {"--dereference", "--directory=" + compose::directory_of(here),
-                               "." + here.substr(here.rfind('/'))});
+    words.insert(words.end(),
+                 {"--dereference", "--no-recursion", "--directory=" + compose::directory_of(here),
+                  "." + here.substr(here.rfind('/'))});
   } else {
     words.insert(words.end(), {"--directory=" + here, "."});
   }
@@ -335,6 +377,68 @@ Status PortableFiles::add_upload(const std::string& path) {
       .first->second.scan();
 }
 
+bool PortableFiles::is_overwritten(const std::string& path) const {
+  return std::ranges::count(open_.flags.overwritten, local_path(path),
+                            [this](const std::string& given) { return local_path(given); }) != 0;
+}
+
+// Empty if `up` may fill the volume from here by itself.
+std::string PortableFiles::why_kept(const std::string& path, const json::Value& found,
+                                    bool is_shared) const {
+  const compose::PortablePath& one = open_.paths.at(path);
+  const std::string_view state = found["state"].as_string();
+  if (state == "new") {
+    return "";
+  }
+  if (state == "unknown") {
+    return "its node is busy or does not answer";
+  }
+  if (is_on_each_node(open_, one, found)) {
+    return "each node has its own; add :ro to update them";
+  }
+  std::string why = why_files_would_go(found, local_path(path), open_.volume_paths.at(path));
+  if (state != "unchanged") {
+    why = seeds_.at(one.volume).sum.starts_with(converted_mark) ? "it was a bind mount"
+                                                                : "a container has changed it";
+  } else if (why.empty() && is_shared) {
+    why = "only some of its services are being deployed";
+  }
+  return why.empty() ? why
+                     : fmt::format("{}; `synod compose up --overwrite {}` replaces it", why, path);
+}
+
+// Whether what the command asks of the volume can be done in full, and hides no data.
+Status PortableFiles::check_change(const std::string& path, const json::Value& found,
+                                   bool is_shared) const {
+  const compose::PortablePath& one = open_.paths.at(path);
+  const std::string why = why_kept(path, found, is_shared);
+  const bool overwrites = is_overwritten(path);
+  const auto rejection = [](const std::string& what, const std::string& advice) {
+    return Error{ErrorCode::busy, what + ". Nothing was changed; " + advice};
+  };
+  if (overwrites && found["state"].as_string() == "unknown") {
+    return rejection(path + " cannot be overwritten, because " + why,
+                     "wait for it, or see `synod volume ls`");
+  }
+  if (overwrites && !why.empty() && is_on_each_node(open_, one, found)) {
+    return rejection(path + " cannot be overwritten, because each node has its own",
+                     "mount it with :ro, or take the project down and delete each copy: synod "
+                     "volume rm " +
+                         one.volume + " --agent AGENT --yes");
+  }
+  if (one.is_file == open_.volume_paths.at(path)) {
+    return {};
+  }
+  const std::string what =
+      fmt::format("{} is a {} here, but a {} in the cluster", path,
+                  one.is_file ? "file" : "directory", one.is_file ? "directory" : "file");
+  if (is_shared) {
+    return rejection(what, "deploy all services that mount it at once");
+  }
+  return why.empty() || overwrites ? Status()
+                                   : rejection(what, "it keeps its data, because " + why);
+}
+
 // Returns what happens to it.
 Result<std::string> PortableFiles::scan_volume(const std::string& path,
                                                const json::Value::Array& apps,
@@ -347,18 +451,17 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   if (!DiskFiles().exists(local_path(path))) {
     return std::string(state == "new" && seed.object.empty() ? "starts empty" : "keeps its data");
   }
-  const bool overwrites =
-      std::ranges::count(open_.flags.overwritten, local_path(path),
-                         [this](const std::string& given) { return local_path(given); }) != 0;
+  const bool is_shared = is_mounted_by_others(open_, apps, services, one.volume);
+  SYNOD_TRY(check_change(path, found, is_shared));
+  const bool overwrites = is_overwritten(path);
+  const bool changes_type = state != "new" && one.is_file != open_.volume_paths.at(path);
+  const bool is_optional = state != "new" && !overwrites && !changes_type;
   // In a fresh checkout it is only a mount point.
-  if (state != "new" && !overwrites && is_empty_local_directory(local_path(path))) {
+  if (is_optional && is_empty_local_directory(local_path(path))) {
     return std::string("keeps its data");
   }
-  const bool has_copies = state != "new" && is_on_each_node(open_, one, found);
-  const std::string loss = why_files_would_go(found, local_path(path));
-  const bool may_fill =
-      state == "new" || (state == "unchanged" && !has_copies && loss.empty() &&
-                         !is_mounted_by_others(open_, apps, services, one.volume));
+  const std::string why = why_kept(path, found, is_shared);
+  const bool may_fill = why.empty();
   if (!may_fill && !overwrites && !open_.unconverted.empty() && seed.object.empty()) {
     return Error{ErrorCode::busy,
                  fmt::format("both {0} and the volume {1} have data. Nothing was changed; "
@@ -366,21 +469,11 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
                              path, one.volume)};
   }
   SYNOD_TRY_ASSIGN(const std::string sum, fingerprint(path));
-  if (state != "new" && !overwrites && sum == found["sum"].as_string() &&
-      (!may_fill || sum == seed.sum)) {
+  if (is_optional && sum == found["sum"].as_string() && (!may_fill || sum == seed.sum)) {
     return std::string("keeps its data");
   }
-  if (has_copies && !overwrites) {
-    return std::string("keeps its data, because each node has its own; add :ro to update them");
-  }
   if (!may_fill && !overwrites) {
-    return fmt::format("keeps its data, because {}; `synod compose up --overwrite {}` replaces it",
-                       !loss.empty()          ? loss.c_str()
-                       : state == "unchanged" ? "only some of its services are being deployed"
-                       : state != "changed"   ? "its node is busy or does not answer"
-                       : seed.sum.starts_with(converted_mark) ? "it was a bind mount"
-                                                              : "a container has changed it",
-                       path);
+    return "keeps its data, because " + why;
   }
   const bool is_converted =
       is_being_converted(open_) || (may_fill && seed.sum.starts_with(converted_mark));
@@ -388,11 +481,15 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   SYNOD_TRY(add_upload(path));
   // An agent fills only a volume that is empty.
   if (const std::string_view before = found["sum"].as_string();
-      may_fill && !before.empty() && before != sum) {
+      may_fill && (changes_type || (!before.empty() && before != sum))) {
     refreshed_.insert(one.volume);
   }
   if (!may_fill || refreshed_.contains(one.volume)) {
     overwritten_.insert(path);
+  }
+  // The deployed version could not start with the other type.
+  if (changes_type || refreshed_.contains(one.volume)) {
+    paused_.insert(one.volume);
   }
   return std::string(!may_fill        ? "is overwritten from here"
                      : state == "new" ? "is filled from here"
@@ -418,6 +515,7 @@ Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::s
   lines_.clear();
   overwritten_.clear();
   refreshed_.clear();
+  paused_.clear();
   const Instant began = session_.lane().now();
   for (const auto& [path, one] : open_.paths) {
     if (!services.empty() && std::ranges::none_of(one.services, [&](const auto& name) {
@@ -464,7 +562,7 @@ std::set<std::string> PortableFiles::writers(const json::Value::Array& apps) con
   for (const json::Value& app : apps) {
     const std::string id(app["id"].as_string());
     if (open_.unconverted.contains(id) ||
-        std::ranges::any_of(refreshed_, std::bind_front(mounts_volume, std::cref(app)))) {
+        std::ranges::any_of(paused_, std::bind_front(mounts_volume, std::cref(app)))) {
       ids.insert(id);
     }
   }
@@ -482,9 +580,11 @@ Status PortableFiles::overwrite(const std::function<Status()>& confirm) {
     json::Value request = json::Value::object(
         {{"kind", "import"}, {"yes", true}, {"volume", volume}, {"path", open_.group}});
     request.set("if_stopped", refreshed_.contains(volume));
-    if (found["agents"].items().size() == 1 && found["state"].as_string() != "unknown") {
-      request.set("agent_id", found["agents"].items().front());  // after `down`, no app tells it
+    // Without it, the import would go to another node if this one is lost.
+    if (found["agents"].items().size() != 1) {
+      return Error{ErrorCode::busy, volume + " is being moved or deleted; repeat the command"};
     }
+    request.set("agent_id", found["agents"].items().front());
     VolumeOperation operation(session_, target_, {});
     const auto send = [&operation](ByteView piece) -> Status {
       SYNOD_TRY(operation.exchange(Bytes(piece)));
@@ -496,6 +596,16 @@ Status PortableFiles::overwrite(const std::function<Status()>& confirm) {
     SYNOD_TRY(operation.finish(done.ok() ? send({}) : done, ""));
   }
   return {};
+}
+
+compose::VolumePaths PortableFiles::volume_paths() const {
+  compose::VolumePaths paths = open_.volume_paths;
+  for (const auto& [path, one] : open_.paths) {
+    if (seeds_.contains(one.volume)) {
+      paths[path] = one.is_file;
+    }
+  }
+  return paths;
 }
 
 void PortableFiles::describe(compose::Site* site) const {

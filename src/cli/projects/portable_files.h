@@ -32,6 +32,8 @@ class PortableFiles {
   Duration time_spent() const { return time_spent_; }
   // Gives the translation the objects that were read last.
   void describe(compose::Site* site) const;
+  // For the project's record. Only a path that was scanned changes between file and directory.
+  compose::VolumePaths volume_paths() const;
   // One for each path: what it becomes, and what protects it.
   const std::vector<std::string>& lines() const { return lines_; }
 
@@ -39,6 +41,10 @@ class PortableFiles {
   std::string local_path(const std::string& path) const;
   std::vector<std::string> archiver(const std::string& path) const;
   Result<std::string> fingerprint(const std::string& path) const;
+  bool is_overwritten(const std::string& path) const;
+  // `is_shared`: an app that is not being deployed mounts its volume.
+  std::string why_kept(const std::string& path, const json::Value& found, bool is_shared) const;
+  Status check_change(const std::string& path, const json::Value& found, bool is_shared) const;
   Result<std::string> scan_volume(const std::string& path, const json::Value::Array& apps,
                                   const std::set<std::string>& services);
   Status add_upload(const std::string& path);
@@ -51,6 +57,7 @@ class PortableFiles {
   std::map<std::string, compose::Seed> seeds_;  // by volume
   std::set<std::string> overwritten_;           // paths
   std::set<std::string> refreshed_;             // volumes
+  std::set<std::string> paused_;                // volumes whose services stop until the deployment
   std::vector<std::string> lines_;
   Duration time_spent_;  // on scans and uploads
 };

@@ -11,7 +11,10 @@ std::string portable_mounts(const std::string& mounts, const VolumePaths& known 
   TestProject test("services: {a: {image: x, volumes: [" + mounts + "]}}");
   test.files.contents["/p/a.conf"] = "";
   Project project = *test.load();
-  const PortablePaths paths = make_portable(&project, "/shop/p", known, test.files);
+  const auto real_path = [](const std::string& path) {
+    return path.starts_with("/p/current") ? "/p/d" + path.substr(10) : path;
+  };
+  const PortablePaths paths = make_portable(&project, "/shop/p", known, test.files, real_path);
   std::string text;
   for (const Node& mount : project.model["services"]["a"]["volumes"].children) {
     for (const auto& [path, one] : paths) {
@@ -42,6 +45,14 @@ TEST(ComposePortable, a_volume_stays_when_the_mounts_around_it_change) {
   EXPECT_EQ(portable_mounts("'./d/db:/d:ro'", known), "/d=volume:./d/db[]");
   EXPECT_EQ(portable_mounts("'./d/db/17:/d'", known), "/d=volume:./d/db[17]");
   EXPECT_EQ(portable_mounts("'./d:/d'", known), "/d=volume:./d[] /d/db=volume:./d/db[]");
+}
+
+TEST(ComposePortable, a_link_and_its_target_are_one_volume) {
+  EXPECT_EQ(portable_mounts("'./current:/a', './d:/b'"), "/a=volume:./d[] /b=volume:./d[]");
+  EXPECT_EQ(portable_mounts("'./current:/a', './d/x:/b:ro'"),
+            "/a=volume:./current[] /b=volume:./current[x]");
+  EXPECT_EQ(portable_mounts("'./current:/a:ro', './d/x:/b'"),
+            "/a=content:./d[] /b=volume:./d/x[] /a/x=volume:./d/x[]");
 }
 
 }  // namespace

@@ -22,8 +22,13 @@ bool is_at_or_below(const std::string& top, const std::string& path) {
 
 class MountRewriter {
  public:
-  MountRewriter(Project* project, std::string group, VolumePaths known, const Files& files)
-      : project_(*project), group_(std::move(group)), files_(files), volumes_(std::move(known)) {}
+  MountRewriter(Project* project, std::string group, VolumePaths known, const Files& files,
+                const RealPath& real_path)
+      : project_(*project),
+        group_(std::move(group)),
+        files_(files),
+        real_path_(real_path),
+        volumes_(std::move(known)) {}
 
   PortablePaths run() {
     find_volumes();
@@ -63,18 +68,45 @@ class MountRewriter {
     return found;
   }
 
-  void find_volumes() {
-    for (auto& [path, is_one_file] : volumes_) {  // a missing file was taken for a directory
-      is_one_file = is_one_file || is_file(path);
+  // `path` itself if a link leads out of the project, which an upload rejects.
+  std::string without_links(const std::string& path) const {
+    const std::string top = real_path_(project_.directory);
+    const std::string real = real_path_(absolute_in(project_.directory, path));
+    return is_within(top, real) ? "." + real.substr(top.size()) : path;
+  }
+
+  // The name under which volumes know the same files. Other links stay unresolved, so that a volume
+  // does not depend on where they lead in this checkout.
+  std::string usual_name(const std::string& path) const {
+    if (path.empty() || !volume_around(path).empty()) {
+      return path;
     }
-    std::set<std::string> written;  // parents first
-    for (const Node& service : project_.model["services"].children) {
-      for (const Node& mount : service["volumes"].children) {
-        written.insert(is_true(mount["read_only"]) ? "" : own_path(mount));
+    const std::string real = without_links(path);
+    std::string name = volumes_below(real).empty() ? path : real;
+    for (const auto& [volume, is_one_file] : volumes_) {
+      if (const std::string its = without_links(volume); is_at_or_below(its, real)) {
+        name = volume + real.substr(its.size());
       }
     }
-    for (const std::string& path : written) {
-      if (!path.empty() && volume_around(path).empty()) {
+    return name;
+  }
+
+  void find_volumes() {
+    for (auto& [path, is_one_file] : volumes_) {
+      is_one_file =
+          files_.exists(absolute_in(project_.directory, path)) ? is_file(path) : is_one_file;
+    }
+    std::set<std::pair<bool, std::string>> written;  // links last, parents first
+    for (const Node& service : project_.model["services"].children) {
+      for (const Node& mount : service["volumes"].children) {
+        if (const std::string path = own_path(mount);
+            !path.empty() && !is_true(mount["read_only"])) {
+          written.emplace(without_links(path) != path, path);
+        }
+      }
+    }
+    for (const auto& [has_link, given] : written) {
+      if (const std::string path = usual_name(given); volume_around(path).empty()) {
         volumes_[path] = is_file(path);
       }
     }
@@ -84,15 +116,6 @@ class MountRewriter {
     VolumePaths below = volumes_;
     std::erase_if(below, [&path](const auto& one) { return !one.first.starts_with(path + "/"); });
     return below;
-  }
-
-  std::string volume_name(const std::string& path) const {
-    constexpr std::size_t hint_size_max = 40;
-    std::string prefix = group_.substr(1);
-    std::ranges::replace(prefix, '/', '_');
-    return fmt::format("{}.{}-{:08x}", prefix,
-                       path == "." ? "project" : id_of(path.substr(0, hint_size_max)),
-                       crc32c(0, project_.name + " " + path));
   }
 
   Node converted(Node mount, const std::string& path) {
@@ -111,7 +134,7 @@ class MountRewriter {
     }
     if (!volume.empty()) {
       made.kind = PortablePath::Kind::volume;
-      made.volume = volume_name(volume);
+      made.volume = volume_of_path(group_, project_.name, volume);
       by_volume_[made.volume] = volume;
       project_.model.member("volumes").member(made.volume).set("name", made.volume);
       mount.set("source", made.volume);
@@ -126,7 +149,7 @@ class MountRewriter {
       if (is_bind(written[i]) && text::is_time_zone_file(written[i]["source"].text)) {
         (*mounts)[i].set("read_only", "true");  // often forgotten, and writing needs a limit
       }
-      const std::string path = own_path(written[i]);
+      const std::string path = usual_name(own_path(written[i]));
       // The translation rejects a source that is missing, and is not to be created.
       if (path.empty() || (!is_true(written[i]["bind"]["create_host_path"]) &&
                            !files_.exists(written[i]["source"].text))) {
@@ -168,6 +191,7 @@ class MountRewriter {
   Project& project_;
   const std::string group_;
   const Files& files_;
+  const RealPath& real_path_;
   VolumePaths volumes_;
   PortablePaths paths_;
   std::map<std::string, std::string> by_volume_;  // paths
@@ -185,10 +209,20 @@ bool needs_its_machine(const Project& project, bool is_stack) {
   });
 }
 
+std::string volume_of_path(const std::string& group, const std::string& project,
+                           const std::string& path) {
+  constexpr std::size_t hint_size_max = 40;
+  std::string prefix = group.substr(1);
+  std::ranges::replace(prefix, '/', '_');
+  return fmt::format("{}.{}-{:08x}", prefix,
+                     path == "." ? "project" : id_of(path.substr(0, hint_size_max)),
+                     crc32c(0, project + " " + path));
+}
+
 PortablePaths make_portable(Project* project, const std::string& group, const VolumePaths& known,
-                            const Files& files) {
+                            const Files& files, const RealPath& real_path) {
   project->is_portable = true;
-  return MountRewriter(project, group, known, files).run();
+  return MountRewriter(project, group, known, files, real_path).run();
 }
 
 }  // namespace synod::compose

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -32,9 +33,16 @@ using PortablePaths = std::map<std::string, PortablePath>;
 // Whether a project that is not portable could run only on the machine that has its files.
 bool needs_its_machine(const Project& project, bool is_stack);
 
+// Of the volume that `path` of that project becomes.
+std::string volume_of_path(const std::string& group, const std::string& project,
+                           const std::string& path);
+
+// An absolute path with its symbolic links resolved.
+using RealPath = std::function<std::string(const std::string&)>;
+
 // Rewrites the bind mounts inside the project's directory, and adds their volumes to the model.
-// `known`: from its earlier deployments.
+// `known`: from its earlier deployments. A path that exists here is a file if it is one here.
 PortablePaths make_portable(Project* project, const std::string& group, const VolumePaths& known,
-                            const Files& files);
+                            const Files& files, const RealPath& real_path);
 
 }  // namespace synod::compose

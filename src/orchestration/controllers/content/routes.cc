@@ -51,7 +51,7 @@ http::Response seed_response(const Answers& answers, const json::Value::Array& a
   std::string files;
   for (const Result<Bytes>& answer : answers) {
     const auto words = text::to_strings(text::fields(answer.ok() ? *answer : "unknown", "\n"));
-    state = state == "unchanged" && !words.empty() ? words[0] : state;
+    state = !words.empty() && (state == "unchanged" || words[0] == "unknown") ? words[0] : state;
     sum = words.size() > 1 ? words[1] : sum;
     files = words.size() > 2 ? words[2] : files;
   }
