@@ -98,11 +98,57 @@ def a_project_on_a_node_is_converted_with_its_data(rig, _):
     here.compose('down')
 
 
+def a_renamed_checkout_does_not_start_empty(rig, _):
+    project = Project(rig, 'pay/first', 'pia')
+    project.describe({'db': {**SERVER, 'volumes': ['./data:/data']}})
+    project.compose('up -d')
+    project.inside('db', 'echo orders >/data/rows')
+    project.compose('down')
+    project.shell('mv ../first ../second')
+    project.directory = '/srv/pay/second'
+    expect_in(project.compose('up -d', code=1), '--project-name first')
+    project.compose('--project-name first up -d')
+    project.sees('db', 'cat /data/rows', 'orders')
+    project.compose('--project-name first down')
+
+
+def one_of_several_copies_is_not_overwritten(rig, _):
+    project = Project(rig, 'pay/copies', 'pia')
+    project.describe({'a': {**SERVER, 'volumes': ['./conf:/conf'], 'deploy': {'replicas': 2}}})
+    project.write({'conf/a': ''})
+    project.compose('up -d --stack')
+    expect_in(project.compose('up -d --overwrite ./conf', code=1), 'each node has its own')
+    project.compose('down')
+
+
+def a_full_disk_stops_no_service(rig, _):
+    project = Project(rig, 'pay/full', 'pia')
+    project.describe({'a': {**SERVER, 'volumes': ['./www:/www:ro'],
+                            'deploy': {'placement': {'constraints': ['node.hostname == h2']}}}})
+    project.write({'www/page': 'first'})
+    project.compose('up -d')
+    try:
+        faults.fill(rig, 'h2', '97')
+        project.write({'www/page': 'second'})
+        project.compose('up -d --wait-timeout 60')
+        before = project.compose('ps -q')
+        rig[2].shell('fallocate -l $(($(df --output=avail / | tail -1) - 24000))K /rest')
+        project.write({'www/page': 'third'})
+        expect_in(project.compose('up -d --wait-timeout 60', code=1), 'cannot store its new image or files')
+        expect('the task', project.compose('ps -q'), before)
+    finally:
+        rig[2].shell('rm -f /rest')
+        rig[2].disk.free()
+    project.sees('a', 'cat /www/page', 'second')
+    project.compose('down')
+
+
 def it_outlives_a_power_cut(rig, site):
     lost = site.node_of('web')
     site.shell(f'synod volume move shop/site/db {lost.address} --yes; synod volume backup shop/site ../site.tar')
     faults.power_cut(rig, str(lost))
     eventually(lambda: expect('the page', fetch(f'http://{rig[1].address}:8001'), 'second'), 120)
+    expect_in(site.compose('up -d --overwrite ./data', code=1), 'cannot be overwritten', 'does not answer')
     site.shell('synod volume restore shop/site ../site.tar --yes')
     site.sees('db', 'cat /data/rows /db.conf', 'orders\na=2')
     site.write({'db.conf': 'a=3'})
@@ -120,11 +166,13 @@ def test(rig, check):
     rig.up(control=1, workers=3)
     rig.synod('acl limit /shop ports+=8001')
     rig.synod('acl grant @shop enter /shop')
-    rig.laptop.shell('install -d -o ann /srv/shop')
+    rig.synod('acl grant @pay enter /pay')
+    rig.laptop.shell('install -d -o ann /srv/shop; install -d -o pia /srv/pay')
     run_checks(check, (files_travel, an_unchanged_up_uploads_and_restarts_nothing, only_unchanged_volumes_are_refreshed,
                        data_outlives_down_and_a_change_of_mounts, a_link_does_not_lead_out,
                        an_image_file_belongs_to_its_namespace, a_project_on_a_node_is_converted_with_its_data,
-                       it_outlives_a_power_cut), rig, Project(rig, 'shop/site'))
+                       a_renamed_checkout_does_not_start_empty, one_of_several_copies_is_not_overwritten,
+                       a_full_disk_stops_no_service, it_outlives_a_power_cut), rig, Project(rig, 'shop/site'))
 
 
 if __name__ == '__main__':

@@ -318,6 +318,9 @@ groups:
          gives: {200: {missing!: [string], copies!: integer}}}
       PUT /synod/v1/content/objects/{digest}/chunks/{chunk}:
         {internal: true, at: {scheduler: change}, does: Store one of its chunks, query: [group], body: bytes}
+      POST /synod/v1/content/deliveries:
+        {internal: true, at: {scheduler: change}, does: Copy objects to the nodes that run these services, query: [group],
+         body: object, gives: {200: {done!: boolean}}}
       GET /synod/v1/content/volumes/{volume}:
         {internal: true, at: {scheduler: read}, does: Compare a volume with the files that filled it, query: [group],
          gives: {200: {state!: string, sum!: string, files!: string, agents!: [string]}}}

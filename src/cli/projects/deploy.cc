@@ -182,11 +182,16 @@ class Deployer {
   }
 
   // The id of the deployment.
-  Result<std::string> submit(ProjectOperation& operation) {
+  Result<std::string> submit(ProjectOperation& operation, Duration limit) {
     for (const compose::Node* service : built_services()) {
       SYNOD_TRY(provide_image(*service));
     }
     SYNOD_TRY(files_.upload());
+    if (open_.project.is_portable && !images_before_.empty()) {
+      files_.describe(&site_);
+      SYNOD_TRY(translate());
+      SYNOD_TRY(deliver_content(session_, target_, open_.group, translation_, limit));
+    }
     SYNOD_TRY_ASSIGN(exited_, find_exited());
     const projects::Names writers = files_.writers(survey_.apps);
     Status ready = writers.empty() ? Status() : pause_and_scan_again(writers);
@@ -648,7 +653,7 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
     return session.interrupted() ? exit_interrupted : exit;
   }
   ProjectOperation operation(session, target, options.limit, options.as_json());
-  const auto id = deployer.submit(operation);
+  const auto id = deployer.submit(operation, options.limit);
   if (!id.ok()) {
     return fail(options.command, id.error());
   }

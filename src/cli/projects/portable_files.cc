@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "cli/client/waiting.h"
 #include "cli/data/volume_copy.h"
 #include "cli/projects/survey.h"
 #include "orchestration/compose/deployed/directories.h"
@@ -296,6 +297,40 @@ Status choose_portability(Session& session, const Target& target, const json::Va
   }
   const std::set<std::string> agents = find_unconverted(apps, open);
   return agents.empty() ? Status() : check_data_is_here(session, target, agents);
+}
+
+Status deliver_content(Session& session, const Target& target, const std::string& group,
+                       const compose::Translation& translation, Duration limit) {
+  json::Value wanted = json::Value::object();
+  for (const compose::ServiceApp& one : translation.apps) {
+    json::Value objects = json::Value::array();
+    for (const content::Reference& object : content::references_in(
+             json::to_string(one.app["container"]), content::namespace_of(group))) {
+      objects.push(object.text());
+    }
+    wanted.set(compose::id_of(one.service), objects);
+  }
+  http::Request request;
+  request.method = "POST";
+  request.target = "/synod/v1/content/deliveries?group=" + http::percent_encode(group);
+  request.headers.set("Content-Type", "application/json");
+  request.body = json::to_string(wanted);
+  Waiting waiting(session, limit);
+  do {
+    SYNOD_TRY_ASSIGN(const http::Response answer,
+                     call_services(session, target, request, Duration::seconds(60)));
+    if (answer.status != 200) {
+      return Error{ErrorCode::refused, message_of(answer) + ". Nothing was changed"};
+    }
+    if (json::parse(answer.body).value_or({})["done"].as_bool()) {
+      return {};
+    }
+    waiting.tell(group.substr(1), "copying",
+                 "its new images and files are being copied to its nodes");
+  } while (waiting.goes_on());
+  return Error{session.interrupted() ? ErrorCode::closed : ErrorCode::timed_out,
+               "the files have not reached their nodes (" + waiting.how_it_ended() +
+                   "), and nothing was changed"};
 }
 
 std::string PortableFiles::local_path(const std::string& path) const {

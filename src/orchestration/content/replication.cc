@@ -61,7 +61,8 @@ std::vector<Copy> missing_copies(const Needs& needs, const Nodes& nodes) {
       const auto node = nodes.find(id);
       if (!holders.empty() && node != nodes.end() && node->second.answers &&
           !node->second.objects.contains(object) &&
-          !node->second.full_for.contains(object.name_space)) {
+          (waiting.contains(id) ? !node->second.rejected.contains(object)
+                                : !node->second.full_for.contains(object.name_space))) {
         copies.push_back({object, holders[weight_of(object.digest, id) % holders.size()], id,
                           waiting.contains(id)});
       }

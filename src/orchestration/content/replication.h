@@ -26,6 +26,7 @@ struct Node {
   bool is_drained = false;  // so its copies do not count
   std::set<Reference> objects = {};
   std::set<std::string> full_for = {};  // namespaces whose objects it has lately had no room for
+  std::map<Reference, std::string> rejected = {};  // lately, although tasks wait for them; and why
 };
 using Nodes = std::map<std::string, Node>;  // by agent ID
 

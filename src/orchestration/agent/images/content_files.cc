@@ -48,7 +48,7 @@ bool ContentFiles::has(const content::Reference& object) const {
 }
 
 Status ContentFiles::check_room(const std::string& name_space, std::uint64_t bytes,
-                                std::uint64_t quota) {
+                                std::uint64_t quota, bool is_awaited) {
   if (!used_.contains(name_space)) {
     SYNOD_TRY(disk_.make_directories(directory_));
     if (const Status own = disk_.make_own_directory(directory_, ports::Disk::Passage::closed);
@@ -71,7 +71,9 @@ Status ContentFiles::check_room(const std::string& name_space, std::uint64_t byt
                              name_space, used_[name_space] >> 20, (bytes >> 20) + 1, quota >> 20)};
   }
   SYNOD_TRY_ASSIGN(const ports::Space space, disk_.space(directory_));
-  const std::uint64_t reserve = std::min<std::uint64_t>(space.total_bytes / 10, 1ULL << 30);
+  // A spare copy can go to another node. A task needs room to unpack its files, and to start.
+  const std::uint64_t reserve = std::min<std::uint64_t>(
+      {space.total_bytes / 10, 1ULL << 30, is_awaited ? bytes + (32 << 20) : UINT64_MAX});
   return space.available_bytes >= bytes + reserve
              ? Status()
              : Error{ErrorCode::full,
@@ -80,7 +82,7 @@ Status ContentFiles::check_room(const std::string& name_space, std::uint64_t byt
 
 Result<std::set<std::string>> ContentFiles::put_index(const content::Reference& object,
                                                       ByteView text, std::uint64_t quota,
-                                                      Instant now) {
+                                                      Instant now, bool is_awaited) {
   SYNOD_TRY_ASSIGN(const content::Index index, content::parse_index(text));
   if (access::to_hex(access::sha256(text)) != object.digest) {
     return Error{ErrorCode::malformed, "the index has another digest"};
@@ -98,7 +100,7 @@ Result<std::set<std::string>> ContentFiles::put_index(const content::Reference& 
   if (missing.empty() && has(object)) {
     return missing;
   }
-  SYNOD_TRY(check_room(object.name_space, bytes, quota));
+  SYNOD_TRY(check_room(object.name_space, bytes, quota, is_awaited));
   if (missing.empty()) {
     SYNOD_TRY(ports::write_file_atomically(disk_, index_path(object), text));
     used_[object.name_space] += bytes;
@@ -107,13 +109,13 @@ Result<std::set<std::string>> ContentFiles::put_index(const content::Reference& 
 }
 
 Status ContentFiles::put_chunk(const std::string& name_space, ByteView data, std::uint64_t quota,
-                               Instant now) {
+                               Instant now, bool is_awaited) {
   if (data.empty() || data.size() > content::chunk_size_max) {
     return Error{ErrorCode::malformed, "a chunk has between 1 byte and 2 MiB"};
   }
   const std::string path = chunk_path(name_space, access::to_hex(access::sha256(data)));
   if (size_of_file(disk_, path) != data.size()) {
-    SYNOD_TRY(check_room(name_space, charge_for(data.size()), quota));
+    SYNOD_TRY(check_room(name_space, charge_for(data.size()), quota, is_awaited));
     SYNOD_TRY(ports::write_file_atomically(disk_, path, data));
     used_[name_space] += charge_for(data.size());
   }

@@ -24,10 +24,13 @@ class ContentFiles {
 
   std::vector<content::Reference> list() const;
   bool has(const content::Reference& object) const;
-  // Returns the chunks that are missing. If there are none, the object is stored.
+  // Returns the chunks that are missing. If there are none, the object is stored. `is_awaited`: by
+  // a task, so it may use the disk's reserve.
   Result<std::set<std::string>> put_index(const content::Reference& object, ByteView text,
-                                          std::uint64_t quota, Instant now);
-  Status put_chunk(const std::string& name_space, ByteView data, std::uint64_t quota, Instant now);
+                                          std::uint64_t quota, Instant now,
+                                          bool is_awaited = false);
+  Status put_chunk(const std::string& name_space, ByteView data, std::uint64_t quota, Instant now,
+                   bool is_awaited = false);
   // Without `chunk`, its index. An object that proves damaged is dropped.
   Result<Bytes> read(const content::Reference& object, const std::string& chunk);
   // Its chunks go at the next sweep.
@@ -39,7 +42,8 @@ class ContentFiles {
   std::string index_path(const content::Reference& object) const;
   std::string chunk_path(const std::string& name_space, const std::string& digest) const;
   Result<Bytes> read_verified(const std::string& path);
-  Status check_room(const std::string& name_space, std::uint64_t bytes, std::uint64_t quota);
+  Status check_room(const std::string& name_space, std::uint64_t bytes, std::uint64_t quota,
+                    bool is_awaited);
 
   ports::Disk& disk_;
   const std::string directory_;

@@ -49,11 +49,12 @@ Result<Bytes> serve_content(ContentFiles& files, const std::string& method,
   std::uint64_t quota = UINT64_MAX;
   const std::string& limit = query["quota"];
   std::from_chars(limit.data(), limit.data() + limit.size(), quota);
+  const bool is_awaited = query["awaited"] == "true";
   if (method == "PUT" && chunk.empty()) {
-    SYNOD_TRY_ASSIGN(const auto missing, files.put_index(*object, body, quota, now));
+    SYNOD_TRY_ASSIGN(const auto missing, files.put_index(*object, body, quota, now, is_awaited));
     return fmt::format("{}", fmt::join(missing, "\n"));
   }
-  SYNOD_TRY(method == "PUT" ? files.put_chunk(object->name_space, body, quota, now)
+  SYNOD_TRY(method == "PUT" ? files.put_chunk(object->name_space, body, quota, now, is_awaited)
                             : files.remove(*object));
   return Bytes();
 }

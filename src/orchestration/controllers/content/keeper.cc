@@ -169,6 +169,7 @@ void Keeper::list(const std::string& agent) {
     }
     node.objects.clear();
     node.full_for.clear();
+    node.rejected.clear();
     for (const std::string_view line : text::fields(*lines, "\n")) {
       if (const auto object = parse_reference(line)) {
         node.objects.insert(*object);
@@ -231,6 +232,37 @@ bool Keeper::begin_copy(const Copy& copy) {
   return true;
 }
 
+Result<bool> Keeper::deliver(const std::string& app, const std::set<Reference>& objects) {
+  const auto entry = core_.apps().find(app);
+  if (entry == core_.apps().end()) {
+    return true;
+  }
+  Needs needs;
+  for (const Reference& object : objects) {
+    for (const auto& [agent, count] : entry->second.tasks_on) {
+      if (!nodes_.contains(agent) ||
+          entry->second.app.container.find(object.text()) != std::string::npos) {
+        continue;
+      }
+      // It is forgotten, so that the next command tries again.
+      if (const auto why = nodes_[agent].rejected.extract(object)) {
+        return Error{ErrorCode::full,
+                     fmt::format("{} runs on {}, which cannot store its new image or files: {}",
+                                 app, nodes_[agent].machine, why.mapped())};
+      }
+      needs[object].insert(agent);
+    }
+  }
+  bool has_arrived = true;
+  for (const Copy& copy : missing_copies(needs, nodes_)) {
+    if (copy.is_awaited) {
+      has_arrived = false;
+      begin_copy(copy);
+    }
+  }
+  return has_arrived;
+}
+
 void Keeper::collect(const Needs& needs) {
   collect_at_ = lane_.now() + collect_interval;
   for (const Reference& object : expired_objects(needs, nodes_, lane_.now(), &unused_since_)) {
@@ -269,7 +301,7 @@ void Keeper::continue_copy(const std::shared_ptr<Transfer>& transfer) {
           note_failure(copy.from, copy.object, data.error());
           return end();
         }
-        put(copy.to, copy.object, chunk, *std::move(data), UINT64_MAX, written);
+        put(copy.to, copy.object, chunk, *std::move(data), UINT64_MAX, written, copy.is_awaited);
       });
 }
 
@@ -290,10 +322,12 @@ void Keeper::note_failure(const std::string& agent, const Reference& object, con
 }
 
 void Keeper::put(const std::string& agent, const Reference& object, const std::string& chunk,
-                 Bytes body, std::uint64_t quota, const Answered& answered) {
+                 Bytes body, std::uint64_t quota, const Answered& answered, bool is_awaited) {
   unused_since_.erase(object);
-  ask(agent, "PUT", fmt::format("{}&quota={}", query_for(object, chunk), quota), std::move(body),
-      [this, agent, object, chunk, quota, answered](const Result<Bytes>& answer) {
+  ask(agent, "PUT",
+      fmt::format("{}&quota={}&awaited={}", query_for(object, chunk), quota, is_awaited),
+      std::move(body),
+      [this, agent, object, chunk, quota, answered, is_awaited](const Result<Bytes>& answer) {
         if (answer.ok()) {
           if (chunk.empty() && answer->empty() && nodes_.contains(agent)) {
             nodes_[agent].objects.insert(object);
@@ -301,6 +335,9 @@ void Keeper::put(const std::string& agent, const Reference& object, const std::s
           }
         } else if (quota == UINT64_MAX || !is_senders_fault(answer.error())) {
           note_failure(agent, object, answer.error());
+          if (is_awaited && answer.error().code == ErrorCode::full && nodes_.contains(agent)) {
+            nodes_[agent].rejected[object] = answer.error().message;
+          }
         }
         answered(answer);
       });

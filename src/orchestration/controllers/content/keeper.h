@@ -58,7 +58,10 @@ class Keeper {
   // Sends an object's index or, with `chunk`, one of its chunks. The answer to an index lists the
   // chunks that are missing.
   void put(const std::string& agent, const Reference& object, const std::string& chunk, Bytes body,
-           std::uint64_t quota, const Answered& answered);
+           std::uint64_t quota, const Answered& answered, bool is_awaited = false);
+  // Copies the objects that the app does not name yet to the agents of its tasks. Call it again
+  // while it returns false. Agents that do not answer are passed over; `full`: one has no room.
+  Result<bool> deliver(const std::string& app, const std::set<Reference>& objects);
   // False if too many are under way.
   bool begin_copy(const Copy& copy);
   // `query` is for the agent's /synod/v1/content.

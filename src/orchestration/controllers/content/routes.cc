@@ -123,6 +123,29 @@ class ContentRoutes {
     }
   }
 
+  // The body lists, by the name of a service in the group, the objects of its next version.
+  void deliver(const std::string& group, const http::Request& request, http::Responder responder) {
+    constexpr std::size_t body_size_max = 1 << 20;
+    const auto asked = json::parse(request.body, {.size_bytes_max = body_size_max});
+    if (!asked.ok() || !asked->is_object() || group == "/") {
+      return responder.respond(refusal(400, "The group or the body is not valid"));
+    }
+    keeper_.refresh([this, group, asked = *asked,
+                     to = std::make_shared<http::Responder>(std::move(responder))] {
+      bool have_arrived = true;
+      for (const auto& [name, objects] : asked.members()) {
+        const auto arrived =
+            keeper_.deliver(group.substr(1) + "/" + name,
+                            references_in(json::to_string(objects), namespace_of(group)));
+        if (!arrived.ok()) {
+          return to->respond(refusal(409, arrived.error().message));
+        }
+        have_arrived = have_arrived && *arrived;
+      }
+      to->respond(services::answer(200, json::Value::object({{"done", have_arrived}})));
+    });
+  }
+
   void list(const http::Request&, http::Responder responder) {
     keeper_.refresh([this, to = std::make_shared<http::Responder>(std::move(responder))] {
       json::Value copies = json::Value::object();
@@ -193,6 +216,9 @@ void serve_content(http::Router& router, const operations::FindLeader& find, Kee
   on("PUT", "/synod/v1/content/objects/{digest}", Right::change, &ContentRoutes::upload);
   on("PUT", chunks, Right::change, &ContentRoutes::upload);
   router.describe("PUT", chunks, http::read_only);  // the audit log has their object
+  constexpr char deliveries[] = "/synod/v1/content/deliveries";
+  on("POST", deliveries, Right::change, &ContentRoutes::deliver);
+  router.describe("POST", deliveries, http::read_only);  // it is polled
   on("GET", "/synod/v1/content/volumes/{name}", Right::read, &ContentRoutes::tell_of_volume);
   router.add("GET", "/synod/v1/content/objects", {Right::own, access::Where::root},
              operations::leader_route(find, std::bind_front(&ContentRoutes::list, routes)));
