@@ -34,12 +34,12 @@ def echoes(address):
 
 def port_53_is_published(rig):
     project = Project(rig, 'shop/dns')
-    rig[2].shell(f'nft add rule inet filter input ip saddr {rig[1].address} udp dport 31000-32000 accept')
     for mode, nodes in ('host', [rig[2]]), ('ingress', rig.nodes):
         ports = [{'published': 53, 'target': target, 'protocol': protocol, 'mode': mode}
                  for target, protocol in ((7777, 'udp'), (80, 'tcp'))]
         project.describe({'hole': {**BOX, 'ports': ports, **on('node.hostname == h2')}})
-        project.compose('up -d')
+        said = project.compose('up -d')
+        demand('/udp, and on every other node' not in said, said)
         for node in nodes:
             serves(f'{node.address}:53', 'hole')
             eventually(lambda node=node: demand(echoes(node.address), f'no datagram from {node}'), 10)
@@ -49,6 +49,9 @@ def port_53_is_published(rig):
 
 def a_servers_port_is_named_with_its_remedy(rig):
     project = Project(rig, 'shop/web')
+    project.describe({'web': {**BOX, 'ports': [{'published': 80, 'target': 80, 'mode': 'host'}]}})
+    expect_in(project.compose('up -d --wait-timeout 15', code=1), "in use by Synod's ingress", '--move-port 80=10080')
+    project.compose('down')
     project.describe({'web': {**BOX, 'ports': ['80:80']}})
     said = project.compose('up -d')
     expect_in(said, "in use by Synod's ingress", 'up -d --move-port 80=10080')

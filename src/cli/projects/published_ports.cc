@@ -20,6 +20,13 @@ bool continues_ports(const Publisher& a, const Publisher& b) {
          a.port + 1 == b.port && a.target + 1 == b.target && a.taken_on == b.taken_on;
 }
 
+// Nobody can tell whether a datagram has passed a firewall.
+std::string other_nodes_in_words(const Publisher& one) {
+  return one.protocol == "udp"
+             ? "; other nodes forward it if firewalls allow 31000-32000/udp between the nodes"
+             : ", and on every other node";
+}
+
 }  // namespace
 
 const std::map<std::string, compose::Agent>& PublishedPorts::agents() {
@@ -42,7 +49,7 @@ const std::map<std::string, compose::Agent>& PublishedPorts::agents() {
 
 // The data plane leaves their ports to the servers. Only the nodes know of an ingress.
 void PublishedPorts::avoid_closed_nodes(const std::string& app, Publisher* publisher) {
-  if (!publisher->is_on_all_nodes || publisher->protocol == "udp") {
+  if (!publisher->is_on_all_nodes) {
     return;
   }
   if (!closed_.contains(app)) {
@@ -52,8 +59,9 @@ void PublishedPorts::avoid_closed_nodes(const std::string& app, Publisher* publi
   std::string other;
   for (const auto& [id, agent] : agents()) {
     const std::string address = fmt::format("{}:{}", agent.machine, publisher->port);
-    std::string why =
-        servers_.contains(address) ? "the port is in use by Synod's " + servers_[address] : "";
+    std::string why = servers_.contains(address) && publisher->protocol != "udp"
+                          ? "the port is in use by Synod's " + servers_[address]
+                          : "";
     for (const json::Value& one : closed_[app]["closed"].items()) {
       why = one["address"].as_string() == address ? one["reason"].as_string() : why;
     }
@@ -98,7 +106,13 @@ std::vector<Publisher> PublishedPorts::all_of(const json::Value& definition,
     } else if (!is_here && ports::is_loopback({one.host, 0})) {
       one.only_on = node->second.machine;
     }
-    avoid_closed_nodes(std::string(definition["id"].as_string()), &one);
+    // Reports name no protocol, so those of a number with both are taken for its TCP port.
+    const auto is_its_tcp_port = [&one](const json::Value& other) {
+      return other["servicePort"].as_int() == one.port && other["protocol"].as_string() != "udp";
+    };
+    if (one.protocol != "udp" || std::ranges::none_of(mappings, is_its_tcp_port)) {
+      avoid_closed_nodes(std::string(definition["id"].as_string()), &one);
+    }
     publishers.push_back(std::move(one));
   }
   return publishers;
@@ -129,7 +143,11 @@ std::vector<std::string> PublishedPorts::sentences(const std::string& service,
         });
     for (const PortRun& run : port_runs(all, continues_ports)) {
       const Publisher& one = all[run.first];
-      if (one.is_on_all_nodes && !is_first) {
+      const auto is_taken_too = [&one](const Publisher& other) {
+        return other.port == one.port && !other.taken_on.empty();
+      };
+      if ((one.is_on_all_nodes && !is_first) ||
+          (one.taken_on.empty() && std::ranges::any_of(all, is_taken_too))) {
         continue;
       }
       if (!one.taken_on.empty()) {
@@ -143,7 +161,7 @@ std::vector<std::string> PublishedPorts::sentences(const std::string& service,
           fmt::format("{} is published at {}:{}{}{}", service, one.host, run.from(one.port),
                       one.protocol == "udp" ? "/udp" : "",
                       !one.only_on.empty() ? " on the node " + one.only_on + ", not here"
-                      : one.is_on_all_nodes && has_other_nodes ? ", and on every other node"
+                      : one.is_on_all_nodes && has_other_nodes ? other_nodes_in_words(one)
                       : one.is_at_all_addresses && one.host != all_addresses
                           ? ", and at every other address of its machine"
                           : ""));
@@ -153,11 +171,7 @@ std::vector<std::string> PublishedPorts::sentences(const std::string& service,
   return lines;
 }
 
-std::string move_port_advice(std::int64_t port) {
-  constexpr std::int64_t shift = 10'000;
-  return fmt::format("Move it: synod compose up -d --move-port {}={}", port,
-                     port % (2 * shift) + shift);
-}
+std::string move_port_advice(std::int64_t port) { return "Move it: " + move_port_command(port); }
 
 std::string publishers_in_words(const std::vector<Publisher>& publishers) {
   std::vector<std::string> words;

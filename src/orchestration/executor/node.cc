@@ -316,7 +316,15 @@ Status Node::on_connected(const std::string& address) {
     return address == address_ ? Status() : Error{ErrorCode::busy, "its address is taken"};
   }
   address_ = address;
-  SYNOD_TRY(mapped_ports_.open(options_.ports, address));
+  if (const Status opened = mapped_ports_.open(options_.ports, address); !opened.ok()) {
+    for (const ports::MappedPort& port : options_.ports) {
+      if (std::string why = options_.server_in_the_way ? options_.server_in_the_way(port) : "";
+          !why.empty()) {
+        return Error{opened.error().code, std::move(why)};
+      }
+    }
+    return opened;
+  }
   for (const ports::MappedPort& port : options_.shared_ports) {
     mapped_ports_.open_when_free(port, address);
   }

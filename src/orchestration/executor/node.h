@@ -56,6 +56,8 @@ struct Options {
   // Of the group's executor: whichever of its tasks comes first leads them in.
   std::vector<ports::MappedPort> shared_ports;
   ports::RedirectPorts redirect_ports;  // unset: they are all relayed
+  // Which of Synod's servers has that port, and what to do; empty if none has. May be unset.
+  std::function<std::string(const ports::MappedPort&)> server_in_the_way;
   // The pids in the task's cgroup; none if it has no cgroup.
   std::function<std::vector<std::int64_t>()> cgroup_members;
   // Of a network that the tasks of a group share; empty: there is none.

@@ -1,4 +1,4 @@
-// Consecutive ports, printed as ranges.
+// Ports in messages: consecutive ones as ranges, and the command that moves one.
 #pragma once
 
 #include <cstdint>
@@ -30,6 +30,12 @@ std::vector<PortRun> port_runs(const std::vector<Port>& ports, const Follows& fo
     ++runs.back().count;
   }
   return runs;
+}
+
+inline std::string move_port_command(std::int64_t port) {
+  constexpr std::int64_t shift = 10'000;
+  return "synod compose up -d --move-port " + std::to_string(port) + "=" +
+         std::to_string(port % (2 * shift) + shift);
 }
 
 }  // namespace synod::cli

@@ -1,4 +1,5 @@
 // `synod executor` and `synod shim`: what agents start. Internal: people have no use for them.
+#include <fmt/format.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,10 +21,12 @@
 #include "platform/machine/posix/dnat.h"
 #include "platform/machine/posix/mounts.h"
 #include "platform/machine/posix/untrusted_paths.h"
+#include "platform/machine/server_ports.h"
 #include "platform/machine/spawn.h"
 #include "platform/machine/terminal_socket.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/port_ranges.h"
 #include "server/dataplane/docker_socket.h"
 #include "server/dataplane/task_account.h"
 #include "server/dataplane/task_resolver.h"
@@ -128,6 +131,18 @@ void keep_published_ports_behind_firewall(executor::Options& options) {
   }
 }
 
+std::string server_in_the_way(const ports::MappedPort& port) {
+  const auto is_any = [](const std::string& host) { return host == "::" || host == "0.0.0.0"; };
+  for (const auto& [at, role] : machine::ServerPortsReader().read()) {
+    if (!port.is_udp && at.port == port.at.port &&
+        (at.host == port.at.host || is_any(at.host) || is_any(port.at.host))) {
+      return fmt::format("port {} is in use by Synod's {}. Publish another; with Compose: {}",
+                         at.port, role, move_port_command(at.port));
+    }
+  }
+  return "";
+}
+
 // The sandbox and the cgroup are both named after the container's id.
 std::vector<std::int64_t> others_in_cgroup(const std::string& sandbox) {
   constexpr std::size_t id_size_min = 32;
@@ -181,6 +196,7 @@ int executor_main(const std::vector<std::string>& arguments) {
   machine::distrust_below(options->sandbox);
   options->image.listen_for_terminal = machine::listen_for_terminal;
   options->redirect_ports = machine::redirect_ports;
+  options->server_in_the_way = server_in_the_way;
   if (!may_bypass_firewall(options->link.endpoint_file)) {
     keep_published_ports_behind_firewall(*options);
   }

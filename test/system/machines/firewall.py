@@ -17,8 +17,8 @@ def rules():
             accepted.append(f'tcp dport {port}')
         elif re.search('nodes|coordinators|masters', required):
             accepted.append(f'{from_nodes} tcp dport {port}')
-    overlay = re.search(r'(?m)^\| (\d+)/udp \|.*VXLAN', page)[1]
-    accepted.append(f'{from_nodes} udp dport {overlay}')
+    for port in re.findall(r'(?m)^\| ([\d-]+)/udp \|.*(?:VXLAN|All nodes)', page):
+        accepted.append(f'{from_nodes} udp dport {port}')
     vrrp = re.search(r'(?m)^\| IP protocol (\d+)', page)[1]
     accepted.append(f'{from_nodes} ip protocol {vrrp}')
     ports = '\n    '.join(f'{rule} accept' for rule in accepted)
