@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """A command for the masters succeeds once although its answer is lost and the next master must finish it.
+One for servers that are too old says so.
 
     master_retries.py --synod build/synod
 """
@@ -8,6 +9,7 @@ import contextlib
 import http.client
 import http.server
 import json
+import re
 import subprocess
 import sys
 import threading
@@ -47,6 +49,41 @@ def losing_first_answers(masters):
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
         yield f'127.0.0.1:{proxy.server_port}'
         proxy.shutdown()
+
+
+@contextlib.contextmanager
+def lacking(route, address, renamed=(b'', b'')):
+    """The server at this address, as a release without the route."""
+    class Proxy(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            upstream = http.client.HTTPConnection(address, timeout=30)
+            upstream.request(self.command, '/missing' if re.match(route, self.path) else self.path,
+                             self.rfile.read(int(self.headers.get('Content-Length', 0))), dict(self.headers))
+            answer = upstream.getresponse()
+            body = answer.read().replace(*renamed)
+            self.send_response_only(answer.status)
+            self.send_header('Content-Length', len(body))
+            self.end_headers()
+            self.wfile.write(body)
+        do_PUT = do_POST = do_GET
+    with http.server.ThreadingHTTPServer(('127.0.0.1', 0), Proxy) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        yield f'127.0.0.1:{proxy.server_port}'
+        proxy.shutdown()
+
+
+def old_servers_are_named(synod):
+    with Cluster(synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
+        with open(app := f'{cluster.directory}/web.json', 'w', encoding='utf-8') as file:
+            json.dump({'id': '/web', 'cmd': 'sleep 999'}, file)
+        scheduler = cluster.addresses('services')[0]
+        for route, command in (('applies', f'apply {app}'), ('plan/', f'plan {app}'), ('(nodes|drains)', 'drain a1')):
+            with lacking(f'/synod/v1/{route}', scheduler) as old, \
+                    lacking(f'/synod/v1/{route}', cluster.addresses('master')[0],
+                            (scheduler.encode(), old.encode())) as master:
+                done = subprocess.run([synod, *command.split(), '--master', master], capture_output=True, text=True,
+                                      timeout=120, check=False)
+                demand(f'`{command}` ({done.stderr.strip()}) names the release', 'older than 0.7.0' in done.stderr, True)
 
 
 def secrets_change_once(run):
@@ -98,6 +135,8 @@ def main():
             except Failed as failure:
                 print(f'FAILED {check.__name__}: {failure}', flush=True)
                 failed = True
+    old_servers_are_named(synod)
+    print('ok old_servers_are_named')
     return int(failed)
 
 

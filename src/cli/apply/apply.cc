@@ -50,17 +50,6 @@ void tell_how_far(const std::vector<Spec>& apps, std::size_t at) {
   }
 }
 
-// For a scheduler of 0.5.0, which stores it. What else the file says of a canary stays.
-Json with_stored_canary(Json app, const std::string& weights) {
-  if (weights.empty()) {
-    return app;
-  }
-  Json strategy = app["upgradeStrategy"].is_object() ? app["upgradeStrategy"] : Json::object();
-  Json canary = strategy["canary"].is_object() ? strategy["canary"] : Json::object();
-  strategy.set("canary", canary.set("weight", json::parse("[" + weights + "]").value_or({})));
-  return app.set("upgradeStrategy", strategy);
-}
-
 // Lists that fit into one request each. A later file may change what an earlier one defines, and
 // can be judged only then.
 std::vector<std::vector<Spec>> batches_to_check(const std::vector<Spec>& specs) {
@@ -112,7 +101,7 @@ class Applier {
   }
 
  private:
-  // nullopt: the scheduler cannot store it, so this command sends each object.
+  // nullopt: it is too large for the scheduler to store, so this command sends each object.
   std::optional<int> apply_at_scheduler(const Json& leaving) {
     std::vector<std::vector<Spec>> steps;
     for (const Spec& spec : specs_) {
@@ -130,10 +119,8 @@ class Applier {
       return exit_success;
     }
     const auto sendable = json::parse(json::to_string(body));
-    const auto apply = sendable.ok() ? call_applies(session_, target_, "POST", "", body) : sendable;
-    if (!apply.ok() && (!sendable.ok() || apply.error().code == ErrorCode::not_found)) {
-      const std::string why =
-          sendable.ok() ? "the app scheduler runs an earlier release" : sendable.error().message;
+    if (!sendable.ok()) {
+      const std::string& why = sendable.error().message;
       if (std::ranges::any_of(specs_, &Spec::is_route)) {
         return fail("apply", Error{ErrorCode::unsupported, "routes cannot be applied: " + why});
       }
@@ -145,8 +132,10 @@ class Applier {
       }
       return std::nullopt;
     }
+    const auto apply = call_applies(session_, target_, "POST", "", body);
     if (!apply.ok()) {
-      return fail("apply", apply.error());
+      return fail("apply", apply.error().code == ErrorCode::not_found ? scheduler_is_too_old()
+                                                                      : apply.error());
     }
     const std::string id((*apply)["id"].as_string());
     if (!flags_.detaches) {
@@ -200,12 +189,9 @@ class Applier {
   Status check() {
     std::string notes;
     for (const std::vector<Spec>& batch : batches_to_check(specs_)) {
-      const auto planned = plan_specs(session_, target_, batch, "check=true" + canary_query());
-      if (!planned.ok()) {
-        is_old_scheduler_ = planned.error().code == ErrorCode::unsupported;
-        return is_old_scheduler_ && !flags_.pulls ? Status() : planned.error();
-      }
-      for (const Json& app : (*planned)["apps"].items()) {
+      SYNOD_TRY_ASSIGN(const Json planned,
+                       plan_specs(session_, target_, batch, "check=true" + canary_query()));
+      for (const Json& app : planned["apps"].items()) {
         if (!app["reset"].items().empty() && app["action"].as_string() != "none") {
           notes += fmt::format(" {}: resets {}, which the file no longer sets\n",
                                app["name"].as_string(), joined_names(app["reset"]));
@@ -254,25 +240,14 @@ class Applier {
         rejection};
     for (const Spec& app : apps) {
       all.apps.push_back(app.name());
-      all.body.push(is_old_scheduler_ ? with_stored_canary(app.json, flags_.canary)
-                                      : with_set(app));
-    }
-    if (is_old_scheduler_ && flags_.atomic) {
-      all.path = "/v2/apps?force=true";
-    } else if (is_old_scheduler_) {
-      const std::string name = apps.front().name();
-      all.path = apps.front().is_pod() ? "/v2/pods/" + http::percent_encode(name) + "?force=true"
-                                       : forced_path(name);
-      all.body = Json(all.body.items().front());
+      all.body.push(with_set(app));
     }
     return submit_and_follow(session_, target_, options_, all);
   }
 
   int submit_job(const Spec& job) {
     const auto stored =
-        is_old_scheduler_
-            ? put_job(session_, target_, job_id_of(job.name()), job.json)
-            : change_jobs(session_, target_, "PUT", "/synod/v1/apply/jobs", with_set(job));
+        change_jobs(session_, target_, "PUT", "/synod/v1/apply/jobs", with_set(job));
     if (!stored.ok()) {
       return fail("apply", rejection_of_job(job, stored.error()));
     }
@@ -287,7 +262,6 @@ class Applier {
   const ChangeOptions& options_;
   const ApplyFlags& flags_;
   const std::vector<Spec>& specs_;
-  bool is_old_scheduler_ = false;  // 0.5.0 or earlier, which merges every file as a partial one
 };
 
 int apply_paths(const ChangeOptions& options, const ApplyFlags& flags,

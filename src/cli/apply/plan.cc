@@ -166,29 +166,6 @@ int fail_to_plan(const Error& error, const std::string& advice = "") {
   return exit_error;
 }
 
-// A scheduler of 0.5.0 plans only apps. `unsupported`: what it has said to the others.
-Result<Json> plan_by_old_scheduler(Session& session, const Target& target,
-                                   const std::vector<Spec>& specs, const Error& unsupported) {
-  Json all = Json::array();
-  std::vector<Spec> apps;
-  for (const Spec& spec : specs) {
-    if (spec.is_job || spec.is_route || spec.is_pod()) {
-      return with_context(spec.name(), unsupported);
-    }
-    if (is_ensemble(spec)) {
-      SYNOD_TRY_ASSIGN(Json ensemble, plan_ensemble(session, target, spec));
-      all.push(std::move(ensemble));
-    } else {
-      apps.push_back(spec);
-    }
-  }
-  SYNOD_TRY_ASSIGN(Json planned, ask_for_plan(session, target, apps));
-  for (const Json& app : planned["apps"].items()) {
-    all.push(app);
-  }
-  return planned.set("apps", std::move(all));
-}
-
 int plan(const TargetOptions& options, const SetFlags& set, std::vector<std::string> files) {
   const auto specs = read_sources(files, set);
   if (!specs.ok()) {
@@ -201,9 +178,6 @@ int plan(const TargetOptions& options, const SetFlags& set, std::vector<std::str
     return fail_to_plan(target.error());
   }
   auto planned = plan_specs(session, *target, *specs);
-  if (!planned.ok() && planned.error().code == ErrorCode::unsupported) {
-    planned = plan_by_old_scheduler(session, *target, *specs, planned.error());
-  }
   if (!planned.ok()) {
     return fail_to_plan(planned.error());
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/apps/change.h"
 #include "cli/apps/ensembles.h"
 #include "cli/apps/validate.h"
 #include "cli/client/named.h"
@@ -34,7 +35,7 @@ Result<Json> post_to_scheduler(Session& session, const Target& target, const std
     return answer;
   }
   if (response.status == 404) {
-    return Error{ErrorCode::unsupported, "the app scheduler runs an earlier release: upgrade it"};
+    return scheduler_is_too_old();
   }
   const std::uint64_t index = std::move(answer).value_or({})["index"].as_unsigned(UINT64_MAX);
   return Error{code_of_rejection(response), index < specs.size()
@@ -141,11 +142,7 @@ Result<Json> prune_set(Session& session, const Target& target, const SetFlags& s
     body.set(services::apply_set_field, set.set_of(session, specs));
     const std::string path =
         fmt::format("/synod/v1/prune/{}s{}", kind, announced == nullptr ? "?dry_run=true" : "");
-    auto asked = post_to_scheduler(session, target, path, body);
-    if (kind == "route" && !asked.ok() && asked.error().code == ErrorCode::unsupported) {
-      continue;  // 0.6.0 has none
-    }
-    SYNOD_TRY_ASSIGN(const Json answer, std::move(asked));
+    SYNOD_TRY_ASSIGN(const Json answer, post_to_scheduler(session, target, path, body));
     for (Json one : answer["pruned"].items()) {
       all.push(one.set("kind", kind));
     }

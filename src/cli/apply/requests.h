@@ -1,6 +1,6 @@
 // The scheduler's routes for files: /synod/v1/plan and /synod/v1/prune.
 //
-// Errors  unsupported: the scheduler is of release 0.5.0 or earlier. invalid_argument: it would
+// Errors  unsupported: the scheduler is older than 0.7.0. invalid_argument: it would
 //         reject a definition; the message has the file and line.
 #pragma once
 

@@ -20,15 +20,6 @@ namespace {
 
 using Json = json::Value;
 
-std::int64_t newest_note_of(Session& session, const Target& target, const std::string& name) {
-  const auto app = find_app(session, target, name);
-  std::int64_t newest = 0;
-  for (const Json& note : app.ok() ? (*app)["notes"].items() : Json::Array()) {
-    newest = std::max(newest, note["sequence"].as_int());
-  }
-  return newest;
-}
-
 int promote_app(Session& session, const Target& target, const ChangeOptions& options,
                 const std::string& name) {
   const auto app = find_app(session, target, name);
@@ -103,11 +94,6 @@ int main_with_apps(const std::string& command, const std::vector<std::string>& a
 
 int submit_and_follow(Session& session, const Target& target, const ChangeOptions& options,
                       const Submission& submission) {
-  std::vector<std::int64_t> before;
-  before.reserve(submission.apps.size());
-  for (const std::string& app : submission.apps) {
-    before.push_back(newest_note_of(session, target, app));
-  }
   http::Request request;
   request.method = submission.method;
   request.target = submission.path;
@@ -129,13 +115,17 @@ int submit_and_follow(Session& session, const Target& target, const ChangeOption
           id.empty() ? std::nullopt : follow_deployment(session, target, options, id)) {
     return *exit;
   }
-  for (std::size_t i = 0; i < before.size(); ++i) {
-    if (const int exit = follow_by_events(session, target, options, submission.apps[i], before[i]);
-        exit != exit_success) {
-      return exit;
-    }
-  }
-  return exit_success;
+  return fail(options.command,
+              Error{ErrorCode::internal,
+                    "the change was accepted, but cannot be followed: its app was deleted, or the "
+                    "app scheduler is older than 0.7.0"},
+              "synod ps");
+}
+
+Error scheduler_is_too_old() {
+  return {ErrorCode::unsupported,
+          "this cluster's app scheduler is older than 0.7.0. Upgrade the cluster, or use a synod "
+          "of its own release"};
 }
 
 ErrorCode code_of_rejection(const http::Response& response) {

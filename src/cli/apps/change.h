@@ -4,7 +4,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "platform/base/instant.h"
@@ -61,13 +60,7 @@ int roll_back_app(Session& session, const Target& target, const ChangeOptions& o
 std::optional<int> follow_deployment(Session& session, const Target& target,
                                      const ChangeOptions& options, const std::string& id);
 
-// The same for a scheduler of 0.4.0, which has no such status: it is inferred from the app's
-// events. `before`: the newest of them from before the deployment.
-int follow_by_events(Session& session, const Target& target, const ChangeOptions& options,
-                     const std::string& name, std::int64_t before);
-
-// Whether an "ended" event of such a scheduler says nothing about the app: its agent is gone or
-// drained, its launch was lost, or somebody killed that task.
-bool is_end_from_outside(std::string_view text);
+// For a route that every supported release has.
+Error scheduler_is_too_old();
 
 }  // namespace synod::cli

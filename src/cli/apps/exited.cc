@@ -48,10 +48,6 @@ int start_exited(Session& session, const Target& target, const ChangeOptions& op
   if (!answer.ok()) {
     return fail(options.command, with_context(name, answer.error()));
   }
-  // A scheduler of 0.5.0 cannot retry single instances that have exited.
-  if (answer->status == 404 && !services::view::exited_instances(app).empty()) {
-    return restart_app(session, target, options, name);
-  }
   if (answer->status != 204 && answer->status != 404) {
     return fail(options.command, {ErrorCode::internal, name + ": " + message_of(*answer)});
   }

@@ -41,12 +41,6 @@ struct DrainOptions {
   Duration limit;
 };
 
-Json keep_call(std::string_view agent) {
-  const Json id = Json::object({{"value", agent}});
-  return Json::object(
-      {{"type", "DEACTIVATE_AGENT"}, {"deactivate_agent", Json::object({{"agent_id", id}})}});
-}
-
 Json call_of(const DrainOptions& options, std::string_view agent) {
   const Json id = Json::object({{"value", agent}});
   if (options.off) {
@@ -54,7 +48,8 @@ Json call_of(const DrainOptions& options, std::string_view agent) {
         {{"type", "REACTIVATE_AGENT"}, {"reactivate_agent", Json::object({{"agent_id", id}})}});
   }
   if (options.keep) {
-    return keep_call(agent);
+    return Json::object(
+        {{"type", "DEACTIVATE_AGENT"}, {"deactivate_agent", Json::object({{"agent_id", id}})}});
   }
   Json drain = Json::object({{"agent_id", id}, {"mark_gone", options.gone}});
   if (!options.grace.empty()) {
@@ -219,11 +214,10 @@ Result<std::set<std::string>> apps_that_leave(Session& session, const Target& ta
                                               const Json& agent) {
   const auto answer = post_leave(session, target, Json::object({{"agent_id", agent["id"]}}));
   const bool is_denied = !answer.ok() && answer.error().code == ErrorCode::permission_denied;
-  // 404: a scheduler from before this route.
-  if (is_denied || (answer.ok() && answer->status != 200 && answer->status != 404)) {
+  if (is_denied || (answer.ok() && answer->status != 200)) {
     return Error{ErrorCode::refused, is_denied ? answer.error().message : message_of(*answer)};
   }
-  const auto json = answer.ok() && answer->status == 200 ? json::parse(answer->body) : Json();
+  const auto json = answer.ok() ? json::parse(answer->body) : Json();
   std::set<std::string> apps;
   for (const Json& app : json.ok() ? (*json)["apps"].items() : Json::Array()) {
     apps.emplace(app.as_string());
@@ -332,7 +326,6 @@ bool stays_away(Session& session, const Target& target, const Json& agent) {
   return false;
 }
 
-// Masters of release 0.6.0 reject fields that they do not know.
 Json drain_request(const DrainOptions& options, const Json& agent) {
   Json body =
       Json::object({{"agent_id", agent["id"]}, {"gone", options.gone}, {"now", options.now}});
@@ -355,7 +348,7 @@ bool needs_controller(Session& session, const Target& target, const ClusterView&
   return !guarded || !guarded->empty();
 }
 
-// nullopt: the leading master is of release 0.5.0 or earlier, as during an upgrade.
+// nullopt: the controller does not know the agent, which has not returned to a new master.
 std::optional<int> drain_by_controller(Session& session, const Target& target,
                                        const ClusterView& view, const DrainOptions& options,
                                        const Json& agent, Waiting& waiting) {
@@ -366,8 +359,13 @@ std::optional<int> drain_by_controller(Session& session, const Target& target,
   }
   const auto begun = ask_rights(session, target, "POST", nodes::drains_route, body);
   if (!begun.ok()) {
-    return begun.error().code == ErrorCode::not_found && options.deadline.empty() &&
-                   (options.now || !options.no_wait)
+    const bool is_unknown = begun.error().code == ErrorCode::not_found;
+    if (is_unknown && !ask_master(session, target, nodes::nodes_route).ok()) {
+      return fail("drain", Error{ErrorCode::unsupported,
+                                 "this cluster's master is older than 0.7.0. Upgrade it, or use a "
+                                 "synod of its own release"});
+    }
+    return is_unknown && options.deadline.empty()
                ? std::nullopt
                : std::optional(not_drained(session, view, begun.error()));
   }
@@ -433,6 +431,8 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
   }
   const std::string_view id = (*agent)["id"].as_string();
   const bool is_graceful = !options.off && !options.keep && !options.now;
+  const bool is_away =
+      (is_graceful || options.gone) && !options.no_wait && stays_away(session, target, *agent);
   if (options.off) {
     const auto cancelled =
         ask_rights(session, target, "DELETE", fmt::format("{}/{}", nodes::drains_route, id));
@@ -444,18 +444,14 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
       return *code;
     }
   }
-  if (options.gone && !options.no_wait && stays_away(session, target, *agent)) {
+  if (options.gone && is_away) {
     const Status forgotten = forget_unreachable(session, target, (*agent)["id"]);
     return forgotten.ok() ? follow(session, target, *agent, true, waiting)
                           : not_drained(session, *view, forgotten.error());
   }
   if (is_graceful) {
-    if (const Status kept = call_operator_api(session, target, keep_call(id)); !kept.ok()) {
-      return not_drained(session, *view, kept.error());
-    }
-    if (!let_apps_leave(session, target, *agent, waiting)) {
-      return waiting.exit_code();
-    }
+    return fail("drain", Error{ErrorCode::not_found, which + " is not registered with the master"},
+                "synod nodes");
   }
   const Status called = call_operator_api(session, target, call_of(options, id));
   if (!called.ok() && !has_taken_effect(session, target, options, *agent)) {

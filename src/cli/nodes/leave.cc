@@ -232,7 +232,8 @@ class Leave {
     request.body = json::to_string(Json::object({{"data_on", agent_["id"]}}));
     SYNOD_TRY_ASSIGN(const auto answer, call_services(session_, target_, std::move(request)));
     if (answer.status == 404 || answer.status == 422) {
-      return std::vector<std::string>();  // a scheduler before 0.5.0: the disk alone decides
+      return Error{ErrorCode::unsupported,
+                   "it is older than 0.7.0. Upgrade it, or use a synod of its own release"};
     }
     if (answer.status != 200) {
       return Error{ErrorCode::refused, message_of(answer)};

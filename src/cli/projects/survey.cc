@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/apps/change.h"
 #include "cli/projects/portable_files.h"
 #include "cli/projects/previous_release.h"
 #include "orchestration/compose/deployed/identity.h"
@@ -105,11 +106,7 @@ Result<Json::Array> identify_project(Session& session, const Target& target, Ope
   const auto stored = ask_scheduler(session, target, "GET",
                                     "/synod/v1/projects?like=" + http::percent_encode(name));
   if (!stored.ok()) {
-    return stored.error().code != ErrorCode::not_found
-               ? stored.error()
-               : Error{ErrorCode::unsupported,
-                       "this cluster's app scheduler is older than 0.7.0. Upgrade the cluster, or "
-                       "manage its Compose projects with a synod of its own release"};
+    return stored.error().code == ErrorCode::not_found ? scheduler_is_too_old() : stored.error();
   }
   projects::Projects known;
   for (const Json& row : (*stored)["projects"].items()) {
