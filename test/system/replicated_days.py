@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Random faults and commands around two teams' replicated volumes, on the real DRBD.
 
-DAYS=FIRST-LAST in the environment picks the seeds. The days follow each other on one cluster.
+DAYS=FIRST-LAST in the environment picks the seeds. The days follow each other on one cluster, and an upgrade precedes day 1.
 """
 import concurrent.futures
 import os
@@ -113,8 +113,9 @@ def test(rig, check):
     rig.up(control=3)
     rig.add_guests(3)
     ledgers = set_up(rig)
-    check('an upgrade restarts no app', upgrade, rig, ledgers)
     first, _, last = os.environ.get('DAYS', '1-30').partition('-')
+    if first == '1':
+        check('an upgrade restarts no app', upgrade, rig, ledgers)
     for seed in range(int(first), int(last or first) + 1):
         check(f'day {seed}', day, rig, ledgers, seed)
         demand(not check.wrong, 'the later days need a healthy cluster')
