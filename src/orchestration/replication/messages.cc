@@ -85,7 +85,9 @@ Value to_json(const Resource& record) {
                         {"volumes", std::move(volumes)},
                         {"size_mib", record.size_mib},
                         {"ending", record.is_ending},
-                        {"synchronous", list_of(record.synchronous)}});
+                        {"synchronous", list_of(record.synchronous)},
+                        {"zxid_epoch", record.zxid_epoch},
+                        {"lineage", record.lineage}});
 }
 
 Result<Resource> resource_from(const Value& json) {
@@ -99,7 +101,9 @@ Result<Resource> resource_from(const Value& json) {
                   .former = names_in(json["former"]),
                   .size_mib = json["size_mib"].as_int(),
                   .is_ending = json["ending"].as_bool(),
-                  .synchronous = names_in(json["synchronous"])};
+                  .synchronous = names_in(json["synchronous"]),
+                  .zxid_epoch = json["zxid_epoch"].as_int(),
+                  .lineage = text_of(json["lineage"])};
   bool is_valid = json["format"].as_int() == 1 && is_plain_name(record.id) && record.epoch > 0 &&
                   record.epoch < INT64_MAX / 2 && record.name_space.starts_with('/') &&
                   record.number >= first_number && record.number < first_number + numbers &&

@@ -22,7 +22,7 @@ void Replica::follow(const replication::Resource& record, const std::string& sel
     attempts_.clear();
     copy_.files.has_failed_copy = false;
   }
-  if (record.epoch >= record_.epoch) {
+  if (record.epoch > record_.epoch || record == record_) {
     record_ = record;
     self_ = self;
   }

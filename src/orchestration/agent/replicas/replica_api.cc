@@ -45,16 +45,17 @@ void ReplicaApi::serve(http::Router& router) {
 
 json::Value ReplicaApi::exchange(const json::Value& request) {
   load();
-  std::map<std::string, std::int64_t> epochs;
+  std::set<std::string> followed;
   for (const json::Value& one : request["records"].items()) {
     if (const auto record = replication::resource_from(one); record.ok()) {
       const std::string self(request["self"].as_string());
-      epochs[record->id] = record->epoch;
       if (replicas_.contains(record->id) ||
-          (record->stage != replication::Stage::deleting &&
-           (record->primary.id == self || record->standby.id == self))) {
-        replicas_.try_emplace(record->id, replica_host_, *record)
-            .first->second.follow(*record, self);
+          (record->stage != replication::Stage::deleting && record->has_member(self))) {
+        Replica& replica = replicas_.try_emplace(record->id, replica_host_, *record).first->second;
+        replica.follow(*record, self);
+        if (replica.record() == *record) {
+          followed.insert(record->id);
+        }
       }
     }
   }
@@ -65,9 +66,7 @@ json::Value ReplicaApi::exchange(const json::Value& request) {
   json::Value copies = json::Value::object();
   for (const auto& [id, replica] : replicas_) {
     json::Value copy = to_json(knows_devices_ ? replica.copy() : replication::Copy());
-    copies.set(id, epochs[id] == replica.record().epoch
-                       ? copy
-                       : copy.set("record", to_json(replica.record())));
+    copies.set(id, followed.contains(id) ? copy : copy.set("record", to_json(replica.record())));
   }
   return json::Value::object({{"copies", std::move(copies)},
                               {"address", address_()},

@@ -110,8 +110,8 @@ Next end_replication(const Controller& controller, const Tracked& one, bool lose
 
 Next promote(Controller& controller, const Tracked& one, const std::string& agent,
              bool loses_data) {
-  const Resource& record = one.record;
-  if (agent != record.primary.id && agent != record.standby.id) {
+  const Resource& record = record_for(agent, one.record, one.found);
+  if (!record.has_member(agent)) {
     return rejected("the copies are on " + record.primary.name + " and " + record.standby.name);
   }
   const bool is_down =

@@ -80,7 +80,8 @@ void Controller::lead(operations::Store& store, const std::vector<Bytes>& record
   for (const Bytes& text : records) {
     const json::Value stored = json::parse(text).value_or({});
     if (const auto record = replication::resource_from(stored); record.ok()) {
-      all_.emplace(record->id, Tracked{*record, now()});
+      all_.emplace(record->id,
+                   Tracked{*record, now(), {}, may_be_restored(*record, callbacks_.zxid_epoch())});
     } else if (!search_.load(stored)) {
       lane_.log().error("replicas", "a record is ignored: {}", record.error().message);
     }
@@ -197,7 +198,12 @@ void Controller::store(Resource record, const Done& done) {
     record.id = fmt::format("{:012x}", lane_.entropy().next() >> 16U);
     record.secret = to_string(lane_.entropy().uuid());
   }
-  record.epoch = next_epoch(record, callbacks_.zxid_epoch());
+  const auto known = all_.find(record.id);
+  if (known != all_.end() && known->second.is_in_doubt) {
+    record.lineage += fmt::format("{:012x}", lane_.entropy().next() >> 16U);
+  }
+  record = with_next_epoch(record, callbacks_.zxid_epoch(),
+                           known == all_.end() ? 0 : known->second.rival_epoch);
   all_.try_emplace(record.id, Tracked{record, now()}).first->second.storing = record;
   store_->put({znode_of(record), json::to_string(to_json(record))},
               scope_.wrap([this, record, done](const Status&) {
@@ -215,6 +221,7 @@ void Controller::store(Resource record, const Done& done) {
                 one.changed_at = now();
                 one.storing.reset();
                 one.is_in_doubt = false;
+                one.found.clear();
                 one.seen = {};
                 scanned_revision_ = UINT64_MAX;
                 if (done) {
@@ -255,6 +262,7 @@ void Controller::round() {
   std::set<std::string> stopped;
   Planner quotas = planner();
   for (auto& [id, one] : all_) {
+    compare_records(one);
     observe(one, quotas.size_mib_allowed(one.record));
     if (!one.storing) {
       one.is_in_doubt ? resolve_doubt(one) : advance(one);
@@ -381,16 +389,13 @@ void Controller::search(Polls* polls) {
 void Controller::adopt_from(const std::string& agent, const NodeReport& report) {
   for (const auto& [id, found] : report.records) {
     const Resource& record = found;
-    if (!was_cluster_restored() || record.stage == Stage::deleting ||
-        (record.primary.id != agent && record.standby.id != agent)) {
+    if (!was_cluster_restored() || record.stage == Stage::deleting || !record.has_member(agent)) {
       continue;
     }
     if (const auto known = all_.find(id); known != all_.end()) {
       // Both of its former nodes may have been replaced.
-      Tracked& one = known->second;
-      if (one.is_in_doubt && !one.storing && record.epoch > one.record.epoch &&
-          record.name_space == one.record.name_space) {
-        one.record = record;
+      if (known->second.is_in_doubt) {
+        known->second.found[agent] = record;
       }
       continue;
     }
@@ -401,7 +406,29 @@ void Controller::adopt_from(const std::string& agent, const NodeReport& report) 
       superseded_.emplace(id, record);
     } else {
       superseded_.erase(id);
-      all_.try_emplace(id, Tracked{record, now(), {}, true});
+      all_.try_emplace(id, Tracked{record, now(), {}, true, {{agent, record}}});
+    }
+  }
+}
+
+void Controller::compare_records(Tracked& one) {
+  const Resource& record = one.record;
+  one.is_in_doubt |= may_be_restored(record, callbacks_.zxid_epoch());
+  for (const std::string& agent : record.nodes()) {
+    const NodeReport* report = links_.report(agent);
+    if (report == nullptr) {
+      continue;
+    }
+    if (const auto stored = report->records.find(record.id); stored != report->records.end()) {
+      one.is_in_doubt |= is_newer(stored->second, record);
+      if (overrules(record, stored->second)) {
+        one.rival_epoch = std::max(one.rival_epoch, stored->second.epoch);
+      }
+      if (one.is_in_doubt) {
+        one.found[agent] = stored->second;
+      }
+    } else if (one.is_in_doubt && !report->copies.contains(record.id)) {
+      one.found[agent] = Resource();
     }
   }
 }
@@ -409,7 +436,6 @@ void Controller::adopt_from(const std::string& agent, const NodeReport& report) 
 void Controller::observe(Tracked& one, std::int64_t quota_mib) {
   const Resource& record = one.record;
   replication::Observation& seen = one.seen = {};
-  one.is_in_doubt |= may_be_restored(record, callbacks_.zxid_epoch());
   std::int64_t free_mib = INT32_MAX;
   for (const bool is_primary : {true, false}) {
     const std::string& agent = (is_primary ? record.primary : record.standby).id;
@@ -417,8 +443,6 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
     const NodeReport* report = links_.report(agent);
     free_mib = std::min(free_mib, report == nullptr ? 0 : room_to_grow(*report, record.id));
     if (report != nullptr && report->copies.contains(record.id)) {
-      const auto other = report->records.find(record.id);
-      one.is_in_doubt |= other != report->records.end() && other->second.epoch > record.epoch;
       if (const replication::Copy& copy = report->copies.at(record.id);
           copy.setup.epoch == record.epoch) {
         (is_primary ? seen.primary : seen.standby) = copy;
@@ -529,6 +553,9 @@ void Controller::find_removed_nodes(const Polls& polls) {
 
 void Controller::advance(Tracked& one) {
   const Resource& record = one.record;
+  if (one.rival_epoch >= record.epoch) {
+    return store(record);
+  }
   const auto is_clean = [&](const std::string& agent) { return has_no_copy(one, agent); };
   if (record.stage == Stage::deleting) {
     // A command that waits for it can still read why it has failed.
@@ -562,15 +589,7 @@ void Controller::advance(Tracked& one) {
 }
 
 void Controller::resolve_doubt(Tracked& one) {
-  replication::StoredRecords stored;
-  const std::string& id = one.record.id;
-  for (const std::string& agent : one.record.nodes()) {
-    const NodeReport* report = links_.report(agent);
-    if (report != nullptr && (report->records.contains(id) || !report->copies.contains(id))) {
-      stored[agent] = report->records.contains(id) ? report->records.at(id) : Resource();
-    }
-  }
-  if (confirm(&one.record, stored)) {
+  if (confirm(&one.record, one.found)) {
     store(one.record);
   }
 }

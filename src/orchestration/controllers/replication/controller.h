@@ -19,6 +19,8 @@ struct Tracked {
   Instant changed_at;
   std::optional<replication::Resource> storing = {};  // no node gets an order meanwhile
   bool is_in_doubt = false;                           // likewise
+  replication::StoredRecords found = {};              // on the nodes, while it is in doubt
+  std::int64_t rival_epoch = 0;                       // of a node's record that it overrules
   bool stops_users = false;
   replication::Observation seen = {};
   std::map<std::string, Instant> reported_at = {};  // by node, with the epoch of that time
@@ -81,6 +83,7 @@ class Controller {
   void survey(Polls* polls);
   void search(Polls* polls);
   void adopt_from(const std::string& agent, const NodeReport& report);
+  void compare_records(Tracked& one);
   void observe(Tracked& one, std::int64_t quota_mib);
   void observe_users(Tracked& one);
   void prefetch_images(Tracked& one);

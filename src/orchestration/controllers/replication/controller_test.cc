@@ -37,6 +37,7 @@ class FakeCluster : public operations::Store {
   }
 
   void lead(std::int64_t zxid_epoch, const std::vector<core::Record>& apps) {
+    links_.poll({});
     core_.emplace();
     submit(core::Lead{lane_.now(), "token", apps});
     controller.emplace(
@@ -46,23 +47,24 @@ class FakeCluster : public operations::Store {
                               [] { return true; }, [zxid_epoch] { return zxid_epoch; },
                               [this](const auto& done) { done(names()); }});
     std::vector<Bytes> records;
-    records.reserve(stored_.size());
-    for (const auto& [name, text] : stored_) {
+    records.reserve(stored.size());
+    for (const auto& [name, text] : stored) {
       records.push_back(text);
     }
     controller->lead(*this, records);
   }
 
   void put(operations::Write write, std::function<void(Status)> done) override {
-    stored_.erase(write.name);
+    stored.erase(write.name);
     if (write.data) {
-      stored_[write.name] = *write.data;
+      stored[write.name] = *write.data;
     }
     lane_.post([done] { done({}); });
   }
 
   std::map<std::string, FakeAgent> agents;
   std::optional<Controller> controller;
+  std::map<std::string, Bytes> stored;
 
  private:
   void submit(const core::Event& event) {
@@ -107,7 +109,11 @@ class FakeCluster : public operations::Store {
     std::set<std::string> followed;
     for (const json::Value& one : request["records"].items()) {
       const Resource record = *replication::resource_from(one);
-      agent.copies[record.id] = record;
+      Resource& own = agent.copies[record.id];
+      own = record.epoch > own.epoch ? record : own;
+      if (own != record) {
+        continue;
+      }
       followed.insert(record.id);
       if (record.stage == Stage::deleting || record.former.contains(self)) {
         agent.copies.erase(record.id);
@@ -128,7 +134,6 @@ class FakeCluster : public operations::Store {
   http::Server master_;
   NodeLinks links_;
   std::optional<core::Core> core_;
-  std::map<std::string, Bytes> stored_;
 };
 
 class ReplicationController : public testing::Test {
@@ -160,8 +165,7 @@ class ReplicationController : public testing::Test {
                     .standby = {standby, standby, "10.0.0." + standby},
                     .volumes = {{"db", replication::Content::ready}},
                     .size_mib = 64};
-    record.epoch = next_epoch(record, zxid_epoch);
-    return record;
+    return with_next_epoch(record, zxid_epoch);
   }
 
   void on_nodes(const Resource& record) {
@@ -202,6 +206,32 @@ class ReplicationController : public testing::Test {
       });
       world_.run_for(Duration::seconds(1));
     }
+  }
+
+  // The backup was made in the zxid epoch 1.
+  void restore(const std::map<std::string, Bytes>& backup, const std::set<std::string>& nodes) {
+    for (auto& [id, agent] : cluster().agents) {
+      agent.is_on = nodes.contains(id);
+    }
+    cluster().stored = backup;
+    lead(restored_epoch);
+  }
+
+  void promote_with_consent(const std::string& node) {
+    run([&] { cluster().controller->store(forced_onto(all().at("old").record, node)); });
+  }
+
+  // Each of two restores continues with the node that the other one has given up.
+  std::map<std::string, Bytes> diverge() {
+    in_store(resource("1", "2", 1));
+    on_nodes(resource("1", "2", 1));
+    auto backup = cluster().stored;
+    restore(backup, {"1"});
+    promote_with_consent("1");
+    promote_with_consent("1");
+    restore(backup, {"2"});
+    promote_with_consent("2");
+    return backup;
   }
 
   sim::World world_{{}};
@@ -246,6 +276,28 @@ TEST_F(ReplicationController, ARestoreWaitsForOneAbsentNodeAndThenForADay) {
   process_->machine().jump_wall(two_days);
   world_.run_for(Duration::seconds(30));
   EXPECT_EQ(all().size(), 1U);
+}
+
+TEST_F(ReplicationController, ACopyFromAnEarlierRestoreDoesNotReplaceLaterWrites) {
+  diverge();
+  cluster().agents.at("1").is_on = true;
+  world_.run_for(Duration::seconds(30));
+  EXPECT_EQ(cluster().agents.at("1").copies.at("old").primary.id, "2");
+  EXPECT_EQ(cluster().agents.at("2").copies.at("old").primary.id, "2");
+}
+
+TEST_F(ReplicationController, CopiesThatHaveBothContinuedNeedConsent) {
+  restore(diverge(), {"1", "2"});
+  EXPECT_TRUE(all().at("old").is_in_doubt);
+}
+
+TEST_F(ReplicationController, ARestoreShowsAlthoughAnEarlierOneHadMoreElections) {
+  in_store(resource("1", "2", 1));
+  on_nodes(resource("1", "2", restored_epoch + 5));
+  lead(restored_epoch);
+  cluster().agents.at("2").is_on = false;
+  lead(restored_epoch + replication::zxid_epochs_skipped);
+  EXPECT_TRUE(all().at("old").is_in_doubt);
 }
 
 TEST_F(ReplicationController, ElectionsDoNotAddUpToARestore) {

@@ -76,6 +76,12 @@ Summary summary_of(const Tracked& one, Instant now) {
   if (record.stage == Stage::deleting) {
     return {"Deleting"};
   }
+  if (have_diverged(one.found)) {
+    return {"Unavailable",
+            "its copies were used after different restores of the cluster. Choose one: `synod "
+            "volume promote APP NODE --lose-data`",
+            true};
+  }
   if (one.is_in_doubt) {
     return {"Unavailable",
             fmt::format("the cluster was restored, so both {} and {} must report",

@@ -11,6 +11,11 @@ constexpr Duration connect_patience = Duration::seconds(10);
 constexpr Duration connected_failover_after = Duration::seconds(60);
 constexpr Duration stage_patience = Duration::seconds(120);
 
+bool descends_from(const Resource& later, const Resource& earlier) {
+  return later.lineage == earlier.lineage ? later.epoch >= earlier.epoch
+                                          : later.lineage.starts_with(earlier.lineage);
+}
+
 bool is_up_to_date(const std::optional<Copy>& copy) {
   return copy && copy->device.disk == Disk::up_to_date;
 }
@@ -220,34 +225,72 @@ Resource forced_onto(Resource record, const std::string& node) {
   return record;
 }
 
-std::int64_t next_epoch(const Resource& record, std::int64_t zxid_epoch) {
-  return std::max(record.epoch + 1, zxid_epoch << zxid_epoch_shift);
-}
-
 bool may_be_restored(const Resource& record, std::int64_t zxid_epoch) {
-  return zxid_epoch - (record.epoch >> zxid_epoch_shift) >= zxid_epochs_skipped;
+  return zxid_epoch - record.zxid_epoch >= zxid_epochs_skipped;
 }
 
 bool needs_new_epoch(const Resource& record, std::int64_t zxid_epoch) {
   return may_be_restored(record, zxid_epoch + zxid_epochs_skipped / 2);
 }
 
+Resource with_next_epoch(Resource record, std::int64_t zxid_epoch, std::int64_t rival_epoch) {
+  record.epoch = std::max({record.epoch + 1, rival_epoch + 1, zxid_epoch << zxid_epoch_shift});
+  record.zxid_epoch = zxid_epoch;
+  return record;
+}
+
+bool is_newer(const Resource& stored, const Resource& record) {
+  return !descends_from(record, stored) && descends_from(stored, record);
+}
+
+bool overrules(const Resource& record, const Resource& stored) {
+  return stored.epoch >= record.epoch && stored != record && !is_newer(stored, record);
+}
+
+bool have_diverged(const StoredRecords& by_node) {
+  const Resource* newest = nullptr;
+  for (const auto& [node, stored] : by_node) {
+    if (stored.has_member(node) && (newest == nullptr || is_newer(stored, *newest))) {
+      newest = &stored;
+    }
+  }
+  return std::ranges::any_of(by_node, [newest](const auto& one) {
+    return one.second.has_member(one.first) && !descends_from(*newest, one.second);
+  });
+}
+
 bool confirm(Resource* record, const StoredRecords& by_node) {
-  bool is_complete = true;
-  for (const std::string& node : {record->primary.id, record->standby.id}) {
-    const auto stored = by_node.find(node);
-    if (stored != by_node.end() && stored->second.epoch > record->epoch &&
-        stored->second.name_space == record->name_space) {
-      *record = stored->second;
+  if (have_diverged(by_node)) {
+    return false;
+  }
+  const bool has_both =
+      by_node.contains(record->primary.id) && by_node.contains(record->standby.id);
+  for (const auto& [node, stored] : by_node) {
+    // The backup may have a record that no node has heard of.
+    const bool replaces = has_both && stored.has_member(node) && !descends_from(*record, stored);
+    if (stored.name_space == record->name_space && (replaces || is_newer(stored, *record))) {
+      *record = stored;
       return false;
     }
+  }
+  const auto agrees = [&](const std::string& node) {
     // A member that has deleted its copy was replaced, by a record that others have.
     const bool may_be_new = record->stage == Stage::creating || record->stage == Stage::deleting ||
                             (record->sync == Sync::stale && node == record->standby.id);
-    is_complete &= stored != by_node.end() && stored->second.epoch <= record->epoch &&
-                   (stored->second.epoch != 0 || may_be_new);
-  }
-  return is_complete;
+    const Resource& stored = by_node.at(node);
+    return (stored.epoch != 0 && descends_from(*record, stored)) ||
+           (may_be_new && !stored.has_member(node));
+  };
+  return has_both && agrees(record->primary.id) && agrees(record->standby.id);
+}
+
+const Resource& record_for(const std::string& node, const Resource& record,
+                           const StoredRecords& by_node) {
+  const auto own = by_node.find(node);
+  return own != by_node.end() && own->second.has_member(node) &&
+                 own->second.name_space == record.name_space && !descends_from(record, own->second)
+             ? own->second
+             : record;
 }
 
 }  // namespace synod::replication

@@ -35,7 +35,7 @@ struct Observation {
 };
 
 struct Decision {
-  Resource next;  // the same if nothing changes; else it needs next_epoch()
+  Resource next;  // the same if nothing changes; else it needs with_next_epoch()
   bool stops_users = false;
 };
 
@@ -48,16 +48,26 @@ bool is_available(const Resource& record, const Observation& seen, const std::st
 Resource forced_onto(Resource record, const std::string& node);
 
 // A recovery or restore of the cluster skips 256 zxid epochs, and may bring back an old record.
-// A record's epoch has the zxid epoch in its upper part, so that this shows.
 inline constexpr std::int64_t zxid_epochs_skipped = 256;
-std::int64_t next_epoch(const Resource& record, std::int64_t zxid_epoch);
 bool may_be_restored(const Resource& record, std::int64_t zxid_epoch);
 // Before ordinary elections add up to that gap.
 bool needs_new_epoch(const Resource& record, std::int64_t zxid_epoch);
+// The record as it is to be stored. `rival_epoch`: the highest of which overrules() holds.
+Resource with_next_epoch(Resource record, std::int64_t zxid_epoch, std::int64_t rival_epoch = 0);
+
+// Of a node's record and the leader's. The former was made later, so the latter is in doubt.
+bool is_newer(const Resource& stored, const Resource& record);
+// The former is from another restore, and the node follows only a higher epoch.
+bool overrules(const Resource& record, const Resource& stored);
 
 // What a node has stored; an epoch of 0: nothing.
 using StoredRecords = std::map<std::string, Resource>;
-// Of a record in doubt: it becomes the newest that its members have. True once both have agreed.
+// Two copies have continued after different restores, so only a user can choose.
+bool have_diverged(const StoredRecords& by_node);
+// Of a record in doubt: it becomes the newest that the nodes have. True once both members agree.
 bool confirm(Resource* record, const StoredRecords& by_node);
+// Of a record in doubt: the one with which that node's copy would continue.
+const Resource& record_for(const std::string& node, const Resource& record,
+                           const StoredRecords& by_node);
 
 }  // namespace synod::replication

@@ -55,7 +55,14 @@ struct Resource {
   std::int64_t size_mib = 0;
   bool is_ending = false;                  // its volumes are to become local ones
   std::set<std::string> synchronous = {};  // volumes in which every write is flushed
+  std::int64_t zxid_epoch = 0;             // of the coordinators that stored it
+  // A random word for each restore of the cluster that it has come through. Two restores of one
+  // backup use the same epochs, so only this orders their records.
+  std::string lineage = {};
 
+  bool has_member(const std::string& node) const {
+    return primary.id == node || standby.id == node;
+  }
   std::set<std::string> names() const;
   std::set<std::string> names(Content content) const;
   std::set<std::string> nodes() const;  // former ones too
@@ -127,6 +134,7 @@ enum class Bug : std::uint8_t {
   survivor_not_checked,
   restored_record_trusted,
   never_rebuilds,
+  restores_not_told_apart,
 };
 
 }  // namespace synod::replication

@@ -118,14 +118,50 @@ class Simulation {
   }
 
   void recover_cluster() {
-    if (chance_.below(3) == 0) {
-      history_.resize(history_.size() - chance_.below(std::min<std::size_t>(history_.size(), 6)));
-      record_ = history_.back();
-      storing_.reset();
-      zxid_epoch_ += 256;
-      is_in_doubt_ = may_be_restored(record_, zxid_epoch_) && bug_ != Bug::restored_record_trusted;
-      stored_.clear();
+    // After two consents, each of two copies may have been given up once.
+    if (chance_.below(3) != 0 || consents_ >= 2) {
+      return;
     }
+    const Resource backup =
+        history_.at(history_.size() - 1 - chance_.below(std::min<std::size_t>(history_.size(), 6)));
+    restore(backup);
+    for (const Member& member : {backup.primary, backup.standby}) {
+      if (chance_.below(4) == 0) {
+        restore(backup);
+        promote_with_consent(drbd_.at(member.id));
+      }
+    }
+  }
+
+  void restore(const Resource& backup) {
+    record_ = backup;
+    storing_.reset();
+    zxid_epoch_ = backup.zxid_epoch + 256 + static_cast<std::int64_t>(chance_.below(3));
+    is_in_doubt_ = may_be_restored(record_, zxid_epoch_) && bug_ != Bug::restored_record_trusted;
+    stored_.clear();
+  }
+
+  // The user gives up what only the other nodes have.
+  void promote_with_consent(ModelMachine& one) {
+    repair();
+    for (ModelMachine& other : drbd_.machines) {
+      power_off(other);
+    }
+    one.is_on = true;
+    exchange(one, agents_[one.id]);
+    confirm(&record_, stored_);
+    const Resource own = record_for(one.id, record_, stored_);
+    if (!is_in_doubt_ || !own.has_member(one.id) || one.flags == Disk::inconsistent ||
+        one.copy.setup.copy != (own.primary.id == one.id ? own.primary : own.standby).copy) {
+      return;
+    }
+    std::erase_if(drbd_.acknowledged, [&one](int write) { return !one.writes.contains(write); });
+    ++consents_;
+    store(forced_onto(own, one.id));
+    for (int turn = 0; turn < 1000 && !one.copy.setup.is_open; ++turn) {  // as the command waits
+      take_turn();
+    }
+    drbd_.write(one);
   }
 
   void take_turn() {
@@ -174,8 +210,13 @@ class Simulation {
   void exchange(const ModelMachine& one, Agent& agent) {
     stored_[one.id] = agent.order.value_or(one.stored);
     if (!is_in_doubt_ && !storing_ && record_.nodes().contains(one.id) &&
-        record_.epoch >= stored_[one.id].epoch) {
+        (record_.epoch > stored_[one.id].epoch || record_ == stored_[one.id])) {
       agent.order = record_;
+    } else if (!is_in_doubt_ && !storing_ && record_.nodes().contains(one.id)) {
+      is_in_doubt_ = is_newer(stored_[one.id], record_) && bug_ != Bug::restored_record_trusted;
+      if (overrules(record_, stored_[one.id])) {
+        store(record_, stored_[one.id].epoch);
+      }
     }
     agent.report = one.copy;
     agent.reported_at = now_;
@@ -204,15 +245,20 @@ class Simulation {
     return seen;
   }
 
+  void store(const Resource& next, std::int64_t rival_epoch = 0) {
+    useful_at_ = next.standby != record_.standby ? now_ : useful_at_;
+    leaving_ = next.stage == Stage::releasing ? "" : leaving_;
+    record_ = with_next_epoch(next, zxid_epoch_, rival_epoch);
+    if (std::exchange(is_in_doubt_, false) && bug_ != Bug::restores_not_told_apart) {
+      record_.lineage += fmt::format("{:03x}", history_.size());
+    }
+    history_.push_back(record_);
+    changed_at_ = now_;
+  }
+
   void run_leader() {
     if (const auto next = std::exchange(storing_, std::nullopt)) {
-      useful_at_ = next->standby != record_.standby ? now_ : useful_at_;
-      leaving_ = next->stage == Stage::releasing ? "" : leaving_;
-      record_ = *next;
-      record_.epoch = next_epoch(record_, zxid_epoch_);
-      history_.push_back(record_);
-      changed_at_ = now_;
-      is_in_doubt_ = false;
+      store(*next);
     } else if (is_in_doubt_) {
       storing_ = confirm(&record_, stored_) ? std::optional(record_) : std::nullopt;
     } else if (const Resource decided = decide(record_, observe(), bug_).next; decided != record_) {
@@ -229,6 +275,7 @@ class Simulation {
                    .standby = {.id = "1", .copy = 1},
                    .volumes = {{"data", Content::to_create}}};
   std::vector<Resource> history_{record_};
+  int consents_ = 0;
   std::optional<Resource> storing_;
   StoredRecords stored_;
   std::string leaving_;
@@ -251,7 +298,7 @@ TEST(ReplicationSimulation, LosesNoWriteAndBecomesRedundantAgain) {
 TEST(ReplicationSimulation, FindsPlantedBugs) {
   for (const Bug bug :
        {Bug::promotes_while_syncing, Bug::resumes_before_eviction, Bug::survivor_not_checked,
-        Bug::restored_record_trusted, Bug::never_rebuilds}) {
+        Bug::restored_record_trusted, Bug::never_rebuilds, Bug::restores_not_told_apart}) {
     std::string found;
     for (std::uint64_t seed = 0; seed < 5000 && found.empty(); ++seed) {
       found = Simulation(seed, bug).run();
