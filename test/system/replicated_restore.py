@@ -20,6 +20,17 @@ def new_app_needs_consent(rig):
     new.writes()
 
 
+def unlabelled_app_waits_for_the_administrator(rig):
+    """It could be one that was converted after the backup."""
+    other = Ledger(rig, '/shop/other')
+    rig.laptop.write('/srv/other.json', json.dumps(other.app(cpus=0.05, mem=64)))
+    demand('--all-returned' in (said := rig.synod('apply /srv/other.json', user='ann', code=2)), said)
+    rig.laptop.shell('! synod node set --all-returned', 'ann')
+    rig.synod('node set --all-returned')
+    rig.synod('apply /srv/other.json', user='ann', timeout=300)
+    other.writes()
+
+
 def test(rig, check):
     rig.up(control=1)
     rig.synod(f'drain --keep {rig[1].address}')
@@ -45,6 +56,7 @@ def test(rig, check):
     rig.synod('restart shop/db', timeout=200)
     check('its app has every record', db.writes, standby)
     check('an empty volume needs consent', new_app_needs_consent, rig)
+    check('so does an unknown local one', unlabelled_app_waits_for_the_administrator, rig)
 
 
 if __name__ == '__main__':

@@ -4,9 +4,11 @@
 
 #include <cstdio>
 
+#include "cli/client/waiting.h"
 #include "cli/nodes/node_operation.h"
 #include "orchestration/controllers/nodes/join_token.h"
 #include "server/calls/rights_client.h"
+#include "server/calls/services_client.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -47,6 +49,24 @@ Result<json::Value> submit_change(Session& session, const Target& target,
   return ask_rights(session, target, "GET", nodes::nodes_route);
 }
 
+Status expect_no_more_nodes(Session& session, const Target& target) {
+  http::Request request;
+  request.method = "POST";
+  request.target = "/synod/v1/stored-volumes/replicated/all-returned";
+  request.headers.set("content-type", "application/json");
+  request.body = "{}";
+  for (Waiting waiting(session, Duration::seconds(60));;) {
+    SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, request));
+    if (answer.status == 200) {
+      return {};
+    }
+    if (answer.status != 409 || !waiting.goes_on()) {
+      return Error{ErrorCode::refused, message_of(answer)};
+    }
+    waiting.tell("nodes", "busy", message_of(answer));
+  }
+}
+
 void print_join_tokens(const json::Value& answer) {
   std::vector<std::vector<std::string>> rows = {{"ID", "FOR", "EXPIRES"}};
   for (const json::Value& one : answer["tokens"].items()) {
@@ -61,6 +81,14 @@ void print_join_tokens(const json::Value& answer) {
 
 Status change_nodes(Session& session, const Target& target, const NodeSettingFlags& flags,
                     const std::vector<std::string>& words, bool as_json) {
+  if (flags.all_returned) {
+    if (flags.size != 0 || flags.replace_after != Duration() || !flags.overlay.empty()) {
+      return Error{ErrorCode::invalid_argument, "--all-returned takes no other setting"};
+    }
+    SYNOD_TRY(expect_no_more_nodes(session, target));
+    std::puts(as_json ? "{}" : " all nodes have reported their replicated volumes");
+    return {};
+  }
   SYNOD_TRY_ASSIGN(const json::Value answer, submit_change(session, target, flags, words));
   const std::string& verb = words.front();
   if (as_json) {

@@ -15,6 +15,7 @@ struct NodeSettingFlags {
   std::int64_t size = 0;   // 0: as it is
   Duration replace_after;  // the same
   std::string overlay;     // a range or "off"; empty: as it is
+  bool all_returned = false;
 };
 
 // `words` begin with token, tokens, revoke or set.

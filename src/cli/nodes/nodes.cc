@@ -122,10 +122,10 @@ int list_nodes(Session& session, const Target& target, bool as_json) {
 std::string misplaced_flag(const Flags& flags, const std::string& verb) {
   const std::vector<std::string> waiting = {"remove", "promote", "demote"};
   const std::map<std::string, std::vector<std::string>> verbs = {
-      {"now", {"remove"}},  {"lose-data", {"remove"}},     {"detach", waiting},
-      {"auth", {"remove"}}, {"timeout", waiting},          {"control-plane", {"token"}},
-      {"for", {"token"}},   {"replace-after", {"set"}},    {"overlay", {"set"}},
-      {"size", {"set"}},    {"off", {"promote", "demote"}}};
+      {"now", {"remove"}},  {"lose-data", {"remove"}},      {"detach", waiting},
+      {"auth", {"remove"}}, {"timeout", waiting},           {"control-plane", {"token"}},
+      {"for", {"token"}},   {"replace-after", {"set"}},     {"overlay", {"set"}},
+      {"size", {"set"}},    {"off", {"promote", "demote"}}, {"all-returned", {"set"}}};
   for (const auto& [flag, its] : verbs) {
     if (std::ranges::count(its, verb) == 0 && flags.given().contains(flag)) {
       return fmt::format("--{} applies only to {}", flag, fmt::join(its, ", "));
@@ -160,6 +160,8 @@ int nodes_main(const std::vector<std::string>& arguments) {
   flags.duration("replace-after", &settings.replace_after,
                  "set: replace a lost control plane node after this long");
   flags.text("overlay=CIDR", &settings.overlay, "set: the range of the overlay network, or off");
+  flags.toggle("all-returned", &settings.all_returned,
+               "set: after a restore, expect no further node with replicated volumes");
   flags.footer("CPUS and MEM are allocated/total. `synod status` lists the other servers.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

@@ -182,15 +182,18 @@ http::Response listing_of(const Controller& controller, const access::Pass& pass
       200, json::to_string(json::Value::object({{"replicated", std::move(rows)}})));
 }
 
+http::Response failure_of(const Error& error) {
+  return http::error_response(error.code == ErrorCode::busy                ? 409
+                              : error.code == ErrorCode::permission_denied ? 403
+                                                                           : 422,
+                              error.message);
+}
+
 void change_resources(Controller& controller, const access::Pass& pass, const json::Value& asked,
                       const std::shared_ptr<http::Responder>& to) {
   const Next next = next_change(controller, pass, asked);
   if (!next.ok()) {
-    const ErrorCode code = next.error().code;
-    return to->respond(http::error_response(code == ErrorCode::busy                ? 409
-                                            : code == ErrorCode::permission_denied ? 403
-                                                                                   : 422,
-                                            next.error().message));
+    return to->respond(failure_of(next.error()));
   }
   if (const std::optional<Resource>& record = *next) {
     return controller.store(
@@ -213,6 +216,13 @@ void serve(http::Router& router, const operations::FindLeader& leader, Controlle
                change_resources(controller, request.pass, json::parse(request.body).value_or({}),
                                 std::make_shared<http::Responder>(std::move(to)));
              }));
+  router.add(
+      "POST", "/synod/v1/stored-volumes/replicated/all-returned",
+      {access::Right::change, access::Where::root},
+      operations::leader_route(leader, [&controller](const http::Request&, http::Responder to) {
+        const Status ended = controller.expect_no_more_nodes();
+        to.respond(ended.ok() ? http::json_response(200, "{}") : failure_of(ended.error()));
+      }));
 }
 
 }  // namespace synod::services::replicas

@@ -139,7 +139,7 @@ std::string Controller::why_not(const core::App& app) const {
   const auto label = app.labels.find(core::replicas_label);
   const bool asks = label != app.labels.end() && label->second != "1";
   if (!asks && core::replication_of(core_, app) == nullptr) {
-    return "";
+    return label == app.labels.end() ? why_not_local(app) : "";
   }
   const std::set<std::string> names = core::named_volumes_of(app);
   const auto holds_one = [&](const auto& one) {
@@ -156,6 +156,35 @@ std::string Controller::why_not(const core::App& app) const {
           ? "it mounts volumes that are replicated separately"
           : "";
   return why.empty() ? "" : app.name + " cannot have replicated volumes: " + why;
+}
+
+// `volume replicate` leaves no mark in the app's file. A cluster that had no replicated volumes
+// before its restore is not held up.
+std::string Controller::why_not_local(const core::App& app) const {
+  const std::string why = search_.why_incomplete();
+  if (why.empty() || !core::why_not_replicable(app).empty() ||
+      std::ranges::none_of(all_, [](const auto& one) {
+        return one.second.is_in_doubt || !one.second.record.lineage.empty();
+      })) {
+    return "";
+  }
+  const auto known = core_.apps().find(app.name);
+  for (const std::string& name : core::named_volumes_of(app)) {
+    if (core::live_copies(core_, app, name).empty() &&
+        (known == core_.apps().end() ||
+         !core::named_volumes_of(known->second.app).contains(name))) {
+      return fmt::format(
+          "the cluster was restored, and a node may have a replicated volume named {}: {}. To "
+          "start {} with an empty one, set its label synod.storage.replicas to 1",
+          name, why, app.name);
+    }
+  }
+  return "";
+}
+
+Status Controller::expect_no_more_nodes() {
+  wake();
+  return search_.expect_no_more_nodes();
 }
 
 Users Controller::users_of(const Resource& record) const {
@@ -188,7 +217,12 @@ Result<Resource> Controller::plan(const core::App& app, bool may_start_empty) {
     }
   } else if (!may_start_empty && !record->names(replication::Content::to_create).empty()) {
     need_survey();  // it finds what a returning node has
-    SYNOD_TRY(search_.check_nothing_is_hidden(app.name, lane_.wall()));
+    if (const std::string why = search_.why_incomplete(); !why.empty()) {
+      return Error{ErrorCode::unreachable,
+                   fmt::format("the cluster was restored, and a node may have its data: {}. To "
+                               "start with empty volumes: `synod volume replicate {} --lose-data`",
+                               why, app.name)};
+    }
   }
   return record;
 }
@@ -377,7 +411,7 @@ void Controller::search(Polls* polls) {
     adopt_from(agent, *links_.report(agent));
   }
   if (std::ranges::none_of(all_, [](const auto& one) { return one.second.is_in_doubt; })) {
-    search_.end_if_all_answered(lane_.wall());
+    search_.end_if_all_answered();
   }
   std::erase_if(superseded_, [&](const auto& one) {
     const std::string& agent = one.second.primary.id;

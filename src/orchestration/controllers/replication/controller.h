@@ -61,6 +61,7 @@ class Controller {
   // Precondition: it is not being stored. This ends any doubt about it.
   void store(replication::Resource record, const Done& done = nullptr);
   void switch_over(const std::string& id);
+  Status expect_no_more_nodes();
 
   const core::Core& core() const { return core_; }
   const NodeLinks& links() const { return links_; }
@@ -76,6 +77,7 @@ class Controller {
   Users users_of(const replication::Resource& record) const;
 
  private:
+  std::string why_not_local(const core::App& app) const;
   void wake();
   void round();
   void scan_apps();

@@ -265,17 +265,19 @@ TEST_F(ReplicationController, ARestoreCreatesNoEmptyVolumeBeforeItsNodesHaveJoin
   EXPECT_TRUE(all().contains("old"));
 }
 
-TEST_F(ReplicationController, ARestoreWaitsForOneAbsentNodeAndThenForADay) {
-  cluster().agents.at("4").is_on = false;
+TEST_F(ReplicationController, ARestoreWaitsForAnAdministratorAndForEachKnownNode) {
   lead(restored_epoch);
   process_->machine().jump_wall(two_days);
-  world_.run_for(Duration::seconds(30));
+  lead(restored_epoch + 1);
   EXPECT_TRUE(all().empty());
-  cluster().agents.erase("4");
-  world_.run_for(Duration::seconds(30));
-  process_->machine().jump_wall(two_days);
+  cluster().agents["5"] = {.address = "10.0.0.5", .is_on = false};
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  EXPECT_TRUE(all().empty());
+  cluster().agents.erase("5");
   world_.run_for(Duration::seconds(30));
   EXPECT_EQ(all().size(), 1U);
+  lead(restored_epoch + 2, "new");
+  EXPECT_EQ(all().size(), 2U);
 }
 
 TEST_F(ReplicationController, ACopyFromAnEarlierRestoreDoesNotReplaceLaterWrites) {
@@ -298,6 +300,20 @@ TEST_F(ReplicationController, ARestoreShowsAlthoughAnEarlierOneHadMoreElections)
   cluster().agents.at("2").is_on = false;
   lead(restored_epoch + replication::zxid_epochs_skipped);
   EXPECT_TRUE(all().at("old").is_in_doubt);
+}
+
+TEST_F(ReplicationController, ANewVolumeWithoutTheLabelMayBeAReplicatedOneAfterARestore) {
+  core::App app;
+  app.name = "shop/converted";
+  app.claims = {{volumes::Kind::named, "converted", true}};
+  in_store(resource("1", "2", 1));
+  on_nodes(resource("1", "2", 1));
+  lead(1);
+  EXPECT_EQ(cluster().controller->why_not(app), "");
+  lead(restored_epoch);
+  EXPECT_NE(cluster().controller->why_not(app), "");
+  app.labels[core::replicas_label] = "1";
+  EXPECT_EQ(cluster().controller->why_not(app), "");
 }
 
 TEST_F(ReplicationController, ElectionsDoNotAddUpToARestore) {

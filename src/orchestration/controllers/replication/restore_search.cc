@@ -1,15 +1,11 @@
 #include "orchestration/controllers/replication/restore_search.h"
 
-#include <fmt/format.h>
-
 #include "orchestration/replication/core/leader.h"
 
 namespace synod::services::replicas {
 
-constexpr std::int64_t rejoin_patience_ms = 86'400'000;
-
 bool RestoreSearch::load(const json::Value& record) {
-  searched_at_.millis = record["searched_at_ms"].as_int(searched_at_.millis);
+  expects_nodes_ |= record["expects_nodes"].as_bool();
   searched_epoch_ = record["searched_epoch"].as_int(searched_epoch_);
   return !record["searched_epoch"].is_null();
 }
@@ -18,6 +14,7 @@ void RestoreSearch::lead(operations::Store& store, std::int64_t zxid_epoch) {
   store_ = &store;
   zxid_epoch_ = zxid_epoch;
   is_complete_ = zxid_epoch - searched_epoch_ < replication::zxid_epochs_skipped;
+  expects_nodes_ |= !is_complete_;
   if (is_complete_ && zxid_epoch - searched_epoch_ >= replication::zxid_epochs_skipped / 2) {
     save();  // before ordinary elections add up to that gap
   }
@@ -26,7 +23,7 @@ void RestoreSearch::lead(operations::Store& store, std::int64_t zxid_epoch) {
 void RestoreSearch::save() {
   store_->put({"@replicated:search",
                json::to_string(json::Value::object(
-                   {{"searched_epoch", zxid_epoch_}, {"searched_at_ms", searched_at_.millis}}))},
+                   {{"searched_epoch", zxid_epoch_}, {"expects_nodes", expects_nodes_}}))},
               [](const Status&) {});
 }
 
@@ -59,23 +56,27 @@ std::vector<std::string> RestoreSearch::review(Instant now, Polls* polls) {
   return fresh;
 }
 
-void RestoreSearch::end_if_all_answered(WallTime now) {
+void RestoreSearch::end_if_all_answered() {
   if (knows_nodes_ && awaited_.empty() && !std::exchange(is_complete_, true)) {
-    searched_at_ = now;
     save();
   }
 }
 
-Status RestoreSearch::check_nothing_is_hidden(const std::string& app, WallTime now) const {
-  if (is_complete_ && now.millis >= searched_at_.millis + rejoin_patience_ms) {
-    return {};
+Status RestoreSearch::expect_no_more_nodes() {
+  if (std::exchange(expects_nodes_, false)) {  // one may have joined a moment ago
+    is_complete_ = knows_nodes_ = false;
+    lists_at_ = {};
   }
-  return Error{
-      ErrorCode::unreachable,
-      fmt::format("the cluster was restored, and {} may have its data. Let the nodes return, or "
-                  "start with empty volumes: `synod volume replicate {} --lose-data`",
-                  awaited_.empty() ? "a node that has not joined again" : awaited_.begin()->second,
-                  app)};
+  return is_complete_ ? Status() : Error{ErrorCode::busy, why_incomplete()};
+}
+
+std::string RestoreSearch::why_incomplete() const {
+  return expects_nodes_
+             ? "an administrator has to run `synod node set --all-returned` once all nodes that "
+               "survived have joined again"
+         : is_complete_     ? ""
+         : awaited_.empty() ? "not all nodes have reported their replicated volumes yet"
+                            : awaited_.begin()->second + " has to answer, or to be removed";
 }
 
 }  // namespace synod::services::replicas

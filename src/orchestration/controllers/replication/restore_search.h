@@ -1,6 +1,6 @@
 // After a restore or recovery of the cluster, only the nodes may know a replicated volume. So each
 // node is asked once, and the end of that search is stored. A restored cluster knows no node before
-// it joins again, so no search is sure to be complete.
+// it joins again, so only an administrator can say that no further node will return.
 //
 // Threads  Confined to the leading app scheduler's Lane.
 #pragma once
@@ -27,11 +27,13 @@ class RestoreSearch {
   // Returns the nodes that have just answered.
   std::vector<std::string> review(Instant now, Polls* polls);
   // Precondition: all that was found is stored.
-  void end_if_all_answered(WallTime now);
+  void end_if_all_answered();
+  // By an administrator's word. Error `busy` until the nodes have answered once more.
+  Status expect_no_more_nodes();
 
   bool is_active() const { return !is_complete_ || !awaited_.empty(); }
-  // Fails while a node that may have the app's data has not answered, or may still join again.
-  Status check_nothing_is_hidden(const std::string& app, WallTime now) const;
+  // Why a node may have volumes that the cluster does not know; empty if none can.
+  std::string why_incomplete() const;
 
  private:
   void save();
@@ -41,7 +43,7 @@ class RestoreSearch {
   operations::Store* store_ = nullptr;
   std::int64_t zxid_epoch_ = 0;
   std::int64_t searched_epoch_ = 0;
-  WallTime searched_at_;
+  bool expects_nodes_ = false;
   bool is_complete_ = true;
   bool knows_nodes_ = false;
   Instant lists_at_;
