@@ -17,17 +17,14 @@ FOREIGN_STATE = 'drbdsetup role 17000; head -c 8M /srv/data | cksum'
 
 
 def foreign_device(rig, db):
-    """It has the minor number that the volume gets."""
+    """It has the minor number that the volume prefers, and stays there."""
     guests = rig.nodes[1:]
     for guest in guests:
         guest.shell(FOREIGN)
     before = [guest.shell(FOREIGN_STATE) for guest in guests]
     rig.apply(db.app(labels=LABELS, instances=0), user='ann')
-    for guest in guests:
-        eventually(lambda: guest.shell('journalctl -u synod-agent | grep "replicas.*failed"'))
+    db.copies(within=100)
     after = [guest.shell(FOREIGN_STATE) for guest in guests]
-    for guest in guests:
-        guest.shell('drbdsetup down own')
     demand(after == before, f'{before} became {after}')
 
 

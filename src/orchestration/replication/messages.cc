@@ -150,9 +150,9 @@ Value to_json(const Copy& copy) {
 }
 
 Setup setup_from(const Value& json) {
-  return {json["epoch"].as_int(),     json["copy"].as_int(),     json["disk_mib"].as_int(),
-          json["attached"].as_bool(), json["open"].as_bool(),    json["paused"].as_bool(),
-          names_in(json["links"]),    json["in_group"].as_bool()};
+  return {json["epoch"].as_int(),     json["copy"].as_int(),      json["disk_mib"].as_int(),
+          json["attached"].as_bool(), json["open"].as_bool(),     json["paused"].as_bool(),
+          names_in(json["links"]),    json["in_group"].as_bool(), json["minor"].as_int()};
 }
 
 Files files_from(const Value& json) {

@@ -32,7 +32,7 @@ take_down() {
   if [ -e "$run/defined" ]; then
     step_disconnect
     drbdsetup down "$resource"
-    rm -f -- "$run/attached" "$run/defined"
+    rm -f -- "$run/attached" "$run/minor" "$run/defined"
   fi
   for file in data meta; do
     [ ! -e "$home/$file" ] || losetup -n -O NAME -j "$home/$file" | xargs -r losetup -d
@@ -63,7 +63,7 @@ step_create() {
   fi
   step_extend
   fallocate -l 36M -- "$home/meta"
-  drbdmeta --force "$NUMBER" v08 "$PWD/$home/meta" flex-external create-md
+  drbdmeta --force - v08 "$PWD/$home/meta" flex-external create-md
   store copy "$COPY"
   sync -- "$home"/* "$home" replicas .
 }
@@ -90,14 +90,14 @@ register_handlers() {
   cat >"$run/drbd.conf" <<END
 global { usage-count no; }
 resource $resource {
-  device minor $NUMBER; disk /dev/null; meta-disk internal;
+  device minor $minor; disk /dev/null; meta-disk internal;
   handlers { fence-peer "exit 1"; }
   on "$(uname -n)" { address 127.0.0.1:$NUMBER; }
   on synod-peer { address 127.0.0.2:$NUMBER; }
 }
 END
   mkdir -p /run/drbd
-  ln -sfT -- "$run/drbd.conf" "/run/drbd/drbd-minor-$NUMBER.conf"
+  ln -sfT -- "$run/drbd.conf" "/run/drbd/drbd-minor-$minor.conf"
   ln -sfT -- "$run/drbd.conf" "/run/drbd/drbd-resource-$resource.conf"
 }
 
@@ -105,13 +105,16 @@ step_attach() {
   take_down
   : >"$run/defined"
   drbdsetup new-resource "$resource"
-  drbdsetup new-minor "$resource" "$NUMBER" 0
+  minor=$NUMBER
+  while [ -e "/sys/block/drbd$minor" ]; do minor=$((minor + 1000)); done
+  drbdsetup new-minor "$resource" "$minor" 0
+  echo "$minor" >"$run/minor"
   register_handlers
   if has_logical_volume; then lvm lvchange --activate y -- "$volume"; fi
   data=$(loop_for "$home/data")
   meta=$(losetup --find --show --nooverlap -- "$home/meta")
-  drbdmeta "$NUMBER" v08 "$meta" flex-external apply-al
-  drbdsetup attach "$NUMBER" "$data" "$meta" flexible --fencing=resource-and-stonith --on-io-error=detach \
+  drbdmeta "$minor" v08 "$meta" flex-external apply-al
+  drbdsetup attach "$minor" "$data" "$meta" flexible --fencing=resource-and-stonith --on-io-error=detach \
     --c-max-rate=100M --c-min-rate=10M --c-fill-target=1M --discard-zeroes-if-aligned=no
   : >"$run/attached"
 }
@@ -161,12 +164,12 @@ step_disconnect() {
   [ -z "$value" ] || drbdsetup disconnect "${value% *}" "${value#* }" --force || true
 }
 
-step_outdate() { drbdsetup outdate "$NUMBER"; }
-step_skip_first_sync() { drbdsetup new-current-uuid "$NUMBER" --clear-bitmap; }
-step_promote() { drbdsetup primary "$NUMBER"; }
-step_force_promote() { drbdsetup primary "$NUMBER" --force; }
-step_resume() { drbdsetup resume-io "$NUMBER"; }
-step_demote() { drbdsetup secondary "$NUMBER"; }
+step_outdate() { drbdsetup outdate "$minor"; }
+step_skip_first_sync() { drbdsetup new-current-uuid "$minor" --clear-bitmap; }
+step_promote() { drbdsetup primary "$minor"; }
+step_force_promote() { drbdsetup primary "$minor" --force; }
+step_resume() { drbdsetup resume-io "$minor"; }
+step_demote() { drbdsetup secondary "$minor"; }
 
 step_open() {
   : >"$run/open"
@@ -178,7 +181,7 @@ signal_users() {
   signalled=' ' found=yes
   while [ -n "$found" ]; do
     found=
-    tables=$(grep -lsE "^[0-9]+ [0-9]+ 147:$NUMBER /volumes/" /proc/[0-9]*/mountinfo) || true
+    tables=$(grep -lsE "^[0-9]+ [0-9]+ 147:$minor /volumes/" /proc/[0-9]*/mountinfo) || true
     for table in $tables; do
       pid=${table#/proc/} && pid=${pid%/*}
       case $signalled in *" $pid "*) continue ;; esac
@@ -217,7 +220,7 @@ step_remove() {
 flag() { if [ -e "$run/$1" ]; then printf '"%s":true,' "$1"; fi; }
 
 print_setup() {
-  printf '{'
+  printf '{"minor":%s,' "$minor"
   [ ! -L "$home/data" ] || printf '"in_group":true,'
   flag attached && flag open && flag paused
   for pair in epoch:epoch copy:copy disk_mib:size; do
@@ -239,6 +242,8 @@ fi
 # A step of the previous agent may still run.
 exec 9>"$run/device.lock"
 flock 9
+load "$run/minor" -1
+minor=$value
 load "$home/epoch" 0
 [ "$value" -gt "$EPOCH" ] || "step_$1" >&2
 print_setup

@@ -2,8 +2,8 @@
 # Runs the step $1 of replication/core/member.h in the work directory, and prints the copy's Files.
 # Every step can be repeated. It blocks while the device is frozen.
 set -eu
-: "${ID:?}" "${NUMBER:?}" "${VOLUMES?}" "${IMPORTS?}" "${CREATES?}" "${SIZE:?}"
-home=replicas/$ID run=/run/drbd-synod/$ID device=/dev/drbd$NUMBER
+: "${ID:?}" "${VOLUMES?}" "${IMPORTS?}" "${CREATES?}" "${SIZE:?}"
+home=replicas/$ID run=/run/drbd-synod/$ID
 top=$run/mount
 
 fail() {
@@ -11,7 +11,7 @@ fail() {
   exit 1
 }
 
-is_mounted() { grep -qF " 147:$NUMBER / $top " /proc/self/mountinfo; }
+is_mounted() { grep -qF " 147:$minor / $top " /proc/self/mountinfo; }
 is_own_link() { [ "$(readlink -- "volumes/$1")" = "$run/live/$1" ]; }
 
 step_inspect() { :; }
@@ -124,15 +124,15 @@ step_export_volumes() {
 
 step_grow() {
   is_mounted
-  drbdsetup resize "$NUMBER" --assume-clean
-  read -r sectors <"/sys/block/drbd$NUMBER/size"
+  drbdsetup resize "$minor" --assume-clean
+  read -r sectors <"/sys/block/drbd$minor/size"
   [ $((sectors / 2048)) -ge "$SIZE" ] || fail "the other copy has not grown to $SIZE MiB"
   resize2fs "$device"
   echo "$SIZE" 1<>"$top/size"
 }
 
 step_verify() {
-  drbdsetup verify "$NUMBER"
+  drbdsetup verify "$minor"
   touch -- "$top/verified"
 }
 
@@ -168,6 +168,9 @@ print_files() {
 umask 066
 exec 9>"$run/files.lock"
 flock 9
+minor=-1
+[ ! -e "$run/minor" ] || read -r minor <"$run/minor"
+device=/dev/drbd$minor
 "step_$1" >&2
 if is_mounted; then
   set_attributes >&2 || true

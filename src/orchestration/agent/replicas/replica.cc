@@ -28,10 +28,10 @@ void Replica::follow(const replication::Resource& record, const std::string& sel
   }
 }
 
-void Replica::advance(const replication::Device& with_its_number) {
-  // Until it has attached its disk, a device with that number may be another resource's.
+void Replica::advance(const replication::Device& with_its_minor) {
+  // Until it has attached its disk, that device may be another resource's.
   const replication::Device device =
-      copy_.setup.is_attached ? with_its_number : replication::Device();
+      copy_.setup.is_attached ? with_its_minor : replication::Device();
   // The counters are those of the local disk.
   if (!device.has_requests || !copy_.device.has_requests || device.is_frozen ||
       device.disk == replication::Disk::failed || device.written_kib != copy_.device.written_kib ||
@@ -118,6 +118,7 @@ void Replica::finish(Step step, std::int64_t epoch, const Result<Bytes>& output)
       inspect_at_.reset();
     }
     // It may have been done in part.
+    copy_.setup.is_attached &= step != Step::attach && step != Step::create;
     copy_.setup.is_open |= step == Step::open;
     copy_.setup.is_paused |= step == Step::pause;
   } else if (step >= Step::inspect) {

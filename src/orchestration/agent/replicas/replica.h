@@ -31,7 +31,7 @@ class Replica {
 
   void follow(const replication::Resource& record, const std::string& self);
   // The device's state must be newer than the end of the last step.
-  void advance(const replication::Device& with_its_number);
+  void advance(const replication::Device& with_its_minor);
 
   const replication::Resource& record() const { return record_; }
   const replication::Copy& copy() const { return copy_; }

@@ -155,7 +155,7 @@ void ReplicaApi::advance() {
   if (knows_devices_) {
     auto devices = replication::parse_drbd_status(*status);
     for (auto& [id, replica] : replicas_) {
-      replica.advance(devices[replica.record().number]);
+      replica.advance(devices[replica.copy().setup.minor]);
     }
   }
 }

@@ -10,7 +10,7 @@
 
 namespace synod::replication {
 
-// A resource's number is its TCP port and its device's minor number.
+// A resource's number is its TCP port. Each node prefers it as the device's minor number.
 inline constexpr std::int64_t first_number = 17000;
 inline constexpr std::int64_t numbers = 1000;
 inline constexpr std::int64_t size_mib_min = 64;
@@ -101,6 +101,7 @@ struct Setup {
   bool is_paused = false;
   std::set<std::string> links = {};  // the names that are reserved on this node
   bool is_in_group = false;          // of LVM
+  std::int64_t minor = 0;
 };
 
 struct Files {
