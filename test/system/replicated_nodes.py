@@ -34,6 +34,21 @@ def creation(rig, db):
     db.writes(db.copies()[0])
 
 
+def taken_port(rig, db):
+    """DRBD listens only while it connects, so another team's app gets the port."""
+    (primary, standby), [row] = db.copies(), rig.ask('volume ls')['replicated']
+    rig.apply({'id': '/pay/web', 'cmd': f'exec httpd -f -p {row["port"]}', 'cpus': 0.05, 'mem': 32,
+               'container': {'type': 'DOCKER', 'docker': {'image': 'busybox'}},
+               'constraints': [['hostname', 'LIKE', f'{primary}|{primary.address}']]}, user='pia')
+    eventually(lambda: primary.shell(f'ss -ltn | grep :{row["port"]}'))
+    standby.lose_power()
+    db.copies('Degraded')
+    standby.power_on()
+    db.copies(within=180)
+    db.writes(primary)
+    rig.synod('delete pay/web')
+
+
 def rejoined_standby(rig, db):
     """As a new agent, without a reboot."""
     standby = db.copies()[1]
@@ -70,7 +85,7 @@ def removed_primary(rig, db):
     db.writes(standby)
 
 
-CHECKS = foreign_device, creation, rejoined_standby, new_addresses, removed_primary
+CHECKS = foreign_device, creation, taken_port, rejoined_standby, new_addresses, removed_primary
 
 
 def test(rig, check):

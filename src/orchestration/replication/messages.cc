@@ -128,6 +128,7 @@ Value to_json(const Copy& copy) {
                         {"primary", device.is_primary},
                         {"frozen", device.is_frozen},
                         {"hung", device.is_hung},
+                        {"cannot_connect", device.cannot_connect},
                         {"out_of_sync_kib", device.out_of_sync_kib},
                         {"epoch", setup.epoch},
                         {"copy", setup.copy},
@@ -175,7 +176,8 @@ Copy copy_from(const Value& json) {
   Device device{.is_primary = json["primary"].as_bool(),
                 .is_frozen = json["frozen"].as_bool(),
                 .out_of_sync_kib = json["out_of_sync_kib"].as_int(),
-                .is_hung = json["hung"].as_bool()};
+                .is_hung = json["hung"].as_bool(),
+                .cannot_connect = json["cannot_connect"].as_bool()};
   read_word(links, json["link"], &device.link);
   read_word(disks, json["disk"], &device.disk);
   read_word(disks, json["peer_disk"], &device.peer_disk);

@@ -16,6 +16,7 @@ using replication::Content;
 using replication::Step;
 
 constexpr Duration hung_after = Duration::seconds(60);
+constexpr std::int64_t connections_tried_max = 3;
 
 void Replica::follow(const replication::Resource& record, const std::string& self) {
   if (record.epoch > record_.epoch) {
@@ -40,6 +41,12 @@ void Replica::advance(const replication::Device& with_its_minor) {
   }
   copy_.device = device;
   copy_.device.is_hung = host_.lane.now() - progressed_at_ >= hung_after;
+  copy_.device.cannot_connect =
+      device.link == replication::Link::standalone &&
+      std::ranges::any_of(attempts_, [](const auto& one) {
+        return (one.first == Step::connect || one.first == Step::connect_discarding) &&
+               one.second.count >= connections_tried_max;
+      });
   if (self_.empty() || is_removed_) {
     return;
   }

@@ -69,11 +69,30 @@ std::string why_not_created(const Tracked& one) {
       return member.name + ": " + (copy ? copy->error : "it does not answer");
     }
   }
-  return fmt::format("{} and {} do not reach each other at TCP port {}", record.primary.name,
-                     record.standby.name, record.number);
+  const std::string why = why_not_connected(one);
+  return why.empty() ? fmt::format("{} and {} did not create their copies within two minutes",
+                                   record.primary.name, record.standby.name)
+                     : why;
 }
 
 }  // namespace
+
+std::string why_not_connected(const Tracked& one) {
+  const Resource& record = one.record;
+  const auto& [primary, standby] = std::tie(one.seen.primary, one.seen.standby);
+  for (const auto& [copy, member] :
+       {std::pair(primary, record.primary), {standby, record.standby}}) {
+    if (copy && copy->device.cannot_connect) {
+      return fmt::format("DRBD on {} cannot connect; another program may have its TCP port {}",
+                         member.name, record.number);
+    }
+  }
+  return primary && primary->device.link == replication::Link::connecting && standby &&
+                 standby->device.link == replication::Link::connecting
+             ? fmt::format("{} does not reach {} at TCP port {}", record.primary.name,
+                           record.standby.name, record.number)
+             : "";
+}
 
 void Controller::lead(operations::Store& store, const std::vector<Bytes>& records) {
   store_ = &store;
@@ -619,6 +638,18 @@ void Controller::advance(Tracked& one) {
   }
   if (next != record || needs_new_epoch(record, callbacks_.zxid_epoch())) {
     store(next);
+  } else if (needs_other_port(record, one.seen) && now() >= one.changes_port_at) {
+    change_port(one);
+  }
+}
+
+// The timeouts of the record keep running, because the next port may be taken too.
+void Controller::change_port(Tracked& one) {
+  one.changes_port_at = now() + Duration::seconds(10);
+  Resource next = one.record;
+  next.number = planner().free_number(lane_.entropy().next() >> 32U);
+  if (next.number != 0) {
+    store(next, [&one, changed_at = one.changed_at] { one.changed_at = changed_at; });
   }
 }
 

@@ -28,11 +28,15 @@ struct Tracked {
   Instant available_at = changed_at;
   Instant switches_until = {};
   Instant imports_at = {};
+  Instant changes_port_at = {};
   std::string failure = {};  // of its creation or import
   std::string export_failure = {};
   std::string no_spare = {};      // why not
   std::string pull_failure = {};  // on the standby
 };
+
+// Empty unless its copies try in vain.
+std::string why_not_connected(const Tracked& one);
 
 class Controller {
  public:
@@ -90,6 +94,7 @@ class Controller {
   void observe_users(Tracked& one);
   void prefetch_images(Tracked& one);
   void advance(Tracked& one);
+  void change_port(Tracked& one);
   void resolve_doubt(Tracked& one);
   bool has_no_copy(const Tracked& one, const std::string& agent) const;
   void find_removed_nodes(const Polls& polls);

@@ -20,6 +20,7 @@ struct FakeAgent {
   std::string address;
   std::map<std::string, Resource> copies = {};
   bool is_on = true;
+  bool mounts = true;
 };
 
 class FakeCluster : public operations::Store {
@@ -122,6 +123,7 @@ class FakeCluster : public operations::Store {
     json::Value copies = json::Value::object();
     for (const auto& [id, record] : agent.copies) {
       json::Value copy = to_json(copy_of(record, self));
+      copy.set("mounted", agent.mounts && copy["mounted"].as_bool());
       copies.set(id, followed.contains(id) ? copy : copy.set("record", to_json(record)));
     }
     return http::json_response(200, json::to_string(json::Value::object({{"copies", copies},
@@ -334,6 +336,16 @@ TEST_F(ReplicationController, ANewVolumeLeavesASupersededOneItsPort) {
   for (const auto& [id, one] : all()) {
     EXPECT_NE(one.record.number, replication::first_number);
   }
+}
+
+TEST_F(ReplicationController, ASlowCreationDoesNotBlameTheNetwork) {
+  Resource record = resource("1", "2", 1);
+  record.stage = Stage::creating;
+  in_store(record);
+  cluster().agents.at("1").mounts = false;
+  lead(1);
+  world_.run_for(Duration::seconds(100));
+  EXPECT_EQ(all().at("old").failure, "1 and 2 did not create their copies within two minutes");
 }
 
 TEST_F(ReplicationController, ACopyFollowsTheAddressOfItsNode) {

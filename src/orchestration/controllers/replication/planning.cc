@@ -44,9 +44,9 @@ bool is_name_reserved(const Planner& planner, const Resource& own, const std::st
 }
 
 // After a restore, a node can have resources that the leader leaves alone.
-bool has_other_with_number(const NodeReport* report, const Resource& own) {
+bool has_number(const NodeReport* report, std::int64_t number) {
   return report != nullptr && std::ranges::any_of(report->records, [&](const auto& other) {
-           return other.first != own.id && other.second.number == own.number;
+           return other.second.number == number;
          });
 }
 
@@ -191,15 +191,8 @@ Status Planner::place(Resource* record, const std::string& data_node) const {
     return impossible(fmt::format("two copies of {} MiB exceed the disk quota of {}",
                                   record->size_mib, record->name_space));
   }
-  record->number = replication::first_number;
-  const auto has_number = [&](const placement::Node& node) {
-    return has_other_with_number(links.report(node.id), *record);
-  };
-  while (std::ranges::count(records, record->number, &Resource::number) != 0 ||
-         (nodes != nullptr && std::ranges::any_of(nodes->nodes, has_number))) {
-    ++record->number;
-  }
-  if (record->number >= replication::first_number + replication::numbers ||
+  record->number = free_number(0);
+  if (record->number == 0 ||
       std::ranges::count(records, record->name_space, &Resource::name_space) >=
           resources_per_namespace_max) {
     return impossible(
@@ -208,6 +201,21 @@ Status Planner::place(Resource* record, const std::string& data_node) const {
   SYNOD_TRY_ASSIGN(record->primary, choose_node(*record, data_node));
   SYNOD_TRY_ASSIGN(record->standby, choose_node(*record));
   return {};
+}
+
+std::int64_t Planner::free_number(std::uint64_t offset) const {
+  for (std::int64_t i = 0; i < replication::numbers; ++i) {
+    const std::int64_t number =
+        replication::first_number + static_cast<std::int64_t>(offset++ % replication::numbers);
+    const auto has_it = [&](const placement::Node& node) {
+      return has_number(links.report(node.id), number);
+    };
+    if (std::ranges::count(records, number, &Resource::number) == 0 &&
+        (nodes == nullptr || std::ranges::none_of(nodes->nodes, has_it))) {
+      return number;
+    }
+  }
+  return 0;
 }
 
 std::int64_t Planner::size_mib_allowed(const Resource& record) const {
@@ -240,13 +248,6 @@ std::string Planner::why_unfit(const Resource& record, const placement::Node& no
       node.id == record.standby.id && copy != report->copies.end() &&
       copy->second.device.disk > replication::Disk::failed) {
     return "its old copy is better than a new one";
-  }
-  if (has_other_with_number(report, record) ||
-      std::ranges::any_of(records, [&](const Resource* other) {  // only after a restore
-        return other->number == record.number && other->id != record.id &&
-               other->nodes().contains(node.id);
-      })) {
-    return fmt::format("another replicated volume has its port {}", record.number);
   }
   std::int64_t free_mib = report->free_mib;
   for (const Resource* other : records) {  // that it has yet to allocate

@@ -26,6 +26,8 @@ struct Planner {
   // For a standby; or for the primary, if the record has none.
   Result<replication::Member> choose_node(const replication::Resource& record,
                                           const std::string& only = "") const;
+  // The first from this offset on, in a circle; 0 if there is none.
+  std::int64_t free_number(std::uint64_t offset) const;
   // By the namespace's quota.
   std::int64_t size_mib_allowed(const replication::Resource& record) const;
 

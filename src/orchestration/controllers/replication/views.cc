@@ -44,11 +44,9 @@ Summary redundancy_of(const Tracked& one) {
             true};
   }
   if (record.sync != Sync::current || one.seen.standby_useless > Duration::seconds(10)) {
-    const bool is_blocked = standby && standby->device.link == replication::Link::connecting;
+    const std::string why = why_not_connected(one);
     return {"Degraded",
-            (is_blocked ? fmt::format("{} does not reach {} at TCP port {}", record.primary.name,
-                                      record.standby.name, record.number)
-                        : copy_in_words(record.standby, standby)) +
+            (why.empty() ? copy_in_words(record.standby, standby) : why) +
                 (one.no_spare.empty() ? "" : "; " + one.no_spare),
             true};
   }

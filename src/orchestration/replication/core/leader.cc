@@ -203,6 +203,12 @@ bool is_standby_useful(const Resource& record, const Observation& seen) {
          seen.standby->device.disk > Disk::failed && seen.standby->setup.links == record.names();
 }
 
+bool needs_other_port(const Resource& record, const Observation& seen) {
+  return record.sync == Sync::syncing && record.survivor == Survivor::none && seen.primary &&
+         seen.standby &&
+         (seen.primary->device.cannot_connect || seen.standby->device.cannot_connect);
+}
+
 bool is_available(const Resource& record, const Observation& seen, const std::string& volume) {
   if (record.volumes.at(volume) == Content::to_import) {
     return record.stage <= Stage::serving && !(seen.primary && seen.primary->files.is_copying);

@@ -42,6 +42,8 @@ struct Decision {
 Decision decide(const Resource& record, const Observation& seen, Bug bug = Bug::none);
 
 bool is_standby_useful(const Resource& record, const Observation& seen);
+// Any task on the host's network can listen on the port while DRBD does not.
+bool needs_other_port(const Resource& record, const Observation& seen);
 // Whether a task can start on this volume.
 bool is_available(const Resource& record, const Observation& seen, const std::string& volume);
 // With a user's consent to lose the writes that only the other copy has.

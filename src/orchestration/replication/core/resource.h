@@ -86,7 +86,8 @@ struct Device {
   std::int64_t written_kib = 0;
   std::int64_t read_kib = 0;
   bool has_requests = false;
-  bool is_hung = false;  // the agent has seen none of them complete for a minute
+  bool is_hung = false;         // the agent has seen none of them complete for a minute
+  bool cannot_connect = false;  // it gives up at once, as it does if its port is taken
 
   friend bool operator==(const Device&, const Device&) = default;
 };
