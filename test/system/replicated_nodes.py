@@ -49,16 +49,18 @@ def taken_port(rig, db):
     rig.synod('delete pay/web')
 
 
-def rejoined_standby(rig, db):
-    """As a new agent, without a reboot."""
-    standby = db.copies()[1]
-    rig.synod(f'node remove {standby.address}', timeout=200)
-    eventually(lambda: standby.shell('test -d /var/lib/synod/agent.left'))
+def rejoined_node(rig, db):
+    """The primary switches over as it is removed. It returns as a new agent, without a reboot."""
+    removed, other = db.copies()
+    rig.synod(f'node remove {removed.address}', timeout=200)
+    db.writes(other)
+    eventually(lambda: removed.shell('test -d /var/lib/synod/agent.left'))
     db.copies('Degraded')
-    eventually(lambda: rig.join(standby, 'worker'))
+    demand('only usable copy' in (said := rig.synod(f'node remove {other.address}', code=1)), said)
+    eventually(lambda: rig.join(removed, 'worker'))
     db.copies(within=240)
-    rig.synod(f'volume promote shop/db {standby.address}', timeout=200)
-    db.writes(standby, 45)
+    rig.synod(f'volume promote shop/db {removed.address}', timeout=200)
+    db.writes(removed, 45)
 
 
 def new_addresses(rig, db):
@@ -80,12 +82,14 @@ def removed_primary(rig, db):
     standby.lose_power()
     standby.power_on()
     db.copies('Unavailable')
+    demand('only usable copy' in (said := rig.synod(f'node remove {standby.address}', code=1)), said)
+    demand('only usable copy' in (said := standby.shell('synod leave', code=1)), said)
     rig.synod(f'node remove {primary.address} --lose-data', timeout=200)
     eventually(lambda: rig.synod(f'volume promote shop/db {standby.address} --lose-data', user='ann'))
     db.writes(standby)
 
 
-CHECKS = foreign_device, creation, taken_port, rejoined_standby, new_addresses, removed_primary
+CHECKS = foreign_device, creation, taken_port, rejoined_node, new_addresses, removed_primary
 
 
 def test(rig, check):

@@ -587,6 +587,11 @@ groups:
         at: {scheduler: change}
         does: Begin or end the replication of volumes, or promote a copy
         body: {target!: string, replicate: boolean, promote: string, lose_data: boolean}
+      POST /synod/v1/stored-volumes/replicated/removal:
+        internal: true
+        at: {scheduler: change /}
+        does: Say whether the replicated volumes can do without a node
+        body: {agent_id!: string, switch: boolean}
       POST /synod/v1/stored-volumes/replicated/all-returned:
         {at: {scheduler: change /}, does: Expect no further node with replicated volumes after a restore}
       GET /synod/v1/volume-operations: {at: {scheduler: see}, does: List running and recent volume operations}

@@ -173,8 +173,10 @@ int remove_node(Session& session, const Target& target, const RemovalFlags& flag
     return fail("nodes", with_context(which, begun.error()));
   }
   for (const json::Value& volume : data["volumes"].items()) {
-    fmt::print(stderr, " warning: the volume {} belongs to no app, and stays on that machine\n",
-               http::printable(volume["name"].as_string()));
+    if (!volume["has_standby"].as_bool()) {
+      fmt::print(stderr, " warning: the volume {} belongs to no app, and stays on that machine\n",
+                 http::printable(volume["name"].as_string()));
+    }
   }
   const auto ended = flags.detach ? false : follow_removal(session, target, *begun, which, waiting);
   if (!ended.ok()) {

@@ -228,8 +228,14 @@ void MachineRoutes::leave(const nodes::NodeRound& last, const std::string& name,
   if (!node || node->agent.empty() || body["lose_data"].as_bool()) {
     return submit(false);
   }
-  nodes::check_data(master_, node->agent,
-                    [submit](const Result<Bytes>& why) { submit(why.ok() && why->empty()); });
+  // It cannot tell whether another node has a current copy of a replicated volume.
+  nodes::check_copies(master_, node->agent, [=, this](const Result<Bytes>& needed) {
+    if (needed.ok() ? !needed->empty() : needed.error().code == ErrorCode::busy) {
+      return reply(http::error_response(409, needed.ok() ? *needed : needed.error().message));
+    }
+    nodes::check_data(master_, node->agent,
+                      [submit](const Result<Bytes>& why) { submit(why.ok() && why->empty()); });
+  });
 }
 
 json::Value MachineRoutes::role_of(const nodes::NodeRound& round, const std::string& host,

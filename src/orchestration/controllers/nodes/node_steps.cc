@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "orchestration/master/views/visible.h"
 #include "platform/json/value.h"
 
@@ -12,6 +14,7 @@ namespace {
 // An urgent drain must work without an app scheduler.
 constexpr Duration scheduler_wait_max = Duration::seconds(15);
 constexpr char leave_route[] = "/synod/v1/leave";
+constexpr char copies_route[] = "/synod/v1/stored-volumes/replicated/removal";
 
 // Paths of the apps that have a task on the agent.
 std::set<std::string> apps_on(const master::core::View& view, const std::string& id) {
@@ -30,6 +33,62 @@ std::set<std::string> apps_on(const master::core::View& view, const std::string&
   return apps;
 }
 
+Error unanswered(const Error& error) {
+  return {ErrorCode::unreachable, "the app scheduler did not say whether apps have data there (" +
+                                      error.message + "); to remove it anyway, pass --lose-data"};
+}
+
+// Calls `next` if the replicated volumes can do without the agent, and else `done`.
+void ask_about_copies(const master::ExtensionHost& host, const std::string& agent,
+                      bool awaits_switch, const operations::Action::Done& done,
+                      const std::function<void(const json::Value&)>& next) {
+  const json::Value body = json::Value::object({{"agent_id", agent}, {"switch", awaits_switch}});
+  host.post_to_apps(copies_route, json::to_string(body), [=](const Result<Bytes>& answer) {
+    if (!answer.ok() && answer.error().code != ErrorCode::not_found) {
+      return done(unanswered(answer.error()));
+    }
+    const json::Value told = json::parse(answer.ok() ? *answer : "").value_or({});
+    if (told["refusal"].is_string()) {
+      return done(Bytes(told["refusal"].as_string()));
+    }
+    const json::Value& wait =
+        told[told["unknown"].is_null() && awaits_switch ? "switching" : "unknown"];
+    wait.is_string() ? done(Error{ErrorCode::busy, std::string(wait.as_string())}) : next(told);
+  });
+}
+
+// `copies` names the apps and volumes that are replicated.
+Bytes why_data_stays(const json::Value& told, const json::Value& copies) {
+  std::vector<std::string_view> apps;
+  for (const json::Value& app : told["apps"].items()) {
+    if (std::ranges::count(copies["apps"].items(), app) == 0) {
+      apps.push_back(app.as_string());
+    }
+  }
+  std::vector<std::string> volumes;
+  for (const json::Value& one : told["volumes"].items()) {
+    if (one["in_use"].as_bool() &&
+        std::ranges::count(copies["volumes"].items(), one["name"]) == 0) {
+      volumes.push_back(
+          fmt::format("{} (of {})", one["name"].as_string(), one["owner"].as_string()));
+    }
+  }
+  if (!volumes.empty()) {
+    return fmt::format(
+        "{}these volumes exist only there: {}. Move them with `synod volume move OWNER AGENT`, "
+        "or pass --lose-data",
+        apps.empty() ? ""
+                     : fmt::format("these apps have data that exists only there: {}; ",
+                                   fmt::join(apps, ", ")),
+        fmt::join(volumes, ", "));
+  }
+  return apps.empty() ? Bytes()
+                      : fmt::format(
+                            "these apps have data that exists only there: {}. Move it with "
+                            "`synod volume move APP AGENT`, or pass --lose-data",
+                            fmt::join(apps, ", "));
+}
+
 class Sequencer {
  public:
   Sequencer(const Operation& operation, const StepContext& context)
@@ -40,8 +99,8 @@ class Sequencer {
     const Step step = operation_.step;
     sequence_.is_done =
         !operation_.keeps_data || (step != Step::cordon && step != Step::stop_tasks);
-    const auto check = [&host = context_.host, agent = operation_.agent](const Done& done) {
-      check_data(host, agent, done);
+    const auto check = [&host = context_.host, agent = operation_.agent, step](const Done& done) {
+      check_data(host, agent, done, step == Step::stop_tasks);
     };
     if (const auto why = sequence_.is_done ? std::nullopt : then("check", check).result) {
       sequence_.is_done = why->empty();
@@ -199,40 +258,21 @@ Sequence step_of(const Operation& operation, const StepContext& context) {
 }
 
 void check_data(const master::ExtensionHost& host, const std::string& agent,
-                const operations::Action::Done& done) {
+                const operations::Action::Done& done, bool awaits_switch) {
   const Bytes body = json::to_string(json::Value::object({{"data_on", agent}}));
-  host.post_to_apps(leave_route, body, [done](const Result<Bytes>& answer) {
-    if (!answer.ok()) {
-      return done(Error{ErrorCode::unreachable,
-                        "the app scheduler did not say whether apps have data there (" +
-                            answer.error().message + "); to remove it anyway, pass --lose-data"});
-    }
-    const json::Value told = json::parse(*answer).value_or({});
-    std::vector<std::string_view> apps;
-    for (const json::Value& app : told["apps"].items()) {
-      apps.push_back(app.as_string());
-    }
-    std::vector<std::string> volumes;
-    for (const json::Value& one : told["volumes"].items()) {
-      if (one["in_use"].as_bool()) {
-        volumes.push_back(
-            fmt::format("{} (of {})", one["name"].as_string(), one["owner"].as_string()));
-      }
-    }
-    if (!volumes.empty()) {
-      return done(fmt::format(
-          "{}these volumes exist only there: {}. Move them with `synod volume move OWNER AGENT`, "
-          "or pass --lose-data",
-          apps.empty() ? ""
-                       : fmt::format("these apps have data that exists only there: {}; ",
-                                     fmt::join(apps, ", ")),
-          fmt::join(volumes, ", ")));
-    }
-    done(apps.empty() ? Bytes()
-                      : fmt::format("these apps have data that exists only there: {}. Move it with "
-                                    "`synod volume move APP AGENT`, or pass --lose-data",
-                                    fmt::join(apps, ", ")));
-  });
+  ask_about_copies(
+      host, agent, awaits_switch, done, [&host, body, done](const json::Value& copies) {
+        host.post_to_apps(leave_route, body, [copies, done](const Result<Bytes>& answer) {
+          done(answer.ok()
+                   ? Result<Bytes>(why_data_stays(json::parse(*answer).value_or({}), copies))
+                   : unanswered(answer.error()));
+        });
+      });
+}
+
+void check_copies(const master::ExtensionHost& host, const std::string& agent,
+                  const operations::Action::Done& done) {
+  ask_about_copies(host, agent, false, done, [done](const json::Value&) { done(Bytes()); });
 }
 
 }  // namespace synod::nodes

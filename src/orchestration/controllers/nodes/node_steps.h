@@ -33,8 +33,12 @@ struct StepContext {
 Sequence checks_of(const Operation& operation, const StepContext& context);
 Sequence step_of(const Operation& operation, const StepContext& context);
 
-// `done` gets why the agent must stay; empty if no app has data there.
+// `done` gets why the agent must stay; empty if no data exists only there. With `awaits_switch`,
+// it gets the error `busy` until the agent has no primary copy of a replicated volume.
 void check_data(const master::ExtensionHost& host, const std::string& agent,
-                const operations::Action::Done& done);
+                const operations::Action::Done& done, bool awaits_switch = false);
+// The same for replicated volumes alone.
+void check_copies(const master::ExtensionHost& host, const std::string& agent,
+                  const operations::Action::Done& done);
 
 }  // namespace synod::nodes

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/replication/removal.h"
 #include "orchestration/services/core/storage/bindings.h"
 
 namespace synod::services::replicas {
@@ -216,6 +217,18 @@ void serve(http::Router& router, const operations::FindLeader& leader, Controlle
                change_resources(controller, request.pass, json::parse(request.body).value_or({}),
                                 std::make_shared<http::Responder>(std::move(to)));
              }));
+  router.add("POST", "/synod/v1/stored-volumes/replicated/removal",
+             {access::Right::change, access::Where::root},
+             operations::leader_route(
+                 leader, [&controller](const http::Request& request, http::Responder to) {
+                   const json::Value asked = json::parse(request.body).value_or({});
+                   const std::string agent(asked["agent_id"].as_string());
+                   const json::Value view = removal_view(controller, agent);
+                   if (asked["switch"].as_bool() && view["switching"].is_string()) {
+                     controller.expect_to_leave(agent);
+                   }
+                   to.respond(http::json_response(200, json::to_string(view)));
+                 }));
   router.add(
       "POST", "/synod/v1/stored-volumes/replicated/all-returned",
       {access::Right::change, access::Where::root},

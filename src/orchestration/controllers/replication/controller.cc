@@ -136,7 +136,7 @@ void Controller::hear(const core::Event& event, std::optional<core::Event>* narr
     return;
   }
   if (const auto* leave = std::get_if<core::Leave>(&event)) {
-    leaving_until_[leave->agent_id] = now() + Duration::seconds(60);
+    expect_to_leave(leave->agent_id);
   }
   const auto is_lost = [this](const core::Offer& one) { return silent_.is_lost(one.agent_id); };
   if (const auto* offers = std::get_if<core::Offers>(&event);
@@ -286,6 +286,10 @@ void Controller::store(Resource record, const Done& done) {
 
 void Controller::switch_over(const std::string& id) {
   all_.at(id).switches_until = now() + Duration::seconds(600);
+}
+
+void Controller::expect_to_leave(const std::string& agent) {
+  leaving_until_[agent] = now() + Duration::seconds(60);
 }
 
 void Controller::wake() {

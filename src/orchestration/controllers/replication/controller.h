@@ -65,6 +65,8 @@ class Controller {
   // Precondition: it is not being stored. This ends any doubt about it.
   void store(replication::Resource record, const Done& done = nullptr);
   void switch_over(const std::string& id);
+  // For a minute: its primary copies switch over, if it is cordoned.
+  void expect_to_leave(const std::string& agent);
   Status expect_no_more_nodes();
 
   const core::Core& core() const { return core_; }
