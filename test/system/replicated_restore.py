@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """A restored cluster finds a volume that was replicated, and switched over, after its backup."""
 import json
+import re
 import sys
 
 from machines import sandbox
@@ -23,6 +24,7 @@ def new_app_needs_consent(rig):
 def unlabelled_app_waits_for_the_administrator(rig):
     """It could be one that was converted after the backup."""
     other = Ledger(rig, '/shop/other')
+    rig.log_in('ann', re.search(r'synod_\S+', rig.synod('token new ann'))[0], through=4)
     rig.laptop.write('/srv/other.json', json.dumps(other.app(cpus=0.05, mem=64)))
     demand('--all-returned' in (said := rig.synod('apply /srv/other.json', user='ann', code=2)), said)
     rig.laptop.shell('! synod node set --all-returned', 'ann')
