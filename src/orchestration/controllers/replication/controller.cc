@@ -354,10 +354,25 @@ void Controller::round() {
   links_.poll(polls);
   find_removed_nodes(polls);
   std::ranges::for_each(events, callbacks_.submit);
+  if (!events.empty()) {
+    move_instances();
+  }
   if (!polls.empty() || search_.is_active() || !wanting_.empty() || !impatient_.empty() ||
       now() < surveys_until_) {
     wake();
   }
+}
+
+// In the turn in which their tasks were declared lost. The core would otherwise ask the master
+// about them, and take back those that it still lists.
+void Controller::move_instances() {
+  Events events;
+  for (const auto& [id, one] : all_) {
+    if (one.record.stage != Stage::deleting && !one.is_in_doubt) {
+      follow_primary(core_, one.record, users_of(one.record), now(), &events);
+    }
+  }
+  std::ranges::for_each(events, callbacks_.submit);
 }
 
 void Controller::scan_apps() {

@@ -86,6 +86,7 @@ class Controller {
   std::string why_not_local(const core::App& app) const;
   void wake();
   void round();
+  void move_instances();
   void scan_apps();
   void enlist_apps();
   void survey(Polls* polls);

@@ -71,6 +71,12 @@ class FakeCluster : public operations::Store {
   void submit(const core::Event& event) {
     core::Effects ignored;
     core_->step(event, ignored);
+    // The master has not noticed anything, and answers the core's question about that task.
+    if (const auto* lost = std::get_if<core::Update>(&event); lost != nullptr && lost->agent_gone) {
+      lane_.post([this, task = lost->task_id, agent = lost->agent_id] {
+        submit(core::Update{lane_.now(), task, agent, core::TaskState::running, "", "", ""});
+      });
+    }
   }
 
   RestoreSearch::Names names() const {
@@ -346,6 +352,22 @@ TEST_F(ReplicationController, ASlowCreationDoesNotBlameTheNetwork) {
   lead(1);
   world_.run_for(Duration::seconds(100));
   EXPECT_EQ(all().at("old").failure, "1 and 2 did not create their copies within two minutes");
+}
+
+TEST_F(ReplicationController, AFailoverDoesNotWaitForTheMasterToLoseTheTask) {
+  in_store(resource("2", "1", 1));
+  core::Record record;
+  record.app.name = "shop/db";
+  record.app.instances = 1;
+  record.app.keeps = core::Keeps::volumes;
+  record.app.claims = {{volumes::Kind::named, "db", true}};
+  core::Instance& instance = record.instances.emplace_back();
+  instance.index = 1;
+  instance.task_id = "shop_db.1.earlier-1";
+  instance.agent_id = instance.home = "1";
+  instance.phase = core::Phase::running;
+  run([&] { cluster().lead(1, {record}); });
+  EXPECT_EQ(cluster().controller->core().apps().at("shop/db").instances.at(1).home, "2");
 }
 
 TEST_F(ReplicationController, ACopyFollowsTheAddressOfItsNode) {
