@@ -18,14 +18,19 @@ def all_are_healthy(rig, count):
 
 
 def set_up(rig):
-    """They are converted, so that one node has every primary."""
-    [first] = rig.add_guests(1)
-    ledgers = [Ledger(rig, f'/shop/db{n}', pace=20) for n in range(COUNT)]
-    small = {'cpus': 0.01, 'mem': 8, 'labels': {**LABELS, 'synod.storage.replicas': '1', 'synod.storage.size': '64'}}
-    rig.laptop.write('/srv/many.json', json.dumps([ledger.app(**small) for ledger in ledgers]))
-    rig.synod('apply --timeout 15m /srv/many.json', user='ann', timeout=900)
-    rig.add_guests(STANDBYS)
-    rig.synod('volume replicate shop --timeout 30m', user='ann', timeout=1800)
+    """The other nodes have no CPU left meanwhile, so that one node gets every primary."""
+    first, *_ = rig.add_guests(1 + STANDBYS)
+    rig.apply({'id': '/filler', 'cmd': 'exec sleep 9000', 'cpus': 1, 'mem': 8, 'instances': STANDBYS,
+               'constraints': [['hostname', 'UNLIKE', f'{first}|{first.address}']]})
+    begin = time.monotonic()
+    ledgers = [Ledger(rig, f'/shop/db{n}', pace=10) for n in range(COUNT)]
+    small = {'cpus': 0.01, 'mem': 8, 'labels': {**LABELS, 'synod.storage.size': '64'}}
+    for ledger in ledgers:  # one apply would wait for each app before it begins the next
+        rig.laptop.write('/srv/one.json', json.dumps(ledger.app(**small)))
+        rig.synod('apply --detach /srv/one.json', user='ann')
+    eventually(lambda: all_write(ledgers, begin), 1800)
+    print(f'            they were created and started in {time.monotonic() - begin:.0f} s')
+    rig.synod('delete filler')
     return first, ledgers
 
 
@@ -34,13 +39,19 @@ def all_write(ledgers, since):
     demand(not waiting, f'{len(waiting)} apps do not write: {waiting}')
 
 
+def all_are_mounted(rig, lost):
+    rows = rig.ask('volume ls', 60)['replicated']
+    waiting = [row['id'] for row in rows if not row['mounted'] or row['primary'] in (str(lost), lost.address)]
+    demand(not waiting, f'{len(waiting)} volumes are not mounted on their standby')
+
+
 def fail_over(rig, node, ledgers):
-    begin = time.monotonic()
-    eventually(lambda: all_write(ledgers, begin), 600)
     rows = eventually(lambda: all_are_healthy(rig, len(ledgers)), 600, 5)
     demand({row['primary'] for row in rows} <= {str(node), node.address}, 'some have failed over already')
     node.lose_power()
     begin = time.monotonic()
+    eventually(lambda: all_are_mounted(rig, node), 600, 2)
+    print(f'            the last volume was mounted after {time.monotonic() - begin:.0f} s')
     eventually(lambda: all_write(ledgers, begin), 600)
     seconds = time.monotonic() - begin
     print(f'            the last app wrote again after {seconds:.0f} s')
