@@ -83,7 +83,7 @@ def old_servers_are_named(synod):
                             (scheduler.encode(), old.encode())) as master:
                 done = subprocess.run([synod, *command.split(), '--master', master], capture_output=True, text=True,
                                       timeout=120, check=False)
-                demand(f'`{command}` ({done.stderr.strip()}) names the release', 'older than 0.7.0' in done.stderr, True)
+                demand(f'`{command}` ({done.stderr.strip()}) names it', 'older than 0.7.0' in done.stderr, True)
 
 
 def secrets_change_once(run):
