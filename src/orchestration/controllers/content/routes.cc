@@ -124,9 +124,10 @@ class ContentRoutes {
   }
 
   // The body lists, by the name of a service in the group, the objects of its next version.
-  void deliver(const std::string& group, const http::Request& request, http::Responder responder) {
+  void deliver(const std::string& group, http::Request request, http::Responder responder) {
     constexpr std::size_t body_size_max = 1 << 20;
-    const auto asked = json::parse(request.body, {.size_bytes_max = body_size_max});
+    const Bytes body = std::move(request.body);
+    const auto asked = json::parse(body, {.size_bytes_max = body_size_max});
     if (!asked.ok() || !asked->is_object() || group == "/") {
       return responder.respond(refusal(400, "The group or the body is not valid"));
     }
