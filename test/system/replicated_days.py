@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Random faults and commands around two teams' replicated volumes, on the real DRBD.
 
-DAYS=FIRST-LAST in the environment picks the seeds. The days follow each other on one cluster, and an upgrade precedes day 1.
+DAYS=FIRST-LAST in the environment picks the seeds. The days follow each other on one cluster.
+An upgrade precedes day 1.
 """
 import concurrent.futures
 import os

@@ -29,7 +29,7 @@ class FakeCluster : public operations::Store {
       : lane_(process.main_lane()),
         master_(lane_, process.network(), {},
                 [this](const http::Request& request, http::Responder to) {
-                  to.respond(answer(*json::parse(request.body)));
+                  to.respond(answer(json::parse(request.body).value_or({})));
                 }),
         links_(lane_, process.network(), {}, [] {
           return ports::HostPort{"10.0.0.9", 5050};
