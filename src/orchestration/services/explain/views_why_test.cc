@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "orchestration/services/explain/change_words.h"
-#include "orchestration/services/marathon/app_details.h"
-#include "orchestration/services/marathon/views_console.h"
+#include "orchestration/services/marathon/console/app_details.h"
+#include "orchestration/services/marathon/console/views_console.h"
 #include "orchestration/services/spec/app_json.h"
 
 namespace synod::services {

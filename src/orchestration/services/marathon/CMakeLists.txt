@@ -1,3 +1,4 @@
 synod_folder(services/marathon LINKS synod_base synod_operations synod_services_core synod_services_forecast synod_services_spec synod_services_records synod_services_explain
   synod_services_apply synod_access synod_http synod_json synod_ports
   TEST_LINKS synod_machine)
+target_sources(synod_services_marathon PRIVATE console/app_details.cc console/app_rows.cc console/views_console.cc)

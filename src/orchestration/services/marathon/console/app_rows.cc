@@ -1,10 +1,10 @@
-#include "orchestration/services/marathon/app_rows.h"
+#include "orchestration/services/marathon/console/app_rows.h"
 
 #include <algorithm>
 #include <functional>
 
 #include "orchestration/services/core/names.h"
-#include "orchestration/services/marathon/views_console.h"
+#include "orchestration/services/marathon/console/views_console.h"
 
 namespace synod::services {
 namespace {

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "orchestration/services/marathon/views_console.h"
+#include "orchestration/services/marathon/console/views_console.h"
 #include "platform/base/bytes.h"
 
 namespace synod::services {

@@ -1,4 +1,4 @@
-#include "orchestration/services/marathon/app_details.h"
+#include "orchestration/services/marathon/console/app_details.h"
 
 #include "orchestration/services/marathon/reach.h"
 

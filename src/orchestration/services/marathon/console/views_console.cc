@@ -1,4 +1,4 @@
-#include "orchestration/services/marathon/views_console.h"
+#include "orchestration/services/marathon/console/views_console.h"
 
 #include <algorithm>
 #include <map>
