@@ -121,6 +121,12 @@ def one_of_several_copies_is_not_overwritten(rig, _):
     project.compose('down')
 
 
+def leave_free(node, kib):
+    more = int(node.shell('df --output=avail / | tail -1')) - kib
+    if more > 0:
+        node.shell(f'fallocate -l {more}K /rest{kib}')
+
+
 def a_full_disk_stops_no_service(rig, _):
     project = Project(rig, 'pay/full', 'pia')
     project.describe({'a': {**SERVER, 'volumes': ['./www:/www:ro'],
@@ -132,12 +138,15 @@ def a_full_disk_stops_no_service(rig, _):
         project.write({'www/page': 'second'})
         project.compose('up -d --wait-timeout 60')
         before = project.compose('ps -q')
-        rig[2].shell('fallocate -l $(($(df --output=avail / | tail -1) - 24000))K /rest')
+        leave_free(rig[2], 16000)
+        eventually(lambda: rig[2].shell('! ls -l /proc/$(systemctl show -P MainPID synod-agent)/fd | grep ballast'))
+        rig[2].shell('sync -f /')
+        leave_free(rig[2], 24000)  # of what the agent has released
         project.write({'www/page': 'third'})
         expect_in(project.compose('up -d --wait-timeout 60', code=1), 'cannot store its new image or files')
         expect('the task', project.compose('ps -q'), before)
     finally:
-        rig[2].shell('rm -f /rest')
+        rig[2].shell('rm -f /rest*')
         rig[2].disk.free()
     project.sees('a', 'cat /www/page', 'second')
     project.compose('down')
