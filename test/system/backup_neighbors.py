@@ -1,4 +1,5 @@
 """A backup takes no app down, and two teams whose volumes have the same name keep their backups apart."""
+import contextlib
 import json
 import sys
 
@@ -9,6 +10,13 @@ from machines.checks import demand, eventually
 HELD_RESTIC = """#!/bin/sh
 while echo "$*" | grep -sqf /srv/held; do touch /srv/waits; sleep 0.2; done
 exec /usr/bin/restic "$@"
+"""
+# It holds the first container that asks for the volume.
+HELD_FLOCK = """#!/bin/sh
+if [ "$(readlink /proc/$$/fd/8)" = {record} ] && mkdir /srv/waits 2>/dev/null; then
+  while [ -e /srv/held ]; do sleep 0.2; done
+fi
+exec /usr/bin/flock "$@"
 """
 
 
@@ -74,6 +82,19 @@ def apps_that_share_one_volume_move_together(rig):
     demand(found == [['one', 'one', 'two', 'later'], ['two', 'one', 'two', 'later']], found)
 
 
+@contextlib.contextmanager
+def a_launch_under_way(rig):
+    """Of pay/app, whose check of the volume's owner waits for a lock."""
+    record = '/var/lib/synod/agent/meta/volume_namespaces/data'
+    rig[2].write('/usr/local/bin/flock', HELD_FLOCK.format(record=record))
+    rig[2].shell('chmod +x /usr/local/bin/flock; touch /srv/held')
+    try:
+        eventually(lambda: rig[2].shell('test -e /srv/waits'), 90)
+        yield
+    finally:
+        rig[2].shell('rm /srv/held /usr/local/bin/flock')
+
+
 def a_taken_name_takes_no_backup(rig, access):
     """The name sorts before that of the volume's owner."""
     rig.apply(app('/pay/app', 'own', on='h2'), user='pia')
@@ -84,7 +105,9 @@ def a_taken_name_takes_no_backup(rig, access):
     inside(rig, 'shop/db', 'echo later >/data/f')
     rig.laptop.attempt('synod backups restore pay/app --yes', timeout=300)
     demand(inside(rig, 'shop/db', 'cat /data/f') == 'later', "the restore of another team's app has replaced it")
-    rig.synod('backups restore shop/db --yes', user='ann', timeout=300)
+    with a_launch_under_way(rig):
+        rig.synod('volume backup shop/db held.tar', user='ann')
+        rig.synod('backups restore shop/db --yes', user='ann', timeout=300)
     demand(inside(rig, 'shop/db', 'cat /data/f') == 'shop', 'it has not gone back')
 
 

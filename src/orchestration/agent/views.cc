@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/agent/disk/disk_guard.h"
+#include "orchestration/agent/disk/writers.h"
 #include "orchestration/agent/images/pull_api.h"
 #include "orchestration/agent/io/volume_api.h"
 #include "orchestration/agent/model/convert.h"
@@ -17,6 +18,7 @@
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/volume_labels.h"
 #include "orchestration/translate/amounts.h"
+#include "platform/access/limits.h"
 #include "platform/http/members.h"
 #include "platform/http/own_address.h"
 
@@ -45,6 +47,25 @@ bool mounts_volume(const core::Task& task, const std::string& name) {
   return container.ok() && std::ranges::any_of(container->mounts, [&](const auto& mount) {
            return mount.is_named && mount.source == name;
          });
+}
+
+bool is_only_asked_for(const core::Core& core, const std::string& name,
+                       const std::string& name_space) {
+  bool is_asked_for = false;
+  for (const auto& [key, task] : core.tasks()) {
+    if (!mounts_volume(task, name)) {
+      continue;
+    }
+    const core::Executor* executor = task.container ? core.find(*task.container) : nullptr;
+    const std::string place = executor == nullptr ? "" : path_of_executor(executor->spec);
+    const bool has_started =
+        task.state != core::TaskState::staging && task.state != core::TaskState::starting;
+    if (has_started || place.size() <= 1 || access::top_of(place) == name_space) {
+      return false;
+    }
+    is_asked_for = true;
+  }
+  return is_asked_for;
 }
 
 // The name of a command executor quotes its task's command. Only executors have a "source".
@@ -292,6 +313,9 @@ void Views::add_volume_routes() {
   host.is_held = [this](const std::string& id) {
     return std::ranges::any_of(node_.core_->tasks(),
                                [&](const auto& task) { return holds_volume(task.second, id); });
+  };
+  host.is_only_asked_for = [this](const std::string& name, const std::string& name_space) {
+    return is_only_asked_for(*node_.core_, name, name_space);
   };
   replicas_ = std::make_shared<ReplicaApi>(
       node_.ports_.lane, node_.ports_.processes, node_.ports_.disk, node_.ports_.network, host,

@@ -131,9 +131,13 @@ void VolumeApi::run(const Script& script, const std::vector<std::string>& argume
   });
 }
 
-bool VolumeApi::refuse_if_mounted(const std::string& volume, http::Responder& responder) const {
+// Another team's task that names the volume is refused, but counts as launched until then.
+bool VolumeApi::refuse_if_mounted(const std::string& volume, http::Responder& responder,
+                                  const std::string& name_space) const {
   const std::string name = volume.substr(volume.rfind('/') + 1);
-  const bool is_mounted = driver_of(volume).is_in_use(host_, name);
+  const bool is_mounted = driver_of(volume).is_in_use(host_, name) &&
+                          !(name_space.size() > 1 && host_.is_only_asked_for &&
+                            host_.is_only_asked_for(name, name_space));
   if (is_mounted) {
     responder.respond(http::text_response(409, "a running task uses the volume " + name));
   }
@@ -190,7 +194,7 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
     responder.respond(http::text_response(429, "too many transfers of volumes are open"));
     return;
   }
-  if (mode == "download" && refuse_if_mounted(transfer.volume, responder)) {
+  if (mode == "download" && refuse_if_mounted(transfer.volume, responder, transfer.name_space)) {
     return;
   }
   const std::string id = to_string(lane_.entropy().uuid());
@@ -285,7 +289,7 @@ void VolumeApi::commit(const http::Request& request, http::Responder responder) 
     return;
   }
   const Transfer* transfer = transfer_of(request, responder);
-  if (transfer == nullptr || refuse_if_mounted(transfer->volume, responder)) {
+  if (transfer == nullptr || refuse_if_mounted(transfer->volume, responder, transfer->name_space)) {
     return;
   }
   if (!transfer->is_complete) {

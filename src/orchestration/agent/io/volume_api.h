@@ -35,6 +35,8 @@ class VolumeApi {
     std::function<bool(const std::string& name)> is_mounted;
     // Likewise of the persistent volume with this id.
     std::function<bool(const std::string& id)> is_held;
+    // Whether all tasks that name the volume are of other namespaces, and have not started.
+    std::function<bool(const std::string& name, const std::string& name_space)> is_only_asked_for;
     // Why the namespace may not add a piece to this upload of the volume; empty if it may.
     std::function<std::string(const std::string& name_space, const std::string& upload,
                               const std::string& volume)>
@@ -72,7 +74,8 @@ class VolumeApi {
 
   // nullptr: the request was answered.
   Transfer* transfer_of(const http::Request& request, http::Responder& responder);
-  bool refuse_if_mounted(const std::string& volume, http::Responder& responder) const;
+  bool refuse_if_mounted(const std::string& volume, http::Responder& responder,
+                         const std::string& name_space = {}) const;
   Result<std::unique_ptr<PipedProgram>> start(const Script& script,
                                               const std::vector<std::string>& arguments,
                                               PipedProgram::Direction direction);

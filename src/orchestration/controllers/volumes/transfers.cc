@@ -19,7 +19,7 @@ void Transfers::open(const Part& part, bool is_upload, const Piece& failed,
                       : "&mode=download";
   query += is_upload && part.keeps_other_users ? "&keep_other_users=true" : "";
   query += is_upload && part.maps_users ? "&map_users=true" : "";
-  query += is_upload ? "&namespace=" + http::percent_encode(access::top_of(place_)) : "";
+  query += "&namespace=" + http::percent_encode(access::top_of(place_));
   query += is_untrusted ? "&untrusted=true" : "";
   query += part.within.empty() ? "" : "&within=" + http::percent_encode(part.within);
   // An index takes space on the agent that no quota counts.
