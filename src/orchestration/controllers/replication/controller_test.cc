@@ -229,7 +229,7 @@ class ReplicationController : public testing::Test {
     run([&] { cluster().controller->store(forced_onto(all().at("old").record, node)); });
   }
 
-  // Each of two restores continues with the node that the other one has given up.
+  // Each of two restores continues with the node that the other one has discarded.
   std::map<std::string, Bytes> diverge() {
     in_store(resource("1", "2", 1));
     on_nodes(resource("1", "2", 1));

@@ -118,7 +118,7 @@ class Simulation {
   }
 
   void recover_cluster() {
-    // After two consents, each of two copies may have been given up once.
+    // After two consents, each of two copies may have been discarded once.
     if (chance_.below(3) != 0 || consents_ >= 2) {
       return;
     }
