@@ -48,10 +48,13 @@ class Disk:
 
     def fill(self, percent=100):
         self.free()
+        self.fill_further(percent)
+
+    def fill_further(self, percent=100):
         space = os.statvfs(self.root)
         blocks = space.f_blocks if percent == 100 else space.f_bavail - int(space.f_blocks * (100 - percent) / 100)
-        with open(f'{self.root}/filler', 'wb') as f, contextlib.suppress(OSError):  # it keeps what it got
-            os.posix_fallocate(f.fileno(), 0, blocks * space.f_frsize)
+        with open(f'{self.root}/filler', 'ab') as f, contextlib.suppress(OSError):  # it keeps what it got
+            os.posix_fallocate(f.fileno(), f.tell(), blocks * space.f_frsize)
 
     def trim(self):
         """Returns the memory of deleted files to the host."""

@@ -33,6 +33,10 @@ def a_team_hears_of_a_full_disk(rig):
     rig.apply({'id': '/shop/pin', 'cmd': 'sleep 1000', 'instances': 0, 'constraints': [['hostname', 'IS', 'h2']]})
     faults.fill(rig, 'h2')
     try:
+        # The agent then releases its ballast, and the disk is only full once that is taken too.
+        eventually(lambda: rig[2].shell('! ls -l /proc/$(systemctl show -P MainPID synod-agent)/fd | grep ballast'))
+        rig[2].shell('sync -f /')
+        rig[2].disk.fill_further()
         eventually(lambda: rig.synod('status | grep "h2 accepts no tasks"'), 90)
         rig.synod('scale shop/pin 1 --timeout 1s', user='ann', code=4)
         eventually(lambda: rig.synod('explain shop/pin | grep "h2 is out of disk space"', user='ann'), 30)
