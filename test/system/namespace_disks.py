@@ -1,4 +1,5 @@
 """Teams fill a node's disk on a secure cluster, slowly and fast, and /pay keeps writing."""
+import errno
 import json
 import os
 import shutil
@@ -122,6 +123,26 @@ def runs_away(rig, team, command, failures_max=0, percent=87, **fields):
         rig[1].disk.trim()
 
 
+def one_allocation(rig):
+    """In a container, in a task without an image, and beside each."""
+    script = ('sh -ec "cd {}; fallocate -l 30000000 a; [ \\$(stat -c %b a) -gt 58000 ]; '
+              'if fallocate -l 99000000000 b; then false; fi; [ \\$(stat -c %b b) = 0 ]; rm a b"')
+    failed_writes(rig)
+    rig.apply({'id': '/shop/plain', 'cmd': 'sleep 999', 'cpus': 0.01})
+    for app, directory in ('web', '/data'), ('web', '/'), ('plain', '.'):
+        rig.synod(f'exec shop/{app} -- {script.format(directory)}')
+    for image in '--image busybox', '':
+        rig.synod(f'run --foreground --name shop/once$RANDOM {image} -- {script.format("." if not image else "/")}',
+                  user='ann')
+    rig.synod('exec shop/web -- sh -c "fallocate -l 1000000 /dev/shm/a"')
+    ring = 'import ctypes as c; l = c.CDLL(None, use_errno=True); l.syscall(425, 1, bytes(120)); print(c.get_errno())'
+    rig.laptop.write('/srv/ring.json', json.dumps({'id': '/shop/plain', 'cmd': f"python3 -c '{ring}'; sleep 999"}))
+    rig.synod('apply /srv/ring.json')
+    says(rig, 'logs shop/plain', str(errno.ENOSYS))
+    rig.synod('delete shop/plain')
+    demand(failed_writes(rig) == 0, 'writes of /pay have failed')
+
+
 def takes_the_last(rig, team, command, failures_max):
     """The agent holds its ballast, and the host has left less than a tenth of the reserve."""
     eventually(lambda: rig[1].shell('ls -l /proc/$(systemctl show -P MainPID synod-agent)/fd | grep meta/ballast'))
@@ -191,10 +212,10 @@ def test(rig, check):
     check("the host's temporary files count",
           lambda: runs_away(rig, 'tmp', 'fallocate -l 1600000000 /var/tmp/leak', container=None))
     check('host paths count', host_path, rig)
-    grab = 'for i in $(seq 600); do fallocate -l 99000000000 /data/$MESOS_TASK_ID; sleep 0.1; done'
-    check('the others get the ballast after fallocate has taken all',
-          lambda: runs_away(rig, 'grab', grab, failures_max=50, instances=2))
-    check('also on a disk that was almost full', takes_the_last, rig, 'last', grab, 50)
+    check('fallocate works, and one that is too large takes nothing', one_allocation, rig)
+    grab = 's=99000000000; for i in $(seq 600); do fallocate -l $s /data/$MESOS_TASK_ID.$i || s=$((s / 2)); done'
+    check('loops of fallocate stop before any other write fails', lambda: runs_away(rig, 'grab', grab, instances=2))
+    check('the others get the ballast on a disk that was almost full', takes_the_last, rig, 'last', grab, 50)
     check('a slow writer there gets the ballast, and then stops', takes_the_last, rig, 'slow',
           'for i in $(seq 600); do fallocate -l 4000000 /data/$i; sleep 0.2; done', 0)
     check("one team's images leave room for another's", images, rig)

@@ -75,7 +75,8 @@ void Node::perform(const core::Effect& effect) {
                group_volumes_of(options_.work_dir, *core_, of->container)};
     }
     leases_->watch(spawn->container);
-    launcher_->spawn(*spawn, core_->agent_id(), group, disk_guard_->admit(spawn->container));
+    launcher_->spawn(*spawn, core_->agent_id(), group, disk_guard_->admit(spawn->container),
+                     disk_guard_->executor_variables(spawn->container));
   } else if (const auto* release = std::get_if<core::Release>(&effect)) {
     disk_guard_->before_start(release->container,
                               [this, id = release->container] { launcher_->release(id); });

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "orchestration/agent/disk/disk_guard.h"
 #include "orchestration/agent/io/session.h"
 #include "orchestration/agent/io/session_input.h"
 #include "orchestration/agent/model/convert.h"
@@ -289,10 +290,14 @@ Result<ports::ProcessSpec> OperatorApi::plan_of(
     terminal = ports::TerminalSize{static_cast<std::uint16_t>(size.rows()),
                                    static_cast<std::uint16_t>(size.columns())};
   }
-  return containerizer::plan_session(
-      node_.launcher_->options(), request,
-      {session_name(launch.container_id()), launch.command(), terminal, environment,
-       process_of(*executor), caller.debug_image});
+  auto spec =
+      containerizer::plan_session(node_.launcher_->options(), request,
+                                  {session_name(launch.container_id()), launch.command(), terminal,
+                                   environment, process_of(*executor), caller.debug_image});
+  if (spec.ok()) {
+    node_.disk_guard_->limit_session(executor->spec.walls, *spec);
+  }
+  return spec;
 }
 
 void OperatorApi::spawn_session(const Call& call, Caller caller,

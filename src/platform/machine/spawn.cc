@@ -19,7 +19,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <thread>
 
+#include "platform/machine/posix/allocation_limit.h"
 #include "platform/machine/posix/descriptor_limit.h"
 #include "platform/machine/posix/proc.h"
 #include "platform/machine/posix/terminal.h"
@@ -451,6 +453,7 @@ Status prepare(const ports::ProcessSpec& spec, Plan& plan, SpawnedProcess& proce
   process.program = spec.argv[0];
   plan.programs = candidates(spec);
   auto env = spec.env;
+  env.erase(limit_allocations_variable);
   if (!spec.user.empty() || spec.is_login) {
     SYNOD_TRY(plan_user(spec, env, plan));
   }
@@ -616,20 +619,7 @@ pid_t fork_child(Plan& plan, std::uint64_t namespaces, int& pidfd) {
   return pid;
 }
 
-}  // namespace
-
-Status spawn_in_network(const std::string& file) {
-  SYNOD_TRY_ASSIGN(network_of_children(), open_path(file, O_RDONLY));
-  return {};
-}
-
-void spawn_with_seccomp(Bytes program) {
-  std::vector<sock_filter>& filter = seccomp_of_children();
-  filter.resize(program.size() / sizeof(sock_filter));
-  std::memcpy(filter.data(), program.data(), filter.size() * sizeof(sock_filter));
-}
-
-Result<SpawnedProcess> spawn_process(const ports::ProcessSpec& spec) {
+Result<SpawnedProcess> spawn_from_this_thread(const ports::ProcessSpec& spec) {
   Plan plan;
   SpawnedProcess process;
   SYNOD_TRY(prepare(spec, plan, process));
@@ -674,6 +664,33 @@ Result<SpawnedProcess> spawn_process(const ports::ProcessSpec& spec) {
     return std::move(begun).error();
   }
   return process;
+}
+
+}  // namespace
+
+Status spawn_in_network(const std::string& file) {
+  SYNOD_TRY_ASSIGN(network_of_children(), open_path(file, O_RDONLY));
+  return {};
+}
+
+void spawn_with_seccomp(Bytes program) {
+  std::vector<sock_filter>& filter = seccomp_of_children();
+  filter.resize(program.size() / sizeof(sock_filter));
+  std::memcpy(filter.data(), program.data(), filter.size() * sizeof(sock_filter));
+}
+
+Result<SpawnedProcess> spawn_process(const ports::ProcessSpec& spec) {
+  const auto limit = spec.env.find(limit_allocations_variable);
+  if (limit == spec.env.end()) {
+    return spawn_from_this_thread(spec);
+  }
+  // A thread never loses the limit. Where the kernel lacks it, the process runs all the same.
+  std::optional<Result<SpawnedProcess>> spawned;
+  std::thread([&] {
+    static_cast<void>(limit_allocations(limit->second));
+    spawned.emplace(spawn_from_this_thread(spec));
+  }).join();
+  return *std::move(spawned);
 }
 
 Status release_process(SpawnedProcess& process) {

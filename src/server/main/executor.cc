@@ -18,6 +18,7 @@
 #include "orchestration/executor/shim.h"
 #include "platform/machine/datagrams.h"
 #include "platform/machine/machine.h"
+#include "platform/machine/posix/allocation_limit.h"
 #include "platform/machine/posix/dnat.h"
 #include "platform/machine/posix/mounts.h"
 #include "platform/machine/posix/untrusted_paths.h"
@@ -97,6 +98,15 @@ void hide_other_processes() {
   }
 }
 
+// Where the kernel or an agent's own container does not allow it, the agent's ballast remains.
+void limit_task_allocations() {
+  constexpr char variable[] = "SYNOD_TASK_ALLOCATIONS";
+  if (const char* file = std::getenv(variable)) {
+    static_cast<void>(machine::limit_allocations(file));
+    ::unsetenv(variable);
+  }
+}
+
 // The command and its checks run in the network of their group, and look names up as it does. No
 // program of root's stands between us and them, so none sees their environment.
 Status join_group_network(const executor::Options& options) {
@@ -168,6 +178,7 @@ int executor_main(const std::vector<std::string>& arguments) {
   const std::string resolv_conf = mount_task_resolv_conf();
   set_task_attributes();
   hide_other_processes();
+  limit_task_allocations();
   const AgentsBarrier barrier;
   Flags flags("executor", "run one command task (internal; started by the agent)");
   if (const auto code = flags.parse(arguments)) {
@@ -238,6 +249,7 @@ int shim_main(const std::vector<std::string>& arguments) {
   const std::string resolv_conf = mount_task_resolv_conf();
   set_task_attributes();
   hide_other_processes();
+  limit_task_allocations();
   keep_task_resolv_conf(resolv_conf);
   const AgentsBarrier barrier;
   executor::ShimOptions options;

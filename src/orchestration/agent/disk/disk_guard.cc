@@ -24,6 +24,7 @@ constexpr Duration estimate_interval_max = Duration::seconds(5);
 constexpr Duration start_delay_max = Duration::seconds(2);
 constexpr Duration upload_idle_max = Duration::seconds(std::int64_t{6} * 3600);
 constexpr Duration suspension_max = Duration::seconds(std::int64_t{24} * 3600);
+constexpr char setting_file[] = "/meta/disk_guard";
 constexpr char shares_file[] = "/meta/disk_shares";
 constexpr char no_shares[] = "[{},{}]";
 
@@ -87,9 +88,7 @@ DiskGuard::DiskGuard(const LauncherPorts& ports, Host host)
   ports::submit(
       ports_.lane, ports_.journal_lane,
       [disk = &ports_.disk, work_dir = host_.options.work_dir] {
-        if (!ports::read_file(*disk, work_dir + "/meta/disk_guard", 16)
-                 .value_or("")
-                 .starts_with("on")) {
+        if (!ports::read_file(*disk, work_dir + setting_file, 16).value_or("").starts_with("on")) {
           return Stored();
         }
         return Stored{true,
@@ -161,6 +160,29 @@ std::string DiskGuard::admit(const core::ContainerId& container) {
     measure_due();
   }
   return why;
+}
+
+// A privileged namespace may turn seccomp off, or need its notifications itself.
+bool DiskGuard::limits_allocations(const Bytes& walls) const {
+  const auto limits = access::walls_from(walls);
+  return is_active() && !walls.empty() && limits.ok() && !limits->privileged;
+}
+
+std::map<std::string, std::string> DiskGuard::executor_variables(
+    const core::ContainerId& container) const {
+  const core::Executor* executor = host_.core.find(container);
+  if (executor == nullptr || !limits_allocations(executor->spec.walls)) {
+    return {};
+  }
+  return {{"SYNOD_TASK_ALLOCATIONS", host_.options.work_dir + setting_file}};
+}
+
+void DiskGuard::limit_session(const Bytes& walls, ports::ProcessSpec& session) const {
+  constexpr char variable[] = "SYNOD_LIMIT_ALLOCATIONS";  // of machine/posix/allocation_limit.h
+  session.env.erase(variable);
+  if (limits_allocations(walls)) {
+    session.env[variable] = host_.options.work_dir + setting_file;
+  }
 }
 
 void DiskGuard::before_start(const core::ContainerId& container, std::function<void()> start) {

@@ -36,6 +36,10 @@ class DiskGuard {
 
   // Why it may not start; empty if it may.
   std::string admit(const core::ContainerId& container);
+  // Keep fallocate from taking the last space: for the environment of a container's executor, and
+  // for a session beside it.
+  std::map<std::string, std::string> executor_variables(const core::ContainerId& container) const;
+  void limit_session(const Bytes& walls, ports::ProcessSpec& session) const;
   // Calls `start` once the container's volumes are measured, or that has taken too long.
   void before_start(const core::ContainerId& container, std::function<void()> start);
   // Before each piece: why it may not be stored in these paths, which count for the namespace.
@@ -71,6 +75,7 @@ class DiskGuard {
   };
 
   bool is_active() const { return is_enabled_ && host_.has_access_control; }
+  bool limits_allocations(const Bytes& walls) const;
   ports::ProcessSpec shell() const;
   std::string refusal_of_task(const std::string& name_space, const std::string& app) const;
   std::string refusal_of_transfer(const std::string& name_space, const std::string& app = {}) const;

@@ -177,7 +177,7 @@ struct Launcher::Launch {
 };
 
 void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id, const Group& group,
-                     const std::string& refusal) {
+                     const std::string& refusal, std::map<std::string, std::string> variables) {
   const core::ContainerId id = effect.container;
   auto launch = std::make_shared<Launch>();  // shared with the callback that brings its image
   launch->key = sandbox_key(agent_id, effect.executor, id);
@@ -207,6 +207,8 @@ void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id, con
            why.message);
     return;
   }
+  variables.merge(plan->process.env);
+  plan->process.env = std::move(variables);
   container.sandbox = plan->sandbox;
   container.parent = containerizer::parent_directory(options_.work_dir, launch->key);
   launch->plan = std::move(*plan);

@@ -61,9 +61,9 @@ class Launcher {
     containerizer::CgroupLimits limits;
     std::vector<containerizer::VolumePath> volumes;
   };
-  // With a `refusal`, the launch fails for that reason.
+  // With a `refusal`, the launch fails for that reason. `variables` are for the executor.
   void spawn(const core::Spawn& effect, const std::string& agent_id, const Group& group,
-             const std::string& refusal);
+             const std::string& refusal, std::map<std::string, std::string> variables);
   void release(const core::ContainerId& container);
   void watch(const core::ContainerId& container, const core::ProcessRef& process,
              const containerizer::SandboxKey& key);

@@ -1,0 +1,22 @@
+// Keeps fallocate(2) from taking the last space of a file system. It is the only call that fills a
+// disk faster than anybody can watch.
+//
+// Source   seccomp_unotify(2); docs/decisions/4000-fast-writers.md.
+// Threads  Starts one that answers the calls, and that ends with the last limited process.
+#pragma once
+
+#include <string>
+
+#include "platform/base/result.h"
+
+namespace synod::machine {
+
+// In the environment of a ProcessSpec: that process is started under the limit, which holds as long
+// as we run. The value is the `file` below.
+inline constexpr char limit_allocations_variable[] = "SYNOD_LIMIT_ALLOCATIONS";
+
+// For the calling thread, and the threads and processes that it starts afterwards. `file` is on the
+// file system, and all limited processes lock it. Needs CAP_SYS_ADMIN and Linux 5.9.
+Status limit_allocations(const std::string& file);
+
+}  // namespace synod::machine
