@@ -303,6 +303,9 @@ synod_system_test(system_operations_together 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/operations_together.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_operations_resumed 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/operations_resumed.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_suspended_room 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/suspended_room.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_suspended_room PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_team_tokens 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/team_tokens.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_cluster_backup_joined 300 ${system}

@@ -131,6 +131,8 @@ class Allocator {
     // Everything free may go to anybody: nothing reserved, revocable or shared.
     bool plain = true;
     bool has_gpus = false;
+    Resources room;  // kept for `room_owner`
+    FrameworkKey room_owner;
   };
 
   // allocator.cc: events
@@ -148,6 +150,7 @@ class Allocator {
   void on(const Suppress& event);
   void on(const Revive& event);
   void on(const SetWeight& event);
+  void on(const KeepRoom& event);
   void on(const Wake& event);
   void on(const Turn& event);
   Framework& framework(FrameworkKey key);
@@ -180,6 +183,8 @@ class Allocator {
   // Whether anything there may be offered to it.
   bool may_have_any(const Agent& agent, const Client& client) const;
   Resources part_for(const Agent& agent, const Client& client, const Resources& free) const;
+  // The same, without the room that is kept for another.
+  Resources offerable_part(const Agent& agent, const Client& client, const Resources& free) const;
   // `whole`: it was all that is free.
   void give(AgentKey key, Agent& agent, Client& client, Resources amount, bool whole);
   bool is_allocatable(const Amounts& amounts) const;

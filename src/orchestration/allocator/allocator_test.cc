@@ -13,6 +13,7 @@
 //   keep f1 a1 AMOUNT [refuse=]           uses AMOUNT of its offer there, declines the rest
 //   suppress f1 [roles=a]  revive f1 [roles=a]  weight role 2
 //   quota role guarantee=cpus:1 limit=cpus:2;mem:0   (none of both: no quota)
+//   room a1 f1 [AMOUNT]   keeps it for f1
 //   fill A=cpus:1;mem:4 B=cpus:3;mem:1  each keeps one such task of every offer that holds one and
 //                  declines the rest, until nobody can; tells how many tasks each has
 //   wait 500       time passes; what falls due in it happens
@@ -190,6 +191,10 @@ class World : public script::Handler {
     const std::string& verb = command.verb();
     if (verb == "weight") {
       send(SetWeight{command.word(0), resources::parse_milli(command.word(1)).value()});
+    } else if (verb == "room") {
+      send(KeepRoom{
+          agent_key(command.word(0)), framework_key(command.word(1)),
+          resources::parse_resources(command.words.size() > 3 ? command.word(2) : "").value()});
     } else if (verb == "quota") {
       SetQuota event{command.word(0), {}};
       for (const auto& [name, amounts] : {std::pair("guarantee", &event.quota.guarantees),

@@ -97,7 +97,11 @@ std::size_t Allocator::allocate_by_quota(AgentKey key) {
       }
       ++visits;
       const std::string& role = client.node->path;
-      Resources part = quotas_.allowed(role, part_for(giving, client, rest), promised);
+      Resources part = quotas_.allowed(role, offerable_part(giving, client, rest), promised);
+      if (!giving.room.empty() && client.framework == giving.room_owner && !promised &&
+          quota == nullptr && may_have_any(giving, client)) {
+        part.add(intersect(rest - part, giving.room - part));
+      }
       if (part.empty() || (!is_more && !is_allocatable(amounts_known(giving, part))) ||
           is_filtered(client, key, giving, part)) {
         return true;

@@ -136,12 +136,20 @@ struct Charge {
   bool is_over = false;
 };
 
+// From now on no other framework is offered this much of what is free there, and no guarantee keeps
+// it from this one. It replaces what was kept on the agent before.
+struct KeepRoom {
+  AgentKey agent;
+  FrameworkKey framework;
+  Resources amount;
+};
+
 struct Wake {};  // the instant of WakeAt has come
 struct Turn {};  // the answer to Continue
 
 SYNOD_ONE_OF(EventBody, AddFramework, UpdateFramework, RemoveFramework, SetFrameworkActive,
              AddAgent, UpdateAgent, RemoveAgent, SetAgentActive, Found, Convert, Recover, Suppress,
-             Revive, SetWeight, SetQuota, Charge, Wake, Turn);
+             Revive, SetWeight, SetQuota, Charge, KeepRoom, Wake, Turn);
 
 struct Event {
   Instant now;

@@ -56,6 +56,10 @@ struct PrintEvent {
   void operator()(const SetWeight& e) {
     out << "weight " << e.role << "=" << resources::milli_to_string(e.weight);
   }
+  void operator()(const KeepRoom& e) {
+    out << "keep agent=" << e.agent.value() << " framework=" << e.framework.value() << " "
+        << to_string(e.amount);
+  }
   void operator()(const Charge& e) {
     out << (e.is_over ? "discharge " : "charge ") << e.role << " " << to_string(e.amount);
   }

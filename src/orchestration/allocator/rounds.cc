@@ -24,6 +24,14 @@ void Allocator::queue_round() {
   round_start_ = now_;
 }
 
+void Allocator::on(const KeepRoom& event) {
+  Agent& known = agent(event.agent);
+  known.room = event.amount;
+  known.room_owner = event.framework;
+  ++known.growth;  // for the others, if less is kept
+  queue(event.agent, known);
+}
+
 void Allocator::on(const Wake&) {
   wake_asked_ = Instant::max();
   if (options_.mode == Mode::interval && next_interval_ <= now_) {
@@ -130,7 +138,7 @@ bool Allocator::may_have_any(const Agent& agent, const Client& client) const {
 }
 
 bool Allocator::may_take_all(const Agent& agent, const Client& client) const {
-  if (!may_have_any(agent, client)) {
+  if (!may_have_any(agent, client) || !agent.room.empty()) {
     return false;
   }
   return agent.plain || std::all_of(agent.free.begin(), agent.free.end(),
@@ -148,6 +156,15 @@ Resources Allocator::part_for(const Agent& agent, const Client& client,
     if (may_have(client, item)) {
       part.add(item);
     }
+  }
+  return part;
+}
+
+Resources Allocator::offerable_part(const Agent& agent, const Client& client,
+                                    const Resources& free) const {
+  Resources part = part_for(agent, client, free);
+  if (!agent.room.empty() && client.framework != agent.room_owner) {
+    part.subtract(agent.room);
   }
   return part;
 }
@@ -171,10 +188,10 @@ std::size_t Allocator::allocate(AgentKey key) {
       given.emplace_back(&client, std::move(giving.free));
       return false;
     }
-    if (giving.plain) {
+    if (giving.plain && giving.room.empty()) {
       return true;  // it may have nothing of what all others may have
     }
-    Resources part = part_for(giving, client, given.empty() ? giving.free : rest);
+    Resources part = offerable_part(giving, client, given.empty() ? giving.free : rest);
     if (part.empty() || !is_allocatable(amounts_known(giving, part)) ||
         is_filtered(client, key, giving, part)) {
       return true;

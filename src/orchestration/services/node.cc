@@ -659,6 +659,9 @@ void Node::submit(const core::Event& event) {
     applies_.on_change(*change, effects);
     projects_.on_change(*change);
   }
+  if (link_ != nullptr) {
+    link_->keep_rooms(room_keeper_.after(core_, event));
+  }
   store_->gather([&] {
     for (const core::Effect& effect : effects) {
       perform(effect);

@@ -242,6 +242,7 @@ class Node : public election::ElectionHandler {
   std::unique_ptr<rights::Keeper> rights_;
   std::unique_ptr<RecordStore> store_;
   std::unique_ptr<RecordMove> move_;
+  core::RoomKeeper room_keeper_;
   std::unique_ptr<SchedulerLink> link_;
   OfferGate offer_gate_{lane_, [this](const core::Event& event) { hear_master(event); },
                         [this](const core::Reconcile& question) { link_->perform(question); }};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/master_extras.h"
 #include "orchestration/mesos/member_order.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
@@ -136,6 +137,11 @@ void SchedulerLink::describe(Message* message) const {
     info->add_roles(folder);
     message->add_suppressed_roles(folder);
   }
+  for (const auto& [agent, room] : rooms_) {
+    v1::Label* label = info->mutable_labels()->add_labels();
+    label->set_key(mesos::room_label);
+    label->set_value(agent + " " + to_string(room));
+  }
   info->set_hostname(options_.hostname);
   if (!options_.web_url.empty()) {
     info->set_webui_url(options_.web_url);
@@ -156,6 +162,7 @@ void SchedulerLink::subscribe() {
   Call call;
   call.set_type(Call::SUBSCRIBE);
   describe(call.mutable_subscribe());
+  told_rooms_ = rooms_;
   if (!framework_id_.empty()) {
     call.mutable_framework_id()->set_value(framework_id_);
   }
@@ -328,6 +335,7 @@ void SchedulerLink::lose() {
   refused_folders_.clear();
   wanted_folders_.reset();
   joining_ = false;
+  is_suppressed_ = false;
   heard_.clear();
   paused_ = false;
   looking_.reset();
@@ -359,7 +367,9 @@ void SchedulerLink::perform(const core::Effect& effect) {
   if (!subscribed()) {
     return;
   }
+  tell_rooms();
   if (const auto* revive = std::get_if<core::Revive>(&effect)) {
+    is_suppressed_ = false;
     wanted_folders_ = revive->folders;
     wanted_folders_->erase(role_);
     revive_roles();
@@ -367,6 +377,7 @@ void SchedulerLink::perform(const core::Effect& effect) {
   }
   if (std::holds_alternative<core::Suppress>(effect)) {
     wanted_folders_.reset();
+    is_suppressed_ = true;
   }
   std::string host;
   if (const auto* accept = std::get_if<core::Accept>(&effect)) {
@@ -415,6 +426,31 @@ void SchedulerLink::revive_roles() {
   }
 }
 
+void SchedulerLink::keep_rooms(core::Rooms rooms) {
+  rooms_ = std::move(rooms);
+  tell_rooms();
+}
+
+void SchedulerLink::tell_rooms() {
+  if (rooms_ == told_rooms_ || !subscribed()) {
+    return;
+  }
+  told_rooms_ = rooms_;
+  ++room_changes_;
+  Call call;
+  call.set_type(Call::UPDATE_FRAMEWORK);
+  call.mutable_framework_id()->set_value(framework_id_);
+  describe(call.mutable_update_framework());
+  if (is_suppressed_) {
+    call.mutable_update_framework()->add_suppressed_roles(role_);
+  }
+  declined_for_.reset();
+  post(mesos::encode_protobuf(call));
+  if (wanted_folders_ && !wanted_folders_->empty()) {
+    revive_roles();  // the update has replaced what was suppressed
+  }
+}
+
 // One at a time, and not by the subscription: where --acls refuse a role, all else goes on.
 void SchedulerLink::join_role(const std::string& folder) {
   Call call;
@@ -423,7 +459,8 @@ void SchedulerLink::join_role(const std::string& folder) {
   folders_.insert(folder);
   describe(call.mutable_update_framework());
   folders_.erase(folder);
-  const auto posted = [this, folder](mesosclient::Outcome outcome, const std::string& why) {
+  const auto posted = [this, folder, changes = room_changes_](mesosclient::Outcome outcome,
+                                                              const std::string& why) {
     if (outcome == mesosclient::Outcome::refused) {
       lane_.log().warning("services", "the quota guarantee of /{} does not apply to its apps: {}",
                           folder, why);
@@ -434,6 +471,10 @@ void SchedulerLink::join_role(const std::string& folder) {
       return;
     }
     joining_ = false;
+    if (changes != room_changes_ || !rooms_.empty()) {  // the two updates may have crossed
+      told_rooms_.reset();
+      tell_rooms();
+    }
     // The update has replaced what was suppressed.
     wanted_folders_ ? revive_roles() : perform(core::Suppress{});
   };

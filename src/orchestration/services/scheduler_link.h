@@ -21,6 +21,7 @@
 
 #include "orchestration/mesosclient/subscription.h"
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/core/suspensions/rooms.h"
 #include "platform/access/seal.h"
 #include "platform/base/backoff.h"
 #include "platform/http/client.h"
@@ -69,6 +70,8 @@ class SchedulerLink {
   const std::string& framework_id() const { return framework_id_; }
   // Subscribes again if it is another one. Resources can be reserved for all but `*`.
   void set_role(const std::string& role);
+  // The master hears of a change before any later call.
+  void keep_rooms(core::Rooms rooms);
   bool subscribed() const { return !subscription_.stream_id().empty(); }
 
   // Accept, Decline, Suppress, Revive, Kill, Acknowledge, Reconcile; others are ignored. Dropped
@@ -92,6 +95,7 @@ class SchedulerLink {
   void retry();
   const ports::HostPort& leader() const { return redirected_ ? *redirected_ : *master_; }
   void revive_roles();
+  void tell_rooms();
   void join_role(const std::string& folder);
   void post(Bytes call, mesosclient::PostOptions options = {});
 
@@ -110,6 +114,10 @@ class SchedulerLink {
   std::set<std::string> refused_folders_;
   std::optional<std::set<std::string>> wanted_folders_;  // nullopt: none are, in any role
   bool joining_ = false;
+  bool is_suppressed_ = false;
+  core::Rooms rooms_;
+  std::optional<core::Rooms> told_rooms_;
+  std::uint64_t room_changes_ = 0;
   bool has_heard_ = false;  // an event of this subscription
   mesosclient::Subscription subscription_;
   std::unique_ptr<http::Call> looking_;  // for our framework of before

@@ -214,6 +214,7 @@ void Core::registered(Agent& agent) {
     ledger_.add_agent(agent.key, agent.info->total);
     allocate(allocator::AddAgent{
         agent.key, name_of(*agent.info), agent.info->total, {}, false, place_of(*agent.info)});
+    keep_room(agent);
     set_silent(agent, true);
     watch_silence(agent);
     changed(agent);
@@ -235,6 +236,7 @@ void Core::registered(Agent& agent) {
     ledger_.add_agent(agent.key, report.info.total);
     allocate(allocator::AddAgent{
         agent.key, name_of(report.info), report.info.total, {}, false, place_of(report.info)});
+    keep_room(agent);
     ++(report.id.empty() ? counters_.agents_registered : counters_.agents_reregistered);
   } else {
     take_info(agent, report);

@@ -284,6 +284,8 @@ class Core {
   void connect(Framework& framework, const Subscribe& event, const FrameworkInfo& info);
   void wait_for(Framework& framework, Duration timeout);
   void tell_agents(Framework& framework);
+  void set_info(Framework& framework, const FrameworkInfo& info);
+  void keep_room(const Agent& agent);
   void disconnect(Framework& framework, bool revoked);
   void recover_framework(const FrameworkRecord& record);
   Framework& reported_framework(const ReportedFramework& report);

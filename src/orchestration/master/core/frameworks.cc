@@ -96,7 +96,7 @@ Core::Framework& Core::add_framework(const FrameworkId& id, const FrameworkInfo&
   Framework& framework = frameworks_[key];
   framework.key = key;
   framework.id = id;
-  framework.info = info;
+  set_info(framework, info);
   framework.state = State::recovered;
   framework.registered_at = wall_;
   SYNOD_CHECK(framework_keys_.emplace(id, key).second);
@@ -206,7 +206,7 @@ void Core::connect(Framework& framework, const Subscribe& event, const Framework
   for (const OfferKey offer : old) {
     give_back(offer, std::nullopt);
   }
-  framework.info = info;
+  set_info(framework, info);
   framework.suppressed = event.suppressed_roles;
   framework.stream = event.stream;
   framework.state = State::connected;
@@ -269,7 +269,10 @@ void Core::on(const ChangeFramework& event) {
     return;
   }
   Framework& framework = *find(event.framework);
-  framework.info = event.info;
+  // Each backup changes the rooms twice, which are of no use to agents.
+  const bool concerns_agents =
+      event.info.rooms == framework.info.rooms || event.info.roles() != framework.info.roles();
+  set_info(framework, event.info);
   framework.suppressed = event.suppressed_roles;
   const std::vector<std::string> roles = event.info.roles();
   const std::set<OfferKey> offers = framework.offers;
@@ -281,8 +284,30 @@ void Core::on(const ChangeFramework& event) {
   allocate(
       allocator::UpdateFramework{for_allocator(framework, framework.state == State::connected)});
   record(framework);
-  tell_agents(framework);
+  if (concerns_agents) {
+    tell_agents(framework);
+  }
   log_change(Change::Kind::framework_updated, framework);
+}
+
+void Core::set_info(Framework& framework, const FrameworkInfo& info) {
+  auto rooms = std::exchange(framework.info, info).rooms;
+  rooms.insert(info.rooms.begin(), info.rooms.end());
+  for (const auto& [id, amount] : rooms) {
+    if (const Agent* agent = find(id); agent != nullptr && ledger_.find(agent->key) != nullptr) {
+      allocate(allocator::KeepRoom{agent->key, {}, {}});
+      keep_room(*agent);
+    }
+  }
+}
+
+void Core::keep_room(const Agent& agent) {
+  for (const auto& [key, framework] : frameworks_) {
+    const auto room = framework.info.rooms.find(agent.id);
+    if (room != framework.info.rooms.end() && starts_apps(framework.info)) {
+      allocate(allocator::KeepRoom{agent.key, key, room->second});
+    }
+  }
 }
 
 void Core::disconnect(Framework& framework, bool revoked) {
@@ -367,6 +392,9 @@ void Core::remove_framework(FrameworkKey key, const std::string& why) {
     tell(agent, Shutdown{framework.id, {}, why});
   }
   set_timer(framework.failover_end, Instant::max(), TimerKind::failover, key.value());
+  FrameworkInfo without_rooms = framework.info;
+  without_rooms.rooms.clear();
+  set_info(framework, without_rooms);
   allocate(allocator::RemoveFramework{key});
   if (framework.state == State::connected) {
     effects_->push_back(CloseStream{framework.stream, why});

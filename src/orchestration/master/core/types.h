@@ -149,6 +149,8 @@ struct FrameworkInfo {
   std::shared_ptr<const allocator::Constraints> constraints;
   std::string malformed;  // what a look at the messages alone found wrong; "" if nothing
   Bytes bytes;            // FrameworkInfo without id
+  // From its labels: what no other framework may be offered. Counts only if it starts_apps().
+  std::map<AgentId, Resources> rooms = {};
 
   // What it subscribes to: `multi_roles` with MULTI_ROLE, else `role` or "*".
   std::vector<std::string> roles() const;

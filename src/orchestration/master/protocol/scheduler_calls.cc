@@ -4,8 +4,10 @@
 
 #include "orchestration/master/protocol/constraints.h"
 #include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/master_extras.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
+#include "orchestration/resources/text.h"
 #include "orchestration/translate/amounts.h"
 #include "orchestration/translate/framework.h"
 #include "orchestration/translate/resources.h"
@@ -297,6 +299,13 @@ core::FrameworkInfo framework_info_of(const mesos::v1::FrameworkInfo& info) {
   out.failover_timeout = timeout.ok() ? std::optional(*timeout) : std::nullopt;
   out.checkpoint = info.checkpoint();
   out.capabilities = capabilities_of(info);
+  for (const mesos::v1::Label& label : info.labels().labels()) {
+    if (const std::size_t space = label.value().find(' ');
+        label.key() == mesos::room_label && space != std::string::npos) {
+      out.rooms[{label.value().substr(0, space)}] =
+          resources::parse_resources(label.value().substr(space + 1)).value_or({});
+    }
+  }
   mesos::v1::FrameworkInfo without_id = info;
   without_id.clear_id();
   out.bytes = mesos::encode_protobuf(without_id);

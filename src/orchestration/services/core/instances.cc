@@ -38,12 +38,6 @@ bool must_rest(const Core::Entry& entry, const Instance& instance) {
          !(is_over(instance.phase) && entry.app.keeps_result);
 }
 
-// After its suspension it can start nowhere else. A persistent volume has a reservation for that.
-bool needs_its_room(const Core::Entry& entry, const Instance& instance) {
-  return is_suspended(entry, instance.index) && entry.app.volumes.empty() &&
-         !entry.app.claims.empty();
-}
-
 // Whether anybody who asks for the app goes on to be served without it.
 bool others_serve(const Core::Entry& entry, const Instance& instance) {
   return !entry.removed && !entry.places.empty() &&

@@ -15,6 +15,11 @@ const Suspension* suspension_of(const Core::Entry& entry, std::uint32_t index);
 inline bool is_suspended(const Core::Entry& entry, std::uint32_t index) {
   return !entry.suspensions.empty() && suspension_of(entry, index) != nullptr;
 }
+// After its suspension it can start nowhere else. A persistent volume has a reservation for that.
+inline bool needs_its_room(const Core::Entry& entry, const Instance& instance) {
+  return is_suspended(entry, instance.index) && entry.app.volumes.empty() &&
+         !entry.app.claims.empty();
+}
 // Of an operation that is under way; nullptr if there is none.
 const Suspension* active_suspension(const Core::Entry& entry);
 bool has_half_done_suspension(const Core::Entry& entry);
