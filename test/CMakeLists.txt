@@ -580,7 +580,9 @@ foreach(name c kazoo node etcd-node etcd-go openid go back-to-back mesos-framewo
 endforeach()
 synod_system_test(interop_docker 3600 TIMED HUNT "${PROJECT_SOURCE_DIR}/interop/run" docker)
 synod_system_test(interop_guides 7200 TIMED HUNT "${PROJECT_SOURCE_DIR}/interop/run" guides)
-set_tests_properties(interop_docker interop_guides PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(interop_docker_recorded 900 BUSY ${system} "${PROJECT_SOURCE_DIR}/interop/docker/random_sequences.py"
+  "${PROJECT_BINARY_DIR}/interop-docker" --recorded)
+set_tests_properties(interop_docker interop_docker_recorded interop_guides PROPERTIES SKIP_RETURN_CODE 77)
 # The alert rules by promtool; and a real Prometheus beside a real cluster in which each of them is made to fire.
 synod_system_test(interop_alert_rules 120 "${PROJECT_SOURCE_DIR}/interop/prometheus/run" rules)
 synod_system_test(interop_prometheus 600 BUSY HUNT "${PROJECT_SOURCE_DIR}/interop/run" prometheus)

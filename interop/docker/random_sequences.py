@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """Plays seeded scripts on Docker and on Synod, each in namespaces of its own, and fails for an unlisted difference.
 
-What Docker did is kept in FOLDER/played, so a second run of a seed costs only Synod's half.
+What Docker did is kept in FOLDER/played, so a second run of a seed costs only Synod's half. CI has no Docker, and
+compares with the histories in sequences/recorded. After a change of the scripts or probes, delete these and run
+`interop/docker/run sequences --recorded --on docker`.
 """
 
 import argparse
@@ -33,6 +35,8 @@ from sequences.scripts import TEAM_SEEDS, Step, generate, simpler  # noqa: E402
 from sequences.team import Team  # noqa: E402
 
 PR_SET_CHILD_SUBREAPER = 36
+RECORDED = HERE / 'sequences/recorded'
+RECORDED_SEEDS = {'seed': 1, 'count': 8}
 
 
 def box(scratch: str) -> object:
@@ -85,11 +89,15 @@ class Engines:
 
     def record(self, name: str, steps: list[Step]) -> pathlib.Path:
         digest = hashlib.sha256(json.dumps([steps, MAIN, PROBE]).encode()).hexdigest()
+        if name == 'docker' and self.options.recorded:
+            return RECORDED / f'{digest[:16]}.json'
         return pathlib.Path(self.options.folder, 'played', name, digest)
 
     def play(self, name: str, scripts: list[list[Step]]) -> list[list[Seen]]:
         reuses = name == 'docker' or self.options.resume
         if new := [steps for steps in scripts if not (reuses and self.record(name, steps).exists())]:
+            if name == 'docker' and self.options.recorded and self.options.on != 'docker':
+                sys.exit(f'a script has no recorded history.\n{__doc__}')
             if name not in self.pipes:
                 self.pipes[name], theirs = multiprocessing.Pipe()
                 multiprocessing.get_context('spawn').Process(target=serve, args=(name, self.options, theirs)).start()
@@ -97,7 +105,10 @@ class Engines:
             self.pipes[name].send(new)
             for steps, history in zip(new, self.pipes[name].recv(), strict=True):
                 self.record(name, steps).parent.mkdir(parents=True, exist_ok=True)
-                self.record(name, steps).write_text(json.dumps(history))
+                for seen in history if name == 'docker' and self.options.recorded else ():
+                    if 'command errors' in seen:
+                        seen['command errors'] = ''  # they name temporary paths
+                self.record(name, steps).write_text(json.dumps(history) + '\n')
         return [json.loads(self.record(name, steps).read_text()) for steps in scripts]
 
     def compare(self, scripts: list[list[Step]]) -> list[tuple[int, Difference | None]]:
@@ -138,9 +149,15 @@ def main() -> int:
     parser.add_argument('--on', choices=('synod', 'rig', 'docker'), default='synod',
                         help="rig: every tenth seed, as a team's user; docker: only record")
     parser.add_argument('--resume', action='store_true', help="keep what is recorded of Synod's half too")
+    parser.add_argument('--recorded', action='store_true', help="the seeds whose Docker half is in the sources")
     Software.add_flags(parser)
     parser.set_defaults(synod=os.environ['SYNOD'])
     options = parser.parse_args()
+    if options.recorded:
+        vars(options).update(RECORDED_SEEDS, shrink=0)
+        if os.geteuid() != 0:
+            print('skipped: not root')
+            return 77
     every = TEAM_SEEDS if options.on == 'rig' else 1
     seeds = [seed for seed in range(options.seed, options.seed + options.count) if seed % every == 0]
     size = options.batch * (1 if options.on == 'rig' else 2)  # the seeds of a rig are all even
