@@ -601,7 +601,7 @@ groups:
         body: {kind!: backup|restore|import|move|remove, app: string, instance: integer, agent_id: string, volume: string,
                path: string, live: boolean, 'yes': boolean, force: boolean, manifest: object, only: [string],
                volume_id: string, host_paths: boolean, restricted: boolean, if_stopped: boolean,
-               with_apps: [string]}
+               with_instances: [string]}
       GET /synod/v1/volume-operations/{id}: {at: {scheduler: change}, does: Get an operation}
       POST /synod/v1/volume-operations/{id}:
         {internal: true, at: {scheduler: change}, does: Send or receive a piece of its data, query: [piece], body: bytes, gives: {200: bytes}}

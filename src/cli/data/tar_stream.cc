@@ -141,6 +141,38 @@ PieceSource with_empty_file(PieceSource archive, const std::string& name) {
   };
 }
 
+PieceSource with_empty_file_in(PieceSource archive, const std::string& directory,
+                               const std::string& name) {
+  static constexpr std::uint64_t piece_size = 262'144;
+  constexpr std::size_t prefix_size_max = 155;  // of a header
+  return
+      [reader = std::make_shared<PieceReader>(std::move(archive)), wanted = "./" + directory + "/",
+       name, left = std::uint64_t{0}, is_searching = true]() mutable -> Result<Bytes> {
+        Bytes piece;
+        while (is_searching && piece.size() < piece_size) {
+          if (left != 0) {
+            SYNOD_TRY_ASSIGN(const ByteView content, reader->take(std::min(left, piece_size)));
+            left -= content.size();
+            piece += content;
+            continue;
+          }
+          SYNOD_TRY_ASSIGN(const TarEntry entry, read_tar_entry(*reader));
+          left = entry.padded_size;
+          is_searching = !entry.header.empty() && entry.name != wanted;
+          piece += entry.header.empty() ? Bytes(tar_block_size, '\0') : entry.header;
+          if (entry.name == wanted && wanted.size() > prefix_size_max) {
+            return Error{ErrorCode::unsupported, "the path " + wanted + " is too long"};
+          }
+          piece += entry.name == wanted ? tar_header(wanted + name, 0, 1, entry.owner) : Bytes();
+        }
+        if (!piece.empty()) {
+          return piece;
+        }
+        SYNOD_TRY_ASSIGN(const ByteView rest, reader->take_some(UINT64_MAX));
+        return Bytes(rest);
+      };
+}
+
 PieceSource source_of(Bytes bytes) {
   return [bytes = std::move(bytes)]() mutable -> Result<Bytes> { return std::exchange(bytes, {}); };
 }

@@ -51,6 +51,9 @@ bool is_archived_before(std::string_view one, std::string_view other);
 Status check_archive(PieceSource archive);
 // The archive and an empty file, which belongs to the owner of its top directory.
 PieceSource with_empty_file(PieceSource archive, const std::string& name);
+// Likewise, in a directory of the archive, such as "data/db". Without that it adds nothing.
+PieceSource with_empty_file_in(PieceSource archive, const std::string& directory,
+                               const std::string& name);
 PieceSource source_of(Bytes bytes);
 
 }  // namespace synod::cli

@@ -70,7 +70,9 @@ Bytes tar_header(const std::string& name, std::uint64_t size, std::int64_t modif
   const auto put = [&block](std::size_t at, const std::string& field) {
     block.replace(at, field.size(), field);
   };
-  put(0, name);
+  const std::size_t slash = name.size() > 100 ? name.rfind('/') : std::string::npos;
+  put(0, name.substr(slash + 1));
+  put(345, slash == std::string::npos ? "" : name.substr(0, slash));
   put(100, "0000600");  // mode
   put(tar_user_at, tar_field(owner.user, tar_id_size));
   put(tar_group_at, tar_field(owner.group, tar_id_size));

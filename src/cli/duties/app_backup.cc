@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 
 #include "cli/client/waiting.h"
@@ -68,60 +69,82 @@ bool is_saved_with_other(const std::string& name, const AppVolumes& volumes,
   return has_backup_labels(app) ? joins_backup(name, volumes) : !volumes.saved_with.empty();
 }
 
-// Whether one operation can copy its volumes and another app's, and stop it for that.
+bool saves_one_replica(const json::Value& app) {
+  return app["labels"]["backup.mode"].as_string() == "one";
+}
+
+bool makes_dump(const json::Value& app) {
+  return !app["labels"][services::backup_command_label].as_string().empty() &&
+         app["instances"].as_int() != 0;
+}
+
+// Whether its instances on some node cannot stop together.
+bool must_keep_running(const AppVolumes& volumes, const json::Value& app) {
+  const std::int64_t least = app["minAvailable"].as_int();
+  return least != 0 && std::ranges::any_of(volumes.instances, [&](const auto& one) {
+           return one.second.is_in_use &&
+                  app["instances"].as_int() -
+                          std::ssize(part_on(volumes, one.second.agent).instances) <
+                      least;
+         });
+}
+
+// An app whose backup must fail would make that of its group fail too.
 bool can_be_grouped(const AppVolumes& volumes, const json::Value& app) {
   const std::string_view mode = app["labels"]["backup.mode"].as_string();
-  return !app.is_null() && volumes.target.is_null() && volumes.instances.size() == 1 &&
-         volumes.instances.contains("1") && (mode.empty() || mode == "each") &&
-         app["minAvailable"].as_int() == 0;
+  return !app.is_null() && volumes.target.is_null() && app["mode"].as_string() != "global" &&
+         (mode.empty() || mode == "each" || mode == "one") &&
+         (makes_dump(app) || !must_keep_running(volumes, app));
+}
+
+void merge_job(const json::Value& other, json::Value* job) {
+  const json::Value own = *job;
+  json::Value others = json::Value(own["others"]).push(other["path"]);
+  for (const json::Value& one : other["others"].items()) {
+    others.push(one);
+  }
+  job->set("others", others)
+      .set("suspends", own["suspends"].as_bool() || other["suspends"].as_bool())
+      .set("limit_s", std::max(own["limit_s"].as_int(default_limit_s),
+                               other["limit_s"].as_int(default_limit_s)));
 }
 
 // Apps that have further volumes beside a shared one become one job. Copies from two moments could
 // not restore both.
 void join_groups(const StoredData& data, const std::map<std::string, json::Value>& apps,
                  std::map<std::string, json::Value>* jobs) {
-  std::vector<std::string> names;
-  std::multimap<std::pair<std::string, std::string>, std::string> users;
+  // By namespace. Apps outside folders may share volumes too.
+  std::map<std::string, std::vector<std::string>> candidates;
   for (const auto& [name, job] : *jobs) {
-    if (!apps.contains(name) || !can_be_grouped(data.owners.at(name), apps.at(name))) {
-      continue;
-    }
-    names.push_back(name);
-    for (const auto& volume : data.owners.at(name).volumes) {
-      users.emplace(volume, name);
+    if (apps.contains(name) && can_be_grouped(data.owners.at(name), apps.at(name)) &&
+        !data.owners.at(name).volumes.empty()) {
+      candidates[name.substr(0, name.find('/') + 1)].push_back(name);
     }
   }
-  // Only the first of a group may have persistent volumes.
-  std::ranges::stable_partition(
-      names, [&](const auto& one) { return data.owners.at(one).has_persistent; });
-  // Apps outside folders may share volumes too.
-  const auto folder_of = [](const std::string& app) { return app.substr(0, app.find('/') + 1); };
+  // The group of such an app is copied live, so it takes only apps with a dump.
+  const auto keeps_running = [&](const std::string& name) {
+    return must_keep_running(data.owners.at(name), apps.at(name));
+  };
   std::set<std::string> taken;
-  for (const std::string& first : names) {
-    if (data.owners.at(first).path.empty() || !taken.insert(first).second) {
-      continue;
-    }
-    std::vector<std::string> group = {first};
-    for (std::size_t i = 0; i < group.size(); ++i) {
-      for (const auto& volume : data.owners.at(group[i]).volumes) {
-        for (auto [it, end] = users.equal_range(volume); it != end; ++it) {
-          if (!data.owners.at(it->second).has_persistent &&
-              folder_of(it->second) == folder_of(first) && taken.insert(it->second).second) {
-            group.push_back(it->second);
+  for (auto& [folder, names] : candidates) {
+    std::ranges::stable_partition(names, keeps_running);
+    for (const std::string& first : names) {
+      const bool is_live = keeps_running(first);
+      if ((data.owners.at(first).path.empty() && !is_live) || !taken.insert(first).second) {
+        continue;
+      }
+      std::vector<std::string> group = {first};
+      for (std::size_t i = 0; i < group.size(); ++i) {
+        for (const std::string& name : names) {
+          if (!taken.contains(name) &&
+              share_a_volume(data.owners.at(group[i]), data.owners.at(name)) &&
+              (!is_live || makes_dump(apps.at(name)))) {
+            taken.insert(name);
+            group.push_back(name);
+            merge_job(jobs->extract(name).mapped(), &jobs->at(first));
           }
         }
       }
-    }
-    for (std::size_t i = 1; i < group.size(); ++i) {
-      const json::Value other = jobs->extract(group[i]).mapped();
-      const json::Value& job = jobs->at(first);
-      json::Value others = json::Value(job["others"]).push(other["path"]);
-      for (const json::Value& one : other["others"].items()) {
-        others.push(one);
-      }
-      const std::int64_t limit_s = std::max(job["limit_s"].as_int(default_limit_s),
-                                            other["limit_s"].as_int(default_limit_s));
-      jobs->at(first).set("others", others).set("limit_s", limit_s);
     }
   }
 }
@@ -177,31 +200,48 @@ class AppBackup {
     SYNOD_TRY_ASSIGN(timeout_, backup_timeout(app_));
     SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_));
     SYNOD_TRY(take_volumes(data));
-    // The repository says which copies are finished, also after the loss of their node.
-    if (job_["attempt"].as_int() != 0) {
-      SYNOD_TRY_ASSIGN(const auto snapshots, repository_.snapshots());
-      for (const Repository::Snapshot& one : snapshots) {
-        if (one.app == "/" + name_ &&
-            one.member_after(cycle_prefix) == std::to_string(job_["cycle"].as_int())) {
-          finished_.insert(one.instance);
-        }
-      }
-    }
     // Before the volumes, so that a log position in it is never ahead of them.
     SYNOD_TRY_ASSIGN(state_, read_app_state(session_, target_, "/" + name_, app_["labels"]));
     SYNOD_TRY(read_group(data));
     SYNOD_TRY(read_sharers(data));
+    // The repository says which copies are finished, also after the loss of their node.
+    if (job_["attempt"].as_int() != 0) {
+      SYNOD_TRY_ASSIGN(const auto snapshots, repository_.snapshots());
+      for (const Repository::Snapshot& one : snapshots) {
+        if (!one.app.empty() && group_.contains(one.app.substr(1)) &&
+            one.member_after(cycle_prefix) == std::to_string(job_["cycle"].as_int())) {
+          finished_.emplace(one.app.substr(1), one.instance);
+        }
+      }
+    }
     SYNOD_TRY(save_copies());
     return !finished_.empty();
   }
 
  private:
+  using Numbers = std::vector<std::string>;  // of instances
+
   struct User {
     json::Value app;
     json::Value state;
-    std::set<std::string> within;           // the other apps of the group that have all its volumes
-    std::vector<std::string> running = {};  // its instances
-    bool has_dump = false;
+    std::set<std::string> within;  // the other apps of the group that have all its volumes
+    AppVolumes volumes;
+    bool has_dump = false;  // in the current copy
+  };
+
+  struct NewSnapshot {
+    std::string app;
+    std::string tag;
+    Numbers numbers;
+  };
+
+  // What one operation copies.
+  struct Copy {
+    std::string app;
+    std::string instance;  // empty: all
+    std::string agent;     // likewise
+    std::map<std::string, Numbers> members;
+    std::vector<NewSnapshot> snapshots = {};  // a retry looks for the last
   };
 
   Status take_volumes(const StoredData& data) {
@@ -210,6 +250,9 @@ class AppBackup {
       return Error{ErrorCode::not_found, "it has no volumes any more"};
     }
     volumes_ = found->second;
+    for (auto& [name, user] : users_) {
+      user.volumes = data.owners.contains(name) ? data.owners.at(name) : AppVolumes();
+    }
     return {};
   }
 
@@ -259,7 +302,7 @@ class AppBackup {
         continue;
       }
       if (name == name_) {
-        users_[name] = {app_, state_, within};
+        users_[name] = {app_, state_, within, volumes};
         continue;
       }
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
@@ -269,25 +312,36 @@ class AppBackup {
       }
       SYNOD_TRY_ASSIGN(const json::Value state,
                        read_app_state(session_, target_, "/" + name, app["labels"]));
-      users_[name] = {app, state, within};
-      for (const auto& [number, one] : volumes.instances) {
-        if (one.is_in_use) {
-          users_[name].running.push_back(number);
-        }
-      }
+      users_[name] = {app, state, within, volumes};
     }
     return {};
   }
 
-  // `instance`, here and below: empty for all.
-  std::vector<std::string> running(const std::string& instance) const {
-    std::vector<std::string> numbers;
-    for (const auto& [number, one] : volumes_.instances) {
-      if (one.is_in_use && (instance.empty() || instance == number)) {
-        numbers.push_back(number);
-      }
+  static Numbers numbers_of(const AppVolumes& volumes) {
+    Numbers numbers;
+    for (const auto& [number, one] : volumes.instances) {
+      numbers.push_back(number);
     }
     return numbers;
+  }
+
+  Numbers running(const std::string& name, Numbers numbers) const {
+    const auto& instances = users_.at(name).volumes.instances;
+    std::erase_if(numbers, [&](const std::string& number) {
+      return !instances.contains(number) || !instances.at(number).is_in_use;
+    });
+    return numbers;
+  }
+
+  // Its running instances whose volumes are all in the copy.
+  Numbers running_in(const Copy& copy, const std::string& name) const {
+    if (copy.members.contains(name)) {
+      return running(name, copy.members.at(name));
+    }
+    const User& user = users_.at(name);
+    const bool is_within = std::ranges::any_of(
+        user.within, [&copy](const std::string& app) { return copy.members.contains(app); });
+    return is_within ? running(name, numbers_of(part_on(user.volumes, copy.agent))) : Numbers();
   }
 
   Status run_in(const std::string& task, std::string_view command, const char* what,
@@ -299,50 +353,137 @@ class AppBackup {
 
   Status save_copies() {
     const std::string_view mode = app_["labels"]["backup.mode"].as_string();
-    if (mode == "one") {
-      SYNOD_TRY_ASSIGN(const std::string replica, choose_replica());
-      return save_copy(replica, "any");
-    }
-    if (!mode.empty() && mode != "each") {
+    if (!mode.empty() && mode != "each" && mode != "one") {
       return Error{ErrorCode::invalid_argument, "the label backup.mode must be each, one or off"};
     }
-    if (volumes_.has_named) {
-      return save_copy("", "all");
+    if (group_.size() == 1 && volumes_.has_named && mode != "one") {
+      const Numbers all = numbers_of(volumes_);
+      return save_copy({name_, "", "", {{name_, all}}, {{name_, "all", all}}});
     }
-    Status all;
-    for (const auto& [number, instance] : std::map(volumes_.instances)) {
-      const Status saved = save_copy(number, number);
+    Status all = choose_replicas();
+    for (const auto& [app, number] : instances_to_save()) {
+      const bool is_lost = group_.at(app).instances.at(number).is_lost;
+      const Status saved =
+          visited_.contains({app, number}) ? Status() : save_copy(copy_around(app, number));
       // Any other failure may repeat itself with the next instance, after that was stopped too.
-      SYNOD_TRY(instance.is_lost ? Status() : saved);
+      SYNOD_TRY(is_lost ? Status() : saved);
       all = all.ok() ? saved : all;
     }
     return all;
   }
 
-  Result<std::string> choose_replica() {
-    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name_));
-    const std::set<std::string> serving = serving_instances(state, app_);
-    Status checked = Error{ErrorCode::busy, "it has no healthy replica"};
-    for (const json::Value& task : state["tasks"].items()) {
-      const std::string number = number_of(task);
-      if (!running(number).empty() && serving.contains(number) &&
-          (!task["primary"].as_bool() || app_["instances"].as_int() == 1)) {
-        checked = check_now(number);
-        if (checked.ok()) {
-          return number;
+  std::vector<std::pair<std::string, std::string>> instances_to_save() const {
+    std::vector<std::pair<std::string, std::string>> all(replicas_.begin(), replicas_.end());
+    for (const auto& [app, volumes] : group_) {
+      for (const auto& [number, instance] : volumes.instances) {
+        // The chosen replica's copy lacks what an app beside another replica writes.
+        const auto needs_it = [&, &name = app, &agent = instance.agent](const auto& user) {
+          return user.second.within.contains(name) && !saves_one_replica(user.second.app) &&
+                 !part_on(user.second.volumes, agent).written.empty();
+        };
+        if (!saves_one_replica(users_.at(app).app) || std::ranges::any_of(users_, needs_it)) {
+          all.emplace_back(app, number);
         }
+      }
+    }
+    // Of the job's own app first: a copy's size counts in the snapshot of the app it begins with.
+    std::ranges::stable_partition(all, [this](const auto& one) { return one.first == name_; });
+    return all;
+  }
+
+  // The instance, and those of the group that share volumes with it, or with these.
+  Copy copy_around(const std::string& app, const std::string& number) {
+    const std::string& agent = group_.at(app).instances.at(number).agent;
+    std::vector<std::string> apps = {app};
+    for (std::size_t i = 0; i < apps.size(); ++i) {
+      for (const auto& [other, volumes] : group_) {
+        if (std::ranges::count(apps, other) == 0 &&
+            share_a_volume(part_on(group_.at(apps[i]), agent), volumes)) {
+          apps.push_back(other);
+        }
+      }
+    }
+    Copy copy{app, number, agent, {}};
+    std::ranges::reverse(apps);
+    for (const std::string& name : apps) {
+      const AppVolumes& volumes = group_.at(name);
+      const bool is_each = !saves_one_replica(users_.at(name).app);
+      const Numbers& numbers = copy.members[name] =
+          apps.size() > 1 || (is_each && volumes.has_named) ? numbers_of(part_on(volumes, agent))
+                                                            : Numbers{number};
+      const bool is_whole =
+          is_each && volumes.has_named && numbers.size() == volumes.instances.size();
+      for (const std::string& one : numbers) {
+        visited_.emplace(name, one);
+        const bool is_chosen = replicas_.contains(name) && replicas_.at(name) == one;
+        if (!is_whole) {
+          copy.snapshots.push_back({name, is_chosen ? "any" : one, {one}});
+        }
+      }
+      if (is_whole) {
+        copy.snapshots.push_back({name, "all", numbers});
+      }
+    }
+    return copy;
+  }
+
+  // An app without a healthy replica does not keep the others from their backups.
+  Status choose_replicas() {
+    Status all;
+    std::string agent;
+    for (const auto& [app, volumes] : group_) {
+      if (!saves_one_replica(users_.at(app).app) || finished_.contains({app, "any"})) {
+        continue;
+      }
+      if (const Result<std::string> replica = choose_replica(app, agent); replica.ok()) {
+        replicas_[app] = *replica;
+        agent = volumes.instances.at(*replica).agent;
+      } else {
+        all = replica.error();
+      }
+    }
+    return all;
+  }
+
+  // Preferably one that is copied anyway: on `agent`, or beside another app of the group.
+  Result<std::string> choose_replica(const std::string& name, const std::string& agent) {
+    const json::Value& app = users_.at(name).app;
+    const AppVolumes& volumes = group_.at(name);
+    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
+    const std::set<std::string> serving = serving_instances(state, app);
+    Numbers numbers;
+    for (const json::Value& task : state["tasks"].items()) {
+      if (serving.contains(number_of(task)) && volumes.instances.contains(number_of(task)) &&
+          (!task["primary"].as_bool() || app["instances"].as_int() == 1)) {
+        numbers.push_back(number_of(task));
+      }
+    }
+    std::ranges::stable_sort(numbers, std::greater(), [&](const std::string& number) {
+      const std::string& own = volumes.instances.at(number).agent;
+      return std::pair(own == agent, std::ranges::any_of(users_, [&](const auto& other) {
+                         return other.first != name &&
+                                share_a_volume(part_on(volumes, own), other.second.volumes);
+                       }));
+    });
+    Status checked =
+        Error{ErrorCode::busy, (name == name_ ? "it" : name) + " has no healthy replica"};
+    for (const std::string& number : running(name, numbers)) {
+      checked = check_now(name, number);
+      if (checked.ok()) {
+        return number;
       }
     }
     return checked.error();
   }
 
   // Its last health check may be older than a write that this backup must have.
-  Status check_now(const std::string& number) {
-    for (const json::Value& check : app_["healthChecks"].items()) {
+  Status check_now(const std::string& name, const std::string& number) {
+    const json::Value& app = users_.at(name).app;
+    for (const json::Value& check : app["healthChecks"].items()) {
       const std::string_view command = check["command"]["value"].as_string();
       if (!command.empty() && check["command"]["shell"].as_bool(true)) {
-        SYNOD_TRY(
-            run_in(name_ + "." + number, command, "the replica's health check", check_time_max));
+        SYNOD_TRY(run_in(fmt::format("{}.{}", name, number), command, "the replica's health check",
+                         check_time_max));
       }
     }
     return {};
@@ -380,14 +521,14 @@ class AppBackup {
   }
 
   // Whether the copy can be live: each volume then has an app whose command vouches for it.
-  Result<bool> dump_all(const std::vector<std::string>& own) {
-    users_.at(name_).running = own;
+  Result<bool> dump_all(const Copy& copy) {
     bool is_live = true;
     for (const bool is_member : {true, false}) {
       for (auto& [name, one] : users_) {
-        if (group_.contains(name) == is_member) {
-          SYNOD_TRY_ASSIGN(one.has_dump,
-                           is_member || is_live ? dump(name, one.app, one.running) : false);
+        if (copy.members.contains(name) == is_member) {
+          SYNOD_TRY_ASSIGN(one.has_dump, is_member || is_live
+                                             ? dump(name, one.app, running_in(copy, name))
+                                             : false);
           is_live &= one.has_dump || !is_member;
         }
       }
@@ -396,7 +537,8 @@ class AppBackup {
   }
 
   // A directory that the group only reads stays, because the listing names just one of its readers.
-  bool is_of_others(const std::string& app, const json::Value& volume) const {
+  bool is_of_others(const std::string& app, const std::string& number,
+                    const json::Value& volume) const {
     const auto is_it = [&](const auto& one) { return one.first == volume["name"].as_string(); };
     const auto has_it = [&](const auto& member) {
       const bool is_directory = volume["kind"].as_string() == "directory";
@@ -404,13 +546,35 @@ class AppBackup {
                                  is_it);
     };
     return volume["kind"].as_string() == "persistent"
-               ? app != name_
+               ? volume["mounted_by"].as_string() != fmt::format("{}.{}", app, number)
                : std::ranges::none_of(group_.at(app).volumes, is_it) &&
                      std::ranges::any_of(group_, has_it);
   }
 
+  // An operation lists the volumes of its companions as those of its one instance.
+  json::Value instances_of(const NewSnapshot& snapshot, const json::Value& manifest) const {
+    json::Value instances = json::Value::array();
+    int files = 0;
+    for (const std::string& number : snapshot.numbers) {
+      json::Value volumes = json::Value::array();
+      for (const json::Value& one : manifest["instances"].items().front()["volumes"].items()) {
+        if (!is_of_others(snapshot.app, number, one)) {
+          volumes.push(json::Value(one)
+                           .set("mounted_by", {})
+                           .set("file", fmt::format("volume-{}.tar", ++files)));
+        }
+      }
+      instances.push(json::Value::object(
+          {{"instance", std::int64_t{std::strtoll(number.c_str(), nullptr, 10)}},
+           {"volumes", volumes}}));
+    }
+    return instances;
+  }
+
   // Each app of a group gets a snapshot with its part of the copy.
-  json::Value manifest_of(const std::string& app, json::Value manifest, bool is_live) const {
+  json::Value manifest_of(const Copy& copy, const NewSnapshot& snapshot, json::Value manifest,
+                          bool is_live) const {
+    const std::string& app = snapshot.app;
     const auto describe = [is_live](const User& one) {
       return json::Value::object(
           {{"state", one.state},
@@ -422,101 +586,117 @@ class AppBackup {
     for (const auto& [name, one] : users_) {
       if (one.within.contains(app)) {
         sharers.set(name, describe(one));
-      } else if (name != app && group_.contains(name) &&
+      } else if (name != app && copy.members.contains(name) &&
                  writes_to(group_.at(name), group_.at(app))) {
         group.push(name);
       }
     }
-    json::Value::Array instances = manifest["instances"].items();
-    for (json::Value& instance : instances) {
-      json::Value::Array volumes = instance["volumes"].items();
-      std::erase_if(volumes, [&](const json::Value& one) { return is_of_others(app, one); });
-      instance.set("volumes", std::move(volumes));
-    }
-    if (app != name_) {
-      manifest.set("app", "/" + app);
+    if (!companions_in(copy).empty()) {
+      manifest.set("instances", instances_of(snapshot, manifest)).set("app", "/" + app);
     }
     const json::Value own = describe(users_.at(app));
-    return manifest.set("instances", std::move(instances))
-        .set("state", own["state"])
+    return manifest.set("state", own["state"])
         .set("has_restore_command", own["has_restore_command"])
         .set("sharers", sharers)
         .set("other_writers", group)
         .set("consistent", !is_live || volumes_.is_read_only);
   }
 
-  // A retry looks for the snapshot of the job's own app, so that is the last.
-  Status commit(CopyWriter& copy, const std::string& tag, bool is_live) const {
-    std::vector<std::pair<std::string, json::Value>> snapshots;
-    for (const auto& [app, volumes] : group_) {
-      snapshots.emplace(app == name_ ? snapshots.end() : snapshots.begin(),
-                        fmt::format("app=/{},instance={}", app, tag),
-                        manifest_of(app, copy.manifest(), is_live));
+  static json::Value::Array companions_in(const Copy& copy) {
+    json::Value::Array names;
+    for (const auto& [app, numbers] : copy.members) {
+      for (const std::string& number : numbers) {
+        if (app != copy.app || (!copy.instance.empty() && number != copy.instance)) {
+          names.emplace_back(fmt::format("{}.{}", app, number));
+        }
+      }
     }
-    return copy.commit(snapshots, job_["cycle"].as_int());
+    return names;
   }
 
-  Status save_copy(const std::string& instance, const std::string& tag) {
-    if (finished_.contains(tag)) {
+  Status commit(const Copy& copy, CopyWriter& writer, bool is_live) const {
+    std::vector<std::pair<std::string, json::Value>> snapshots;
+    snapshots.reserve(copy.snapshots.size());
+    for (const NewSnapshot& one : copy.snapshots) {
+      snapshots.emplace_back(fmt::format("app=/{},instance={}", one.app, one.tag),
+                             manifest_of(copy, one, writer.manifest(), is_live));
+    }
+    return writer.commit(snapshots, job_["cycle"].as_int());
+  }
+
+  Status save_copy(const Copy& copy) {
+    const std::string& tag = copy.snapshots.back().tag;
+    if (finished_.contains({copy.app, tag})) {
       return {};
     }
-    const std::vector<std::string> users = running(instance);
-    SYNOD_TRY_ASSIGN(const bool has_dumps, dump_all(users));
+    const bool was_running = !running_in(copy, copy.app).empty();
+    SYNOD_TRY_ASSIGN(const bool has_dumps, dump_all(copy));
     const bool is_live = volumes_.is_read_only || has_dumps;
-    const bool has_two_passes = !is_live && std::ranges::any_of(users_, [](const auto& one) {
-      return !one.second.running.empty();
+    const bool has_two_passes = !is_live && std::ranges::any_of(users_, [&](const auto& one) {
+      return !running_in(copy, one.first).empty();
     });
-    json::Value request = volume_request("backup", name_, volumes_, instance);
-    for (const auto& [app, volumes] : group_) {
-      if (app != name_) {
-        request.set("with_apps", json::Value(request["with_apps"]).push(app));
-      }
+    json::Value request = volume_request("backup", copy.app, group_.at(copy.app), copy.instance);
+    if (const json::Value::Array companions = companions_in(copy); !companions.empty()) {
+      request.set("with_instances", companions);
     }
     const std::string path = volumes_.path.empty() ? "/" + name_ : volumes_.path;
     SYNOD_TRY_ASSIGN(CopyLimit limit,
-                     copy_limit(repository_, job_["quotas"], path, "/" + name_, tag));
-    CopyWriter copy(session_, repository_, std::move(limit));
+                     copy_limit(repository_, job_["quotas"], path, "/" + copy.app, tag));
+    CopyWriter writer(session_, repository_, std::move(limit));
     if (has_two_passes) {
-      SYNOD_TRY(check_may_stop(instance));
+      SYNOD_TRY(check_may_stop(copy));
       VolumeOperation first(session_, target_, app_wait_max);
-      SYNOD_TRY(first.finish(copy.read_volumes(first, request.set("live", true), true), instance));
+      SYNOD_TRY(
+          first.finish(writer.read_volumes(first, request.set("live", true), true), copy.instance));
     }
     SYNOD_TRY(is_live ? Status() : refresh());
-    SYNOD_TRY(is_live ? Status() : check_may_stop(instance));
+    SYNOD_TRY(is_live ? Status() : check_may_stop(copy));
     VolumeOperation last(session_, target_, app_wait_max);
-    if (const Status copied = copy.read_volumes(last, request.set("live", is_live), has_two_passes);
-        !copied.ok()) {
-      return last.finish(copied, instance);
+    const Status copied = writer.read_volumes(last, request.set("live", is_live), has_two_passes);
+    if (!copied.ok()) {
+      return last.finish(copied, copy.instance);
     }
     // An app that did not run before is not waited for.
-    const Status resumed = users.empty() ? last.await("done") : last.finish({}, instance);
-    SYNOD_TRY(commit(copy, tag, is_live));
+    const Status resumed = was_running ? last.finish({}, copy.instance) : last.await("done");
+    SYNOD_TRY(commit(copy, writer, is_live));
     SYNOD_TRY(resumed);
-    return is_live ? Status() : await_health();
+    for (const auto& [app, numbers] : copy.members) {
+      SYNOD_TRY(is_live ? Status() : await_health(app));
+    }
+    return {};
+  }
+
+  Status check_may_stop(const Copy& copy) {
+    for (const auto& [app, numbers] : copy.members) {
+      const Status may = check_may_stop(app, running(app, numbers));
+      SYNOD_TRY(may.ok() || app == name_ ? may : with_context(app, may.error()));
+    }
+    return {};
   }
 
   // With one replica down, stopping another can cost a database its quorum.
-  Status check_may_stop(const std::string& instance) {
+  Status check_may_stop(const std::string& name, const Numbers& stopped) {
     constexpr char advice[] = "With the label backup.command, a backup suspends nothing";
-    const std::int64_t desired = app_["instances"].as_int();
-    const std::int64_t stopped = std::ssize(running(instance));
-    const std::int64_t least = app_["minAvailable"].as_int();
-    if (stopped != 0 && least != 0 && desired - stopped < least) {
+    const User& user = users_.at(name);
+    const std::int64_t desired = user.app["instances"].as_int();
+    const std::int64_t least = user.app["minAvailable"].as_int();
+    if (!stopped.empty() && least != 0 && desired - std::ssize(stopped) < least) {
       return Error{ErrorCode::busy,
                    fmt::format("its minAvailable of {} does not let it stop. {}", least, advice)};
     }
-    if (desired < 2 || stopped == 0) {
+    if (desired < 2 || stopped.empty()) {
       return {};
     }
-    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name_));
+    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
     for (const json::Value& task : state["tasks"].items()) {
-      if (task["primary"].as_bool() && number_of(task) == instance &&
-          app_["labels"]["backup.mode"].as_string() == "one") {
+      if (task["primary"].as_bool() && replicas_.contains(name) &&
+          number_of(task) == replicas_.at(name) &&
+          std::ranges::count(stopped, number_of(task)) != 0) {
         return Error{ErrorCode::busy, "the replica has become the primary during the copy"};
       }
     }
-    std::set<std::string> serving = serving_instances(state, app_);
-    for (const auto& [number, one] : volumes_.instances) {
+    std::set<std::string> serving = serving_instances(state, user.app);
+    for (const auto& [number, one] : user.volumes.instances) {
       if (one.is_lost) {
         serving.erase(number);
       }
@@ -529,16 +709,17 @@ class AppBackup {
                              serving.size(), desired, advice)};
   }
 
-  Status await_health() {
+  Status await_health(const std::string& name) {
+    const json::Value& before = users_.at(name).app;
     Waiting waiting(session_, app_wait_max);
     do {
-      SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name_));
+      SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
       if (app["tasksHealthy"].as_int() >=
-          std::min(app_["tasksHealthy"].as_int(), app["instances"].as_int())) {
+          std::min(before["tasksHealthy"].as_int(), app["instances"].as_int())) {
         return {};
       }
     } while (waiting.goes_on() && session_.wait(Duration::millis(500)));
-    return Error{ErrorCode::timed_out, "it has not become healthy again: synod explain " + name_};
+    return Error{ErrorCode::timed_out, "it has not become healthy again: synod explain " + name};
   }
 
   Session& session_;
@@ -551,10 +732,12 @@ class AppBackup {
   json::Value state_;
   Duration timeout_;
   AppVolumes volumes_;
-  std::map<std::string, AppVolumes>
-      group_;                          // it, and the apps whose volumes are copied with its own
-  std::map<std::string, User> users_;  // those, and the apps that have no further volumes
-  std::set<std::string> finished_;     // instances
+  // It, and the apps whose volumes are copied with its own, as they were at the start.
+  std::map<std::string, AppVolumes> group_;
+  std::map<std::string, User> users_;            // those, and the apps that have no further volumes
+  std::map<std::string, std::string> replicas_;  // the chosen number, by app with backup.mode=one
+  std::set<std::pair<std::string, std::string>> visited_;   // apps and numbers
+  std::set<std::pair<std::string, std::string>> finished_;  // apps and tags of an earlier attempt
 };
 
 }  // namespace

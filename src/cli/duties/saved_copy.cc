@@ -113,8 +113,12 @@ Status CopyWriter::read_volumes(VolumeOperation& operation, const json::Value& r
   pass_size_ = 0;
   const KeepAlive alive(repository_, operation);
   const auto read_part = [&](const json::Value& part, json::Value* volume) -> Status {
-    FirstPass& first = first_[fmt::format("{} {} {}", part["instance"].as_int(),
-                                          part["kind"].as_string(), part["name"].as_string())];
+    if (part["kind"].as_string() == "persistent" && !request["with_instances"].is_null()) {
+      volume->set("mounted_by", part["mounted_by"]);
+    }
+    FirstPass& first =
+        first_[fmt::format("{} {} {} {}", part["instance"].as_int(), part["kind"].as_string(),
+                           part["name"].as_string(), part["mounted_by"].as_string())];
     const bool is_first = has_two_passes && request["live"].as_bool();
     if (is_first) {
       first.index = to_string(session_.lane().entropy().uuid());

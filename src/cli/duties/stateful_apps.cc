@@ -20,6 +20,7 @@ void add_volume(const json::Value& row, const std::string& number, bool writes, 
   AppVolumes::Instance& instance = owner->instances[number];
   instance.is_lost |=
       row["state"].as_string() == "unavailable" || row["state"].as_string() == "missing";
+  instance.agent = row["agent_id"].as_string();
   instance.is_in_use |= row["state"].as_string() == "in use";
 }
 
@@ -110,6 +111,22 @@ bool writes_to(const AppVolumes& writer, const AppVolumes& other) {
                     (is_within_name(one.first, its.first) || is_within_name(its.first, one.first));
            });
   });
+}
+
+bool share_a_volume(const AppVolumes& one, const AppVolumes& other) {
+  return writes_to(one, other) || std::ranges::any_of(one.volumes, [&other](const auto& volume) {
+           return other.volumes.contains(volume);
+         });
+}
+
+AppVolumes part_on(AppVolumes app, const std::string& agent) {
+  if (!agent.empty()) {
+    const auto is_elsewhere = [&agent](const auto& volume) { return volume.second != agent; };
+    std::erase_if(app.instances, [&agent](const auto& one) { return one.second.agent != agent; });
+    std::erase_if(app.volumes, is_elsewhere);
+    std::erase_if(app.written, is_elsewhere);
+  }
+  return app;
 }
 
 json::Value volume_request(const char* kind, const std::string& name, const AppVolumes& volumes,

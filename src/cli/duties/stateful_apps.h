@@ -13,6 +13,7 @@ struct AppVolumes {
   struct Instance {
     bool is_lost = false;  // its node is not available
     bool is_in_use = false;
+    std::string agent = {};  // its id; empty: it has no volumes yet
   };
 
   std::map<std::string, Instance> instances;  // by number; what is no app has the instance 1
@@ -41,6 +42,9 @@ json::Value volume_request(const char* kind, const std::string& name, const AppV
                            const std::string& instance);
 // Whether it writes to a volume of the other, or above or below a directory that it writes to.
 bool writes_to(const AppVolumes& writer, const AppVolumes& other);
+bool share_a_volume(const AppVolumes& one, const AppVolumes& other);
+// With only the instances and volumes of that agent; of all if it is empty.
+AppVolumes part_on(AppVolumes app, const std::string& agent);
 // "shop/db" is within "shop/db", "shop" and "".
 bool is_within_name(std::string_view name, std::string_view group);
 

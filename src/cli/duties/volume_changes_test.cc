@@ -88,6 +88,18 @@ TEST(VolumeChanges, AMarkerBelongsToTheOwnerOfTheVolume) {
   EXPECT_EQ(read_tar_entry(reader)->name, "./a");
 }
 
+TEST(VolumeChanges, ANestedMarkerFollowsItsDirectory) {
+  const Files files = {{"./a", Bytes(600'000, 'a')}, {"./db/", ""}, {"./z", "z"}};
+  const auto marked = [&files](const std::string& directory) {
+    return read_all(with_empty_file_in(source_of(archive_of(files)), directory, "marker"))
+        .value_or("");
+  };
+  Files wanted = files;
+  wanted["./db/marker"];
+  EXPECT_EQ(marked("db"), archive_of(wanted));
+  EXPECT_EQ(marked("z"), archive_of(files));
+}
+
 TEST(ProgramErrors, KeepTheCauseAndDropTheStack) {
   EXPECT_EQ(cause_in("Save(<lock/1>): Access Denied\nmain.main\n\tmain.go:98\nruntime.goexit\n"
                      "\tasm.s:1594\nunable to create lock\n"),

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
+#include <utility>
 
 #include "cli/client/waiting.h"
 #include "cli/data/tar_stream.h"
@@ -73,10 +75,10 @@ void add_missing_instances(const std::string& name, const json::Value& definitio
 // What one operation restores.
 struct Restoration {
   SavedCopy copy;
-  std::map<std::string, std::set<std::string>> markers;  // by file
+  std::map<std::string, std::set<std::string>> markers;  // by file: their paths in it
   std::map<std::string, json::Value> states;             // by app
   std::set<std::string> apps;
-  std::string instance;  // empty: all
+  std::set<std::string> instances;  // "shop/db.1"; empty: all
 
   void add_states(const std::string& name, const json::Value& manifest) {
     const json::Value all = json::Value(manifest["sharers"]).set(name, manifest);
@@ -95,6 +97,86 @@ struct Restoration {
   }
 };
 
+// An instance that is to be restored.
+struct Due {
+  std::string app;
+  std::string number;
+  std::string agent;
+  const Snapshot* snapshot = nullptr;
+
+  std::string name() const { return app + "." + number; }
+  std::string copy() const { return snapshot->member_after(copy_prefix); }
+};
+
+// A commit that was interrupted has left the newest copy with only some of its apps. Those go back
+// to the copy before, which the others still have. The last snapshot of a copy has its size.
+std::vector<Snapshot> without_partial_copies(std::vector<Snapshot> snapshots) {
+  std::set<std::string> whole;
+  std::set<std::string> newest;
+  std::set<std::pair<std::string, std::string>> seen;
+  for (const Snapshot& one : snapshots) {
+    if (!one.member_after("size-").ends_with("=0")) {
+      whole.insert(one.member_after(copy_prefix));
+      if (seen.emplace(one.app, one.instance).second) {
+        newest.insert(one.member_after(copy_prefix));
+      }
+    }
+  }
+  std::set<std::string> behind;  // apps with a part of a copy that is still another's newest
+  for (const Snapshot& one : snapshots) {
+    if (one.member_after("size-").ends_with("=0") &&
+        newest.contains(one.member_after(copy_prefix))) {
+      behind.insert(one.app);
+    }
+  }
+  std::erase_if(snapshots, [&](const Snapshot& one) {
+    return behind.contains(one.app) && !whole.contains(one.member_after(copy_prefix));
+  });
+  return snapshots;
+}
+
+// Leaves only the saved instance that `due` gets. False if the copy has none.
+bool select_instance(const Due& due, json::Value* manifest) {
+  const json::Value::Array saved = (*manifest)["instances"].items();
+  const auto own = std::ranges::find_if(saved, [&due](const json::Value& one) {
+    return due.snapshot->instance != "all" ||
+           std::to_string(one["instance"].as_int()) == due.number;
+  });
+  if (own == saved.end()) {
+    return false;
+  }
+  json::Value volumes = json::Value::array();
+  for (json::Value volume : (*own)["volumes"].items()) {
+    const bool is_persistent = volume["kind"].as_string() == "persistent";
+    volumes.push(is_persistent ? volume.set("mounted_by", due.name()) : volume);
+  }
+  manifest->set("instances", json::Value::Array{json::Value(*own).set("volumes", volumes)});
+  return true;
+}
+
+// A directory within another is restored as a part of that.
+void add_nested_markers(Restoration* all) {
+  std::map<std::string, std::string> files;  // by path
+  for (const json::Value& instance : all->copy.manifest["instances"].items()) {
+    for (const json::Value& volume : instance["volumes"].items()) {
+      if (volume["kind"].as_string() == "directory") {
+        files.emplace(volume["name"].as_string(), volume["file"].as_string());
+      }
+    }
+  }
+  const auto own = all->markers;
+  for (const auto& [parent, parent_file] : files) {
+    for (const auto& [child, file] : files) {
+      if (child != parent && is_within_name(child, parent) && own.contains(file)) {
+        for (const std::string& marker : own.at(file)) {
+          all->markers[parent_file].insert(
+              fmt::format("{}/{}", child.substr(parent.size() + 1), marker));
+        }
+      }
+    }
+  }
+}
+
 // By a volume's kind and name: the id of the copy that supplies it, and its file.
 using Supplied = std::map<std::string, std::pair<std::string, std::string>>;
 
@@ -109,8 +191,9 @@ bool merge_copy(const Restoration& one, const std::string& id, Supplied* supplie
     for (json::Value volume : instance["volumes"].items()) {
       const std::string own(volume["file"].as_string());
       const auto [source, is_new] = supplied->try_emplace(
-          fmt::format("{} {}", volume["kind"].as_string(), volume["name"].as_string()), id,
-          fmt::format("volume-{}.tar", supplied->size() + 1));
+          fmt::format("{} {} {}", volume["kind"].as_string(), volume["name"].as_string(),
+                      volume["mounted_by"].as_string()),
+          id, fmt::format("volume-{}.tar", supplied->size() + 1));
       const std::string& file = source->second.second;
       if (is_new) {
         all->copy.volumes[file] = one.copy.volumes.at(own);
@@ -132,7 +215,12 @@ class VolumeRestore {
  public:
   VolumeRestore(Session& session, const Target& target, const OpenRepository& source,
                 const RestoreChoice& choice, const std::function<void(const std::string&)>& say)
-      : session_(session), target_(target), source_(source), choice_(choice), say_(say) {}
+      : session_(session),
+        target_(target),
+        source_(source),
+        choice_(choice),
+        say_(say),
+        snapshots_(without_partial_copies(source.snapshots)) {}
 
   Status run() {
     SYNOD_TRY(choose());
@@ -163,19 +251,57 @@ class VolumeRestore {
 
  private:
   bool replaces() const { return choice_.yes && !choice_.only_lost; }
-  bool has_backup(const std::string& name) const { return newest_copies_.contains(name); }
+  bool has_backup(const std::string& name) const { return by_app_.contains(name); }
+  // Backups of 0.7.0 name no copy.
+  bool is_in_copy(const std::string& name, const std::string& id) const {
+    return by_copy_.contains(id) && by_copy_.at(id).contains(name);
+  }
 
-  // Its id; empty if the app has no backup, or one of 0.7.0.
-  std::string newest_copy(const std::string& name) const {
-    return newest_copies_.contains(name) ? newest_copies_.at(name) : "";
+  // The newest. Of one cycle, its own precedes the one that stands for any instance.
+  const Snapshot* snapshot_of(const std::string& name, const std::string& number) const {
+    const Snapshot* any = nullptr;
+    for (auto [it, end] = by_app_.equal_range(name); it != end; ++it) {
+      const Snapshot& one = *it->second;
+      const std::string cycle = one.member_after(cycle_prefix);
+      if (any != nullptr && (cycle.empty() || cycle != any->member_after(cycle_prefix))) {
+        break;
+      }
+      if (one.instance == number || one.instance == "all") {
+        return &one;
+      }
+      any = any == nullptr && one.instance == "any" ? &one : any;
+    }
+    return any;
+  }
+
+  // The oldest first, whose state is ahead of no volume.
+  Result<std::vector<Due>> due_instances(const std::string& name) const {
+    std::vector<Due> all;
+    for (const auto& [number, instance] : chosen_.at(name).instances) {
+      if (!instance.is_lost && !replaces()) {
+        continue;
+      }
+      all.push_back({name, number, instance.agent, snapshot_of(name, number)});
+      if (all.back().snapshot == nullptr) {
+        return Error{
+            ErrorCode::not_found,
+            fmt::format("the repository has no backup of {0}.{1}. To start it empty: synod "
+                        "volume rm {0}.{1} --yes",
+                        name, number)};
+      }
+    }
+    std::ranges::stable_sort(all, {}, [](const Due& one) { return one.snapshot->time; });
+    return all;
   }
 
   Status choose() {
-    for (const Snapshot& one : source_.snapshots) {
+    for (const Snapshot& one : snapshots_) {
       if (!one.app.empty()) {
-        newest_copies_.emplace(one.app.substr(1), one.member_after(copy_prefix));
+        by_app_.emplace(one.app.substr(1), &one);
+        by_copy_[one.member_after(copy_prefix)].insert(one.app.substr(1));
       }
     }
+    by_copy_.erase("");
     SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_));
     owners_ = data.owners;
     for (const auto& [name, volumes] : data.owners) {
@@ -201,7 +327,7 @@ class VolumeRestore {
                          "\"; create it with 0 instances first, or bring its project up"};
       }
       if (!has_volumes || chosen_.contains(name)) {
-        add_missing_instances(name, definition, source_.snapshots, &chosen_[name]);
+        add_missing_instances(name, definition, snapshots_, &chosen_[name]);
         if (chosen_[name].instances.empty()) {
           return Error{ErrorCode::not_found, "the repository has no backup of " + name};
         }
@@ -209,7 +335,7 @@ class VolumeRestore {
     }
     for (const auto& [name, volumes] : chosen_) {
       const Status clear = replaces() && choice_.before.empty() && volumes.target.is_null()
-                               ? check_one_life(session_, target_, name, source_.snapshots)
+                               ? check_one_life(session_, target_, name, snapshots_)
                                : Status();
       SYNOD_TRY(clear.ok() ? clear : with_context(name, clear.error()));
     }
@@ -251,13 +377,14 @@ class VolumeRestore {
   }
 
   // A copy that was made live gets the marker of the app's restore command. `together`: the apps
-  // that the same operation restores.
-  Result<Restoration> open(const Snapshot& snapshot, const std::set<std::string>& together) {
+  // that the same operation restores. `agent`: whose volumes it replaces; empty: those of any.
+  Result<Restoration> open(const Snapshot& snapshot, const std::set<std::string>& together,
+                           const std::string& agent = "") {
     const std::string name = snapshot.app.substr(1);
     Restoration one;
     SYNOD_TRY_ASSIGN(one.copy, open_copy(session_, *source_.repository, snapshot));
     SYNOD_TRY(check_own_volumes(one.copy, snapshot.app));
-    SYNOD_TRY(check_other_writers(snapshot, one.copy.manifest, together));
+    SYNOD_TRY(check_other_writers(snapshot, one.copy.manifest, together, agent));
     for (const auto& [app, had_command] : dumps_in(one.copy.manifest, name)) {
       SYNOD_TRY(add_marker(app, had_command, &one));
     }
@@ -266,23 +393,31 @@ class VolumeRestore {
 
   // An app with further volumes gets its files in a live copy repaired only by its own restore.
   Status check_other_writers(const Snapshot& snapshot, const json::Value& manifest,
-                             const std::set<std::string>& together) {
+                             const std::set<std::string>& together, const std::string& agent) {
     const std::string name = snapshot.app.substr(1);
-    const auto own = owners_.find(name);
-    if (manifest["consistent"].as_bool() || own == owners_.end()) {
+    if (!owners_.contains(name)) {
       return {};
     }
+    const AppVolumes own = part_on(owners_.at(name), agent);
     const std::string id = snapshot.member_after(copy_prefix);
     for (const auto& [other, its] : owners_) {
-      if (other == name || !writes_to(its, own->second) || !manifest["sharers"][other].is_null()) {
+      if (other == name || !writes_to(its, own) || !manifest["sharers"][other].is_null()) {
         continue;
       }
-      const std::string& saved_as = newest_copy(other) == id ? other : its.saved_with;
-      const bool has_same_copy = !id.empty() && newest_copy(saved_as) == id;
+      const std::string& saved_as = is_in_copy(other, id) ? other : its.saved_with;
+      const bool has_same_copy = is_in_copy(saved_as, id);
+      if (!has_same_copy && its.saved_with.empty() && has_backup(other) &&
+          choice_.includes(other)) {
+        say_(fmt::format("warning: {} and {} share a volume, and were not copied together", name,
+                         other));
+      }
+      if (manifest["consistent"].as_bool()) {
+        continue;
+      }
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, other));
       const bool is_vouched_for = app["labels"][services::backup_command_label].is_null() &&
                                   !its.has_persistent &&
-                                  std::ranges::includes(own->second.volumes, its.written);
+                                  std::ranges::includes(own.volumes, part_on(its, agent).written);
       if ((has_same_copy && together.contains(saved_as)) || app.is_null() || is_vouched_for ||
           app["labels"]["backup.mode"].as_string() == "off") {
         continue;
@@ -322,19 +457,23 @@ class VolumeRestore {
     return {};
   }
 
-  // In one operation, so that the apps stop together and move to one node. `takes`: whether an
-  // app's newest backup belongs to it.
-  Status restore_together(const std::set<std::string>& names, const json::Value& request,
-                          const std::function<bool(const std::string&)>& takes) {
+  // In one operation, so that the apps stop together and move to one node.
+  Status restore_project(const std::string& project) {
     Restoration all;
-    all.apps = names;
+    for (const auto& [name, volumes] : chosen_) {
+      if (is_within_name(name, project)) {
+        all.apps.insert(name);
+      }
+    }
     std::set<std::string> apps;
     Supplied supplied;
     std::string newest_cycle;
-    for (const Snapshot& one : source_.snapshots) {
+    for (const Snapshot& one : snapshots_) {
       const std::string name = one.app.empty() ? "" : one.app.substr(1);
-      if (takes(name) && apps.insert(name).second) {
-        SYNOD_TRY_ASSIGN(const Restoration its, open(one, names));
+      if (is_within_name(name, project) &&
+          (all.apps.contains(name) || name == project || all.apps.contains(project)) &&
+          apps.insert(name).second) {
+        SYNOD_TRY_ASSIGN(const Restoration its, open(one, all.apps));
         const bool adds = merge_copy(its, one.member_after(copy_prefix), &supplied, &all);
         newest_cycle = apps.size() == 1 ? one.member_after(cycle_prefix) : newest_cycle;
         // Another app's copy may have brought all of its volumes.
@@ -346,85 +485,128 @@ class VolumeRestore {
     if (apps.empty()) {
       return Error{ErrorCode::not_found, "the repository has no backup of it"};
     }
+    add_nested_markers(&all);
     restored_.merge(apps);
-    return while_stopped(all.apps_with_state(), [&] { return restore(request, all); });
+    return while_stopped(all.apps_with_state(),
+                         [&] { return restore(volume_request("restore", project, {}, ""), all); });
   }
 
-  Status restore_project(const std::string& project) {
-    std::set<std::string> names;
-    for (const auto& [name, volumes] : chosen_) {
-      if (is_within_name(name, project)) {
-        names.insert(name);
-      }
-    }
-    return restore_together(
-        names, volume_request("restore", project, {}, ""), [&](const std::string& name) {
-          return is_within_name(name, project) &&
-                 (names.contains(name) || name == project || names.contains(project));
-        });
-  }
-
-  // The chosen apps whose backup is one copy with that of `name`.
+  // The chosen apps that have a copy in common with `name`, or with these.
   std::set<std::string> group_of(const std::string& name) const {
-    const auto is_due = [this](const AppVolumes& app) {
-      return app.instances.size() == 1 && (app.instances.begin()->second.is_lost || replaces());
+    const auto copies_of = [this](const std::string& app) {
+      std::set<std::string> ids;
+      for (const Due& one : due_instances(app).value_or({})) {
+        ids.insert(one.copy());
+      }
+      ids.erase("");
+      return ids;
     };
     std::set<std::string> group = {name};
-    const std::string id = is_due(chosen_.at(name)) ? newest_copy(name) : "";
-    for (const auto& [other, volumes] : chosen_) {
-      if (!id.empty() && is_due(volumes) && newest_copy(other) == id) {
-        group.insert(other);
+    for (std::vector<std::string> open = {name}; !open.empty();) {
+      const std::set<std::string> ids = copies_of(open.back());
+      open.pop_back();
+      for (const std::string& id : ids) {
+        for (const std::string& other : by_copy_.at(id)) {
+          if (chosen_.contains(other) && copies_of(other).contains(id) &&
+              group.insert(other).second) {
+            open.push_back(other);
+          }
+        }
       }
     }
     return group;
   }
 
-  Status restore_group(const std::set<std::string>& group) {
-    const auto found = std::ranges::find_if(
-        group, [this](const std::string& one) { return chosen_.at(one).has_persistent; });
-    const std::string& first = found == group.end() ? *group.begin() : *found;
-    json::Value others = json::Value::array();
-    for (const std::string& name : group) {
-      if (name != first) {
-        others.push(name);
+  // Instances of one node and one copy, with their request. `states` gets the znodes and keys.
+  Result<std::pair<json::Value, Restoration>> merge_instances(const std::vector<Due>& dues,
+                                                              Restoration* states) {
+    Restoration all;
+    for (const Due& due : dues) {
+      all.apps.insert(due.app);
+    }
+    Supplied supplied;
+    std::vector<const Due*> saved;
+    for (const Due& due : dues) {
+      SYNOD_TRY_ASSIGN(Restoration its, open(*due.snapshot, all.apps, due.agent));
+      if (select_instance(due, &its.copy.manifest)) {
+        merge_copy(its, due.copy(), &supplied, &all);
+        saved.push_back(&due);
+      }
+      if (due_instances(due.app).value_or({}).size() == chosen_.at(due.app).instances.size()) {
+        states->add_states(due.app, its.copy.manifest);
       }
     }
-    return restore_together(group,
-                            volume_request("restore", first, {}, "").set("with_apps", others),
-                            [&group](const std::string& name) { return group.contains(name); });
+    add_nested_markers(&all);
+    json::Value volumes = json::Value::array();
+    for (const json::Value& instance : all.copy.manifest["instances"].items()) {
+      for (const json::Value& volume : instance["volumes"].items()) {
+        volumes.push(volume);
+      }
+    }
+    json::Value request;
+    json::Value instances = json::Value::array();
+    json::Value companions = json::Value::array();
+    for (const Due* due : saved) {
+      all.instances.insert(due->name());
+      if (due->app != saved.front()->app) {
+        companions.push(due->name());
+        continue;
+      }
+      request = volume_request("restore", due->app, {}, "");
+      instances.push(json::Value::object(
+          {{"instance", std::int64_t{std::strtoll(due->number.c_str(), nullptr, 10)}},
+           {"volumes", volumes}}));
+    }
+    if (!companions.items().empty()) {
+      request.set("with_instances", companions);
+    }
+    all.copy.manifest.set("instances", instances);
+    return std::pair(request, all);
+  }
+
+  // One operation for each node, so that those who share a volume stop and move together.
+  Status restore_group(const std::set<std::string>& group) {
+    std::map<std::tuple<std::string, std::string, std::string>, std::vector<Due>> places;
+    for (const std::string& name : group) {
+      SYNOD_TRY_ASSIGN(const std::vector<Due> dues, due_instances(name));
+      for (const Due& due : dues) {
+        places[{due.snapshot->time, due.copy(), due.agent.empty() ? due.number : due.agent}]
+            .push_back(due);
+      }
+    }
+    Restoration states;
+    std::vector<std::pair<json::Value, Restoration>> steps;
+    for (const auto& [place, dues] : places) {
+      SYNOD_TRY_ASSIGN(auto step, merge_instances(dues, &states));
+      if (!step.second.instances.empty()) {
+        steps.push_back(std::move(step));
+      }
+    }
+    std::set<std::string> stopped = states.apps_with_state();
+    if (steps.size() > 1) {
+      stopped.insert(group.begin(), group.end());
+    }
+    restored_.insert(group.begin(), group.end());
+    return while_stopped(stopped, [&]() -> Status {
+      for (auto& [request, what] : steps) {
+        what.states = std::exchange(states.states, {});
+        SYNOD_TRY(restore(request, what));
+      }
+      return {};
+    });
   }
 
   Status restore_app(const std::string& name, const AppVolumes& volumes) {
-    std::vector<std::pair<std::string, const Snapshot*>> steps;
-    for (const auto& [number, instance] : volumes.instances) {
-      if (!instance.is_lost && !replaces()) {
-        continue;
-      }
-      const auto found =
-          std::ranges::find_if(source_.snapshots, [&, &own = number](const Snapshot& one) {
-            return one.app == "/" + name &&
-                   (one.instance == own || one.instance == "all" || one.instance == "any");
-          });
-      if (found == source_.snapshots.end()) {
-        return Error{
-            ErrorCode::not_found,
-            fmt::format("the repository has no backup of {0}.{1}. To start it empty: synod "
-                        "volume rm {0}.{1} --yes",
-                        name, number)};
-      }
-      steps.emplace_back(number, &*found);
-    }
+    SYNOD_TRY_ASSIGN(std::vector<Due> steps, due_instances(name));
     if (steps.empty()) {
       say_(name + " has its volumes; to replace them, name it and pass --yes");
       return {};
     }
-    // The oldest state is ahead of no volume.
-    std::ranges::stable_sort(steps, {}, [](const auto& step) { return step.second->time; });
     const bool is_whole = steps.size() == volumes.instances.size();
-    if (is_whole && steps.back().second->instance == "all") {
-      steps = {{"", steps.back().second}};
+    if (is_whole && steps.back().snapshot->instance == "all") {
+      steps = {{name, "", "", steps.back().snapshot}};
     }
-    SYNOD_TRY_ASSIGN(Restoration next, open(*steps[0].second, {}));
+    SYNOD_TRY_ASSIGN(Restoration next, open(*steps[0].snapshot, {}, steps[0].agent));
     if (is_whole) {
       next.add_states(name, next.copy.manifest);
     }
@@ -436,12 +618,15 @@ class VolumeRestore {
     }
     return while_stopped(stopped, [&]() -> Status {
       for (std::size_t i = 0; i < steps.size(); ++i) {
-        if (i != 0 && steps[i].second != steps[i - 1].second) {
-          SYNOD_TRY_ASSIGN(next, open(*steps[i].second, {}));
+        const Due& due = steps[i];
+        if (i != 0 && due.snapshot != steps[i - 1].snapshot) {
+          SYNOD_TRY_ASSIGN(next, open(*due.snapshot, {}, due.agent));
+        } else if (i != 0) {
+          SYNOD_TRY(check_other_writers(*due.snapshot, next.copy.manifest, {}, due.agent));
         }
         next.apps = {name};
-        next.instance = steps[i].first;
-        SYNOD_TRY(restore(volume_request("restore", name, volumes, steps[i].first), next));
+        next.instances = due.number.empty() ? std::set<std::string>() : std::set{due.name()};
+        SYNOD_TRY(restore(volume_request("restore", name, volumes, due.number), next));
         next.states.clear();
       }
       return {};
@@ -506,7 +691,8 @@ class VolumeRestore {
     SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_));
     for (const std::string& app : what.apps) {
       for (const auto& [number, one] : data.owners[app].instances) {
-        if (!one.is_lost && (what.instance.empty() || what.instance == number)) {
+        if (!one.is_lost && (what.instances.empty() ||
+                             what.instances.contains(fmt::format("{}.{}", app, number)))) {
           return Error{
               ErrorCode::busy,
               fmt::format("{}.{} has its volumes again, and no data was changed", app, number)};
@@ -529,7 +715,11 @@ class VolumeRestore {
       PieceSource source = volume->second();
       if (const auto markers = what.markers.find(volume->first); markers != what.markers.end()) {
         for (const std::string& marker : markers->second) {
-          source = with_empty_file(std::move(source), marker);
+          const std::size_t slash = marker.rfind('/');
+          source = slash == std::string::npos
+                       ? with_empty_file(std::move(source), marker)
+                       : with_empty_file_in(std::move(source), marker.substr(0, slash),
+                                            marker.substr(slash + 1));
         }
       }
       SYNOD_TRY(upload_part(operation, [&]() -> Result<Bytes> {
@@ -605,7 +795,9 @@ class VolumeRestore {
   const OpenRepository& source_;
   const RestoreChoice& choice_;
   const std::function<void(const std::string&)>& say_;
-  std::map<std::string, std::string> newest_copies_;  // by app
+  const std::vector<Snapshot> snapshots_;                 // the newest first
+  std::multimap<std::string, const Snapshot*> by_app_;    // likewise
+  std::map<std::string, std::set<std::string>> by_copy_;  // apps
   std::map<std::string, AppVolumes> owners_;
   std::map<std::string, AppVolumes> chosen_;  // and not restored yet
   std::set<std::string> restored_;

@@ -47,7 +47,7 @@ Result<Request> request_of(const json::Value& body) {
   const std::set<std::string> fields = {"kind",       "app",        "instance",   "agent_id",
                                         "volume",     "path",       "live",       "yes",
                                         "manifest",   "force",      "only",       "volume_id",
-                                        "host_paths", "restricted", "if_stopped", "with_apps"};
+                                        "host_paths", "restricted", "if_stopped", "with_instances"};
   for (const auto& [name, value] : body.members()) {
     if (!fields.contains(name)) {
       return Error{ErrorCode::invalid_argument, "unknown field \"" + name + "\""};
@@ -64,8 +64,8 @@ Result<Request> request_of(const json::Value& body) {
   for (const json::Value& name : body["only"].items()) {
     request.only.emplace(name.as_string());
   }
-  for (const json::Value& name : body["with_apps"].items()) {
-    request.with_apps.emplace(name.as_string());
+  for (const json::Value& name : body["with_instances"].items()) {
+    request.with_instances.emplace(name.as_string());
   }
   request.agent_id = body["agent_id"].as_string();
   request.volume = body["volume"].as_string();
@@ -83,8 +83,8 @@ Result<Request> request_of(const json::Value& body) {
                       : request.is_live && kind != Kind::backup        ? "only a backup can be live"
                       : kind == Kind::move && request.agent_id.empty() ? "a move needs agent_id"
                       : !request.only.empty() && !copies ? "only applies to a backup or restore"
-                      : !request.with_apps.empty() && !copies
-                          ? "with_apps applies to a backup or restore"
+                      : !request.with_instances.empty() && !copies
+                          ? "with_instances applies to a backup or restore"
                       : (kind == Kind::backup || kind == Kind::remove) && !request.agent_id.empty()
                           ? "agent_id does not apply"
                       : kind == Kind::import && !is_volume_name(request.volume)
@@ -282,7 +282,7 @@ Result<Situation> VolumeApi::situation_of(const Planning& planning) const {
   Situation situation{core_, planning.request, planning.pass, planning.facts, is_in_project_};
   SYNOD_TRY_ASSIGN(situation.target, find_target(situation));
   SYNOD_TRY(may_change(planning.pass, situation.target.place));
-  SYNOD_TRY(check_with_apps(situation));
+  SYNOD_TRY(check_companions(situation));
   if (situation.is_restricted() && situation.target.place == "/") {
     return Error{ErrorCode::invalid_argument,
                  "name the path that is to own the volume: --for /NAMESPACE"};

@@ -245,6 +245,8 @@ operations::Write Controller::change(const Operation& next) {
       records_.backups[fmt::format("{}.{}", next.app, part.instance)] = next.ended_ms;
       if (part.is_in_catalog()) {
         actions_.change_catalog({volumes::BackedUp{{part.from_agent, part.name}, next.ended_ms}});
+      } else if (!part.mounted_by.empty()) {
+        records_.backups[part.mounted_by] = next.ended_ms;  // it may be a companion's
       }
     }
   }

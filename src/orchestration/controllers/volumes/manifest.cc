@@ -16,7 +16,9 @@ const json::Value* saved_volume(const Situation& situation, std::uint32_t number
   for (const json::Value& saved : situation.request.manifest["instances"].items()) {
     const bool is_own = restored_as(situation.request, saved) == number;
     for (const json::Value& one : saved["volumes"].items()) {
+      // The persistent volumes of several instances may have one name.
       if (one["kind"].as_string() != volume_kind_name(volume.kind) ||
+          (one["mounted_by"].is_string() && one["mounted_by"].as_string() != volume.mounted_by) ||
           (!is_own && !situation.target.app.empty())) {
         continue;
       }
@@ -47,7 +49,7 @@ void add_saved_anonymous(const Situation& situation, std::uint32_t number, Volum
         target.app.empty()
             ? mounter.agent_id == set->agent_id && core::group_of(mounter.app) == target.name
             : mounter.name() == target.name_of(number) ||
-                  situation.request.with_apps.contains(mounter.app);
+                  situation.request.with_instances.contains(mounter.name());
     for (const json::Value& saved :
          is_member ? situation.request.manifest["instances"].items() : json::Value::Array()) {
       for (const json::Value& one : saved["volumes"].items()) {

@@ -214,6 +214,7 @@ json::Value operation_document(const Operation& operation) {
                                     {"kind", part.kind},
                                     {"name", part.name},
                                     {"namespace", part.name_space},
+                                    {"mounted_by", part.mounted_by},
                                     {"file", part.file}}));
   }
   return json::Value::object(

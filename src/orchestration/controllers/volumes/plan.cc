@@ -96,7 +96,13 @@ class Planner {
   Status add_set() {
     const Kind kind = request_.kind;
     set_ = situation_.set_of(site_.instance);
-    if (relocates() && kind != Kind::remove) {
+    for (const Mounter& one : situation_.companions()) {
+      if (!one.agent_id.empty() && one.agent_id != set_.agent_id) {
+        return Error{ErrorCode::busy, name() + " and " + one.name() + " are not on one node"};
+      }
+    }
+    const bool has_companions = !request_.with_instances.empty();
+    if ((relocates() && kind != Kind::remove) || (has_companions && set_.agent_id.empty())) {
       set_ = situation_.moving_with(site_.instance);
       SYNOD_TRY(add_followers());
     }
@@ -110,8 +116,9 @@ class Planner {
     });
     std::vector<AppVolume> parents;
     for (const AppVolume& volume : set_.volumes) {
-      // A restore may leave a read-only parent as it is.
-      if (std::ranges::any_of(parents, [&](const AppVolume& one) {
+      // A restore may leave a read-only parent as it is, or be of an app that lacks the parent.
+      const bool is_separate = has_companions && kind == Kind::backup && volume.writes;
+      if (!is_separate && std::ranges::any_of(parents, [&](const AppVolume& one) {
             return core::is_within(volume.path, one.path) && (one.writes || !volume.writes);
           })) {
         continue;

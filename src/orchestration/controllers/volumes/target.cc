@@ -1,6 +1,7 @@
 #include "orchestration/controllers/volumes/target.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "orchestration/services/core/names.h"
 #include "platform/access/limits.h"
@@ -156,6 +157,23 @@ bool Situation::may(access::Right right, const std::string& place) const {
          (!request.is_restricted || access::top_of(place) == access::top_of(target.place));
 }
 
+std::vector<Mounter> Situation::companions() const {
+  std::vector<Mounter> found;
+  for (const std::string& name : request.with_instances) {
+    const auto known = std::ranges::find(mounters, name, &Mounter::name);
+    const auto entry = core.apps().find(volumes::app_of(name));
+    std::uint32_t number = 0;
+    std::from_chars(name.data() + (name.rfind('.') + 1), name.data() + name.size(), number);
+    if (known != mounters.end()) {
+      found.push_back(*known);
+    } else if (entry != core.apps().end() && is_stateful(entry->second) && number != 0 &&
+               number < core::next_place) {
+      found.push_back(mounter_of(core, entry->second, number));
+    }
+  }
+  return found;
+}
+
 VolumeSet Situation::set_of(std::uint32_t number) const {
   VolumeSet set;
   if (const auto found = target.sets.find(number); found != target.sets.end()) {
@@ -163,36 +181,25 @@ VolumeSet Situation::set_of(std::uint32_t number) const {
   } else if (!target.app.empty()) {
     add_volumes_of(mounter_of(core, core.apps().at(target.app), number), &set);
   }
-  for (std::size_t i = 0; !request.with_apps.empty() && i < mounters.size(); ++i) {
-    if (request.with_apps.contains(mounters[i].app)) {
-      for (const AppVolume& volume : mounters[i].volumes) {
-        add_volume(volume, &set);
-      }
+  for (const Mounter& one : companions()) {
+    for (const AppVolume& volume : one.volumes) {
+      add_volume(volume, &set);
     }
   }
   return set;
 }
 
-Status check_with_apps(const Situation& situation) {
-  const Target& target = situation.target;
-  const std::string agent = situation.request.with_apps.empty() ? "" : situation.set_of(1).agent_id;
-  for (const std::string& app : situation.request.with_apps) {
-    const auto one = std::ranges::find(situation.mounters, app, &Mounter::app);
-    if (one == situation.mounters.end() || !situation.may(access::Right::change, one->place)) {
-      return Error{ErrorCode::not_found, "there is no app \"" + app + "\" with volumes"};
-    }
-    // Only the app of an operation can tell its persistent volumes by their names.
-    if (target.app.empty() || target.sets.size() != 1 ||
-        std::ranges::count(situation.mounters, app, &Mounter::app) != 1 ||
-        (!one->agent_id.empty() && one->agent_id != agent) ||
-        std::ranges::count(one->volumes, volumes::Kind::persistent, &AppVolume::kind) != 0) {
-      return Error{ErrorCode::busy,
-                   target.name + " and " + app +
-                       " are copied together only with one instance each, on one node, and if the "
-                       "latter has no persistent volume"};
+Status check_companions(const Situation& situation) {
+  const std::vector<Mounter> companions = situation.companions();
+  for (const std::string& name : situation.request.with_instances) {
+    const auto one = std::ranges::find(companions, name, &Mounter::name);
+    if (one == companions.end() || !situation.may(access::Right::change, one->place)) {
+      return Error{ErrorCode::not_found, "there is no instance \"" + name + "\" with volumes"};
     }
   }
-  return {};
+  return companions.empty() || !situation.target.app.empty()
+             ? Status()
+             : Error{ErrorCode::invalid_argument, "with_instances needs an app"};
 }
 
 VolumeSet Situation::moving_with(std::uint32_t number) const {
@@ -202,6 +209,9 @@ VolumeSet Situation::moving_with(std::uint32_t number) const {
   const auto is_covered = [&set](const AppVolume& one) {
     return std::ranges::count(set.volumes, one.path, &AppVolume::path) != 0;
   };
+  if (set.agent_id.empty()) {
+    set.others = companions();
+  }
   std::set<const Mounter*> taken;
   for (bool has_grown = !set.agent_id.empty(); std::exchange(has_grown, false);) {
     for (const Mounter& one : mounters) {
@@ -214,7 +224,7 @@ VolumeSet Situation::moving_with(std::uint32_t number) const {
                (!volume.is(volumes::Kind::directory) ||
                 (volume.writes && core::group_of(one.app) == core::group_of(volume.mounted_by)));
       });
-      if (set.pins.contains(one.pin) ||
+      if (set.pins.contains(one.pin) || request.with_instances.contains(one.name()) ||
           (shares &&
            (takes_all || (one.pin.empty() && std::ranges::all_of(one.volumes, is_covered))))) {
         taken.insert(&one);

@@ -19,7 +19,7 @@ struct Request {
   std::string volume_id;                  // in place of the target
   std::optional<std::uint32_t> instance;  // else all
   std::set<std::string> only;             // names of volumes; empty: all
-  std::set<std::string> with_apps;        // whose volumes count as those of the target, an app
+  std::set<std::string> with_instances;   // "shop/db.1": their volumes count as the target's
   std::string agent_id;
   std::string volume;  // of an import
   std::string path;    // that is to own it
@@ -74,6 +74,8 @@ struct Situation {
   DirectoryRule rule_of(const AppVolume& directory) const {
     return rule_for(core, pass, !is_restricted(), is_in_project, directory);
   }
+  // Those of the request's `with_instances` whose apps exist.
+  std::vector<Mounter> companions() const;
   // The target's own volumes.
   VolumeSet set_of(std::uint32_t number) const;
   // The same, with all that must share their agent if they leave it.
@@ -83,7 +85,7 @@ struct Situation {
 // The place whose permissions apply to a recorded volume.
 std::string place_of(const volumes::Volume& volume);
 // Precondition: the situation has its target.
-Status check_with_apps(const Situation& situation);
+Status check_companions(const Situation& situation);
 // not_found also for what the caller may not see.
 Result<Target> find_target(const Situation& situation);
 
