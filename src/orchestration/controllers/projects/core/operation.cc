@@ -66,7 +66,7 @@ void add_volume_steps(Kind kind, const Json& listing, Operation* operation) {
   std::map<std::pair<std::string, std::string>, Step, std::greater<>> steps;  // rows repeat
   for (const Json& row : listing["volumes"].items()) {
     const Step step{kind, text_of(row, "name"), text_of(row, "agent_id"), text_of(row, "agent")};
-    if (row["path"].as_string().starts_with("volumes/") &&
+    if (text_of(row, "type") == "named" && row["path"].is_string() &&
         !operation->in_use.contains(step.object) &&
         (request.volumes.contains(step.object) ||
          request.anonymous_of.contains(service_of_volume(request.project, row)))) {

@@ -38,11 +38,11 @@ class ProjectOperations : public testing::Test {
      "container": {"docker": {"parameters": [{"key": "volume", "value": "shared:/s"}]}}}])")
                                        .items();
   json::Value answer_ = parsed(R"({"state": "succeeded", "volumes": [
-    {"path": "volumes/", "name": "data", "project": "/a-b"},
-    {"path": "volumes/", "name": "former", "project": "/a-b"},
-    {"path": "volumes/", "name": "shared", "project": "/a-b"},
-    {"path": "volumes/", "name": "own", "project": "/a-b:db", "project_name": "a_b"},
-    {"path": "volumes/", "name": "alike", "project": "/a-b:db", "project_name": "a-b"}]})");
+    {"type": "named", "path": "p", "name": "data", "project": "/a-b"},
+    {"type": "named", "path": "p", "name": "former", "project": "/a-b"},
+    {"type": "named", "path": "p", "name": "shared", "project": "/a-b"},
+    {"type": "named", "path": "p", "name": "own", "project": "/a-b:db", "project_name": "a_b"},
+    {"type": "named", "path": "p", "name": "alike", "project": "/a-b:db", "project_name": "a-b"}]})");
   const Request down_{.project = key_,
                       .remove = {"/a-b/db", "/a-b/web"},
                       .prunes = true,

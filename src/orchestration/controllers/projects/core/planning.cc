@@ -271,7 +271,7 @@ std::vector<compose::HeldVolume> held_volumes(const Json& listing) {
     const auto text = [&row](const char* name) { return std::string(row[name].as_string()); };
     const bool is_superseded = text("copy") == "deleting" ||
                                (text("copy") == "set_aside" && current.contains(text("name")));
-    if (text("path").starts_with("volumes/") && !is_superseded &&
+    if (text("type") == "named" && row["path"].is_string() && !is_superseded &&
         seen.emplace(text("agent_id"), text("name")).second) {
       std::int64_t rank = 0;
       for (const Json& user : row["users"].items()) {
