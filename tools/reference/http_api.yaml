@@ -549,6 +549,7 @@ groups:
       id: string The name of an ensemble or app, or the ID of an operation or transfer.
       app: string Only the volumes of this app.
       sizes: boolean `false` leaves out the sizes, and waits for no silent agent.
+      targets: boolean Also list what scheduled backups copy.
       target: string An app, project, volume or id.
       agent_id: string The volume's agent.
       volume: string The volume's `path`.
@@ -577,7 +578,7 @@ groups:
         query: [restart, adopt, release]
         note: 'Adopting, and every change of an adopted ensemble, needs `own` on `/`. `synod ensemble adopt` prepares the coordinators, and sends `login`, `super_digest`, `coordinators` and `definition` as JSON.'
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
-      GET /synod/v1/stored-volumes: {at: {scheduler: read}, does: List volumes with their owners, query: [app, sizes]}
+      GET /synod/v1/stored-volumes: {at: {scheduler: read}, does: List volumes with their owners, query: [app, sizes, targets]}
       DELETE /synod/v1/stored-volumes:
         at: {scheduler: change}
         does: Delete a volume that no instance has

@@ -13,6 +13,8 @@ namespace synod::cli {
 // `app`: only the volumes of this one, unless it is empty.
 Result<json::Value> list_stored_volumes(Session& session, const Target& target,
                                         const std::string& app = "", bool measures = true);
+// All volumes without their sizes, and in `targets` what scheduled backups copy.
+Result<json::Value> list_backup_targets(Session& session, const Target& target);
 // With a group, the answer's `kept_for` names another project that owns it.
 Result<json::Value> remove_stored_volume(Session& session, const Target& target,
                                          const std::string& agent_id, const std::string& path,

@@ -95,7 +95,7 @@ StoredData stored_data_in(const json::Value& listing) {
 }
 
 Result<StoredData> stored_data(Session& session, const Target& target) {
-  SYNOD_TRY_ASSIGN(const json::Value listing, list_stored_volumes(session, target, "", false));
+  SYNOD_TRY_ASSIGN(const json::Value listing, list_backup_targets(session, target));
   return stored_data_in(listing);
 }
 

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "orchestration/containerizer/volume_seeds.h"
+#include "orchestration/controllers/volumes/backup_targets.h"
 #include "orchestration/controllers/volumes/listing.h"
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/services/core/names.h"
@@ -162,8 +163,8 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
     return to->respond(
         failure_response({ErrorCode::not_found, "there is no app \"" + only + "\" with volumes"}));
   }
-  inventory_.look([this, to, only, pass = request.pass,
-                   sizes = flag(request, "sizes", true)](Result<Facts> facts) {
+  inventory_.look([this, to, only, pass = request.pass, sizes = flag(request, "sizes", true),
+                   targets = flag(request, "targets", false)](Result<Facts> facts) {
     if (!facts.ok()) {
       return to->respond(refusal(503, facts.error().message));
     }
@@ -175,8 +176,12 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
     inventory_.list(*std::move(facts), ids, [=, this](const Facts& listed) {
       Request asked;
       asked.target = only;
-      to->respond(answer(200, volumes_document({core_, asked, pass, listed, is_in_project_},
-                                               controller_.records())));
+      const Situation situation{core_, asked, pass, listed, is_in_project_};
+      json::Value document = volumes_document(situation, controller_.records());
+      if (targets) {
+        document.set("targets", backup_targets(situation));
+      }
+      to->respond(answer(200, document));
     });
   });
 }

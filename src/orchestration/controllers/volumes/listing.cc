@@ -6,7 +6,6 @@
 
 #include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/controllers/volumes/adoption.h"
-#include "orchestration/controllers/volumes/backup_targets.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"
 #include "platform/access/limits.h"
@@ -163,9 +162,9 @@ class Listing {
     const std::string owner = app.empty() ? owner_of(stored) : "/" + app;
     if ((is_named(stored) ? is_asked_for(plain) : only_.empty() || only_ == app) &&
         may_read(owner)) {
-      rows.push(row(name, is_named(stored) ? "named" : "persistent", {agent.id, agent.name},
-                    !app.empty() || plain != name ? "set aside" : "no app", &stored)
-                    .set("owner", owner));
+      json::Value one = row(name, is_named(stored) ? "named" : "persistent", {agent.id, agent.name},
+                            !app.empty() || plain != name ? "set aside" : "no app", &stored);
+      rows.push(std::move(one.set("owner", owner)));
     }
   }
 
@@ -247,12 +246,13 @@ json::Value volumes_document(const Situation& situation, const Records& records)
     }
   }
   Listing listing(situation, records);
-  return json::Value::object({{"volumes", std::move(listing.rows)},
-                              {"directories", std::move(listing.directories)},
-                              {"targets", backup_targets(situation)},
-                              {"unlisted", std::move(unlisted)},
-                              {"overlays", std::move(overlays)},
-                              {"sees_all", situation.pass.may_everywhere(access::Right::read)}});
+  json::Value document;  // an initializer list would copy every row
+  document.set("volumes", std::move(listing.rows))
+      .set("directories", std::move(listing.directories))
+      .set("unlisted", std::move(unlisted))
+      .set("overlays", std::move(overlays))
+      .set("sees_all", situation.pass.may_everywhere(access::Right::read));
+  return document;
 }
 
 }  // namespace synod::services::volume_ops
