@@ -10,8 +10,6 @@
 
 namespace synod::cli {
 
-// The jobs for all volumes in `planned`, and in `unprotected` what none of them saves.
-Result<json::Value> plan_backups(Session& session, const Target& target);
 // `job`: a planned one, with its `cycle`, `attempt` and `quotas`. Returns whether an earlier
 // attempt had saved some of its instances.
 Result<bool> back_up_app(Session& session, const Target& target, const std::string& master,

@@ -8,6 +8,7 @@
 
 #include "cli/data/cluster_backup.h"
 #include "cli/duties/app_backup.h"
+#include "cli/duties/backup_plan.h"
 #include "cli/duties/content_backup.h"
 #include "cli/duties/volume_restore.h"
 #include "server/config/flags.h"
