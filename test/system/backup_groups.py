@@ -12,11 +12,11 @@ ON_H2 = [['hostname', 'IS', 'h2']]
 
 
 def counting(path, instances, constraints, **more):
-    """Each start adds a line to the volume of its namespace, and to its persistent one."""
+    """Each start adds its task's id to the volume of its namespace, and to its persistent one."""
     _, team, name = path.split('/')
     return {'id': path, 'instances': instances, 'constraints': constraints, 'cpus': 0.05, 'mem': 64, **more,
-            'cmd': f'trap exit TERM; echo {name} | tee -a /shared/{name}.{NUMBER} >>$MESOS_SANDBOX/own/{NUMBER}; '
-                   'sleep 9999 & wait',
+            'cmd': f'trap exit TERM; echo $MESOS_TASK_ID | tee -a /shared/{name}.{NUMBER} '
+                   f'>>$MESOS_SANDBOX/own/{NUMBER}; sleep 9999 & wait',
             'container': {'type': 'DOCKER', 'volumes': PERSISTENT, 'docker': {
                 'image': 'busybox', 'parameters': [{'key': 'volume', 'value': f'{team}:/shared'}]}}}
 
