@@ -60,6 +60,18 @@ def doctor_says(cluster: Cluster, check: str) -> tuple[bool, str]:
     return next((one['ok'], one['fix']) for one in checks if one['check'] == check)
 
 
+def awaits_its_nodes(cluster: Cluster) -> None:
+    """A node that has not joined again may have a volume that is newer than the backup."""
+    file, volume = cluster.directory + '/later.json', {'key': 'volume', 'value': 'later:/data'}
+    with open(file, 'w') as app:
+        json.dump({'id': '/shop/later', 'instances': 0,
+                   'container': {'type': 'DOCKER', 'docker': {'image': 'busybox', 'parameters': [volume]}}}, app)
+    refused = cluster.run('apply', '--detach', file, check=False)
+    expect('an unknown volume', refused.stdout + refused.stderr, '--all-returned')
+    cluster.run('node', 'set', '--all-returned')
+    cluster.run('apply', '--detach', file)
+
+
 def of_synod_up(synod: str) -> None:
     with Cluster(synod, coordinators=3, masters=1, agents=1, services=1) as old:
         output, kept = new_output(old.directory), old.directory + '/backups/'
@@ -98,8 +110,9 @@ def of_synod_up(synod: str) -> None:
                 refused = new.run('cluster', 'restore', *words, check=False)
                 expect(f'restore {words}', f'{refused.returncode} {refused.stderr}', f'^[12] .*{told}')
             expect('data in the way', old.run('cluster', 'restore', files[1], password, check=False).stderr, 'holds')
-            new.run('cluster', 'restore', files[1], password, f'--base-port={new.base_port}')
+            new.run('cluster', 'restore', files[1], password, '--await-nodes', f'--base-port={new.base_port}')
             gets_the_secret(output)
+            awaits_its_nodes(new)
             etcd = new.of_role('coordinator')[0]['etcd'].removeprefix('http://')
             expect("etcd's keys", str(call(etcd, 'POST', '/v3/kv/range', {'key': 'aw=='})), 'dg==')
         finally:

@@ -10,6 +10,12 @@ from machines.ledger import LABELS, Ledger
 from machines.rig import at_once
 
 
+def later_app_is_rejected(rig):
+    """No node has joined again, so nothing shows that the cluster had replicated volumes."""
+    rig.laptop.write('/srv/later.json', json.dumps(Ledger(rig, '/shop/later').app()))
+    demand('--all-returned' in (said := rig.synod('apply --detach /srv/later.json', code=2)), said)
+
+
 def new_app_needs_consent(rig):
     """It could be one whose data is on a node that has not joined again."""
     new = Ledger(rig, '/shop/new')
@@ -50,9 +56,10 @@ def test(rig, check):
     rig[1].copy('/root/saved', new)
     rig[1].copy('/etc/synod/joined.super', new, '/root/super')
     rig.discard(rig[1])
-    said = new.shell('synod cluster restore saved --auth file:///root/super')
+    said = new.shell('synod cluster restore saved --await-nodes --auth file:///root/super')
     rig.log_in(through=4)
     rig.note_tokens(said)
+    check('an app that is newer than the backup waits', later_app_is_rejected, rig)
     at_once(lambda guest: rig.join(guest, 'worker', through=4), guests)
     check('it is replicated again', db.copies)
     rig.synod('restart shop/db', timeout=200)

@@ -70,8 +70,12 @@ Status replace_data(znode::State& state, const std::string& node, const Bytes& d
   const znode::BatchHeader header{now, znode::rules_version_max, {}};
   znode::Command command = command_of_super(state, header);
   command.sequence = Sequence(command.sequence.value() + 1);
+  const znode::Node* parent = state.tree().find(node.substr(0, node.rfind('/')));
   command.request =
-      znode::ClientWrite{zkwire::OpCode::set_data, zkwire::SetDataRequest{node, data, -1}};
+      state.tree().find(node) == nullptr && parent != nullptr
+          ? znode::ClientWrite{zkwire::OpCode::create,
+                               zkwire::CreateRequest{node, data, *state.tree().acl_of(*parent)}}
+          : znode::ClientWrite{zkwire::OpCode::set_data, zkwire::SetDataRequest{node, data, -1}};
   state.apply(header, command);
   const znode::Node* written = state.tree().find(node);
   return written != nullptr && written->data() == data

@@ -30,7 +30,7 @@ struct StoredCluster {
 // `path`: the masters' znode, "/mesos".
 StoredCluster stored_cluster(const znode::State& state, const std::string& path);
 
-// Leaves a session open.
+// A node that is missing is created with its parent's ACL. Leaves a session open.
 Status replace_data(znode::State& state, const std::string& node, const Bytes& data, WallTime now);
 
 // Masters then wait for no agent, and report its tasks as lost at once. Leaves a session open.

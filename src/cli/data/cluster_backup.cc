@@ -551,6 +551,8 @@ int cluster_main(const std::vector<std::string>& arguments) {
                "restore: as for `synod up`, if that made the cluster");
   flags.toggle("yes", &given.yes,
                "recover, secure: proceed; without it, only say what would happen");
+  flags.toggle("await-nodes", &given.await_nodes,
+               "restore: reject unknown named volumes until `synod node set --all-returned`");
   UpgradeFlags upgrade;
   add_upgrade_flags(flags, &upgrade);
   if (const auto exit = flags.parse(arguments)) {
@@ -564,10 +566,12 @@ int cluster_main(const std::vector<std::string>& arguments) {
   const bool recovers = words.front() == "recover";
   const bool secures = words.front() == "secure";
   for (const char* flag :
-       backs_up   ? std::vector{"ip", "base-port", "yes"}
-       : secures  ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls"}
-       : recovers ? std::vector{"base-port", "auth", "keep", "zk", "master", "output"}
-                  : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
+       backs_up ? std::vector{"ip", "base-port", "yes", "await-nodes"}
+       : secures
+           ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls", "await-nodes"}
+       : recovers
+           ? std::vector{"base-port", "auth", "keep", "zk", "master", "output", "await-nodes"}
+           : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
     if (flags.given().contains(flag)) {
       return fail("cluster", {ErrorCode::invalid_argument,
                               fmt::format("--{} does not apply to {}", flag, words.front())});

@@ -22,6 +22,7 @@ struct ClusterFlags {
   std::string ip;
   std::int64_t base_port = 0;
   bool yes = false;
+  bool await_nodes = false;
 };
 
 struct OpenedBackup {

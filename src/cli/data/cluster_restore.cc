@@ -115,6 +115,11 @@ class ClusterRestore {
     coordinator::Replayed replayed;
     replayed.state = std::move(backup_.state);
     SYNOD_TRY(forget_agents(replayed.state, masters_path(), session_.lane().wall()));
+    if (flags_.await_nodes) {  // docs/formats/volumes.md
+      SYNOD_TRY(replace_data(replayed.state, masters_path() + ".services/@replicated:search",
+                             R"({"searched_epoch":0,"awaits_nodes":true})",
+                             session_.lane().wall()));
+    }
     coordinator::Refounding founding = found_anew(session_.machine(), replayed, members);
     for (std::size_t i = 0; i < members.size(); ++i) {
       founding.node = members[i];
@@ -127,6 +132,7 @@ class ClusterRestore {
         "restore APP FILE\n"
         " keep     the state of workers that survived: once they join again, their volumes are "
         "used\n"
+        " confirm  once they all have: synod node set --all-returned\n"
         " lacks    the data of managed ensembles; `synod status` says what to do with each\n"
         " repeat   every revocation of a user, token or certificate since the backup\n",
         contents.c_str());

@@ -47,6 +47,19 @@ std::string dropped_persistent_volume(const core::Core& core, const core::App& a
   return "";
 }
 
+// An app that is stopped in the backup may have run for the first time since.
+bool is_unknown_volume(const core::Core& core, const core::App& app, const std::string& name) {
+  const auto known = core.apps().find(app.name);
+  if (known == core.apps().end() || known->second.removed ||
+      !core::named_volumes_of(known->second.app).contains(name)) {
+    return core::live_copies(core, app, name).empty();
+  }
+  return known->second.app.instances == 0 && app.instances > 0 &&
+         std::ranges::none_of(core.volumes().named(name), [&app](const volumes::Volume* one) {
+           return volumes::is_visible(*one, "/" + app.name);
+         });
+}
+
 std::int64_t room_to_grow(const NodeReport& report, const std::string& id) {
   const auto copy = report.copies.find(id);
   return copy != report.copies.end() && copy->second.setup.is_in_group ? report.free_mib
@@ -177,24 +190,20 @@ std::string Controller::why_not(const core::App& app) const {
   return why.empty() ? "" : app.name + " cannot have replicated volumes: " + why;
 }
 
-// `volume replicate` leaves no mark in the app's file. A cluster that had no replicated volumes
-// before its restore is not held up.
+// `volume replicate` leaves no mark in the app's file. A cluster that knows of no replicated volume
+// is held up only on request, because scripts may deploy to it right after the restore.
 std::string Controller::why_not_local(const core::App& app) const {
   const std::string why = search_.why_incomplete();
-  if (why.empty() || !core::why_not_replicable(app).empty() ||
-      std::ranges::none_of(all_, [](const auto& one) {
+  if (why.empty() || (!search_.awaits_nodes() && std::ranges::none_of(all_, [](const auto& one) {
         return one.second.is_in_doubt || !one.second.record.lineage.empty();
-      })) {
+      }))) {
     return "";
   }
-  const auto known = core_.apps().find(app.name);
   for (const std::string& name : core::named_volumes_of(app)) {
-    if (core::live_copies(core_, app, name).empty() &&
-        (known == core_.apps().end() ||
-         !core::named_volumes_of(known->second.app).contains(name))) {
+    if (is_unknown_volume(core_, app, name)) {
       return fmt::format(
-          "the cluster was restored, and a node may have a replicated volume named {}: {}. To "
-          "start {} with an empty one, set its label synod.storage.replicas to 1",
+          "the cluster was restored, and a node may have a volume named {}: {}. To start {} with "
+          "an empty one, set its label synod.storage.replicas to 1",
           name, why, app.name);
     }
   }

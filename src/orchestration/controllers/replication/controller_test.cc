@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "platform/http/server.h"
 #include "sim/machine.h"
 #include "sim/world.h"
@@ -322,6 +324,29 @@ TEST_F(ReplicationController, ANewVolumeWithoutTheLabelMayBeAReplicatedOneAfterA
   EXPECT_NE(cluster().controller->why_not(app), "");
   app.labels[core::replicas_label] = "1";
   EXPECT_EQ(cluster().controller->why_not(app), "");
+}
+
+TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesGuardsTheFirstConvertedVolume) {
+  core::Record stopped;
+  stopped.app.name = "shop/stopped";
+  stopped.app.instances = 0;
+  stopped.app.claims = {{volumes::Kind::named, "stopped", true}};
+  core::App unknown = stopped.app;
+  unknown.name = "shop/converted";
+  core::App started = stopped.app;
+  started.instances = 1;
+  const auto rejected_in = [&](std::int64_t zxid_epoch) {
+    run([&] { cluster().lead(zxid_epoch, {stopped}); });
+    return std::ranges::count_if(std::vector{unknown, started, stopped.app}, [&](const auto& app) {
+      return !cluster().controller->why_not(app).empty();
+    });
+  };
+  EXPECT_EQ(rejected_in(restored_epoch), 0);
+  cluster().stored = {{"@replicated:search", R"({"searched_epoch":0,"awaits_nodes":true})"}};
+  EXPECT_EQ(rejected_in(restored_epoch), 2);
+  EXPECT_EQ(rejected_in(restored_epoch + 1), 2);
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  EXPECT_EQ(rejected_in(restored_epoch + 2), 0);
 }
 
 TEST_F(ReplicationController, ElectionsDoNotAddUpToARestore) {

@@ -6,6 +6,7 @@ namespace synod::services::replicas {
 
 bool RestoreSearch::load(const json::Value& record) {
   expects_nodes_ |= record["expects_nodes"].as_bool();
+  awaits_nodes_ |= record["awaits_nodes"].as_bool();
   searched_epoch_ = record["searched_epoch"].as_int(searched_epoch_);
   return !record["searched_epoch"].is_null();
 }
@@ -21,10 +22,12 @@ void RestoreSearch::lead(operations::Store& store, std::int64_t zxid_epoch) {
 }
 
 void RestoreSearch::save() {
-  store_->put({"@replicated:search",
-               json::to_string(json::Value::object(
-                   {{"searched_epoch", zxid_epoch_}, {"expects_nodes", expects_nodes_}}))},
-              [](const Status&) {});
+  store_->put(
+      {"@replicated:search",
+       json::to_string(json::Value::object({{"searched_epoch", zxid_epoch_},
+                                            {"expects_nodes", expects_nodes_},
+                                            {"awaits_nodes", awaits_nodes_ && expects_nodes_}}))},
+      [](const Status&) {});
 }
 
 void RestoreSearch::see_node(const std::string& id, const std::string& name) {

@@ -34,6 +34,8 @@ class RestoreSearch {
   bool is_active() const { return !is_complete_ || !awaited_.empty(); }
   // Why a node may have volumes that the cluster does not know; empty if none can.
   std::string why_incomplete() const;
+  // It was restored with --await-nodes.
+  bool awaits_nodes() const { return awaits_nodes_; }
 
  private:
   void save();
@@ -44,6 +46,7 @@ class RestoreSearch {
   std::int64_t zxid_epoch_ = 0;
   std::int64_t searched_epoch_ = 0;
   bool expects_nodes_ = false;
+  bool awaits_nodes_ = false;
   bool is_complete_ = true;
   bool knows_nodes_ = false;
   Instant lists_at_;
