@@ -49,6 +49,32 @@ def taken_port(rig, db):
     rig.synod('delete pay/web')
 
 
+def taken_name(rig, db):
+    """The only spare has another team's volume of that name."""
+    (primary, standby), [spare] = db.copies(), rig.add_guests(1)
+    other = Ledger(rig, '/pay/db')
+    rig.apply(other.app(constraints=[['hostname', 'LIKE', f'{spare}|{spare.address}']]), user='pia')
+    other.writes(spare)
+    standby.lose_power()
+
+    def has_current_copy():
+        [row] = rig.ask('volume ls')['replicated']
+        demand(row['standby'] in (str(spare), spare.address) and row['synced_percent'] == 100, str(row))
+    eventually(has_current_copy, 200, 2)
+    db.writes(primary)
+    primary.lose_power()
+    demand(db.copies('Unavailable')[0] == spare, 'the copy on the spare was not promoted')
+    primary.power_on()
+    db.writes(primary, 180)
+    rig.synod('restart pay/db', user='pia', timeout=200)
+    other.writes(spare)
+    standby.power_on()
+    demand(db.copies(within=240) == [primary, standby], 'the spare was not replaced')
+    rig.synod(f'node remove {spare.address} --lose-data', timeout=200)
+    rig.synod('delete pay/db')
+    spare.lose_power()
+
+
 def rejoined_node(rig, db):
     """The primary switches over as it is removed. It returns as a new agent, without a reboot."""
     removed, other = db.copies()
@@ -64,11 +90,11 @@ def rejoined_node(rig, db):
 
 
 def new_addresses(rig, db):
-    for guest in db.copies():
+    for guest in (guests := db.copies()):
         guest.shell('sync')
         guest.lose_power()
         guest.address = rig.router.addresses[guest.number] = f'{guest.address}0'
-    for guest in rig.nodes[1:]:
+    for guest in guests:
         guest.power_on()
         rig.join(guest, 'worker')
     db.writes()
@@ -89,7 +115,7 @@ def removed_primary(rig, db):
     db.writes(standby)
 
 
-CHECKS = foreign_device, creation, taken_port, rejoined_node, new_addresses, removed_primary
+CHECKS = foreign_device, creation, taken_port, taken_name, rejoined_node, new_addresses, removed_primary
 
 
 def test(rig, check):

@@ -133,7 +133,11 @@ step_link() {
   for name in $VOLUMES; do
     case " ${IMPORTS-} " in *" $name "*) continue ;; esac
     if ! is_own_link "$name"; then
-      ln -sT -- "$run/live/$name" "volumes/$name" || fail "the node has another volume named $name"
+      # A spare may have another namespace's volume, whose directory is absent while it is converted.
+      load "meta/volume_namespaces/$name" "$SPACE"
+      if { [ "$COPY" != 1 ] && [ "$value" != "$SPACE" ]; } || ! ln -sT -- "$run/live/$name" "volumes/$name"; then
+        fail "the node has another volume named $name"
+      fi
       rm -f -- "meta/volume_namespaces/$name" "meta/volume_owners/$name"
     fi
     load "meta/volume_namespaces/$name" /

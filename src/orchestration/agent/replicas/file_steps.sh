@@ -114,6 +114,7 @@ step_export_volumes() {
   done
   head -n 1 -- "$home/record.json" | grep -qF '"stage":"exporting"' || fail "the conversion was cancelled"
   for name in $VOLUMES; do
+    [ ! -L "volumes/$name" ] || is_own_link "$name" || fail "the node has another volume named $name"
     needs_export "$name" || continue
     rm -f -- "volumes/$name"
     mv -T -- "$copies/$name" "volumes/$name"

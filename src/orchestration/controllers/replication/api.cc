@@ -124,7 +124,8 @@ Next promote(Controller& controller, const Tracked& one, const std::string& agen
       (!is_down || (record.sync == replication::Sync::stale && !one.is_in_doubt))) {
     return std::optional<Resource>();
   }
-  if (!is_down && record.sync == replication::Sync::current && is_complete) {
+  if (!is_down && record.sync == replication::Sync::current && is_complete &&
+      holds_names(controller.links(), record, agent)) {
     controller.switch_over(record.id);
     return std::optional<Resource>();
   }

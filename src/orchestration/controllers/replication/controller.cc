@@ -345,7 +345,9 @@ void Controller::round() {
     }
     if (one.record.stage != Stage::deleting && !one.is_in_doubt) {
       const Users users = users_of(one.record);
-      follow_primary(core_, one.record, users, now(), &events);
+      if (holds_names(links_, one.record, one.record.primary.id)) {
+        follow_primary(core_, one.record, users, now(), &events);
+      }
       for (std::size_t i = 0; one.stops_users && i < users.size(); ++i) {
         stopped.insert(users[i]->app.name);
       }
@@ -377,7 +379,8 @@ void Controller::round() {
 void Controller::move_instances() {
   Events events;
   for (const auto& [id, one] : all_) {
-    if (one.record.stage != Stage::deleting && !one.is_in_doubt) {
+    if (one.record.stage != Stage::deleting && !one.is_in_doubt &&
+        holds_names(links_, one.record, one.record.primary.id)) {
       follow_primary(core_, one.record, users_of(one.record), now(), &events);
     }
   }
@@ -538,7 +541,7 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
   one.useful_at = is_standby_useful(record, seen) ? now() : one.useful_at;
   seen.standby_useless = std::min(now() - one.useful_at, links_.answering_for(record.primary.id));
   if (seen.primary && seen.primary->setup.is_open && !seen.primary->device.is_frozen &&
-      !seen.primary->device.is_hung) {
+      !seen.primary->device.is_hung && holds_names(links_, record, record.primary.id)) {
     one.available_at = now();
   }
   seen.may_import = now() >= one.imports_at;
@@ -578,9 +581,11 @@ void Controller::observe_users(Tracked& one) {
   std::erase_if(leaving_until_, [this](const auto& node) { return node.second < now(); });
   const bool may_leave = is_waiting || leaving_until_.contains(record.primary.id);
   needs_recent_nodes_ |= may_leave;
-  seen.wants_switch = now() < one.switches_until ||
-                      (may_leave && is(record.primary, placement::Availability::drained) &&
-                       is(record.standby, placement::Availability::active));
+  seen.wants_switch =
+      holds_names(links_, record, record.standby.id) &&
+      (now() < one.switches_until || !holds_names(links_, record, record.primary.id) ||
+       (may_leave && is(record.primary, placement::Availability::drained) &&
+        is(record.standby, placement::Availability::active)));
   for (const std::string& name : record.names()) {
     if (core_.volumes().locked_nodes(name).contains(record.primary.id)) {
       seen.has_users = true;
@@ -694,8 +699,10 @@ void Controller::publish(Events* events) const {
     if (record.stage == Stage::deleting) {
       continue;
     }
-    const bool can_take_over = record.sync == replication::Sync::current && !one.is_in_doubt &&
-                               record.names(replication::Content::to_import).empty();
+    const bool can_take_over =
+        record.sync == replication::Sync::current && !one.is_in_doubt &&
+        record.names(replication::Content::to_import).empty() &&
+        (!one.seen.standby || holds_names(links_, record, record.standby.id));
     for (const std::string& name : record.names()) {
       all[{record.name_space, name}] = {
           {record.primary.id, record.primary.name},

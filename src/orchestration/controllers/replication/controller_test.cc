@@ -23,6 +23,7 @@ struct FakeAgent {
   std::map<std::string, Resource> copies = {};
   bool is_on = true;
   bool mounts = true;
+  bool has_other_volume = false;  // of the same name
 };
 
 class FakeCluster : public operations::Store {
@@ -65,6 +66,12 @@ class FakeCluster : public operations::Store {
     lane_.post([done] { done({}); });
   }
 
+  void add_other_volume(const std::string& agent) {
+    agents.at(agent).has_other_volume = true;
+    const volumes::Volume volume{.name = "db", .name_space = "/pay", .node = {agent, agent}};
+    submit(core::ChangeVolumes{lane_.now(), {volumes::Placed{volume}}});
+  }
+
   std::map<std::string, FakeAgent> agents;
   std::optional<Controller> controller;
   std::map<std::string, Bytes> stored;
@@ -101,11 +108,19 @@ class FakeCluster : public operations::Store {
     return std::make_shared<forecast::Snapshot>(made);
   }
 
-  static replication::Copy copy_of(const Resource& record, const std::string& self) {
+  replication::Copy copy_of(const Resource& record, const std::string& self) const {
     const bool is_primary = record.primary.id == self;
-    return {{replication::Link::connected, replication::Disk::up_to_date,
-             replication::Disk::up_to_date, is_primary},
-            {.epoch = record.epoch, .is_open = is_primary, .links = record.names()},
+    const auto peer = agents.find((is_primary ? record.standby : record.primary).id);
+    const bool is_stale = record.sync == replication::Sync::stale;
+    const bool is_alone = is_stale || record.survivor != replication::Survivor::none ||
+                          peer == agents.end() || !peer->second.is_on;
+    return {{is_alone ? replication::Link::standalone : replication::Link::connected,
+             is_stale && !is_primary ? replication::Disk::outdated : replication::Disk::up_to_date,
+             replication::Disk::up_to_date, is_primary && record.stage != Stage::releasing},
+            {.epoch = record.epoch,
+             .copy = (is_primary ? record.primary : record.standby).copy,
+             .is_open = is_primary,
+             .links = record.names()},
             {.is_mounted = is_primary, .volumes = record.names()}};
   }
 
@@ -130,7 +145,11 @@ class FakeCluster : public operations::Store {
     }
     json::Value copies = json::Value::object();
     for (const auto& [id, record] : agent.copies) {
-      json::Value copy = to_json(copy_of(record, self));
+      replication::Copy seen = copy_of(record, self);
+      if (agent.has_other_volume) {
+        seen.setup.links = seen.files.volumes = {};
+      }
+      json::Value copy = to_json(seen);
       copy.set("mounted", agent.mounts && copy["mounted"].as_bool());
       copies.set(id, followed.contains(id) ? copy : copy.set("record", to_json(record)));
     }
@@ -393,6 +412,29 @@ TEST_F(ReplicationController, AFailoverDoesNotWaitForTheMasterToLoseTheTask) {
   instance.phase = core::Phase::running;
   run([&] { cluster().lead(1, {record}); });
   EXPECT_EQ(cluster().controller->core().apps().at("shop/db").instances.at(1).home, "2");
+}
+
+TEST_F(ReplicationController, AnotherNamespaceDoesNotKeepAVolumeFromItsSecondCopy) {
+  const auto copies_with = [this](const std::set<std::string>& nodes) {
+    for (auto& [id, agent] : cluster().agents) {
+      agent.is_on = nodes.contains(id);
+    }
+    world_.run_for(Duration::seconds(200));
+    const Resource& record = all().at("old").record;
+    return record.primary.id + (record.sync == replication::Sync::current ? record.standby.id : "");
+  };
+  in_store(resource("1", "2", 1));
+  lead(1);
+  run([this] { cluster().add_other_volume("3"); });
+  ASSERT_EQ(copies_with({"1", "3"}), "13");
+  const volumes::Catalog& catalog = cluster().controller->core().volumes();
+  EXPECT_EQ(catalog.replicated().at({"/shop", "db"}).standby.id, "");
+  EXPECT_EQ(copies_with({"1", "3", "4"}), "14");
+  EXPECT_EQ(copies_with({"1", "3"}), "13");
+  EXPECT_EQ(copies_with({"3"}), "3");
+  EXPECT_FALSE(catalog.replicated().at({"/shop", "db"}).is_available);
+  EXPECT_EQ(copies_with({"2", "3"}), "23");
+  EXPECT_TRUE(catalog.replicated().at({"/shop", "db"}).is_available);
 }
 
 TEST_F(ReplicationController, ACopyFollowsTheAddressOfItsNode) {

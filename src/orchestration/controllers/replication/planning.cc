@@ -35,11 +35,13 @@ std::set<std::string> volumes_of(const Users& users) {
 bool is_name_reserved(const Planner& planner, const Resource& own, const std::string& node,
                       const std::string& name) {
   const NodeReport* report = planner.links.report(node);
+  const volumes::Volume* local = planner.core.volumes().find({node, name});
+  const bool is_own = local != nullptr && local->name_space == own.name_space;
   return std::ranges::any_of(planner.records, [&](const Resource* other) {
     const bool is_deleted =
         other->stage == Stage::deleting && report != nullptr && !report->copies.contains(other->id);
     return other->id != own.id && other->volumes.contains(name) && other->nodes().contains(node) &&
-           !is_deleted;
+           !is_deleted && (!is_own || other->name_space == own.name_space);
   });
 }
 
@@ -72,6 +74,13 @@ std::int64_t size_mib_of(const core::App& app) {
   const bool is_number = std::from_chars(label->second.data(), end, size).ptr == end;
   return is_number && size >= replication::size_mib_min && size <= replication::size_mib_max ? size
                                                                                              : -1;
+}
+
+bool holds_names(const NodeLinks& links, const Resource& record, const std::string& node) {
+  const NodeReport* report = links.report(node);
+  return report != nullptr && report->copies.contains(record.id) &&
+         std::ranges::includes(report->copies.at(record.id).setup.links,
+                               record.names(Content::ready));
 }
 
 Result<Resource> Planner::resource_for(const core::App& app) const {
@@ -233,6 +242,34 @@ std::int64_t Planner::size_mib_allowed(const Resource& record) const {
   return left / 2;
 }
 
+std::string Planner::taken_name(const Resource& record, const std::string& node) const {
+  for (const auto& [name, content] : record.volumes) {
+    if (is_name_reserved(*this, record, node, name) ||
+        (core.volumes().find({node, name}) != nullptr &&
+         (content != Content::to_import || !record.primary.id.empty()))) {
+      return name;
+    }
+  }
+  return "";
+}
+
+// Only in place of a lost standby, and only with another namespace: its own can free the name.
+bool Planner::may_share_name(const Resource& record, const std::string& node) const {
+  const NodeReport* standby = links.report(record.standby.id);
+  if (standby != nullptr && standby->copies.contains(record.id)) {
+    const replication::Device& device = standby->copies.at(record.id).device;
+    if (device.link == replication::Link::connected && device.disk > replication::Disk::failed) {
+      return false;
+    }
+  }
+  return record.stage != Stage::creating &&
+         std::ranges::none_of(record.names(), [&](const std::string& name) {
+           const volumes::Volume* local = core.volumes().find({node, name});
+           return local != nullptr &&
+                  (local->name_space.empty() || local->name_space == record.name_space);
+         });
+}
+
 std::string Planner::why_unfit(const Resource& record, const placement::Node& node) const {
   const NodeReport* report = links.report(node.id);
   if (report == nullptr || report->inability != "") {
@@ -261,12 +298,9 @@ std::string Planner::why_unfit(const Resource& record, const placement::Node& no
   if (free_mib < record.size_mib) {
     return fmt::format("its disk has no {} MiB to spare", record.size_mib);
   }
-  for (const auto& [name, content] : record.volumes) {
-    if (is_name_reserved(*this, record, node.id, name) ||
-        (core.volumes().find({node.id, name}) != nullptr &&
-         (content != Content::to_import || !record.primary.id.empty()))) {
-      return "it has another volume named " + name;
-    }
+  if (const std::string name = taken_name(record, node.id);
+      !name.empty() && !may_share_name(record, node.id)) {
+    return "it has another volume named " + name;
   }
   for (const core::Core::Entry* entry : users.of(core, record.name_space, record.names())) {
     if (!placement::meets(entry->app.constraints, *node.attributes, core.matches())) {
@@ -283,7 +317,7 @@ Result<replication::Member> Planner::choose_node(const Resource& record,
   }
   const auto primary = std::ranges::find(nodes->nodes, record.primary.id, &placement::Node::id);
   const Users group = users.of(core, record.name_space, record.names());
-  std::map<std::tuple<bool, bool, int, bool, std::ptrdiff_t>, const placement::Node*> ranked;
+  std::map<std::tuple<bool, bool, bool, int, bool, std::ptrdiff_t>, const placement::Node*> ranked;
   std::vector<std::string> reasons;
   for (const placement::Node& node : nodes->nodes) {
     if (node.id == record.primary.id || (!only.empty() && node.id != only)) {
@@ -293,16 +327,16 @@ Result<replication::Member> Planner::choose_node(const Resource& record,
       reasons.push_back(node.name + ": " + why);
       continue;
     }
-    ranked.try_emplace({node.id == record.standby.id, !has_room(node, group),
-                        failures.contains(node.id) ? failures.at(node.id) : 0,
-                        primary != nodes->nodes.end() && primary->zone() == node.zone(),
-                        std::ranges::count_if(
-                            records,
-                            [&](const Resource* one) {
-                              return (record.primary.id.empty() ? one->primary : one->standby).id ==
-                                     node.id;
-                            })},
-                       &node);
+    ranked.try_emplace(
+        {node.id == record.standby.id, !taken_name(record, node.id).empty(), !has_room(node, group),
+         failures.contains(node.id) ? failures.at(node.id) : 0,
+         primary != nodes->nodes.end() && primary->zone() == node.zone(),
+         std::ranges::count_if(
+             records,
+             [&](const Resource* one) {
+               return (record.primary.id.empty() ? one->primary : one->standby).id == node.id;
+             })},
+        &node);
   }
   if (ranked.empty()) {
     reasons.resize(

@@ -12,6 +12,12 @@ namespace synod::services::replicas {
 // The label's value; 0 if there is none, and -1 if it is wrong.
 std::int64_t size_mib_of(const core::App& app);
 
+// Whether that node has reported that its copy holds the names of the volumes. A node has one
+// volume of each name, so a copy beside another namespace's volume keeps the data, but serves no
+// task.
+bool holds_names(const NodeLinks& links, const replication::Resource& record,
+                 const std::string& node);
+
 struct Planner {
   const core::Core& core;
   const UserIndex& users;
@@ -38,6 +44,8 @@ struct Planner {
   Result<std::string> add_volumes(const Users& group, replication::Resource* record) const;
   Status place(replication::Resource* record, const std::string& data_node) const;
   std::string why_unfit(const replication::Resource& record, const placement::Node& node) const;
+  std::string taken_name(const replication::Resource& record, const std::string& node) const;
+  bool may_share_name(const replication::Resource& record, const std::string& node) const;
 };
 
 }  // namespace synod::services::replicas
