@@ -12,6 +12,9 @@ DB = {'id': '/shop/db', 'cmd': WAIT, 'container': {
     'type': 'DOCKER', 'docker': {'image': 'busybox', 'parameters': [{'key': 'volume', 'value': 'orders:/data'}]}}}
 SITE = {'services': {'app': {'image': 'busybox', 'command': ['sh', '-c', WAIT], 'restart': 'always',
                              'volumes': ['./code:/code:ro', './code/uploads:/data']}}}
+PERSISTENT = {'cmd': WAIT, 'container': {'type': 'DOCKER', 'docker': {'image': 'busybox'}, 'volumes': [
+    {'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 10}},
+    {'containerPath': '/data', 'hostPath': 'data', 'mode': 'RW'}]}}
 APPS = 'site/app', 'shop/db'
 
 
@@ -28,13 +31,23 @@ def follows_the_advice(rig, app):
     command = eventually(advice, 90)
     demand(command in rig.synod(f'volume backup {app} stale.tar', code=1), 'a backup has another reason to fail')
     eventually(lambda: rig.synod(command))
+    has_newer_data(rig, app)
+
+
+def has_newer_data(rig, app):
     demand(inside(rig, app, 'cat /data/f') == 'newer', 'it has other data')
+
+
+def moves_again(rig, app):
+    """Its new node has no reservation yet."""
+    eventually(lambda: rig.synod(f'volume move {app} h3'))
+    has_newer_data(rig, app)
 
 
 def moves_back(rig):
     for app in APPS:
         rig.synod(f'volume move {app} h2')
-        demand(inside(rig, app, 'cat /data/f') == 'newer', 'it has other data')
+        has_newer_data(rig, app)
 
 
 def test(rig, check):
@@ -43,12 +56,16 @@ def test(rig, check):
     rig[2].write('/srv/site/compose.yaml', json.dumps(SITE))
     rig.synod('acl limit /site root=yes host_paths=/srv')
     rig[2].shell(f'cd /srv/site; mkdir code; SYNOD_TOKEN={rig.tokens["admin"]} synod compose up -d')
-    rig.apply({**DB, 'constraints': [['hostname', 'LIKE', 'h2']]})
-    rig.apply({**DB, 'constraints': []})
+    for constraints in [['hostname', 'LIKE', 'h2']], []:
+        rig.apply(*({**app, 'constraints': constraints}
+                    for app in (DB, {**PERSISTENT, 'id': '/shop/kept'}, {**PERSISTENT, 'id': '/shop/stopped'})))
     rig[1].shell('synod cluster backup saved')
-    for app in APPS:
+    for app in *APPS, 'shop/kept':
         rig.synod(f'volume move {app} h3')
         inside(rig, app, 'echo newer >/data/f')
+    inside(rig, 'shop/stopped', 'echo newer >/data/f')
+    rig.synod('stop shop/stopped')
+    rig.synod('volume move shop/stopped h3')
     rig[1].copy('/root/saved', rig[4])
     rig[1].copy('/etc/synod/joined.super', rig[4], '/root/super')
     rig.discard(rig[1])
@@ -59,6 +76,8 @@ def test(rig, check):
         rig.join(rig[number], 'worker', through=4)
     check('a directory', follows_the_advice, rig, 'site/app')
     check('a named volume', follows_the_advice, rig, 'shop/db')
+    check('a persistent volume', has_newer_data, rig, 'shop/kept')
+    check('one that moved while it was stopped', moves_again, rig, 'shop/stopped')
     check('both move back', moves_back, rig)
 
 

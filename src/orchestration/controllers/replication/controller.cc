@@ -60,6 +60,27 @@ bool is_unknown_volume(const core::Core& core, const core::App& app, const std::
          });
 }
 
+// Reservations that an instance takes for its own, but which have lost all but their volumes. The
+// cluster did that after its backup, when it had restored the instance on another node.
+std::set<std::string> set_aside_since_backup(const core::Core& core, const core::Offer& offer) {
+  std::set<std::string> names;
+  for (const auto& [name, kept] : offer.kept) {
+    const auto entry = core.apps().find(volumes::app_of(name));
+    if (!kept.scalars.empty() || entry == core.apps().end() || entry->second.removed ||
+        entry->second.app.cpus_milli + entry->second.app.mem_milli == 0) {
+      continue;
+    }
+    for (const auto& [index, instance] : entry->second.instances) {
+      if (instance.home == offer.agent_id && !instance.home_is_new &&
+          name == core::reservation_name(entry->first + "." + std::to_string(index),
+                                         instance.generation)) {
+        names.insert(name);
+      }
+    }
+  }
+  return names;
+}
+
 std::int64_t room_to_grow(const NodeReport& report, const std::string& id) {
   const auto copy = report.copies.find(id);
   return copy != report.copies.end() && copy->second.setup.is_in_group ? report.free_mib
@@ -140,6 +161,12 @@ void Controller::hear(const core::Event& event, std::optional<core::Event>* narr
   if (const auto* offers = std::get_if<core::Offers>(&event)) {
     for (const core::Offer& offer : offers->offers) {
       search_.see_node(offer.agent_id, offer.agent_name);
+    }
+    for (std::size_t i = 0; !search_.why_incomplete().empty() && i < offers->offers.size(); ++i) {
+      for (const std::string& name : set_aside_since_backup(core_, offers->offers[i])) {
+        *narrowed = narrowed->value_or(event);
+        std::get<core::Offers>(**narrowed).offers[i].kept.erase(name);
+      }
     }
     if (search_.is_active()) {
       wake();

@@ -368,6 +368,28 @@ TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesGuardsTheFirstConvertedV
   EXPECT_EQ(rejected_in(restored_epoch + 2), 0);
 }
 
+TEST_F(ReplicationController, APersistentVolumeThatWasSetAsideWaitsUntilAllNodesHaveReturned) {
+  core::Record record;
+  record.app.name = "shop/db";
+  record.app.cpus_milli = 100;
+  record.app.volumes.emplace_back();
+  core::Instance& instance = record.instances.emplace_back();
+  instance.index = 1;
+  instance.agent_id = instance.home = "1";
+  core::Offers offers;
+  offers.offers.emplace_back().agent_id = "1";
+  offers.offers[0].kept["shop/db.1"] = {};
+  const auto is_withheld = [&] {
+    std::optional<core::Event> narrowed;
+    run([&] { cluster().controller->hear(offers, &narrowed); });
+    return narrowed && std::get<core::Offers>(*narrowed).offers[0].kept.empty();
+  };
+  run([&] { cluster().lead(restored_epoch, {record}); });
+  EXPECT_TRUE(is_withheld());
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  EXPECT_FALSE(is_withheld());
+}
+
 TEST_F(ReplicationController, ElectionsDoNotAddUpToARestore) {
   lead(200);
   lead(300, "new");

@@ -48,6 +48,33 @@ std::optional<Reservation> parse_reservation(std::string_view name) {
 
 bool is_only_volumes(const Kept& kept) { return kept.scalars.empty(); }
 
+// Only in a cluster that was restored from before a move. A generation is the time of that move. An
+// instance that has run since stays with its own writes.
+bool has_moved_to(const Kept& kept, std::int64_t generation, const Core::Entry& entry,
+                  const Instance& instance) {
+  const std::int64_t known_ms = std::max(instance.staged_ms, instance.generation);
+  return known_ms != 0 && known_ms < generation && !is_only_volumes(kept) && !entry.removed &&
+         !entry.app.volumes.empty() && !instance.home.empty() && instance.task_id.empty();
+}
+
+void follow_move(const Offer& offer, std::int64_t generation, Instance* instance) {
+  instance->generation = generation;
+  instance->home = instance->agent_id = offer.agent_id;
+  instance->home_name = instance->agent_name = offer.agent_name;
+  instance->home_is_new = false;
+}
+
+std::string why_not_relocated(const Core::Entry& entry, std::uint32_t index,
+                              const std::string& agent) {
+  const auto known = entry.instances.find(index);
+  if (known != entry.instances.end() && !known->second.task_id.empty()) {
+    return " still has a task: stop it first";
+  }
+  const bool has_none = entry.removed || !is_bound_to_home(entry.app) ||
+                        (entry.app.keeps != Keeps::volumes && !agent.empty());
+  return has_none ? " has no volumes" : "";
+}
+
 Note relocation_note(const App& app, const Instance& instance) {
   const bool is_wiped = instance.home.empty();
   return {app.name,
@@ -128,18 +155,12 @@ void Core::on(const Wipe& event, Effects& effects) {
 // An instance that is not wanted now rests, so that it finds its volumes when it is.
 void Core::relocate(Entry& entry, const Wipe& event, Effects& effects) {
   const std::uint32_t index = event.instances.front();
-  const auto known = entry.instances.find(index);
-  const bool has_task = known != entry.instances.end() && !known->second.task_id.empty();
   if (relocate_container(event, &entry)) {
     mark(entry, index);
     return answer_with(store(entry), event.request);
   }
-  if (entry.removed || !is_bound_to_home(entry.app) || has_task ||
-      (entry.app.keeps != Keeps::volumes && !event.home->first.empty())) {
-    effects.push_back(
-        Reply{event.request,
-              event.app + (has_task ? " still has a task: stop it first" : " has no volumes")});
-    return;
+  if (const std::string why = why_not_relocated(entry, index, event.home->first); !why.empty()) {
+    return effects.push_back(Reply{event.request, event.app + why});
   }
   Instance& instance = entry.instances[index];
   instance.index = index;
@@ -220,6 +241,12 @@ void Core::add_unneeded(const Offer& offer, Accept* accept) {
     } else if (reservation->generation < instance.generation) {
       const WipedVolumes these{offer.agent_id, reservation->generation};
       add_superseded(entry, instance, kept, std::ranges::count(instance.wiped, these) != 0, accept);
+    } else if (has_moved_to(kept, reservation->generation, entry, instance)) {
+      strays_.add(entry.app, instance.lost_task, instance.home);
+      lost_.erase(std::exchange(instance.lost_task, ""));
+      follow_move(offer, reservation->generation, &instance);
+      mark(entry, instance.index);
+      store(entry);
     } else if (is_current && instance.home.empty() && instance.task_id.empty() &&
                is_only_volumes(kept) && entry.app.cpus_milli + entry.app.mem_milli > 0) {
       ++instance.generation;  // an earlier app of this name has set them aside
