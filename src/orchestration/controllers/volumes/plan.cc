@@ -462,10 +462,20 @@ class Planner {
                : "";
   }
 
+  // Moved while its instance was stopped, so that no reservation shows where it is.
+  bool has_only_seed(const AppVolume& volume) const {
+    if (!volume.is(persistent) || !relocates() || !facts_.is_reachable(set_.agent_id)) {
+      return false;
+    }
+    const auto former = find(set_.agent_id, volume);
+    const auto there = find(site_.agent_id, volume).value_or(std::nullopt);
+    return former.ok() && !*former && there && there->path == volume.path;
+  }
+
   // Read-only directories have no record, and have moved with the rest.
   bool has_moved_before(const AppVolume& volume) const {
     const auto has_successor = [this](const AppVolume& one) { return !successor_of(one).empty(); };
-    return has_successor(volume) ||
+    return has_successor(volume) || has_only_seed(volume) ||
            (request_.kind == Kind::move && volume.is(directory) && !volume.writes &&
             std::ranges::any_of(set_.volumes, has_successor));
   }
