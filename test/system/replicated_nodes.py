@@ -89,6 +89,14 @@ def rejoined_node(rig, db):
     db.writes(removed, 45)
 
 
+def leaving_primary(rig, db):
+    left, other = db.copies()
+    left.shell('synod leave', timeout=200)
+    db.writes(other)
+    eventually(lambda: rig.join(left, 'worker'))
+    db.copies(within=240)
+
+
 def new_addresses(rig, db):
     for guest in (guests := db.copies()):
         guest.shell('sync')
@@ -115,7 +123,8 @@ def removed_primary(rig, db):
     db.writes(standby)
 
 
-CHECKS = foreign_device, creation, taken_port, taken_name, rejoined_node, new_addresses, removed_primary
+CHECKS = (foreign_device, creation, taken_port, taken_name, rejoined_node, leaving_primary, new_addresses,
+          removed_primary)
 
 
 def test(rig, check):

@@ -253,6 +253,32 @@ class Leave {
     return apps;
   }
 
+  // Unlike a removal, this does not wait for a switch-over.
+  Status check_replicated() {
+    if (agent_.is_null() || flags_.lose_data) {
+      return {};
+    }
+    http::Request request;
+    request.method = "POST";
+    request.target = "/synod/v1/stored-volumes/replicated/removal";
+    request.headers.set("content-type", "application/json");
+    request.body = json::to_string(Json::object({{"agent_id", agent_["id"]}}));
+    SYNOD_TRY_ASSIGN(const auto answer, call_services(session_, target_, std::move(request)));
+    if (answer.status != 200) {  // 404: a scheduler of 0.7.0, which replicates nothing
+      return answer.status == 404 ? Status() : Error{ErrorCode::refused, message_of(answer)};
+    }
+    const Json view = json::parse(answer.body).value_or({});
+    if (const Json& why = view[view["refusal"].is_null() ? "unknown" : "refusal"]; !why.is_null()) {
+      return Error{ErrorCode::permission_denied, std::string(why.as_string())};
+    }
+    return view["switching"].is_null()
+               ? Status()
+               : Error{ErrorCode::permission_denied,
+                       "this machine has the primary copy of a replicated volume. First: synod "
+                       "drain " +
+                           own_host_};
+  }
+
   // The disk also shows what the scheduler does not know: volumes of deleted apps and of
   // frameworks.
   Status check_data() {
@@ -260,12 +286,13 @@ class Leave {
       return {};
     }
     const auto apps = apps_with_data();
+    SYNOD_TRY(apps.ok() ? check_replicated() : Status());
     std::string found;
     for (const std::string& app : apps.ok() ? *apps : std::vector<std::string>()) {
       found += "\n  app     " + app;
     }
     std::string members;
-    for (const std::string& path : volumes_with_data(agent_work_dir())) {
+    for (const std::string& path : unreplicated_volumes(agent_work_dir())) {
       if (path.starts_with(agent_work_dir() + "/members/")) {
         members += "\n  member  " + path;
       } else {
@@ -285,7 +312,8 @@ class Leave {
     }
     return Error{ErrorCode::permission_denied,
                  "this machine has data that exists nowhere else:" + found +
-                     "\nMove volumes with: synod volume move APP AGENT. Or copy it away, then "
+                     "\nMove volumes with: synod volume move APP AGENT, and delete those that are "
+                     "set aside with: synod volume rm. Or copy it away, then "
                      "type: synod leave --lose-data"};
   }
 

@@ -36,13 +36,14 @@ Status leave_alone(Session& session, const NodePaths& paths) {
 
 Status check_no_volumes(const NodePaths& paths) {
   std::string found;
-  for (const std::string& path : volumes_with_data(agent_directory(paths))) {
+  for (const std::string& path : unreplicated_volumes(agent_directory(paths))) {
     found += "\n  " + path;
   }
   return found.empty() ? Status()
                        : Error{ErrorCode::permission_denied,
                                "this machine has data that exists nowhere else:" + found +
-                                   "\nMove volumes with: synod volume move APP AGENT. Or copy it "
+                                   "\nMove volumes with: synod volume move APP AGENT, and delete "
+                                   "those that are set aside with: synod volume rm. Or copy it "
                                    "away, then type: synod leave --lose-data"};
 }
 

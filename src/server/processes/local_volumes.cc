@@ -36,4 +36,13 @@ std::vector<std::string> volumes_with_data(const std::string& work_dir) {
   return found;
 }
 
+std::vector<std::string> unreplicated_volumes(const std::string& work_dir) {
+  std::vector<std::string> found = volumes_with_data(work_dir);
+  std::erase_if(found, [](const std::string& path) {
+    std::error_code error;
+    return std::filesystem::read_symlink(path, error).string().starts_with("/run/drbd-synod/");
+  });
+  return found;
+}
+
 }  // namespace synod::cli
