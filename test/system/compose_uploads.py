@@ -5,14 +5,17 @@
 
 Needs root; 77 without, or where images cannot be run.
 """
+import contextlib
 import glob
 import http.server
+import json
 import os
 import re
 import shutil
 import subprocess
 import sys
 import threading
+from collections.abc import Iterator
 
 from cluster import Cluster, wait_for, why_no_images
 from compose_daily import Day
@@ -90,6 +93,61 @@ def an_upload_outlasts_its_leader(day: Day) -> None:
     compose('down')
 
 
+@contextlib.contextmanager
+def small_store(day: Day, agent: int) -> Iterator[str]:
+    """The agent's content store is on a disk of 20 MB. Yields the path of a file that can fill it."""
+    found = glob.glob(f'{day.c.directory}/*/provisioner') + glob.glob(f'{day.c.directory}/*/*/provisioner')
+    store = sorted(found)[agent]
+    os.makedirs(f'{store}/content', exist_ok=True)
+    subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=20m,mode=700', 'store', f'{store}/content'], check=True)
+    try:
+        yield f'{store}/content/filler'
+    finally:
+        subprocess.run(['umount', '-l', f'{store}/content'], check=True)
+
+
+def leave_free(filler: str, megabytes: int) -> None:
+    with open(filler, 'wb') as file:
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(filler).free - megabytes * 1000_000)
+
+
+def a_rollback_stops_nothing_before_its_files_fit(day: Day) -> None:
+    text = 'services: {a: {image: box, volumes: ["./src:/src:ro", "data:/data"]}}\nvolumes: {data: }'
+    compose = day.compose('back', text)
+    with small_store(day, 0) as first, small_store(day, 1) as second:
+        trees = []
+        for size in 5_000_000, 1:
+            with open(f'{compose.directory}/src/x', 'wb') as file:
+                file.write(os.urandom(size))
+            compose('up', '-d', '--portable')
+            trees += stored(day, 'back', 'trees')
+        shutil.rmtree(trees[0])  # as on a node that has not run that version
+        before = day.instances('back/a')
+        for filler in first, second:
+            leave_free(filler, 4)
+        expect_in(day.synod('rollback', 'back/a', '--timeout=20s', code=1), 'cannot store its new image or files')
+        expect('the instances', day.instances('back/a'), before)
+        for filler in first, second:
+            os.remove(filler)
+        wait_for('the rollback', lambda: day.instances('back/a') != before and day.c.run(
+            'exec', 'back/a', '--', 'sh', '-c', 'stat -c %s /src/x', check=False).stdout == '5000000\n', 60, 0.5)
+        compose('down', '-v')
+
+
+def a_change_stops_nothing_for_an_image_that_is_missing(day: Day) -> None:
+    text = 'services: {a: {image: box, restart: always, volumes: ["data:/data"]}}\nvolumes: {data: }'
+    compose = day.compose('lacks', text)
+    compose('up', '-d')
+    before = day.instances('lacks/a')
+    app = json.loads(day.synod('inspect', 'lacks/a', '--output=json'))
+    for name, why in ('store.synod/lacks', 'no connected node has'), ('box', 'manifest unknown'):
+        app['container']['docker']['image'] = f'{name}@sha256:{"1" * 64}'
+        directory = day.hub.write('lacks', {'app.json': json.dumps(app)})
+        expect_in(day.synod('apply', f'{directory}/app.json', '--timeout=20s', code=1), why, 'no instance was replaced')
+        expect('the instances', day.instances('lacks/a'), before)
+    compose('down', '-v')
+
+
 def an_unfinished_upload_changes_nothing(day: Day) -> None:
     compose = day.compose('large', 'services: {a: {image: box, volumes: ["./src:/src:ro"]}}')
     compose('up', '-d', '--portable')
@@ -128,7 +186,9 @@ def main() -> int:
                 print(f'skipped: {why_not}')
                 return SKIPPED
             run_checks(options, Day(cluster, hub), an_upload_outlasts_its_leader, a_built_image_needs_no_local_archive,
-                       a_built_image_is_pushed, an_unfinished_upload_changes_nothing)
+                       a_built_image_is_pushed, an_unfinished_upload_changes_nothing,
+                       a_change_stops_nothing_for_an_image_that_is_missing,
+                       a_rollback_stops_nothing_before_its_files_fit)
     finally:
         hub.close()
     return 0

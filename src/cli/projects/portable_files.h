@@ -17,8 +17,8 @@ namespace synod::cli {
 Status choose_portability(Session& session, const Target& target, const json::Value::Array& apps,
                           OpenProject* open);
 
-// Waits until the nodes that run these apps have their new images and files. A service stops before
-// its successor starts, so it would otherwise be down until they arrive.
+// Waits until the nodes that run these apps have their new images and files. The scheduler waits
+// for that too, but only after `up` has stopped the services whose volumes it refreshes.
 Status deliver_content(Session& session, const Target& target, const std::string& group,
                        const compose::Translation& translation, Duration limit);
 

@@ -27,6 +27,8 @@ struct Node {
   std::set<Reference> objects = {};
   std::set<std::string> full_for = {};  // namespaces whose objects it has lately had no room for
   std::map<Reference, std::string> rejected = {};  // lately, although tasks wait for them; and why
+  std::set<Reference> accepted = {};               // lately, with room to unpack them
+  bool is_full = false;                            // so it starts no task
 };
 using Nodes = std::map<std::string, Node>;  // by agent ID
 

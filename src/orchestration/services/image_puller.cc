@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "orchestration/services/core/images/digests.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/placement/filters.h"
+#include "orchestration/services/spec/app_secrets.h"
 #include "orchestration/services/spec/storage/claims.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"
@@ -47,11 +49,25 @@ std::deque<PullingAgent> agents_to_pull(const core::Core& core, const core::Core
     }
     if (entry.tasks_on.contains(node.id)) {
       running.push_back({node.id, node.name, true});
-    } else if (entry.status.awaits_image && others.size() < resolving_agents_max) {
+    } else if (entry.status.awaits_image && !entry.app.image.name.empty() &&
+               others.size() < resolving_agents_max) {
       others.push_back({node.id, node.name});
     }
   }
   return running.empty() ? others : running;
+}
+
+// Also a new one that its container names by digest, unless only a task has the login for it.
+core::Image image_to_pull(const core::Core::Entry& entry) {
+  const core::App& app = entry.app;
+  if (!app.image.name.empty() || !entry.former || !secrets_of(app).pull_config.empty()) {
+    return app.image;
+  }
+  const json::Value container = json::parse(app.container).value_or({});
+  const std::string name(container["docker"]["image"].as_string());
+  const bool is_new = name.find("@sha256:") != std::string::npos &&
+                      entry.former->container.find(name) == std::string::npos;
+  return {is_new ? name : ""};
 }
 
 // Another request tries again at once.
@@ -69,7 +85,12 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
       : owner_(owner),
         key_(pull_key(entry)),
         app_(entry.app.name),
+        definition_(entry.app.container + entry.app.pod),
         image_(entry.app.image),
+        pulled_(image_to_pull(entry)),
+        group_(image_.name.empty() ? core::user_of(entry.app, 1).place : ""),
+        objects_(entry.status.awaits_image ? content::named_by(entry.app)
+                                           : std::set<content::Reference>()),
         modules_(share_modules_of(entry.app)),
         is_awaited_(entry.status.awaits_image),
         needs_all_(core::replaces_in_turn(entry.app)) {
@@ -109,8 +130,25 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
          std::ranges::none_of(snapshot->nodes, is_active_node))) {
       return begin_after(pull_poll_max);
     }
-    attempt_.queued = agents_to_pull(owner_.core_, entry->second, *snapshot);
-    ask_next();
+    if (!pulled_.name.empty()) {
+      attempt_.queued = agents_to_pull(owner_.core_, entry->second, *snapshot);
+    }
+    objects_.empty() ? ask_next() : deliver(pull_poll_min);
+  }
+
+  void deliver(Duration pause) {
+    owner_.callbacks_.content.refresh(scope_.wrap([this, pause] {
+      const auto arrived = owner_.callbacks_.content.deliver(app_, objects_, pulled_.name);
+      if (!arrived.ok()) {
+        fail(arrived.error().message);
+      } else if (*arrived) {
+        ask_next();
+      } else {
+        owner_.lane_.after(pause, scope_.wrap([this, pause] {
+          deliver(std::min(pause + pause / 4, pull_poll_max));
+        }));
+      }
+    }));
   }
 
   void ask_next() {
@@ -132,13 +170,14 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
   }
 
   std::string first_query() const {
-    core::Image image = image_;
+    core::Image image = pulled_;
     if (image.is_pinned && image.digest.empty()) {
       image.digest = attempt_.digest.value_or("");
     }
-    return fmt::format("image={}&refresh={}&modules={}",
+    return fmt::format("image={}&refresh={}&modules={}{}",
                        http::percent_encode(core::reference_of(image)),
-                       image.refreshes && image.digest.empty(), modules_);
+                       image.refreshes && image.digest.empty(), modules_,
+                       group_.empty() ? "" : "&group=" + http::percent_encode(group_));
   }
 
   // `id`: of the agent's pull; empty: it is to begin one.
@@ -200,13 +239,23 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
     if (attempt_.errors.empty() || (attempt_.digest && !attempt_.lacks_needed_agent)) {
       return report(State::pulled, attempt_.digest.value_or(""));
     }
+    fail(std::string(attempt_.errors.front()));
+  }
+
+  void fail(const std::string& why) {
     unanswered_ = 0;
     backoff_ = std::min(backoff_ * 2, pull_backoff_max);
     begin_after(backoff_);
-    report(State::failed, attempt_.errors.front());
+    report(State::failed, why);
   }
 
   void report(State state, const std::string& text) {
+    // The core compares only images. If the files have changed, another pull is about to begin.
+    const auto entry = owner_.core_.apps().find(app_);
+    if (is_awaited_ && entry != owner_.core_.apps().end() &&
+        entry->second.app.container + entry->second.app.pod != definition_) {
+      return;
+    }
     const auto self = shared_from_this();  // the core's effects may end this pull
     owner_.callbacks_.submit(core::ImageReport{owner_.lane_.now(), app_, image_, state, text});
   }
@@ -214,7 +263,11 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
   ImagePuller& owner_;
   const std::string key_;
   const std::string app_;
-  const core::Image image_;
+  const std::string definition_;
+  const core::Image image_;   // as the core knows it
+  const core::Image pulled_;  // without a name: none
+  const std::string group_;   // whose image it is
+  const std::set<content::Reference> objects_;
   const std::string modules_;
   const bool is_awaited_;
   const bool needs_all_;  // an instance stops before its successor starts, likely on the same agent

@@ -1,6 +1,6 @@
 // Has agents pull the images that changes wait for, and learns their digests
 // (core/images/digests.h). One agent resolves the tag; the app's other agents then pull that
-// digest. A new leader begins anew.
+// digest. Objects of the content store are delivered first. A new leader begins anew.
 //
 // Threads  Confined to its Lane.
 // Memory   An entry for each app that awaits its image or lacks a digest.
@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "orchestration/controllers/content/keeper.h"
 #include "orchestration/services/forecast/snapshot.h"
 #include "orchestration/services/images/image_keeper.h"
 #include "platform/access/seal.h"
@@ -26,6 +27,7 @@ class ImagePuller {
     std::function<void(const core::Event&)> submit;
     std::function<std::optional<ports::HostPort>()> master;  // none unless this process leads
     access::Voucher vouch;
+    content::Keeper& content;
   };
 
   ImagePuller(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,

@@ -259,15 +259,15 @@ class Node : public election::ElectionHandler {
                           return leads_ && knows_quotas_ && !silent_ && link_ != nullptr &&
                                  link_->subscribed();
                         }}};
-  ImagePuller images_{
-      lane_,
-      network_,
-      options_.tls,
-      core_,
-      {std::bind_front(&AgentSnapshots::get, &snapshots_),
-       [this](const core::Event& event) { submit(event); },
-       [this] { return leads_ && !silent_ ? master_address_ : std::nullopt; }, doors_.voucher()}};
   content::Keeper content_{lane_, network_, options_.tls, core_, content_sources()};
+  ImagePuller images_{lane_,
+                      network_,
+                      options_.tls,
+                      core_,
+                      {std::bind_front(&AgentSnapshots::get, &snapshots_),
+                       [this](const core::Event& event) { submit(event); },
+                       [this] { return leads_ && !silent_ ? master_address_ : std::nullopt; },
+                       doors_.voucher(), content_}};
   AutoRemoval auto_removal_{lane_, core_, [this](const core::Event& event) { submit(event); }};
   autoscale::Controller autoscaler_{
       lane_,

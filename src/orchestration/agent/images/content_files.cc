@@ -47,8 +47,15 @@ bool ContentFiles::has(const content::Reference& object) const {
   return disk_.exists(index_path(object)).value_or(false);
 }
 
+bool ContentFiles::is_unpacked(const content::Reference& object) const {
+  const auto trees = disk_.list(directory_ + "/" + object.name_space + "/trees/" + object.digest);
+  return trees.ok() && std::ranges::any_of(
+                           *trees, [](const std::string& name) { return !name.ends_with(".new"); });
+}
+
 Status ContentFiles::check_room(const std::string& name_space, std::uint64_t bytes,
-                                std::uint64_t quota, bool is_awaited) {
+                                std::uint64_t quota, bool is_awaited,
+                                std::uint64_t unpacked_bytes) {
   if (!used_.contains(name_space)) {
     SYNOD_TRY(disk_.make_directories(directory_));
     if (const Status own = disk_.make_own_directory(directory_, ports::Disk::Passage::closed);
@@ -71,13 +78,14 @@ Status ContentFiles::check_room(const std::string& name_space, std::uint64_t byt
                              name_space, used_[name_space] >> 20, (bytes >> 20) + 1, quota >> 20)};
   }
   SYNOD_TRY_ASSIGN(const ports::Space space, disk_.space(directory_));
-  // A spare copy can go to another node. A task needs room to unpack its files, and to start.
-  const std::uint64_t reserve = std::min<std::uint64_t>(
-      {space.total_bytes / 10, 1ULL << 30, is_awaited ? bytes + (32 << 20) : UINT64_MAX});
-  return space.available_bytes >= bytes + reserve
+  // A spare copy can go to another node. A task needs room to start.
+  const std::uint64_t reserve =
+      std::min<std::uint64_t>(space.total_bytes / 10, is_awaited ? 32 << 20 : 1 << 30);
+  const std::uint64_t needed = bytes + unpacked_bytes;
+  return space.available_bytes >= needed + reserve
              ? Status()
              : Error{ErrorCode::full,
-                     fmt::format("its disk has no room for {} MiB", (bytes >> 20) + 1)};
+                     fmt::format("its disk has no room for {} MiB", (needed >> 20) + 1)};
 }
 
 Result<std::set<std::string>> ContentFiles::put_index(const content::Reference& object,
@@ -89,7 +97,9 @@ Result<std::set<std::string>> ContentFiles::put_index(const content::Reference& 
   }
   std::set<std::string> missing;
   std::uint64_t bytes = charge_for(text.size());
+  std::uint64_t size = 0;
   for (const content::Chunk& chunk : index) {
+    size += chunk.size;
     const std::string path = chunk_path(object.name_space, chunk.digest);
     if (size_of_file(disk_, path) == chunk.size) {
       uploading_[path] = now;
@@ -97,10 +107,12 @@ Result<std::set<std::string>> ContentFiles::put_index(const content::Reference& 
       bytes += charge_for(chunk.size);
     }
   }
+  const std::uint64_t unpacked = is_awaited && !is_unpacked(object) ? size : 0;
   if (missing.empty() && has(object)) {
+    SYNOD_TRY(unpacked == 0 ? Status() : check_room(object.name_space, 0, quota, true, unpacked));
     return missing;
   }
-  SYNOD_TRY(check_room(object.name_space, bytes, quota, is_awaited));
+  SYNOD_TRY(check_room(object.name_space, bytes, quota, is_awaited, unpacked));
   if (missing.empty()) {
     SYNOD_TRY(ports::write_file_atomically(disk_, index_path(object), text));
     used_[object.name_space] += bytes;

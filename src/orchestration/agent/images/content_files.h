@@ -25,7 +25,7 @@ class ContentFiles {
   std::vector<content::Reference> list() const;
   bool has(const content::Reference& object) const;
   // Returns the chunks that are missing. If there are none, the object is stored. `is_awaited`: by
-  // a task, so it may use the disk's reserve.
+  // a task, so it may use the disk's reserve, and needs room to be unpacked.
   Result<std::set<std::string>> put_index(const content::Reference& object, ByteView text,
                                           std::uint64_t quota, Instant now,
                                           bool is_awaited = false);
@@ -41,9 +41,10 @@ class ContentFiles {
  private:
   std::string index_path(const content::Reference& object) const;
   std::string chunk_path(const std::string& name_space, const std::string& digest) const;
+  bool is_unpacked(const content::Reference& object) const;
   Result<Bytes> read_verified(const std::string& path);
   Status check_room(const std::string& name_space, std::uint64_t bytes, std::uint64_t quota,
-                    bool is_awaited);
+                    bool is_awaited, std::uint64_t unpacked_bytes = 0);
 
   ports::Disk& disk_;
   const std::string directory_;

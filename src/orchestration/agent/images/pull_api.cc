@@ -93,13 +93,15 @@ http::Response PullApi::begin(const http::Request& request) {
   if (!image.ok()) {
     return http::text_response(400, image.error().message);
   }
-  // A file would be read without the limits of the caller's namespace.
-  if (!image->file.empty() || image->host == content::store_host) {
-    return http::text_response(400, "Only images of a registry can be pulled");
-  }
   // The master has checked that the caller may change apps there.
   const std::string name_space =
       content::namespace_of(access::place_of_app(pull_parameter(request, "group")));
+  // A file would be read without the limits of the caller's namespace.
+  const auto stored = content::parse_reference(image->name);
+  if (!image->file.empty() ||
+      (image->host == content::store_host && (!stored || stored->name_space != name_space))) {
+    return http::text_response(400, "Only images of a registry or of the group can be pulled");
+  }
   const auto own =
       std::ranges::count(pulls_, name_space, [](const auto& one) { return one.second.name_space; });
   if (!access::has_room(pulls_.size(), static_cast<std::size_t>(own), pulls_max)) {

@@ -141,6 +141,7 @@ void Keeper::take(const services::forecast::Snapshot& snapshot) {
     node.machine = one.host;
     node.zone = one.zone();
     node.is_drained = one.availability == Availability::drained;
+    node.is_full = one.availability == Availability::full;
     Listing& listing = listings_[one.id];
     if (const auto at = snapshot.registered_at.find(one.id);
         at != snapshot.registered_at.end() && at->second != listing.registered_at) {
@@ -170,6 +171,7 @@ void Keeper::list(const std::string& agent) {
     node.objects.clear();
     node.full_for.clear();
     node.rejected.clear();
+    node.accepted.clear();
     for (const std::string_view line : text::fields(*lines, "\n")) {
       if (const auto object = parse_reference(line)) {
         node.objects.insert(*object);
@@ -232,35 +234,58 @@ bool Keeper::begin_copy(const Copy& copy) {
   return true;
 }
 
-Result<bool> Keeper::deliver(const std::string& app, const std::set<Reference>& objects) {
-  const auto entry = core_.apps().find(app);
-  if (entry == core_.apps().end()) {
+Result<bool> Keeper::deliver(const std::string& app, const std::set<Reference>& objects,
+                             const std::string& image) {
+  const auto found = core_.apps().find(app);
+  if (found == core_.apps().end()) {
     return true;
   }
-  Needs needs;
+  const services::core::Core::Entry& entry = found->second;
+  const std::set<Reference> running = named_by(entry.former ? *entry.former : entry.app);
+  bool have_arrived = true;
   for (const Reference& object : objects) {
-    for (const auto& [agent, count] : entry->second.tasks_on) {
-      if (!nodes_.contains(agent) ||
-          entry->second.app.container.find(object.text()) != std::string::npos) {
+    for (const auto& [agent, count] : entry.tasks_on) {
+      if (!nodes_.contains(agent) || running.contains(object)) {
         continue;
       }
-      // It is forgotten, so that the next command tries again.
-      if (const auto why = nodes_[agent].rejected.extract(object)) {
-        return Error{ErrorCode::full,
+      const auto arrived = deliver_to(agent, object, object.text() != image);
+      if (!arrived.ok()) {
+        return Error{arrived.error().code,
                      fmt::format("{} runs on {}, which cannot store its new image or files: {}",
-                                 app, nodes_[agent].machine, why.mapped())};
+                                 app, nodes_[agent].machine, arrived.error().message)};
       }
-      needs[object].insert(agent);
+      have_arrived = have_arrived && *arrived;
     }
   }
-  bool has_arrived = true;
-  for (const Copy& copy : missing_copies(needs, nodes_)) {
-    if (copy.is_awaited) {
-      has_arrived = false;
-      begin_copy(copy);
+  return have_arrived;
+}
+
+// A copy to an agent that has the object sends only the index, and so checks its room.
+Result<bool> Keeper::deliver_to(const std::string& agent, const Reference& object,
+                                bool checks_room) {
+  Node& node = nodes_[agent];
+  if (node.is_full) {
+    return Error{ErrorCode::full, "it is out of disk space"};
+  }
+  // It is forgotten, so that the next attempt asks again.
+  if (const auto why = node.rejected.extract(object)) {
+    return Error{ErrorCode::full, why.mapped()};
+  }
+  if ((checks_room ? node.accepted : node.objects).contains(object)) {
+    return true;
+  }
+  bool is_stored = false;
+  for (const auto& [id, holder] : nodes_) {
+    if (holder.objects.contains(object)) {
+      is_stored = true;
+      if (holder.answers && node.answers) {
+        begin_copy({object, id, agent, true});
+        break;
+      }
     }
   }
-  return has_arrived;
+  return is_stored ? Result<bool>(false)
+                   : Error{ErrorCode::not_found, "no connected node has " + object.text()};
 }
 
 void Keeper::collect(const Needs& needs) {
@@ -331,6 +356,9 @@ void Keeper::put(const std::string& agent, const Reference& object, const std::s
         if (answer.ok()) {
           if (chunk.empty() && answer->empty() && nodes_.contains(agent)) {
             nodes_[agent].objects.insert(object);
+            if (is_awaited) {
+              nodes_[agent].accepted.insert(object);
+            }
             wake();
           }
         } else if (quota == UINT64_MAX || !is_senders_fault(answer.error())) {

@@ -59,9 +59,11 @@ class Keeper {
   // chunks that are missing.
   void put(const std::string& agent, const Reference& object, const std::string& chunk, Bytes body,
            std::uint64_t quota, const Answered& answered, bool is_awaited = false);
-  // Copies the objects that the app does not name yet to the agents of its tasks. Call it again
-  // while it returns false. Agents that do not answer are passed over; `full`: one has no room.
-  Result<bool> deliver(const std::string& app, const std::set<Reference>& objects);
+  // Copies the objects that are new to the app to the connected agents of its tasks. Call it again
+  // while it returns false. `full`: one has no room for an object, or to unpack it; the caller has
+  // `image` unpacked. `not_found`: no agent has one.
+  Result<bool> deliver(const std::string& app, const std::set<Reference>& objects,
+                       const std::string& image = {});
   // False if too many are under way.
   bool begin_copy(const Copy& copy);
   // `query` is for the agent's /synod/v1/content.
@@ -83,6 +85,7 @@ class Keeper {
   void list(const std::string& agent);
   void note_failure(const std::string& agent, const Reference& object, const Error& error);
   void act();
+  Result<bool> deliver_to(const std::string& agent, const Reference& object, bool checks_room);
   void continue_copy(const std::shared_ptr<Transfer>& transfer);
   void collect(const Needs& needs);
 

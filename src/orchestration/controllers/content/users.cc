@@ -24,13 +24,13 @@ std::string standby_of(const Core& core, const std::string& app) {
   return copies == nullptr ? "" : copies->standby.id;
 }
 
+}  // namespace
+
 std::set<Reference> named_by(const App& app) {
   const std::string& text = app.pod.empty() ? app.container : app.pod;
   return text.find(store_host) == std::string::npos ? std::set<Reference>()
                                                     : references_in(text, namespace_of_app(app));
 }
-
-}  // namespace
 
 bool Users::note_change(const std::string& app) {
   const auto found = core_.apps().find(app);

@@ -14,6 +14,8 @@
 
 namespace synod::content {
 
+std::set<Reference> named_by(const services::core::App& app);
+
 class Users {
  public:
   using HistoryOf = std::function<Bytes(const std::string& app)>;

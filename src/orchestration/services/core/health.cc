@@ -293,7 +293,9 @@ Cause waiting_for(const Core::Entry& entry, const Census& census) {
   }
   if (entry.status.awaits_image) {
     return entry.tracking.pull.value_or(
-        Cause{reasons::pulling_image, "pulling the image " + entry.app.image.name});
+        Cause{reasons::pulling_image, entry.app.image.name.empty()
+                                          ? "its new image or files are being copied to its nodes"
+                                          : "pulling the image " + entry.app.image.name});
   }
   if (!entry.after.empty()) {
     const std::size_t others = entry.after.size() - 1;

@@ -43,6 +43,24 @@ bool may_add_network_volume(const App& former, const App& app) {
          app.container.find("volume-opt=") != std::string::npos;
 }
 
+// Files of the content store and the images of Compose services are named by their digests.
+bool names_new_digest(const std::string& before, std::string_view now) {
+  constexpr std::string_view marker = "@sha256:";
+  for (auto at = now.find(marker); at != std::string_view::npos; at = now.find(marker, at + 1)) {
+    if (before.find(now.substr(at, marker.size() + 64)) == std::string::npos) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// Without a task nothing can be stopped too early, and a wait would start the former version.
+bool needs_delivery(const Core::Entry& entry) {
+  return entry.former && entry.held != 0 && !entry.tasks_on.empty() &&
+         (names_new_digest(entry.former->container, entry.app.container) ||
+          names_new_digest(entry.former->pod, entry.app.pod));
+}
+
 }  // namespace
 
 void inherit_digest(const App& before, Core::Entry* entry) {
@@ -61,16 +79,17 @@ void await_image(const App* before, Core::Entry* entry) {
                       before->version != app.version || entry->status.awaits_image;
   // A single instance has nobody to disagree with: its agent is asked once it runs.
   const bool may_disagree = lacks_digest(app) && (app.instances > 1 || app.global);
-  entry->status.awaits_image = begins && is_shown(*entry) && !app.image.name.empty() &&
-                               (app.instances != 0 || app.global) &&
-                               (may_disagree || insists_on_image(*entry));
+  entry->status.awaits_image =
+      begins && is_shown(*entry) && (app.instances != 0 || app.global) &&
+      (app.image.name.empty() ? needs_delivery(*entry) : may_disagree || insists_on_image(*entry));
   entry->tracking.pull.reset();
 }
 
 bool insists_on_image(const Core::Entry& entry) {
-  return entry.app.image.refreshes || (entry.former && entry.held != 0 &&
-                                       (entry.former->image != entry.app.image ||
-                                        may_add_network_volume(*entry.former, entry.app)));
+  return entry.app.image.refreshes || needs_delivery(entry) ||
+         (entry.former && entry.held != 0 && !entry.app.image.name.empty() &&
+          (entry.former->image != entry.app.image ||
+           may_add_network_volume(*entry.former, entry.app)));
 }
 
 bool lacks_digest(const App& app) { return app.image.is_pinned && app.image.digest.empty(); }

@@ -1,4 +1,5 @@
-// A version names the digest of its image, and waits for that image before it replaces anything.
+// A version names the digest of its image. It waits for that image, and for its files from the
+// content store, before it replaces anything.
 //
 // Source  docs/decisions/2811-a-version-names-a-digest.md.
 #pragma once
