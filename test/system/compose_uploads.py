@@ -134,6 +134,23 @@ def a_rollback_stops_nothing_before_its_files_fit(day: Day) -> None:
         compose('down', '-v')
 
 
+def a_replica_leaves_a_node_without_room_for_its_files(day: Day) -> None:
+    compose = day.compose('moves', 'services: {a: {image: box, volumes: ["./src:/src:ro"]}}')
+    with open(f'{compose.directory}/src/x', 'wb') as file:
+        file.write(os.urandom(25_000_000))
+    with small_store(day, 1):
+        compose('up', '-d', '--portable')
+        # On one machine a project is tied to the first agent.
+        app = json.loads(day.synod('inspect', 'moves/a', '--output=json'))
+        del app['labels']['compose.agent']
+        directory = day.hub.write('moves', {'app.json': json.dumps({**app, 'constraints': [], 'instances': 2})})
+        day.c.run('apply', f'{directory}/app.json', '--timeout=1s', check=False)
+        wait_for('both to run', lambda: [phase for phase, _ in day.instances('moves/a').values()] == ['running'] * 2,
+                 45, 0.5)
+        expect_in(day.synod('events', 'moves/a'), 'cannot be stored on this node')
+        compose('down')
+
+
 def a_change_stops_nothing_for_an_image_that_is_missing(day: Day) -> None:
     text = 'services: {a: {image: box, restart: always, volumes: ["data:/data"]}}\nvolumes: {data: }'
     compose = day.compose('lacks', text)
@@ -188,7 +205,8 @@ def main() -> int:
             run_checks(options, Day(cluster, hub), an_upload_outlasts_its_leader, a_built_image_needs_no_local_archive,
                        a_built_image_is_pushed, an_unfinished_upload_changes_nothing,
                        a_change_stops_nothing_for_an_image_that_is_missing,
-                       a_rollback_stops_nothing_before_its_files_fit)
+                       a_rollback_stops_nothing_before_its_files_fit,
+                       a_replica_leaves_a_node_without_room_for_its_files)
     finally:
         hub.close()
     return 0

@@ -14,6 +14,8 @@ namespace synod::agent {
 namespace {
 
 constexpr Duration content_look_interval = Duration::millis(100);
+// The scheduler offers a rejected object again for each new task, and there may be room by now.
+constexpr Duration content_offer_patience = Duration::seconds(2);
 constexpr Duration content_sweep_delay = Duration::seconds(600);
 constexpr std::size_t seed_checks_max = 8;
 
@@ -81,17 +83,18 @@ ContentStore::ContentStore(const LauncherPorts& ports, Options options, Removal&
 
 void ContentStore::handle(http::Request request, http::Responder responder) {
   const bool writes = request.method == "PUT";
-  const Reply reply =
-      scope_.wrap([this, writes, to = std::make_shared<http::Responder>(std::move(responder))](
-                      Result<Bytes> result) {
-        if (writes) {
-          arrived_at_ = result.ok() ? ports_.lane.now() : arrived_at_;
-          trouble_ =
-              !result.ok() && result.error().code == ErrorCode::full ? "its disk is full" : "";
+  std::map<std::string, std::string> query(request.query.begin(), request.query.end());
+  const Reply reply = scope_.wrap(
+      [this, writes, name = writes ? query["object"] : "",
+       to = std::make_shared<http::Responder>(std::move(responder))](Result<Bytes> result) {
+        if (writes && result.ok()) {
+          arrived_at_ = ports_.lane.now();
+          rejected_.erase(name);
+        } else if (writes && result.error().code == ErrorCode::full) {
+          note_rejection(name, result.error().message);
         }
         to->respond(content_response(std::move(result)));
       });
-  std::map<std::string, std::string> query(request.query.begin(), request.query.end());
   if (query.contains("volume")) {
     return tell_of_seed(query["volume"], reply);
   }
@@ -113,6 +116,7 @@ void ContentStore::handle(http::Request request, http::Responder responder) {
 void ContentStore::sweep_later() {
   ports_.lane.after(content_sweep_delay, scope_.wrap([this] {
     ports_.journal_lane.post([files = files_, now = ports_.lane.now()] { files->sweep(now); });
+    rejected_.clear();
     sweep_later();
   }));
 }
@@ -175,16 +179,19 @@ void ContentStore::look(const std::string& container) {
     if (wait == waits_.end()) {
       return;
     }
+    const Instant now = ports_.lane.now();
+    const auto rejection = rejected_.find(missing);
     if (missing.empty()) {
       waits_.extract(wait).mapped().done({});
-    } else if (ports_.lane.now() - std::max(arrived_at_, wait->second.since) <
-               options_.stall_timeout) {
+    } else if (rejection != rejected_.end() && now - wait->second.since >= content_offer_patience) {
+      waits_.extract(wait).mapped().done(
+          Error{ErrorCode::full, missing + " cannot be stored on this node: " + rejection->second});
+    } else if (now - std::max(arrived_at_, wait->second.since) < options_.stall_timeout) {
       ports_.lane.after(content_look_interval, scope_.wrap([this, container] { look(container); }));
     } else {
       waits_.extract(wait).mapped().done(
           Error{ErrorCode::not_found,
-                missing + " has not reached this node: " +
-                    (trouble_.empty() ? "if its nodes are lost, deploy it again" : trouble_)});
+                missing + " has not reached this node: if its nodes are lost, deploy it again"});
     }
   };
   ports::submit(ports_.lane, ports_.journal_lane, first_missing, scope_.wrap(decide));

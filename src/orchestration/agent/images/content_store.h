@@ -32,7 +32,13 @@ class ContentStore {
   // /synod/v1/content. Precondition: the caller may handle all content.
   void handle(http::Request request, http::Responder responder);
 
-  // Until the objects are here. Fails once nothing has arrived for the stall timeout.
+  // This node has no room for the object.
+  void note_rejection(const std::string& object, const std::string& why) {
+    rejected_[object] = why;
+  }
+
+  // Until the objects are here. Fails if one is rejected, or once nothing has arrived for the stall
+  // timeout.
   void await(const std::string& container, std::vector<containerizer::ContentNeed> needs,
              Done done);
   bool is_awaited_by(const std::string& container) const { return waits_.contains(container); }
@@ -58,7 +64,7 @@ class ContentStore {
   std::map<std::string, Wait> waits_;                       // by container
   std::map<std::string, std::unique_ptr<Program>> checks_;  // by volume
   Instant arrived_at_;
-  std::string trouble_;  // why the last write failed
+  std::map<std::string, std::string> rejected_;  // by object: why its last write failed
   bool will_sweep_ = false;
   ports::Scope scope_;
 };

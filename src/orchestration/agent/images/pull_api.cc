@@ -52,7 +52,12 @@ void PullApi::serve(http::Router& router) {
 
 std::string PullApi::why_no_room(const http::Request& request) const {
   const auto object = content::parse_reference(pull_parameter(request, "object"));
-  return request.method == "PUT" && object ? host_.admit_content(object->name_space) : "";
+  std::string why =
+      request.method == "PUT" && object ? host_.admit_content(object->name_space) : "";
+  if (object && !why.empty()) {
+    host_.images().content().note_rejection(object->text(), why);
+  }
+  return why;
 }
 
 void PullApi::keep(const http::Request& request, http::Responder responder) const {

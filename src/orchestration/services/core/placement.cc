@@ -306,7 +306,10 @@ void Core::assign(Entry& entry, Instance& instance, Room& room,
   const App& app = definition(entry, instance.index);
   instance.task_id = as_word(app.name) + "." + std::to_string(place_of(instance.index)) + "." +
                      token_ + "-" + std::to_string(++launches_);
-  instance.agent_id = room.offer->agent_id;
+  if (std::exchange(instance.agent_id, room.offer->agent_id) != room.offer->agent_id &&
+      returns_to_its_files(app, instance)) {
+    instance.home_is_new = true;
+  }
   instance.agent_name = room.offer->agent_name;
   instance.host = room.offer->host;
   instance.preempted_by.clear();

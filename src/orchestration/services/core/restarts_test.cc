@@ -28,6 +28,23 @@ TEST_F(Workloads, a_container_returns_to_its_files_unless_their_agent_is_lost) {
   EXPECT_EQ(launches_["web"].size(), 4U);
 }
 
+TEST_F(Workloads, a_container_that_cannot_start_moves_unless_it_has_files_there) {
+  App web = app("web");
+  web.layer = "1-key";
+  web.instances = 1;
+  unfit_ = {"a1", "a3"};
+  deploy({web});
+  pass(5);
+  EXPECT_EQ(where("web"), "1@a2");
+  unfit_ = {"a2"};
+  reboot("a2");
+  pass(5);
+  EXPECT_EQ(where("web"), "");
+  unfit_.clear();
+  pass(5);
+  EXPECT_EQ(where("web"), "1@a2");
+}
+
 TEST_F(Workloads, scaling_down_keeps_the_first_container_however_young) {
   App web = app("web");
   web.layer = "1-key";

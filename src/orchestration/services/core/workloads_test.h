@@ -207,6 +207,7 @@ class Workloads : public testing::Test {
   std::map<std::string, volumes::Volume> volumes_;  // as stored
   volumes::Stored next_catalog_;
   std::function<void(const App&, const TaskLaunch&, const std::string& agent)> on_launch_;
+  std::set<std::string> unfit_;    // agents on which launches fail
   bool tells_lease_ages_ = false;  // which a master of 0.6.0 does not
 
  private:
@@ -249,6 +250,10 @@ class Workloads : public testing::Test {
       update.state = TaskState::lost;
       update.agent_gone = true;
       update.lease_age = lease_age(task.agent);
+    } else if (unfit_.contains(task.agent)) {
+      update.state = TaskState::failed;
+      update.never_began = true;
+      tasks_.erase(id);
     } else if (task.command != "sick") {
       update.healthy = true;
     }

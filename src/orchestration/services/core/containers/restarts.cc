@@ -51,7 +51,7 @@ void follow_host_paths(const Core& core, const App& before, Core::Entry* entry) 
 bool returns_to_its_files(const App& app, const Instance& instance) {
   return !app.layer.empty() && !instance.agent_id.empty() && !is_next(instance.index) &&
          !app.global && app.keeps != Keeps::volumes && !app.labels.contains("compose.agent") &&
-         !app.labels.contains("compose.oneoff");
+         !app.labels.contains("compose.oneoff") && !instance.home_is_new;
 }
 
 void keep_agents_of_containers(const Core& core, const App* before, Core::Entry* entry) {
@@ -68,8 +68,8 @@ void keep_agents_of_containers(const Core& core, const App* before, Core::Entry*
       const bool stays = may_stay && instance.phase != Phase::waiting;
       instance.home = stays ? instance.agent_id : "";
       instance.home_name = stays ? instance.agent_name : "";
-      instance.home_is_new = false;
     }
+    instance.home_is_new &= !instance.home.empty();
   }
 }
 
@@ -81,6 +81,7 @@ bool relocate_container(const Wipe& event, Core::Entry* entry) {
   }
   found->second.agent_id = event.home->first;
   found->second.agent_name = event.home->second;
+  found->second.home_is_new = false;
   return true;
 }
 

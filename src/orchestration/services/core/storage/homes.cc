@@ -48,7 +48,9 @@ bool keeps_named_volumes(const Core::Entry& entry, const Instance& instance) {
 
 void review_home(const App& app, const Update& event, const std::string& token,
                  Instance* instance) {
-  if (!std::exchange(instance->home_is_new, false)) {
+  const bool has_no_files = event.never_began && !app.layer.empty() &&
+                            app.keeps != Keeps::volumes && instance->home.empty();
+  if (has_no_files || !std::exchange(instance->home_is_new, false)) {
     return;
   }
   if (!app.volumes.empty()) {
