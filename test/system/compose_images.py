@@ -106,6 +106,38 @@ def only_a_pull_moves_a_project(r: Releases) -> None:
     r.down('other')
 
 
+def a_pull_applies_to_a_service_that_is_built(r: Releases) -> None:
+    r.hub.write('base', {'src/Dockerfile': 'FROM base\nENV W=built'})
+    for version, keys, flags in (('one', '', ()), ('two', '', ('--build', '--pull', 'always')),
+                                 ('three', ', pull_policy: always', ('--build',))):
+        r.hub.push('base', image_of({**r.files, '/version': version}, Cmd=['serve']))
+        r.compose('base', 'services: {a: {build: src%s}}' % keys)('up', '-d', *flags)
+        expect('its base', r.inside('base/a', 'cat /version'), [version])
+    compose = r.compose('base', 'services: {a: {build: src}}')
+    expect_in(subprocess.run([*compose.command, 'up', '-d', '--pull', 'always'], cwd=compose.directory, env=compose.env,
+                             capture_output=True, text=True, check=True).stderr, 'a keeps its built image')
+    r.hub.write('base', {'src/Dockerfile': 'FROM base\nENV V=four'})
+    r.compose('base', 'services: {a: {build: src, image: whole, pull_policy: build}}')('up', '-d')
+    expect('with pull_policy: build', r.versions('base/a'), ['four'])
+    r.release('whole', 'five')
+    r.compose('base', 'services: {a: {build: src, image: whole, pull_policy: always}}')('up', '-d')
+    expect('with an image in the registry', r.versions('base/a'), ['five'])
+    r.down('base')
+
+
+def a_build_has_its_secrets(r: Releases) -> None:
+    r.release('base', 'one')
+    r.hub.write('hush', {'word': 'of-a-file', 'src/Dockerfile': 'FROM base\nRUN --mount=type=secret,id=f '
+                         '--mount=type=secret,id=named cat /run/secrets/f /run/secrets/named >/seen'})
+    text = ('services: {a: {build: {context: src, secrets: [f, {source: e, target: named}]}}}\n'
+            'secrets: {f: {file: word}, e: {environment: %s}}')
+    expect_in(r.compose('hush', text % 'UNSET')('up', '-d', code=1), 'UNSET', 'not set')
+    r.compose('hush', text % 'KEY')('up', '-d')
+    expect('what the build has read', r.inside('hush/a', 'cat /seen /run/secrets/* 2>&-; true'), ['of-a-filehunter2'])
+    expect('stored secrets', '/hush/' in r.synod('secret', 'ls'), False)
+    r.down('hush')
+
+
 def a_restart_needs_no_registry(r: Releases) -> None:
     r.release('gone', 'one')
     text = 'services: {a: {image: gone, pull_policy: always, restart: always, volumes: ["./src:/src"]}}'
@@ -122,7 +154,8 @@ def a_restart_needs_no_registry(r: Releases) -> None:
 
 
 CHECKS = (a_failed_pull_changes_nothing, the_old_container_serves_during_a_pull,
-          a_stack_follows_its_tag_and_rolls_back, only_a_pull_moves_a_project, a_restart_needs_no_registry)
+          a_stack_follows_its_tag_and_rolls_back, only_a_pull_moves_a_project, a_restart_needs_no_registry,
+          a_pull_applies_to_a_service_that_is_built, a_build_has_its_secrets)
 
 
 def main() -> int:

@@ -148,6 +148,10 @@ Result<std::string> build_in(const std::string& scratch, Session& session, const
         open.project.model["secrets"][use["source"].text]["environment"].text;
     if (open.project.variables.contains(variable)) {
       secrets[variable] = open.project.variables.at(variable);
+    } else if (!variable.empty()) {  // buildah would mount an empty file
+      return Error{ErrorCode::invalid_argument, "the secret " + use["source"].text +
+                                                    " needs the variable " + variable +
+                                                    ", which is not set"};
     }
   }
   SYNOD_TRY(run_buildah(session, std::move(arguments), is_quiet, secrets));

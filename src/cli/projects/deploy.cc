@@ -492,17 +492,29 @@ class Deployer {
     }
     const bool is_uploaded =
         content::parse_reference(image) && image == images_before_[service.key];
-    if (!is_needed || (choices_.builds != DeployChoices::Builds::always && is_uploaded)) {
+    if (!is_needed) {
       return {};
     }
-    if (choices_.builds == DeployChoices::Builds::always || !DiskFiles().exists(image)) {
+    const std::string& policy = service["pull_policy"].text;
+    const bool pulls = choices_.pulls == Pulls::always || policy == "always";
+    const bool rebuilds =
+        choices_.builds == DeployChoices::Builds::always ||
+        (choices_.builds == DeployChoices::Builds::if_missing && policy == "build");
+    if (rebuilds || (!is_uploaded && !DiskFiles().exists(image))) {
       if (choices_.builds == DeployChoices::Builds::never) {
         return Error{ErrorCode::not_found, "the image of " + service.key + " has not been built"};
       }
       say("building " + service.key);
-      SYNOD_TRY_ASSIGN(image, build_image(session_, target_, open_, service, as_json_));
+      compose::Node built = service;
+      if (pulls) {
+        built.member("build").set("pull", "true");
+      }
+      SYNOD_TRY_ASSIGN(image, build_image(session_, target_, open_, built, as_json_));
+    } else if (pulls) {
+      fmt::print(stderr, " warning: {} keeps its built image; --build pulls its base images\n",
+                 service.key);
     }
-    if (open_.project.is_portable) {
+    if (open_.project.is_portable && (rebuilds || !is_uploaded)) {
       SYNOD_TRY_ASSIGN(image, upload_image(session_, target_, open_.group,
                                            "the image of " + service.key, image));
     }

@@ -63,11 +63,13 @@ Status prefer_pushed_images(Session& session, const Target& target, const Deploy
             .starts_with(image + "@");
     const bool is_chosen = choices.services.empty() || choices.services.contains(service.key);
     const bool may_not_build = choices.builds == DeployChoices::Builds::never && !is_built_here;
+    const bool refreshes =
+        choices.pulls == Pulls::always || service["pull_policy"].text == "always";
     bool is_pulled = was_pulled && !is_built_here;
-    if (!is_pulled && is_chosen && (choices.pulls == Pulls::always || may_not_build)) {
-      SYNOD_TRY_ASSIGN(is_pulled, is_in_registry(session, target, open->group,
-                                                 {image, "", choices.pulls == Pulls::always,
-                                                  site.logins[service.key].config}));
+    if (!is_pulled && is_chosen && (refreshes || may_not_build)) {
+      SYNOD_TRY_ASSIGN(is_pulled,
+                       is_in_registry(session, target, open->group,
+                                      {image, "", refreshes, site.logins[service.key].config}));
     }
     if (is_pulled) {
       forget_last_build(target, *open, service);

@@ -230,8 +230,8 @@ constexpr Key rows[] = {
     {"services.*.profiles", texts},
     {"services.*.provider", opaque, rejected, "Provider plugins are not supported"},
     {"services.*.pull_policy", text, honored,
-     "`always` [resolves the tag](#images) at every deployment. `never` and time spans are "
-     "ignored: a missing image is pulled."},
+     "`always` [resolves the tag](#images) at every deployment, and `build` builds. `never` and "
+     "time spans are ignored: a missing image is pulled."},
     {"services.*.pull_refresh_after", opaque, ignored},
     {"services.*.read_only", boolean},
     {"services.*.restart", text, honored, "`unless-stopped` is the same as `always`."},
