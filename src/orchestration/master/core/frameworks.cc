@@ -286,6 +286,8 @@ void Core::on(const ChangeFramework& event) {
   record(framework);
   if (concerns_agents) {
     tell_agents(framework);
+  } else {
+    changed(framework);
   }
   log_change(Change::Kind::framework_updated, framework);
 }
