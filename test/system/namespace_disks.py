@@ -1,5 +1,4 @@
 """Teams fill a node's disk on a secure cluster, slowly and fast, and /pay keeps writing."""
-import errno
 import json
 import os
 import shutil
@@ -17,6 +16,27 @@ STARTS = 'echo start >>/data/starts'
 DATABASE = (f'{STARTS}; : >/dev/shm/failed; while sleep 0.1; do '
             'dd if=/dev/zero bs=16k count=1 conv=fsync >>/data/log 2>/dev/null || echo >>/dev/shm/failed; done')
 ZEROS = 'dd if=/dev/zero bs=1M count=4000'
+# io_uring, a file whose blocks past its end hide its holes, and a thread with descriptors of its own.
+UNUSUAL = """
+import ctypes, errno, os, threading
+libc = ctypes.CDLL(None, use_errno=True)
+def say(result):
+    print(errno.errorcode[ctypes.get_errno()] if result < 0 else "ok", end=" ", flush=True)
+def allocate(file, mode, offset, length):
+    return libc.fallocate(file, mode, ctypes.c_long(offset), ctypes.c_long(length))
+def alone():
+    libc.unshare(0x400)
+    say(allocate(os.open("b", os.O_RDWR | os.O_CREAT), 0, 0, 4096))
+say(libc.syscall(425, 1, bytes(120)))
+file, space = os.open("a", os.O_RDWR | os.O_CREAT), os.statvfs(".")
+half = space.f_bavail // 2 * space.f_frsize
+os.ftruncate(file, half)
+allocate(file, 1, half, half)
+result = allocate(file, 0, 0, half)
+os.ftruncate(file, 0)
+say(result)
+threading.Thread(target=alone).start()
+"""
 
 
 def with_volume(name, command):
@@ -135,10 +155,9 @@ def one_allocation(rig):
         rig.synod(f'run --foreground --name shop/once$RANDOM {image} -- {script.format("." if not image else "/")}',
                   user='ann')
     rig.synod('exec shop/web -- sh -c "fallocate -l 1000000 /dev/shm/a"')
-    ring = 'import ctypes as c; l = c.CDLL(None, use_errno=True); l.syscall(425, 1, bytes(120)); print(c.get_errno())'
-    rig.laptop.write('/srv/ring.json', json.dumps({'id': '/shop/plain', 'cmd': f"python3 -c '{ring}'; sleep 999"}))
-    rig.synod('apply /srv/ring.json')
-    says(rig, 'logs shop/plain', str(errno.ENOSYS))
+    rig.apply({'id': '/shop/plain', 'cmd': f"python3 -c '{UNUSUAL}'; sleep 999", 'cpus': 0.01})
+    says(rig, 'logs shop/plain', 'ENOSYS ENOTSUP ENOTSUP')
+    demand(rig[1].shell(f'stat -c %a {WORK_DIR}/meta/disk_guard.lock').strip() == '600', 'a task can hold the lock')
     rig.synod('delete shop/plain')
     demand(failed_writes(rig) == 0, 'writes of /pay have failed')
 

@@ -422,6 +422,9 @@ Status plan_descriptors(const ports::ProcessSpec& spec, Plan& plan, SpawnedProce
     wanted[number] = ports::Descriptor{number, ports::Descriptor::Kind::null, ""};
   }
   for (const ports::Descriptor& descriptor : spec.descriptors) {
+    if (descriptor.number == allocation_limit_descriptor) {
+      continue;
+    }
     if (descriptor.number < 0 || descriptor.number > 1000) {
       return Error{ErrorCode::invalid_argument, "descriptor number out of range"};
     }
@@ -453,7 +456,6 @@ Status prepare(const ports::ProcessSpec& spec, Plan& plan, SpawnedProcess& proce
   process.program = spec.argv[0];
   plan.programs = candidates(spec);
   auto env = spec.env;
-  env.erase(limit_allocations_variable);
   if (!spec.user.empty() || spec.is_login) {
     SYNOD_TRY(plan_user(spec, env, plan));
   }
@@ -680,14 +682,15 @@ void spawn_with_seccomp(Bytes program) {
 }
 
 Result<SpawnedProcess> spawn_process(const ports::ProcessSpec& spec) {
-  const auto limit = spec.env.find(limit_allocations_variable);
-  if (limit == spec.env.end()) {
+  const auto limit =
+      std::ranges::find(spec.descriptors, allocation_limit_descriptor, &ports::Descriptor::number);
+  if (limit == spec.descriptors.end()) {
     return spawn_from_this_thread(spec);
   }
   // A thread never loses the limit. Where the kernel lacks it, the process runs all the same.
   std::optional<Result<SpawnedProcess>> spawned;
   std::thread([&] {
-    static_cast<void>(limit_allocations(limit->second));
+    static_cast<void>(limit_allocations(limit->path));
     spawned.emplace(spawn_from_this_thread(spec));
   }).join();
   return *std::move(spawned);

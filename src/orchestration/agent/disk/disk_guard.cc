@@ -178,10 +178,10 @@ std::map<std::string, std::string> DiskGuard::executor_variables(
 }
 
 void DiskGuard::limit_session(const Bytes& walls, ports::ProcessSpec& session) const {
-  constexpr char variable[] = "SYNOD_LIMIT_ALLOCATIONS";  // of machine/posix/allocation_limit.h
-  session.env.erase(variable);
+  constexpr int allocation_limit_descriptor = -1;  // of machine/posix/allocation_limit.h
   if (limits_allocations(walls)) {
-    session.env[variable] = host_.options.work_dir + setting_file;
+    session.descriptors.push_back({allocation_limit_descriptor, ports::Descriptor::Kind::null,
+                                   host_.options.work_dir + setting_file});
   }
 }
 

@@ -104,8 +104,8 @@ FreeSpace free_space_of(const Descriptor& file) {
           static_cast<std::int64_t>(facts.f_bavail * facts.f_frsize)};
 }
 
-// Not open unless it is a regular file of the caller, which `facts` then describes.
-Descriptor file_of_caller(const Allocation& call, struct stat& facts) {
+// Not open unless it is the file that `facts` describes: a thread can have descriptors of its own.
+Descriptor file_of_caller(const Allocation& call, const struct stat& facts) {
   const std::string directory = "/proc/" + std::to_string(call.thread);
   std::ifstream status(directory + "/status");
   pid_t process = 0;
@@ -116,26 +116,26 @@ Descriptor file_of_caller(const Allocation& call, struct stat& facts) {
   }
   const Descriptor handle(static_cast<int>(::syscall(SYS_pidfd_open, process, 0)));
   Descriptor file(static_cast<int>(::syscall(SYS_pidfd_getfd, handle.get(), call.descriptor, 0)));
-  struct stat own {};  // a thread can have descriptors of its own
+  struct stat got {};
   const bool is_same =
-      ::fstat(file.get(), &facts) == 0 && S_ISREG(facts.st_mode) &&
-      ::stat((directory + "/fd/" + std::to_string(call.descriptor)).c_str(), &own) == 0 &&
-      own.st_dev == facts.st_dev && own.st_ino == facts.st_ino;
+      ::fstat(file.get(), &got) == 0 && got.st_dev == facts.st_dev && got.st_ino == facts.st_ino;
   return is_same ? std::move(file) : Descriptor();
 }
 
-// An upper bound: it is unknown where the holes are.
+// An estimate: it is unknown where the blocks are.
 std::int64_t new_bytes_of(const Allocation& call, const struct stat& file) {
-  const std::int64_t past_end = std::max<std::int64_t>(call.offset + call.length - file.st_size, 0);
-  const std::int64_t holes = std::max<std::int64_t>(file.st_size - file.st_blocks * 512, 0);
-  return std::min(call.length, past_end + holes);
+  const std::int64_t end = std::max<std::int64_t>(call.offset + call.length, file.st_size);
+  return std::clamp<std::int64_t>(end - file.st_blocks * 512, 0, call.length);
 }
 
-// A holder that is frozen must not stop the others.
-void lock_for_allocation(const Descriptor& file) {
-  for (int tries = 0; tries < 5000 && ::flock(file.get(), LOCK_EX | LOCK_NB) != 0; ++tries) {
+// No task can open that file. A holder that is frozen must not stop the others.
+Descriptor lock_for_allocation(const std::string& path) {
+  Descriptor file(::open((path + ".lock").c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600));
+  for (int tries = 0; file.is_open() && tries < 5000 && ::flock(file.get(), LOCK_EX | LOCK_NB) != 0;
+       ++tries) {
     ::usleep(2000);
   }
+  return file;
 }
 
 // Without root's exemptions from quotas and from losing setuid bits. Returns an errno or 0.
@@ -149,6 +149,23 @@ int allocate_for_caller(const Descriptor& file, const Allocation& call) {
   const int error = ::fallocate(file.get(), call.mode, call.offset, call.length) == 0 ? 0 : errno;
   ::syscall(SYS_capset, &header, before.data());
   return error;
+}
+
+// In pieces that fit, in case the estimate is too low.
+int allocate_what_fits(const Descriptor& file, Allocation rest) {
+  while (rest.length > 0) {
+    Allocation piece = rest;
+    piece.length = std::min(rest.length, free_space_of(file).allocatable());
+    if (piece.length < std::min<std::int64_t>(rest.length, 1 << 20)) {
+      return EOPNOTSUPP;
+    }
+    if (const int error = allocate_for_caller(file, piece); error != 0) {
+      return error;
+    }
+    rest.offset += piece.length;
+    rest.length -= piece.length;
+  }
+  return 0;
 }
 
 bool exceeds_file_size_limit(const Allocation& call) {
@@ -168,28 +185,36 @@ std::optional<int> answer_allocation(int listener, seccomp_notif& notice, const 
     return std::nullopt;
   }
   struct stat facts {};
+  const std::string link =
+      "/proc/" + std::to_string(call.thread) + "/fd/" + std::to_string(call.descriptor);
+  if (::stat(link.c_str(), &facts) != 0 || !S_ISREG(facts.st_mode)) {
+    return std::nullopt;
+  }
   const Descriptor file = file_of_caller(call, facts);
-  const Descriptor lock(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  FreeSpace space = free_space_of(lock);
+  if (!file.is_open()) {
+    return EOPNOTSUPP;
+  }
+  FreeSpace space = free_space_of(Descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC)));
   // By size, because an overlay has a device number of its own.
-  if (!file.is_open() || space.total == 0 || free_space_of(file).total != space.total) {
+  if (space.total == 0 || free_space_of(file).total != space.total) {
     return std::nullopt;
   }
   if (exceeds_file_size_limit(call)) {
     return EFBIG;
   }
   const std::int64_t size = new_bytes_of(call, facts);
+  Descriptor lock;
   // Small ones need not wait: each task has only one under way.
-  if (size > space.allocatable() / 1024 && size <= space.allocatable()) {
-    lock_for_allocation(lock);
-    space = free_space_of(lock);
+  if (call.length > space.allocatable() / 1024 && size <= space.allocatable()) {
+    lock = lock_for_allocation(path);
+    space = free_space_of(file);
   }
   if (size > 0 && size > space.allocatable()) {
     return size > space.free ? ENOSPC : EOPNOTSUPP;  // after the second, programs write instead
   }
   // Else the caller has ended, and its number may be another's by now.
   return ::ioctl(listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &notice.id) == 0
-             ? allocate_for_caller(file, call)
+             ? allocate_what_fits(file, call)
              : EINTR;
 }
 

@@ -11,12 +11,13 @@
 
 namespace synod::machine {
 
-// In the environment of a ProcessSpec: that process is started under the limit, which holds as long
-// as we run. The value is the `file` below.
-inline constexpr char limit_allocations_variable[] = "SYNOD_LIMIT_ALLOCATIONS";
+// Among the descriptors of a ProcessSpec, which users cannot choose as they can its environment:
+// the process is started under the limit, which holds as long as we run. The path is the `file`
+// below.
+inline constexpr int allocation_limit_descriptor = -1;
 
 // For the calling thread, and the threads and processes that it starts afterwards. `file` is on the
-// file system, and all limited processes lock it. Needs CAP_SYS_ADMIN and Linux 5.9.
+// file system, and all who answer lock `file`.lock. Needs CAP_SYS_ADMIN and Linux 5.9.
 Status limit_allocations(const std::string& file);
 
 }  // namespace synod::machine
