@@ -67,7 +67,9 @@ znode::Command command_of_super(znode::State& state, const znode::BatchHeader& h
 }  // namespace
 
 Status replace_data(znode::State& state, const std::string& node, const Bytes& data, WallTime now) {
-  const znode::BatchHeader header{now, znode::rules_version_max, {}};
+  // The parent's ACL may name any scheme.
+  const znode::Switches schemes{.scheme_sasl = true, .scheme_x509 = true, .scheme_synod = true};
+  const znode::BatchHeader header{now, znode::rules_version_max, schemes};
   znode::Command command = command_of_super(state, header);
   command.sequence = Sequence(command.sequence.value() + 1);
   const znode::Node* parent = state.tree().find(node.substr(0, node.rfind('/')));
