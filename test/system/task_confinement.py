@@ -345,7 +345,8 @@ class Confinement(Company):
 
     def an_agent_of_an_earlier_release_starts_tasks_as_before(self) -> None:
         demand('task_hardening' not in self.notices(), self.notices())
-        os.remove(f'{self.work_dir}/meta/task_hardening')
+        for setting in 'task_hardening', 'disk_guard':
+            os.remove(f'{self.work_dir}/meta/{setting}')
         self.restart_agent()
         demand('--task_hardening=on' in self.notices(), f'status: {self.notices()}')
         said = self.in_image('earlier', 'echo $(id -g) $(grep Seccomp: /proc/self/status)',
