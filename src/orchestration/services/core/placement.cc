@@ -17,6 +17,14 @@ namespace synod::services::core {
 
 namespace {
 
+// A container has no files on another agent until it has run there.
+void set_agent(const App& app, const std::string& agent_id, Instance* instance) {
+  if (std::exchange(instance->agent_id, agent_id) != agent_id &&
+      returns_to_its_files(app, *instance)) {
+    instance->home_is_new = true;
+  }
+}
+
 // Of one app in one round: its next record names them all.
 constexpr std::uint32_t begun_max = 2000;
 
@@ -306,10 +314,7 @@ void Core::assign(Entry& entry, Instance& instance, Room& room,
   const App& app = definition(entry, instance.index);
   instance.task_id = as_word(app.name) + "." + std::to_string(place_of(instance.index)) + "." +
                      token_ + "-" + std::to_string(++launches_);
-  if (std::exchange(instance.agent_id, room.offer->agent_id) != room.offer->agent_id &&
-      returns_to_its_files(app, instance)) {
-    instance.home_is_new = true;
-  }
+  set_agent(app, room.offer->agent_id, &instance);
   instance.agent_name = room.offer->agent_name;
   instance.host = room.offer->host;
   instance.preempted_by.clear();
