@@ -45,7 +45,8 @@ def phases(scene, name):
 
 def kill_leader(scene, role, listed_as):
     def leader():
-        return next((one['address'] for one in scene.get('/synod/v1/cluster').get(listed_as, []) if one['leader']), None)
+        servers = scene.get('/synod/v1/cluster').get(listed_as, [])
+        return next((one['address'] for one in servers if one['leader']), None)
 
     address = wait_for('a leader', leader, 60)
     os.kill(next(one['pid'] for one in scene.cluster.of_role(role) if one['address'] == address), signal.SIGKILL)

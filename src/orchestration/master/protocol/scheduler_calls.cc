@@ -7,7 +7,6 @@
 #include "orchestration/mesos/master_extras.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
-#include "orchestration/resources/text.h"
 #include "orchestration/translate/amounts.h"
 #include "orchestration/translate/framework.h"
 #include "orchestration/translate/resources.h"
@@ -303,7 +302,7 @@ core::FrameworkInfo framework_info_of(const mesos::v1::FrameworkInfo& info) {
     if (const std::size_t space = label.value().find(' ');
         label.key() == mesos::room_label && space != std::string::npos) {
       out.rooms[{label.value().substr(0, space)}] =
-          resources::parse_resources(label.value().substr(space + 1)).value_or({});
+          translate::parse_resources_flag(label.value().substr(space + 1)).value_or({});
     }
   }
   mesos::v1::FrameworkInfo without_id = info;
