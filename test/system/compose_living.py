@@ -99,13 +99,20 @@ def run_passes_signals_and_leaves_nothing(d):
 def a_shared_volume_stops_nobody_in_vain(d):
     compose = d.compose('pair', PAIR)
     compose('up', '-d')
-    before, backup = d.instances('pair/app'), compose.directory + '/data.tar'
-    expect_in(d.c.run('volume', 'backup', 'pair/app', backup, check=False).stderr, 'synod stop pair/worker')
-    expect('it runs on', d.instances('pair/app'), before)
+    backup = compose.directory + '/data.tar'
+
+    def users():
+        return {task for app in ('pair/app', 'pair/worker') for phase, task in d.instances(app).values()
+                if phase == 'running'}
+
+    before = users()
+    expect('users of the volume', len(before), 2)
     d.c.run('volume', 'backup', 'pair/app', backup, '--live')
-    expect_in(d.c.run('volume', 'restore', 'pair/app', backup, '--yes', check=False).stderr, 'synod stop pair/worker')
-    compose('stop', 'worker')
-    d.c.run('volume', 'restore', 'pair/app', backup, '--yes')
+    expect('both run on', users(), before)
+    for command in ('backup', 'pair/app', backup), ('restore', 'pair/app', backup, '--yes'):
+        d.c.run('volume', *command)
+        wait_for('both to run again', lambda: len(users() - before) == 2)
+        before = users()
     compose('down', '-v')
 
 
