@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <fstream>
 #include <thread>
 
 #include "test/agent/agent_process_test.h"
@@ -56,7 +57,7 @@ class AgentDisk : public AgentProcess {
              "--propagation=private",
              "/bin/sh",
              "-c",
-             "mount -t tmpfs -o \"$0\" synod-test " + directory_ + "/work && exec \"$@\"",
+             "mount -t tmpfs -o \"$0\" synod-test " + directory_ + "/work && PATH=" + directory_ + "/bin:$PATH exec \"$@\"",
              options};
     start_agent({"--disk_reserve_mb=1", "--gc_delay=1secs"});
   }
@@ -105,9 +106,21 @@ TEST_F(AgentDisk, on_a_full_disk_ends_are_told_and_starts_sent_on) {
 }
 
 TEST_F(AgentDisk, a_disk_that_takes_no_more_files_is_full) {
+  // The agent's first trial of an overlay meets the full disk, as it can on a busy machine.
+  std::filesystem::create_directories(directory_ + "/bin");
+  std::ofstream(directory_ + "/bin/mount") << R"sh(#!/bin/sh
+[ "$2" = overlay ] && mkdir "$0.tried" 2>/dev/null || PATH=${PATH#*:} exec mount "$@"
+for i in $(seq 400); do
+  [ "$(stat -f -c %d .)" -gt 2 ] || { echo planted >&2; exit 1; }
+  sleep 0.05
+done
+)sh";
+  std::filesystem::permissions(directory_ + "/bin/mount", std::filesystem::perms::owner_all);
   start_on_disk("size=100m,nr_inodes=400");
   if (!HasFatalFailure() && !IsSkipped()) {
     fill_and_live("i=0; while true > f$i; do i=$((i+1)); done", "inodes");
+    EXPECT_EQ(master_->last_subscribe()->SerializeAsString().find("planted"), std::string::npos)
+        << "the agent says that it cannot run images";
   }
 }
 

@@ -166,7 +166,7 @@ class Node {
   resources::Attributes attributes_;  // with the labels
   resources::Attributes labels_;
   resources::Attributes missing_features_;
-  Instant features_tried_at_;
+  std::optional<Instant> features_tried_at_;
   std::string hostname_;
   std::string boot_id_;
   std::string isolation_;  // what cgroups there are, in words

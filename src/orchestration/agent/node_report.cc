@@ -231,6 +231,19 @@ void Node::measured(Measured result) {
 void Node::advertise_features() {
   constexpr Duration retry_interval = Duration::seconds(60);
   constexpr std::size_t reason_size_max = 200;
+  // A trial that fails on a full disk says nothing about the node.
+  if (!why_disk_low_.empty()) {
+    features_tried_at_.reset();
+    return;
+  }
+  if (!features_tried_at_ || last_.at - *features_tried_at_ >= retry_interval) {
+    features_tried_at_ = last_.at;
+    images_->repeat_failed_trial();
+    networks_->repeat_failed_trial();
+  }
+  if (images_->is_on_trial()) {
+    return;
+  }
   resources::Attributes missing;
   for (const auto& [name, reason] : {std::pair(resources::missing_images, images_->why_not()),
                                      {resources::missing_bridge, networks_->why_not()}}) {
@@ -242,14 +255,9 @@ void Node::advertise_features() {
   constexpr auto by_name = &resources::Attribute::name;
   if (!std::ranges::equal(missing, missing_features_, {}, by_name, by_name)) {
     missing_features_ = std::move(missing);
-    features_tried_at_ = last_.at;
     if (master_) {
       step(core::MasterDetected{});
     }
-  } else if (last_.at - features_tried_at_ >= retry_interval) {
-    features_tried_at_ = last_.at;
-    images_->repeat_failed_trial();
-    networks_->repeat_failed_trial();
   }
 }
 

@@ -64,6 +64,7 @@ class Images {
   std::string in_words() const;
   // Empty also while it is not known.
   const std::string& why_not() const { return why_not_; }
+  bool is_on_trial() const { return trial_ != nullptr; }
   void repeat_failed_trial() {
     if (is_open_ && !why_not_.empty()) {
       run_trial();
