@@ -57,7 +57,8 @@ class AgentDisk : public AgentProcess {
              "--propagation=private",
              "/bin/sh",
              "-c",
-             "mount -t tmpfs -o \"$0\" synod-test " + directory_ + "/work && PATH=" + directory_ + "/bin:$PATH exec \"$@\"",
+             "mount -t tmpfs -o \"$0\" synod-test " + directory_ + "/work && PATH=" + directory_ +
+                 "/bin:$PATH exec \"$@\"",
              options};
     start_agent({"--disk_reserve_mb=1", "--gc_delay=1secs"});
   }

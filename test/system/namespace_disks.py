@@ -120,7 +120,7 @@ def pay_pulls(rig, tag):
     rig.synod(f'run --foreground --name pay/pull --image pay:{tag} -- "echo pulled"', user='pia')
 
 
-def runs_away(rig, team, command, failures_max=0, percent=87, **fields):
+def runs_away(rig, team, command, percent=87, **fields):
     """By default from a disk that is not low yet."""
     rig[1].disk.fill(percent)
     failed_writes(rig)
@@ -135,7 +135,7 @@ def runs_away(rig, team, command, failures_max=0, percent=87, **fields):
         rig.synod(f'zk set -c /pay/{team} written')
         failures = failed_writes(rig)
         print(f'{team}: {free_mib(rig)} MiB are free; {failures} writes of /pay have failed')
-        demand(failures <= failures_max, f'{failures} writes of /pay have failed')
+        demand(failures == 0, f'{failures} writes of /pay have failed')
     finally:
         rig[1].disk.free()
         eventually(lambda: rig.synod(f'delete {team}/leak'))
@@ -162,10 +162,43 @@ def one_allocation(rig):
     demand(failed_writes(rig) == 0, 'writes of /pay have failed')
 
 
-def takes_the_last(rig, team, command, failures_max):
+def takes_the_last(rig, team, command):
     """The agent holds its ballast, and the host has left less than a tenth of the reserve."""
     eventually(lambda: rig[1].shell('ls -l /proc/$(systemctl show -P MainPID synod-agent)/fd | grep meta/ballast'))
-    runs_away(rig, team, command, failures_max, percent=99.2)
+    runs_away(rig, team, command, percent=99.2)
+
+
+def without_ballast(rig):
+    rig[1].disk.fill(99.9)
+    eventually(lambda: rig[1].shell('! ls -l /proc/$(systemctl show -P MainPID synod-agent)/fd | grep meta/ballast'))
+    rig[1].shell('sync -f /')
+    rig[1].disk.fill_further(99.2)
+    failed_writes(rig)
+    rig.apply({**with_volume('/late/leak', f'sleep 2; {ZEROS} of=/data/leak; sleep 999'), 'mem': 512})
+    try:
+        says(rig, 'explain late/leak', '/late has used its share')
+        failures = failed_writes(rig)
+        outcome = f'{free_mib(rig)} MiB are free; {failures} writes of /pay have failed'
+        print(f'late: {outcome}')
+        demand(failures == 0 and free_mib(rig) > 10, outcome)
+    finally:
+        rig[1].disk.free()
+        eventually(lambda: rig.synod('delete late/leak'))
+        rig[1].shell(f'rm -rf {WORK_DIR}/volumes/late-leak/*')
+        rig[1].disk.trim()
+
+
+def variables(rig):
+    """Whoever answers fallocate runs as root, and creates a lock beside the file that it was given."""
+    names = 'SYNOD_TASK_ALLOCATIONS', 'SYNOD_LIMIT_ALLOCATIONS'
+    allocate = 'fallocate -l 30000000 a && rm a'
+    rig[1].shell('mkdir /chosen; touch /chosen/file')
+    rig.apply({'id': '/shop/env', 'cmd': f'{allocate} && echo allocated; sleep 999', 'cpus': 0.01,
+               'env': dict.fromkeys(names, '/chosen/file')}, user='ann')
+    says(rig, 'logs shop/env', 'allocated')
+    rig.synod(f'exec shop/env -- sh -c "{allocate}"')
+    rig.synod('delete shop/env', user='ann')
+    demand(rig[1].shell('ls /chosen').split() == ['file'], 'root has created a file where the task said')
 
 
 def slow_measurement(rig):
@@ -234,9 +267,12 @@ def test(rig, check):
     check('fallocate works, and one that is too large takes nothing', one_allocation, rig)
     grab = 's=99000000000; for i in $(seq 600); do fallocate -l $s /data/$MESOS_TASK_ID.$i || s=$((s / 2)); done'
     check('loops of fallocate stop before any other write fails', lambda: runs_away(rig, 'grab', grab, instances=2))
-    check('the others get the ballast on a disk that was almost full', takes_the_last, rig, 'last', grab, 50)
+    check('the others get the ballast on a disk that was almost full', takes_the_last, rig, 'last', grab)
+    check('dd stops in time there too', takes_the_last, rig, 'rush', f'{ZEROS} of=/data/leak')
+    check('and after the host has taken the ballast', without_ballast, rig)
+    check("a task's variables name no file to the agent", variables, rig)
     check('a slow writer there gets the ballast, and then stops', takes_the_last, rig, 'slow',
-          'for i in $(seq 600); do fallocate -l 4000000 /data/$i; sleep 0.2; done', 0)
+          'for i in $(seq 600); do fallocate -l 4000000 /data/$i; sleep 0.2; done')
     check("one team's images leave room for another's", images, rig)
     check('uploads count', uploads, rig)
     check('the task that fills a volume stops, and its data stays', volumes, rig)

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "orchestration/agent/disk/measure_directories.sh.h"
-#include "orchestration/agent/disk/writers.h"
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/content/peer_images.h"
 #include "platform/access/limits.h"
@@ -17,6 +16,7 @@ constexpr std::int64_t gib = std::int64_t{1} << 30U;
 constexpr std::int64_t fastest_bytes_per_ms = 8 << 20;
 constexpr std::int64_t sample_period_min_ms = 50;
 constexpr std::int64_t sample_period_max_ms = 250;
+constexpr Duration last_space_sample_period = Duration::millis(10);
 // Its files may go with its tasks, which would then restart and fill the disk again.
 constexpr Duration ban_time = Duration::seconds(600);
 // Over a longer time, a database's overwrites would explain any loss.
@@ -56,6 +56,9 @@ bool has_changed(const ports::Space& now, const ports::Space& then) {
 
 // The fastest disk cannot fill an eighth of what is free between two samples.
 Duration sample_period(const ports::Space& space) {
+  if (free_bytes(space) < reserve_bytes(space) / 4) {
+    return last_space_sample_period;
+  }
   return Duration::millis(free_inodes(space) < 2 * reserve_inodes(space)
                               ? sample_period_min_ms
                               : std::clamp(free_bytes(space) / 8 / fastest_bytes_per_ms,
@@ -280,15 +283,15 @@ void DiskGuard::sample() {
   }
   ports::submit(
       ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, lane = &ports_.journal_lane, work_dir = host_.options.work_dir,
-       cgroups = std::move(cgroups), counts, last = space_, counted = counted_.space,
-       awaits_end = !culprits_.empty()] {
+      [disk = &ports_.disk, processes = &ports_.processes, lane = &ports_.journal_lane,
+       work_dir = host_.options.work_dir, cgroups = std::move(cgroups), counts, last = space_,
+       counted = counted_.space, awaits_end = !culprits_.empty()] {
         Sample made{lane->now(), disk->space(work_dir).value_or(last)};
         if (counts && (awaits_end || has_changed(made.space, counted))) {
-          DiskLedger::Sizes& written = made.written.emplace();
+          auto& written = made.written.emplace();
           for (const auto& [container, cgroup] : cgroups) {
-            if (const auto bytes = bytes_written(*disk, cgroup)) {
-              written[container] = *bytes;
+            if (auto writes = writes_of(*disk, *processes, cgroup)) {
+              written[container] = *std::move(writes);
             }
           }
         }
@@ -335,8 +338,9 @@ void DiskGuard::estimate(const Sample& sample) {
     return;
   }
   DiskLedger::Sizes written;
-  for (const auto& [container, bytes] : *sample.written) {
-    written[container] = std::max<std::int64_t>(bytes - (*before.written)[container], 0);
+  for (const auto& [container, writes] : *sample.written) {
+    written[container] =
+        std::max<std::int64_t>(writes.bytes - (*before.written)[container].bytes, 0);
   }
   stop(accounts_[0].ledger.estimate(free_bytes(before.space) - free_bytes(space_), written));
   // The kernel does not count the inodes that a process creates.
@@ -355,7 +359,7 @@ void DiskGuard::keep_ballast(const Sample& sample) {
     ballast_.release();
   }
   // Nobody is to blame, for example if the host's own files have filled the disk.
-  if (culprits_.empty() && free_bytes(space_) < reserve_bytes(space_) / 64 &&
+  if (culprits_.empty() && free_bytes(space_) < reserve_bytes(space_) / 20 &&
       accounts_[0].ledger.is_settled()) {
     ballast_.release();
   }
@@ -440,6 +444,16 @@ void DiskGuard::stop(const DiskLedger::Stops& containers) {
   }
   for (const core::LimitReached& event : events) {
     host_.report(event);
+    kill_writers(to_string(event.container));
+  }
+}
+
+// Otherwise they write on until the executor has ended and its cgroup is emptied.
+void DiskGuard::kill_writers(const std::string& container) {
+  if (counted_.written && counted_.written->contains(container)) {
+    for (const ports::ProcessId process : counted_.written->at(container).processes) {
+      static_cast<void>(ports_.processes.signal(process, ports::signal_kill));  // it may have ended
+    }
   }
 }
 

@@ -14,6 +14,7 @@
 #include "orchestration/agent/core/core.h"
 #include "orchestration/agent/disk/ballast.h"
 #include "orchestration/agent/disk/disk_ledger.h"
+#include "orchestration/agent/disk/writers.h"
 #include "orchestration/agent/fetcher/artifacts.h"
 #include "orchestration/agent/images/images.h"
 
@@ -66,7 +67,7 @@ class DiskGuard {
   struct Sample {
     Instant at;
     ports::Space space;
-    std::optional<DiskLedger::Sizes> written = {};  // by the containers that have processes
+    std::optional<std::map<std::string, Writes>> written = {};  // by containers with processes
   };
   struct Start {
     std::string container;
@@ -93,6 +94,7 @@ class DiskGuard {
   void record(Account& account, const std::string& name_space, const DiskLedger::Sizes& sizes);
   void start_waiting();
   void stop(const DiskLedger::Stops& containers);
+  void kill_writers(const std::string& container);
   void save();
 
   LauncherPorts ports_;

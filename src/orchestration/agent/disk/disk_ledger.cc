@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 namespace synod::agent {
 namespace {
@@ -25,9 +26,14 @@ bool overlap(std::string_view a, std::string_view b) {
 }  // namespace
 
 void DiskLedger::set_space(std::int64_t free, std::int64_t reserve, Instant now) {
+  const bool is_next_second = now - second_began_ >= Duration::seconds(1);
+  second_began_ = is_next_second ? now : second_began_;
   for (auto& [name, share] : shares_) {
     if (free >= reserve) {
       share.added = share.estimate = share.begun.estimate = 0;
+    }
+    if (is_next_second) {
+      share.earlier = {share.earlier[1], share.added};
     }
     if (free > reserve / 2) {
       share.limit = -1;
@@ -157,12 +163,16 @@ void DiskLedger::charge(Share& share, std::int64_t growth) {
     growth = scaled(growth, reserve_ - free_, lost);
   }
   share.added = is_low() ? std::max<std::int64_t>(share.added + growth, 0) : 0;
+  share.estimate -= share.begun.estimate;
   if (free_ < reserve_ / 10 && growth > std::max({free_, reserve_ / 256, lost / 2})) {
     share.limit = share.added / 2;
-  } else if (share.added <= share.limit) {
+  } else if (share.added + share.estimate <= share.limit) {
     share.limit = -1;
   }
-  share.estimate -= share.begun.estimate;
+  if (share.limit >= 0 && share.added > share.limit &&
+      std::exchange(share.is_limit_estimated, false)) {
+    share.left = free_;
+  }
   share.interval = share.begun.at - share.measured.at;
   share.measured = share.begun;
   share.new_paths = 0;
@@ -234,10 +244,25 @@ DiskLedger::Stops DiskLedger::heaviest(const std::string& name_space,
   return stops;
 }
 
+// The last tenth of the reserve may be gone before a fast writer has taken a tenth.
+bool DiskLedger::limit_burst(Share& share) const {
+  const std::int64_t burst = share.added + share.estimate - share.earlier[0];
+  if (free_ >= reserve_ / 10 || burst <= std::max(free_ / 2, reserve_ / 256)) {
+    return false;
+  }
+  if (share.limit < 0) {
+    share.limit = share.earlier[0] + burst / 2;
+    share.is_limit_estimated = true;
+  }
+  return true;
+}
+
 DiskLedger::Stops DiskLedger::estimate(std::int64_t lost, const Sizes& written) {
   std::int64_t all = 0;
+  std::int64_t most = 0;
   for (const auto& [id, amount] : written) {
     all += amount;
+    most = std::max(most, amount);
   }
   if (!is_low() || lost <= 0 || all < lost / 2) {
     return {};
@@ -250,7 +275,8 @@ DiskLedger::Stops DiskLedger::estimate(std::int64_t lost, const Sizes& written) 
       Share& share = shares_.at(writer->second.name_space);
       share.estimate += part;
       // It may only overwrite its files. Below this, there is time to find that out.
-      if (share.estimate > std::max(free_ / 2, reserve_ / 10)) {
+      if ((amount > most / 10 && limit_burst(share)) ||
+          share.estimate > std::max(free_ / 2, reserve_ / 10)) {
         names.insert(writer->second.name_space);
       }
     }
@@ -293,6 +319,7 @@ void DiskLedger::restore(const json::Value& stored) {
   for (const auto& [name, one] : stored.members()) {
     Share& share = shares_[name];
     share.added = one["added"].as_int();
+    share.earlier = {share.added, share.added};
     share.limit = one["limit"].as_int(-1);
     share.new_paths = new_paths_max + 1;
     for (const auto& [path, size] : one["sizes"].members()) {

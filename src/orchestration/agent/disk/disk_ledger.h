@@ -7,6 +7,7 @@
 // Purity  Same calls, same answers.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -86,18 +87,22 @@ class DiskLedger {
     bool is_measuring = false;
     bool measures_all = false;
     std::int64_t left = -1;   // free after the last measurement, if it had taken much of the loss
-    std::int64_t limit = -1;  // of `added`, since it took most of the last space in one step
+    std::int64_t limit = -1;  // of `added`, since it took much of the last space at once
+    bool is_limit_estimated = false;
+    std::array<std::int64_t, 2> earlier = {};  // `added`, up to two seconds and one second ago
   };
 
   bool claim(const std::string& name_space, const std::string& path);
   bool is_outdated(const Share& share) const;
   void charge(Share& share, std::int64_t growth);
+  bool limit_burst(Share& share) const;
   void forget_unused(const std::string& name_space, const Sizes& measured);
   Stops heaviest(const std::string& name_space, std::int64_t Writer::*amount) const;
 
   std::int64_t free_ = 0;
   std::int64_t reserve_ = 0;
   Instant now_;
+  Instant second_began_;
   std::map<std::string, Share> shares_;  // by namespace
   std::map<std::string, Writer> writers_;
 };

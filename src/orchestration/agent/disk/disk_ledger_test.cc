@@ -128,6 +128,36 @@ TEST_F(LowDisk, a_fast_writer_stops_before_it_is_measured) {
             (DiskLedger::Stops{{"shop/leak", "shop"}}));
 }
 
+TEST_F(LowDisk, a_fast_writer_leaves_most_of_the_last_space) {
+  write({{"host", 9100}});
+  change({{"shop/leak", 150}});
+  EXPECT_TRUE(ledger.estimate(150, {{"shop/leak", 150}, {"pay/db", 1}}).empty());
+  change({{"shop/leak", 150}});
+  EXPECT_EQ(ledger.estimate(150, {{"shop/leak", 150}, {"pay/db", 1}}),
+            (DiskLedger::Stops{{"shop/leak", "shop"}}));
+  EXPECT_TRUE(ledger.culprits().empty());
+  write({});
+  EXPECT_EQ(ledger.culprits(), std::set<std::string>{"shop"});
+}
+
+TEST_F(LowDisk, a_measurement_clears_one_that_only_overwrote_in_the_last_space) {
+  write({{"host", 9100}});
+  change({{"host", 300}});
+  EXPECT_FALSE(ledger.estimate(300, {{"pay/db", 300}}).empty());
+  EXPECT_TRUE(ledger.culprits().empty());
+  write({});
+  EXPECT_FALSE(ledger.is_over("pay"));
+}
+
+TEST_F(LowDisk, steady_growth_in_the_last_space_is_no_burst) {
+  write({{"host", 9000}});
+  for (int i = 0; i < 12; ++i) {
+    change({{"pay/db", 40}});
+    EXPECT_TRUE(ledger.estimate(40, {{"pay/db", 40}}).empty());
+    EXPECT_EQ(write({}), "");
+  }
+}
+
 TEST_F(LowDisk, overwrites_are_not_charged) {
   EXPECT_TRUE(ledger.estimate(0, {{"pay/db", 50'000}}).empty());
   for (int i = 0; i < 6; ++i) {

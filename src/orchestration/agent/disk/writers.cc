@@ -115,19 +115,27 @@ void add_sizes(std::string_view output, DiskLedger::Sizes& sizes) {
   }
 }
 
-std::optional<std::int64_t> bytes_written(ports::Disk& disk, const std::string& cgroup) {
+std::optional<Writes> writes_of(ports::Disk& disk, ports::Processes& processes,
+                                const std::string& cgroup) {
   constexpr std::string_view field = "\nwrite_bytes: ";
-  std::optional<std::int64_t> sum;
+  std::optional<Writes> writes;
   for (const char* below : {"", containerizer::runtime_group}) {
     for (const std::int64_t pid : containerizer::parse_process_list(
              read_kernel_file(disk, cgroup + below + "/cgroup.procs").value_or(""))) {
       const Bytes io = read_kernel_file(disk, "/proc/" + std::to_string(pid) + "/io").value_or("");
       const std::size_t at = io.find(field);
-      sum =
-          sum.value_or(0) + (at == Bytes::npos ? 0 : leading_number(io.substr(at + field.size())));
+      const std::int64_t bytes =
+          at == Bytes::npos ? 0 : leading_number(io.substr(at + field.size()));
+      Writes& all = writes ? *writes : writes.emplace();
+      all.bytes += bytes;
+      if (bytes > 0) {
+        if (const auto process = processes.find(pid); process.ok()) {
+          all.processes.push_back(*process);
+        }
+      }
     }
   }
-  return sum;
+  return writes;
 }
 
 }  // namespace synod::agent

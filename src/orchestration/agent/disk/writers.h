@@ -21,8 +21,13 @@ std::vector<DiskLedger::Path> written_paths(const containerizer::Options& option
                                             const core::Core& core, const core::Executor& executor);
 // Adds the output of that script to the paths that it was given.
 void add_sizes(std::string_view output, DiskLedger::Sizes& sizes);
+struct Writes {
+  std::int64_t bytes = 0;
+  std::vector<ports::ProcessId> processes;  // that have written any
+};
 // By its processes and the children that they have waited for, to any disk; nullopt if it has no
 // processes. A journal Lane's business.
-std::optional<std::int64_t> bytes_written(ports::Disk& disk, const std::string& cgroup);
+std::optional<Writes> writes_of(ports::Disk& disk, ports::Processes& processes,
+                                const std::string& cgroup);
 
 }  // namespace synod::agent
