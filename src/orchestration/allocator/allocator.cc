@@ -274,7 +274,7 @@ void Allocator::free_changed(AgentKey key, Agent& agent) {
   offerable_.erase(key);
   gathering_.erase(key);
   // The queue is taken from its beginning, where the agent that is handed out now has stood.
-  if (!queue_.empty() && *queue_.begin() <= key) {
+  if (!queue_.empty() && !OfferOrder()(key, *queue_.begin())) {
     queue_.erase(key);
   }
 }

@@ -60,6 +60,19 @@ struct Options {
   std::size_t visits_per_turn = 4096;
 };
 
+// The order in which agents are offered. A scheduler decides on the offers of one turn, so these
+// must be a fair sample, also if the agents joined zone by zone.
+struct OfferOrder {
+  static std::uint64_t rank(AgentKey key) {
+    constexpr std::uint64_t golden_ratio = 0x9e3779b97f4a7c15;
+    // Eight neighbors stay together, which spares the caches. The first 64 keep their order, at
+    // even distances among the others.
+    const std::uint64_t group = key.value() / 8;
+    return (group < 8 ? group << 61U : group * golden_ratio / 8 * 8) + key.value() % 8;
+  }
+  bool operator()(AgentKey a, AgentKey b) const { return rank(a) < rank(b); }
+};
+
 class Allocator {
  public:
   explicit Allocator(Options options);
@@ -219,15 +232,15 @@ class Allocator {
   std::map<FrameworkKey, Framework> frameworks_;
   std::map<AgentKey, Agent> agents_;
 
-  std::set<AgentKey> offerable_;
+  std::set<AgentKey, OfferOrder> offerable_;
   // Offerable agents to look at: at once, or when the gathering ends.
-  std::set<AgentKey> queue_;
-  std::set<AgentKey> gathering_;
+  std::set<AgentKey, OfferOrder> queue_;
+  std::set<AgentKey, OfferOrder> gathering_;
   Instant gather_end_ = Instant::max();
   // A round goes over offerable_ from its cursor, around, to where it was asked for.
   bool round_ = false;
   bool round_wrapped_ = false;
-  AgentKey round_cursor_;
+  AgentKey round_cursor_;  // the last one that was visited; none has the key 0
   AgentKey round_stop_;
   Instant round_start_;
   Instant next_interval_ = Instant::max();  // interval mode

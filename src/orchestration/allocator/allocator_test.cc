@@ -582,6 +582,46 @@ TEST(Allocator, never_gives_more_than_there_is_and_leaves_nobody_out) {
   EXPECT_TRUE(rc::check("interval", [] { play(Mode::interval); }));
 }
 
+// A scheduler places an app on the first offers that come, whenever it asks for them.
+TEST(Allocator, each_turn_offers_agents_of_all_zones_in_whatever_order_they_joined) {
+  constexpr std::uint64_t agents = 999;
+  const std::vector<std::function<std::uint64_t(std::uint64_t)>> zonings = {
+      [](std::uint64_t number) { return number * 3 / agents; },
+      [](std::uint64_t number) { return number % 3; },
+      [](std::uint64_t number) { return number % 4; }};
+  Allocator allocator({});
+  Effects effects;
+  for (std::uint64_t number = 0; number < agents; ++number) {
+    allocator.step({{}, AddAgent{AgentKey(number + 1), "a", amount("cpus:1;mem:64"), {}}}, effects);
+  }
+  const auto turn = [&] {
+    effects.clear();
+    allocator.step({{}, Turn{}}, effects);
+    std::vector<std::uint64_t> numbers;
+    for (const Effect& effect : effects) {
+      if (const auto* allocation = std::get_if<Allocation>(&effect)) {
+        numbers.push_back(allocation->agent.value() - 1);
+      }
+    }
+    return numbers;
+  };
+  const std::uint64_t per_turn = Options().agents_per_turn;
+  for (std::uint64_t i = 0; i <= agents / per_turn; ++i) {
+    turn();
+  }
+  allocator.step({{}, AddFramework{FrameworkKey(1), {"*"}, {}}}, effects);
+  for (std::uint64_t i = 0; i < agents / per_turn; ++i) {
+    const std::vector<std::uint64_t> numbers = turn();
+    ASSERT_EQ(numbers.size(), per_turn);
+    for (const auto& zone_of : zonings) {
+      for (const std::uint64_t zone : {0U, 1U, 2U}) {
+        EXPECT_GE(std::ranges::count(numbers, zone, zone_of), 8) << "turn " << i;
+      }
+    }
+  }
+  EXPECT_EQ(turn().size(), agents % per_turn);
+}
+
 TEST(Allocator, does_what_the_scripts_say) {
   script::run_scripts(std::string(SYNOD_SOURCE_DIR) + "/testdata",
                       [] { return std::make_unique<World>(); });

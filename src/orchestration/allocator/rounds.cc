@@ -89,17 +89,17 @@ std::optional<AgentKey> Allocator::next_agent() {
     return key;
   }
   while (round_) {
-    const auto it = offerable_.lower_bound(round_cursor_);
+    const auto it = offerable_.upper_bound(round_cursor_);
     if (!round_wrapped_ && it == offerable_.end()) {
       round_wrapped_ = true;
       round_cursor_ = AgentKey();
       continue;
     }
-    if (round_wrapped_ && (it == offerable_.end() || *it >= round_stop_)) {
+    if (round_wrapped_ && (it == offerable_.end() || OfferOrder()(round_stop_, *it))) {
       round_ = false;
       break;
     }
-    round_cursor_ = it->next();
+    round_cursor_ = *it;
     return *it;
   }
   return std::nullopt;
