@@ -61,10 +61,10 @@ def doctor_says(cluster: Cluster, check: str) -> tuple[bool, str]:
 
 
 def awaits_its_nodes(cluster: Cluster) -> None:
-    """A node that has not joined again may have a volume that is newer than the backup."""
+    """A node that has not joined again may have a volume that is newer than the backup, which a pin excludes."""
     file, volume = cluster.directory + '/later.json', {'key': 'volume', 'value': 'later:/data'}
     with open(file, 'w') as app:
-        json.dump({'id': '/shop/later', 'instances': 0,
+        json.dump({'id': '/shop/later', 'instances': 0, 'labels': {'compose.agent': 'name=a1'},
                    'container': {'type': 'DOCKER', 'docker': {'image': 'busybox', 'parameters': [volume]}}}, app)
     refused = cluster.run('apply', '--detach', file, check=False)
     expect('an unknown volume', refused.stdout + refused.stderr, '--all-returned')

@@ -10,10 +10,17 @@ from machines.ledger import LABELS, Ledger
 from machines.rig import at_once
 
 
-def later_app_is_rejected(rig):
+def waits(rig, app):
+    eventually(lambda: demand('--all-returned' in (said := rig.laptop.attempt(f'synod explain {app.name}').stdout),
+                              said))
+    demand(not app.starts, 'it has started')
+
+
+def later_app_waits(rig, later):
     """No node has joined again, so nothing shows that the cluster had replicated volumes."""
-    rig.laptop.write('/srv/later.json', json.dumps(Ledger(rig, '/shop/later').app()))
-    demand('--all-returned' in (said := rig.synod('apply --detach /srv/later.json', code=2)), said)
+    rig.laptop.write('/srv/later.json', json.dumps(later.app(cpus=0.05, mem=64)))
+    rig.synod('apply --detach /srv/later.json')
+    waits(rig, later)
 
 
 def new_app_needs_consent(rig):
@@ -27,16 +34,13 @@ def new_app_needs_consent(rig):
     new.writes()
 
 
-def unlabelled_app_waits_for_the_administrator(rig):
+def unlabelled_app_waits_for_the_administrator(rig, later):
     """It could be one that was converted after the backup."""
-    other = Ledger(rig, '/shop/other')
     rig.log_in('ann', re.search(r'synod_\S+', rig.synod('token new ann'))[0], through=4)
-    rig.laptop.write('/srv/other.json', json.dumps(other.app(cpus=0.05, mem=64)))
-    demand('--all-returned' in (said := rig.synod('apply /srv/other.json', user='ann', code=2)), said)
+    waits(rig, later)
     rig.laptop.shell('! synod node set --all-returned', 'ann')
     rig.synod('node set --all-returned')
-    rig.synod('apply /srv/other.json', user='ann', timeout=300)
-    other.writes()
+    later.writes()
 
 
 def test(rig, check):
@@ -56,16 +60,17 @@ def test(rig, check):
     rig[1].copy('/root/saved', new)
     rig[1].copy('/etc/synod/joined.super', new, '/root/super')
     rig.discard(rig[1])
-    said = new.shell('synod cluster restore saved --await-nodes --auth file:///root/super')
+    said = new.shell('synod cluster restore saved --auth file:///root/super')
     rig.log_in(through=4)
     rig.note_tokens(said)
-    check('an app that is newer than the backup waits', later_app_is_rejected, rig)
+    later = Ledger(rig, '/shop/later')
+    check('an app that is newer than the backup waits', later_app_waits, rig, later)
     at_once(lambda guest: rig.join(guest, 'worker', through=4), guests)
     check('it is replicated again', db.copies)
     rig.synod('restart shop/db', timeout=200)
     check('its app has every record', db.writes, standby)
     check('an empty volume needs consent', new_app_needs_consent, rig)
-    check('so does an unknown local one', unlabelled_app_waits_for_the_administrator, rig)
+    check('so does an unknown local one', unlabelled_app_waits_for_the_administrator, rig, later)
 
 
 if __name__ == '__main__':

@@ -1,5 +1,5 @@
 synod_folder(cli/cluster LINKS synod_machine_posix synod_machine_crypto synod_base synod_json synod_ports
   synod_machine synod_access synod_http synod_zkclient synod_znode synod_coordinator_journal
   synod_coordinator_config synod_coordinator_zookeeper
-  synod_containerizer synod_rights synod_agent synod_server_config synod_cli_client synod_cli_apps synod_server_processes
+  synod_containerizer synod_rights synod_master_registry synod_agent synod_server_config synod_cli_client synod_cli_apps synod_server_processes
   TEST_LINKS synod_cli synod_sim)

@@ -552,7 +552,7 @@ int cluster_main(const std::vector<std::string>& arguments) {
   flags.toggle("yes", &given.yes,
                "recover, secure: proceed; without it, only say what would happen");
   flags.toggle("await-nodes", &given.await_nodes,
-               "restore: reject unknown named volumes until `synod node set --all-returned`");
+               "restore: create no named volume until `synod node set --all-returned`");
   UpgradeFlags upgrade;
   add_upgrade_flags(flags, &upgrade);
   if (const auto exit = flags.parse(arguments)) {

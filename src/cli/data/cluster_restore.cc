@@ -97,6 +97,50 @@ class ClusterRestore {
 
   std::string masters_path() const { return std::string(backup_.manifest["path"].as_string()); }
 
+  // The hosts of the backup's agents that still accept a connection, by id.
+  json::Value surviving_agents(const znode::State& state) {
+    constexpr std::size_t dials_at_once = 200;
+    json::Value found = json::Value::object();
+    std::vector<std::unique_ptr<ports::Dial>> dials;
+    std::size_t ended = 0;
+    const auto wait_until_fewer_than = [&](std::size_t count) {
+      while (dials.size() - ended >= count && session_.wait(Duration::millis(10))) {
+      }
+    };
+    for (const auto& agent : stored_agents(state, masters_path())) {
+      wait_until_fewer_than(dials_at_once);
+      dials.push_back(session_.machine().network().dial(
+          session_.lane(), agent.second, {.timeout = Duration::seconds(3)},
+          [&found, &ended, agent](const Result<std::unique_ptr<ports::Stream>>& stream) {
+            ++ended;
+            if (stream.ok()) {
+              found.set(agent.first, agent.second.host);
+            }
+          }));
+    }
+    wait_until_fewer_than(1);
+    return found;
+  }
+
+  // They may have volumes that are newer than the backup. See docs/formats/volumes.md.
+  Status await_nodes(znode::State& state) {
+    const std::string services = masters_path() + ".services";
+    if (state.tree().find(services) == nullptr) {
+      return {};
+    }
+    const json::Value survivors =
+        backup_.manifest["local"].as_bool() ? json::Value::object() : surviving_agents(state);
+    for (const auto& [id, host] : survivors.members()) {
+      fmt::print(" awaits   {}, which still runs; no new volume is created until it joins again\n",
+                 host.as_string());
+    }
+    return replace_data(state, services + "/@replicated:search",
+                        json::to_string(json::Value::object({{"searched_epoch", 0},
+                                                             {"awaits_nodes", flags_.await_nodes},
+                                                             {"survivors", survivors}})),
+                        session_.lane().wall());
+  }
+
   // One directory for each voter.
   Status write_data(const std::vector<std::string>& directories) {
     std::vector<NodeId> members;
@@ -114,12 +158,8 @@ class ClusterRestore {
     SYNOD_TRY(write_secrets_key());
     coordinator::Replayed replayed;
     replayed.state = std::move(backup_.state);
+    SYNOD_TRY(await_nodes(replayed.state));
     SYNOD_TRY(forget_agents(replayed.state, masters_path(), session_.lane().wall()));
-    if (flags_.await_nodes) {  // docs/formats/volumes.md
-      SYNOD_TRY(replace_data(replayed.state, masters_path() + ".services/@replicated:search",
-                             R"({"searched_epoch":0,"awaits_nodes":true})",
-                             session_.lane().wall()));
-    }
     coordinator::Refounding founding = found_anew(session_.machine(), replayed, members);
     for (std::size_t i = 0; i < members.size(); ++i) {
       founding.node = members[i];

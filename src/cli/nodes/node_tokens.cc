@@ -86,7 +86,7 @@ Status change_nodes(Session& session, const Target& target, const NodeSettingFla
       return Error{ErrorCode::invalid_argument, "--all-returned takes no other setting"};
     }
     SYNOD_TRY(expect_no_more_nodes(session, target));
-    std::puts(as_json ? "{}" : " all nodes have reported their replicated volumes");
+    std::puts(as_json ? "{}" : " all nodes have reported their volumes");
     return {};
   }
   SYNOD_TRY_ASSIGN(const json::Value answer, submit_change(session, target, flags, words));

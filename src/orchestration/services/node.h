@@ -144,6 +144,9 @@ class Node : public election::ElectionHandler {
   void perform(const core::Effect& effect);
   void tell_store(const std::string& trouble);
   Api::LeaderStatus leader_status() const;
+  bool knows_volumes_on(const std::string& agent) const {
+    return !options_.lists_volumes || volume_inventory_.has_listed(agent);
+  }
   // Why the request cannot be answered yet; "": it can.
   std::string why_not_yet(const http::Request& request) const;
 
@@ -197,15 +200,15 @@ class Node : public election::ElectionHandler {
       std::bind_front(&projects::ProjectController::has_path, &projects_)};
   replicas::NodeLinks node_links_{lane_, network_, options_.tls,
                                   [this] { return master_address_; }};
-  replicas::Controller replicas_{
-      lane_,
-      core_,
-      node_links_,
-      {std::bind_front(&AgentSnapshots::get, &snapshots_),
-       [this](const core::Event& event) { submit(event); },
-       [this] { return leader_status().leads; },
-       [this] { return election_->client().last_zxid().value() >> 32; },
-       [this](const auto& done) { volume_inventory_.list_nodes(done); }}};
+  replicas::Controller replicas_{lane_,
+                                 core_,
+                                 node_links_,
+                                 {std::bind_front(&AgentSnapshots::get, &snapshots_),
+                                  [this](const core::Event& event) { submit(event); },
+                                  [this] { return leader_status().leads; },
+                                  [this] { return election_->client().last_zxid().value() >> 32; },
+                                  [this](const auto& done) { volume_inventory_.list_nodes(done); },
+                                  std::bind_front(&Node::knows_volumes_on, this)}};
   JobKeeper jobs_;
   JobApi job_api_;
   EnsembleController ensembles_{operations_, network_, core_, ensemble_callbacks()};

@@ -7,6 +7,8 @@
 
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services::replicas {
@@ -45,19 +47,6 @@ std::string dropped_persistent_volume(const core::Core& core, const core::App& a
     }
   }
   return "";
-}
-
-// An app that is stopped in the backup may have run for the first time since.
-bool is_unknown_volume(const core::Core& core, const core::App& app, const std::string& name) {
-  const auto known = core.apps().find(app.name);
-  if (known == core.apps().end() || known->second.removed ||
-      !core::named_volumes_of(known->second.app).contains(name)) {
-    return core::live_copies(core, app, name).empty();
-  }
-  return known->second.app.instances == 0 && app.instances > 0 &&
-         std::ranges::none_of(core.volumes().named(name), [&app](const volumes::Volume* one) {
-           return volumes::is_visible(*one, "/" + app.name);
-         });
 }
 
 // Reservations that an instance takes for its own, but which have lost all but their volumes. The
@@ -139,10 +128,10 @@ void Controller::lead(operations::Store& store, const std::vector<Bytes>& record
       lane_.log().error("replicas", "a record is ignored: {}", record.error().message);
     }
   }
+  search_.lead(store, callbacks_.zxid_epoch());
   Events events;
   publish(&events);  // before the first offer
   std::ranges::for_each(events, callbacks_.submit);
-  search_.lead(store, callbacks_.zxid_epoch());
   if (!all_.empty() || search_.is_active() ||
       std::ranges::any_of(core_.apps(),
                           [](const auto& one) { return needs_controller(one.second.app); })) {
@@ -160,7 +149,7 @@ void Controller::see(const core::Effect& effect) {
 void Controller::hear(const core::Event& event, std::optional<core::Event>* narrowed) {
   if (const auto* offers = std::get_if<core::Offers>(&event)) {
     for (const core::Offer& offer : offers->offers) {
-      search_.see_node(offer.agent_id, offer.agent_name);
+      search_.see_offer(offer.agent_id, offer.agent_name, now());
     }
     for (std::size_t i = 0; !search_.why_incomplete().empty() && i < offers->offers.size(); ++i) {
       for (const std::string& name : set_aside_since_backup(core_, offers->offers[i])) {
@@ -198,7 +187,7 @@ std::string Controller::why_not(const core::App& app) const {
   const auto label = app.labels.find(core::replicas_label);
   const bool asks = label != app.labels.end() && label->second != "1";
   if (!asks && core::replication_of(core_, app) == nullptr) {
-    return label == app.labels.end() ? why_not_local(app) : "";
+    return why_not_pinned(app);
   }
   const std::set<std::string> names = core::named_volumes_of(app);
   const auto holds_one = [&](const auto& one) {
@@ -217,24 +206,20 @@ std::string Controller::why_not(const core::App& app) const {
   return why.empty() ? "" : app.name + " cannot have replicated volumes: " + why;
 }
 
-// `volume replicate` leaves no mark in the app's file. A cluster that knows of no replicated volume
-// is held up only on request, because scripts may deploy to it right after the restore.
-std::string Controller::why_not_local(const core::App& app) const {
-  const std::string why = search_.why_incomplete();
-  if (why.empty() || (!search_.awaits_nodes() && std::ranges::none_of(all_, [](const auto& one) {
-        return one.second.is_in_doubt || !one.second.record.lineage.empty();
-      }))) {
-    return "";
-  }
-  for (const std::string& name : core::named_volumes_of(app)) {
-    if (is_unknown_volume(core_, app, name)) {
-      return fmt::format(
-          "the cluster was restored, and a node may have a volume named {}: {}. To start {} with "
-          "an empty one, set its label synod.storage.replicas to 1",
-          name, why, app.name);
-    }
-  }
-  return "";
+// Any other app can wait for the node with its volume, but a new pin would exclude that node.
+std::string Controller::why_not_pinned(const core::App& app) const {
+  const auto known = core_.apps().find(app.name);
+  return app.labels.contains(core::pin_label) &&
+                 (known == core_.apps().end() || known->second.removed)
+             ? core::why_awaits(search_.absent_nodes(had_replicas_at_restore(), now()), core_, app)
+             : "";
+}
+
+// Then it is no cluster of 0.7.0, whose scripts deploy new volumes without `--all-returned`.
+bool Controller::had_replicas_at_restore() const {
+  return std::ranges::any_of(all_, [](const auto& one) {
+    return one.second.is_in_doubt || !one.second.record.lineage.empty();
+  });
 }
 
 Status Controller::expect_no_more_nodes() {
@@ -736,6 +721,10 @@ void Controller::publish(Events* events) const {
           can_take_over ? volumes::Node{record.standby.id, record.standby.name} : volumes::Node(),
           !one.stops_users && is_available(record, one.seen, name)};
     }
+  }
+  if (const auto nodes = search_.unlisted_nodes(had_replicas_at_restore(), now());
+      nodes != core::awaited_nodes(core_)) {
+    events->emplace_back(core::ChangeVolumes{now(), {core::await_nodes(nodes)}});
   }
   if (all != core_.volumes().replicated()) {
     events->insert(events->begin(), core::ChangeVolumes{now(), {std::move(all)}});

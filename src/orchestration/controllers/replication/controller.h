@@ -46,6 +46,7 @@ class Controller {
     std::function<bool()> leads;
     std::function<std::int64_t()> zxid_epoch;
     RestoreSearch::ListNodes all_nodes;
+    RestoreSearch::HasListed has_listed;
   };
   using Done = std::function<void()>;
 
@@ -83,7 +84,8 @@ class Controller {
   Users users_of(const replication::Resource& record) const;
 
  private:
-  std::string why_not_local(const core::App& app) const;
+  std::string why_not_pinned(const core::App& app) const;
+  bool had_replicas_at_restore() const;
   void wake();
   void round();
   void move_instances();
@@ -112,7 +114,7 @@ class Controller {
   operations::Store* store_ = nullptr;
   std::map<std::string, Tracked> all_;
   SilentNodes silent_{links_};
-  RestoreSearch search_{links_, callbacks_.all_nodes};
+  RestoreSearch search_{links_, callbacks_.all_nodes, callbacks_.has_listed};
   std::map<std::string, replication::Resource> superseded_;
   // As of the last scan.
   std::uint64_t scanned_revision_ = UINT64_MAX;

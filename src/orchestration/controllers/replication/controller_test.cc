@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "platform/http/server.h"
 #include "sim/machine.h"
 #include "sim/world.h"
@@ -24,6 +26,8 @@ struct FakeAgent {
   bool is_on = true;
   bool mounts = true;
   bool has_other_volume = false;  // of the same name
+  bool is_listed = true;
+  bool is_old = false;
 };
 
 class FakeCluster : public operations::Store {
@@ -49,7 +53,10 @@ class FakeCluster : public operations::Store {
         Controller::Callbacks{[this](auto, const auto& done) { done(snapshot()); },
                               [this](const core::Event& event) { submit(event); },
                               [] { return true; }, [zxid_epoch] { return zxid_epoch; },
-                              [this](const auto& done) { done(names()); }});
+                              [this](const auto& done) { done(names()); },
+                              [this](const std::string& id) {
+                                return agents.contains(id) && agents.at(id).is_listed;
+                              }});
     std::vector<Bytes> records;
     records.reserve(stored.size());
     for (const auto& [name, text] : stored) {
@@ -130,6 +137,9 @@ class FakeCluster : public operations::Store {
       return http::text_response(503, "");
     }
     FakeAgent& agent = agents.at(self);
+    if (agent.is_old) {
+      return http::text_response(404, "");
+    }
     std::set<std::string> followed;
     for (const json::Value& one : request["records"].items()) {
       const Resource record = *replication::resource_from(one);
@@ -246,6 +256,25 @@ class ReplicationController : public testing::Test {
     lead(restored_epoch);
   }
 
+  // With an app that has never run, and has a local volume.
+  void lead_with_new_app(std::int64_t zxid_epoch, const std::string& consent = "") {
+    core::Record record;
+    record.app.name = "shop/new";
+    record.app.claims = {{volumes::Kind::named, "new", true}};
+    if (!consent.empty()) {
+      record.app.labels[core::replicas_label] = consent;
+    }
+    run([&] { cluster().lead(zxid_epoch, {record}); });
+  }
+
+  bool new_app_waits() {
+    world_.run_for(Duration::seconds(30));
+    const core::Core& core = cluster().controller->core();
+    core::Instance instance;
+    instance.index = 1;
+    return core::required_agent(core, core.apps().at("shop/new"), instance).agent_id == "-";
+  }
+
   void promote_with_consent(const std::string& node) {
     run([&] { cluster().controller->store(forced_onto(all().at("old").record, node)); });
   }
@@ -332,40 +361,68 @@ TEST_F(ReplicationController, ARestoreShowsAlthoughAnEarlierOneHadMoreElections)
 }
 
 TEST_F(ReplicationController, ANewVolumeWithoutTheLabelMayBeAReplicatedOneAfterARestore) {
-  core::App app;
-  app.name = "shop/converted";
-  app.claims = {{volumes::Kind::named, "converted", true}};
   in_store(resource("1", "2", 1));
   on_nodes(resource("1", "2", 1));
-  lead(1);
-  EXPECT_EQ(cluster().controller->why_not(app), "");
-  lead(restored_epoch);
-  EXPECT_NE(cluster().controller->why_not(app), "");
-  app.labels[core::replicas_label] = "1";
-  EXPECT_EQ(cluster().controller->why_not(app), "");
+  lead_with_new_app(1);
+  EXPECT_FALSE(new_app_waits());
+  lead_with_new_app(restored_epoch);
+  EXPECT_TRUE(new_app_waits());
+  lead_with_new_app(restored_epoch + 1, "1");
+  EXPECT_FALSE(new_app_waits());
 }
 
-TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesGuardsTheFirstConvertedVolume) {
-  core::Record stopped;
-  stopped.app.name = "shop/stopped";
-  stopped.app.instances = 0;
-  stopped.app.claims = {{volumes::Kind::named, "stopped", true}};
-  core::App unknown = stopped.app;
-  unknown.name = "shop/converted";
-  core::App started = stopped.app;
-  started.instances = 1;
-  const auto rejected_in = [&](std::int64_t zxid_epoch) {
-    run([&] { cluster().lead(zxid_epoch, {stopped}); });
-    return std::ranges::count_if(std::vector{unknown, started, stopped.app}, [&](const auto& app) {
-      return !cluster().controller->why_not(app).empty();
-    });
-  };
-  EXPECT_EQ(rejected_in(restored_epoch), 0);
+TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesCreatesNoVolumeUntilAllHaveReturned) {
   cluster().stored = {{"@replicated:search", R"({"searched_epoch":0,"awaits_nodes":true})"}};
-  EXPECT_EQ(rejected_in(restored_epoch), 2);
-  EXPECT_EQ(rejected_in(restored_epoch + 1), 2);
+  for (const std::int64_t zxid_epoch : {restored_epoch, restored_epoch + 1}) {
+    lead_with_new_app(zxid_epoch);
+    EXPECT_TRUE(new_app_waits());
+  }
   run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
-  EXPECT_EQ(rejected_in(restored_epoch + 2), 0);
+  EXPECT_FALSE(new_app_waits());
+  lead_with_new_app(restored_epoch + 2);
+  EXPECT_FALSE(new_app_waits());
+}
+
+TEST_F(ReplicationController, ARestoreOntoNewMachinesWaitsForNobody) {
+  lead_with_new_app(restored_epoch);
+  EXPECT_FALSE(new_app_waits());
+}
+
+TEST_F(ReplicationController, ARestoreCreatesNoVolumeBeforeItsSurvivorsAreListed) {
+  cluster().stored = {{"@replicated:search",
+                       R"({"searched_epoch":0,"survivors":{"5":"10.0.0.5","6":"10.0.0.6"}})"}};
+  lead_with_new_app(restored_epoch);
+  core::App pinned;
+  pinned.name = "shop/pinned";
+  pinned.claims = {{volumes::Kind::named, "pinned", true}};
+  pinned.labels[core::pin_label] = "name=1";
+  EXPECT_NE(cluster().controller->why_not(pinned), "");
+  cluster().agents["5"] = {.address = "10.0.0.5", .is_old = true};
+  cluster().agents["new id"] = {.address = "10.0.0.6", .is_listed = false};
+  lead_with_new_app(restored_epoch + 1);
+  core::Offers offers;
+  offers.offers.emplace_back().agent_id = "5";
+  std::optional<core::Event> narrowed;
+  run([&] { cluster().controller->hear(offers, &narrowed); });
+  EXPECT_TRUE(new_app_waits());
+  cluster().agents.at("new id").is_listed = true;
+  EXPECT_FALSE(new_app_waits());
+  EXPECT_EQ(cluster().controller->why_not(pinned), "");
+  lead_with_new_app(restored_epoch + 2);
+  EXPECT_FALSE(new_app_waits());
+}
+
+TEST_F(ReplicationController, ARecoveryCreatesNoVolumeUntilEachNodeHasAnsweredOrIsRemoved) {
+  cluster().agents.at("3").is_on = cluster().agents.at("4").is_on = false;
+  lead_with_new_app(restored_epoch);
+  EXPECT_TRUE(new_app_waits());
+  cluster().agents.at("3").is_on = true;
+  EXPECT_TRUE(new_app_waits());
+  cluster().agents.erase("4");
+  EXPECT_FALSE(new_app_waits());
+  cluster().agents.at("3").is_on = false;
+  lead_with_new_app(restored_epoch + 1);
+  EXPECT_FALSE(new_app_waits());
 }
 
 TEST_F(ReplicationController, APersistentVolumeThatWasSetAsideWaitsUntilAllNodesHaveReturned) {

@@ -1,12 +1,19 @@
 #include "orchestration/controllers/replication/restore_search.h"
 
 #include "orchestration/replication/core/leader.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
 
 namespace synod::services::replicas {
+
+// Within this time of its first offer, a working node has answered.
+constexpr Duration answer_patience = Duration::seconds(30);
 
 bool RestoreSearch::load(const json::Value& record) {
   expects_nodes_ |= record["expects_nodes"].as_bool();
   awaits_nodes_ |= record["awaits_nodes"].as_bool();
+  for (const auto& [id, host] : record["survivors"].members()) {
+    survivors_[id] = host.as_string();
+  }
   searched_epoch_ = record["searched_epoch"].as_int(searched_epoch_);
   return !record["searched_epoch"].is_null();
 }
@@ -22,12 +29,36 @@ void RestoreSearch::lead(operations::Store& store, std::int64_t zxid_epoch) {
 }
 
 void RestoreSearch::save() {
+  searched_epoch_ = is_complete_ ? zxid_epoch_ : searched_epoch_;
+  json::Value survivors = json::Value::object();
+  for (const auto& [id, host] : survivors_) {
+    survivors.set(id, host);
+  }
   store_->put(
       {"@replicated:search",
-       json::to_string(json::Value::object({{"searched_epoch", zxid_epoch_},
+       json::to_string(json::Value::object({{"searched_epoch", searched_epoch_},
                                             {"expects_nodes", expects_nodes_},
-                                            {"awaits_nodes", awaits_nodes_ && expects_nodes_}}))},
+                                            {"awaits_nodes", awaits_nodes_ && expects_nodes_},
+                                            {"survivors", std::move(survivors)}}))},
       [](const Status&) {});
+}
+
+void RestoreSearch::see_offer(const std::string& id, const std::string& name, Instant now) {
+  see_node(id, name);
+  if (awaited_.contains(id)) {
+    offered_at_.try_emplace(id, now);
+  }
+}
+
+// An agent that has lost its state returns with another id.
+void RestoreSearch::forget_survivor(const std::string& id) {
+  const NodeReport* report = links_.report(id);
+  const auto is_it = [report](const auto& one) {
+    return report != nullptr && one.second == report->address;
+  };
+  if (survivors_.erase(id) != 0 || std::erase_if(survivors_, is_it) != 0) {
+    save();
+  }
 }
 
 void RestoreSearch::see_node(const std::string& id, const std::string& name) {
@@ -50,10 +81,15 @@ std::vector<std::string> RestoreSearch::review(Instant now, Polls* polls) {
   std::vector<std::string> fresh;
   for (const auto& [id, name] : Names(awaited_)) {
     (*polls)[id].at_least_every(Duration::seconds(3));
-    if (links_.report(id) != nullptr) {
+    const bool has_report = links_.report(id) != nullptr;
+    if (has_report) {
       fresh.push_back(id);
+    }
+    if ((has_report || links_.is_too_old(id)) && has_listed_(id)) {
       answered_.insert(id);
       awaited_.erase(id);
+      offered_at_.erase(id);
+      forget_survivor(id);
     }
   }
   return fresh;
@@ -69,8 +105,44 @@ Status RestoreSearch::expect_no_more_nodes() {
   if (std::exchange(expects_nodes_, false)) {  // one may have joined a moment ago
     is_complete_ = knows_nodes_ = false;
     lists_at_ = {};
+    survivors_.clear();
   }
   return is_complete_ ? Status() : Error{ErrorCode::busy, why_incomplete()};
+}
+
+std::set<std::string> RestoreSearch::absent_nodes(bool is_strict, Instant now) const {
+  std::set<std::string> names;
+  if (expects_nodes_ && (is_strict || awaits_nodes_)) {
+    names.insert(core::any_absent_node);
+  }
+  const auto is_absent = [&](const std::string& id) {
+    return !offered_at_.contains(id) || now - offered_at_.at(id) > answer_patience;
+  };
+  for (const auto& [id, host] : survivors_) {
+    if (is_absent(id)) {
+      names.insert(host);
+    }
+  }
+  for (const auto& [id, name] : awaited_) {
+    if (!is_complete_ && is_absent(id)) {
+      names.insert(name);
+    }
+  }
+  return names;
+}
+
+std::set<std::string> RestoreSearch::unlisted_nodes(bool is_strict, Instant now) const {
+  std::set<std::string> names = absent_nodes(is_strict, now);
+  if (!is_complete_ && !knows_nodes_) {
+    names.insert(core::any_absent_node);
+  }
+  for (const auto& [id, name] : awaited_) {
+    if ((expects_nodes_ || !is_complete_) && offered_at_.contains(id) &&
+        now - offered_at_.at(id) <= answer_patience) {
+      names.insert(name);
+    }
+  }
+  return names;
 }
 
 std::string RestoreSearch::why_incomplete() const {
@@ -78,7 +150,7 @@ std::string RestoreSearch::why_incomplete() const {
              ? "an administrator has to run `synod node set --all-returned` once all nodes that "
                "survived have joined again"
          : is_complete_     ? ""
-         : awaited_.empty() ? "not all nodes have reported their replicated volumes yet"
+         : awaited_.empty() ? "not all nodes have reported their volumes yet"
                             : awaited_.begin()->second + " has to answer, or to be removed";
 }
 

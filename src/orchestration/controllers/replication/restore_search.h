@@ -1,6 +1,6 @@
-// After a restore or recovery of the cluster, only the nodes may know a replicated volume. So each
-// node is asked once, and the end of that search is stored. A restored cluster knows no node before
-// it joins again, so only an administrator can say that no further node will return.
+// After a restore or recovery of the cluster, only the nodes may know a volume. So each node is
+// asked once, and the end of that search is stored. A restored cluster knows only the nodes that
+// still ran at its restore, so only an administrator can say that no further node will return.
 //
 // Threads  Confined to the leading app scheduler's Lane.
 #pragma once
@@ -17,13 +17,17 @@ class RestoreSearch {
   // All nodes of the cluster, also unreachable ones. It may fail to call back.
   using ListNodes = std::function<void(const std::function<void(const Names&)>&)>;
 
-  RestoreSearch(const NodeLinks& links, ListNodes list) : links_(links), list_(std::move(list)) {}
+  // Whether the catalog has that node's volumes.
+  using HasListed = std::function<bool(const std::string&)>;
+
+  RestoreSearch(const NodeLinks& links, ListNodes list, HasListed has_listed)
+      : links_(links), list_(std::move(list)), has_listed_(std::move(has_listed)) {}
 
   // False if that is not its record.
   bool load(const json::Value& record);
   void lead(operations::Store& store, std::int64_t zxid_epoch);
   // A node that joined after the backup may return after the search has ended.
-  void see_node(const std::string& id, const std::string& name);
+  void see_offer(const std::string& id, const std::string& name, Instant now);
   // Returns the nodes that have just answered.
   std::vector<std::string> review(Instant now, Polls* polls);
   // Precondition: all that was found is stored.
@@ -34,14 +38,20 @@ class RestoreSearch {
   bool is_active() const { return !is_complete_ || !awaited_.empty(); }
   // Why a node may have volumes that the cluster does not know; empty if none can.
   std::string why_incomplete() const;
-  // It was restored with --await-nodes.
-  bool awaits_nodes() const { return awaits_nodes_; }
+  // The names of the nodes that may have local volumes which the catalog lacks. `is_strict`: also
+  // those that nothing is known of, as after `cluster restore --await-nodes`.
+  std::set<std::string> unlisted_nodes(bool is_strict, Instant now) const;
+  // Those that are not about to answer.
+  std::set<std::string> absent_nodes(bool is_strict, Instant now) const;
 
  private:
+  void see_node(const std::string& id, const std::string& name);
+  void forget_survivor(const std::string& id);
   void save();
 
   const NodeLinks& links_;
   const ListNodes list_;
+  const HasListed has_listed_;
   operations::Store* store_ = nullptr;
   std::int64_t zxid_epoch_ = 0;
   std::int64_t searched_epoch_ = 0;
@@ -52,6 +62,8 @@ class RestoreSearch {
   Instant lists_at_;
   Names awaited_;
   std::set<std::string> answered_;
+  Names survivors_;  // the hosts of the agents that ran at the restore, until they answer
+  std::map<std::string, Instant> offered_at_;  // first
   ports::Scope scope_;
 };
 

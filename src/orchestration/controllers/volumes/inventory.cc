@@ -54,7 +54,7 @@ void Inventory::look(const std::function<void(Result<Facts>)>& done) {
 
 void Inventory::list_nodes(
     const std::function<void(const std::map<std::string, std::string>&)>& done) {
-  agents_.look([done](const Result<Facts>& facts) {
+  agents_.look([this, done](const Result<Facts>& facts) {
     if (!facts.ok()) {
       return;
     }
@@ -62,6 +62,10 @@ void Inventory::list_nodes(
     for (const AgentFacts& agent : facts->agents) {
       if (agent.state != "gone") {
         names[agent.id] = agent.name;
+      }
+      if (agent.is_reachable() && !has_listed(agent.id)) {
+        listed_.erase(agent.id);
+        schedule(inventory_delay);
       }
     }
     done(names);
@@ -76,6 +80,7 @@ void Inventory::list(Facts facts, const std::set<std::string>& ids,
       if (!agent.volumes.ok()) {
         continue;
       }
+      answered_.insert(agent.id);
       volumes::Listed listed{{agent.id, agent.name}, as_of, {}};
       for (const StoredVolume& stored : *agent.volumes) {
         if (is_named(stored)) {

@@ -18,9 +18,11 @@ class Inventory {
   void hear(const core::Event& event);
   // As those of Agents.
   void look(const std::function<void(Result<Facts>)>& done);
-  // Their names by id. It does not call back if the master fails.
+  // Their names by id. It does not call back if the master fails. Failed listings are repeated.
   void list_nodes(const std::function<void(const std::map<std::string, std::string>&)>& done);
   void list(Facts facts, const std::set<std::string>& ids, const std::function<void(Facts)>& done);
+  // Since this scheduler leads.
+  bool has_listed(const std::string& agent) const { return answered_.contains(agent); }
   // nullopt: it is gone.
   void mark(const volumes::Key& key, std::optional<volumes::State> state);
 
@@ -37,6 +39,7 @@ class Inventory {
   const std::function<void(const core::Event&)> submit_;
   SupersededCopies superseded_{core_, agents_};
   std::set<std::string> listed_;  // agents that have been asked, and have no new volumes
+  std::set<std::string> answered_;
   std::set<volumes::Key> deleting_;
   bool is_scheduled_ = false;
   bool has_adopted_ = false;

@@ -7,6 +7,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/storage/replicated.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
 
 namespace synod::services::core {
 
@@ -84,6 +85,9 @@ Node required_agent(const Core& core, const Core::Entry& entry, const Instance& 
   }
   if (const auto* copies = replication_of(core, Core::definition(entry, instance.index))) {
     return {copies->primary.id, copies->primary.name};
+  }
+  if (!why_awaits_nodes(core, entry, instance).empty()) {
+    return {"-", "the node of its volumes, which is not known yet (see `synod explain`)"};
   }
   if (entry.move && entry.move->version == entry.app.version &&
       instance.index == entry.move->place + next_place) {

@@ -7,6 +7,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
 #include "orchestration/services/core/words.h"
 #include "orchestration/services/spec/container.h"
 
@@ -216,6 +217,9 @@ std::optional<Why> why_by_catalog(const Entry& entry, core::Instance instance,
     return std::nullopt;
   }
   const core::Core& scheduler = *around.scheduler;
+  if (const std::string why = core::why_awaits_nodes(scheduler, entry, instance); !why.empty()) {
+    return Why{"no_offer", false, why, "starts after that"};
+  }
   const volumes::Volume* volume = core::bound_volume(scheduler, entry, instance);
   if (core::locked_nodes(scheduler, entry.app)
           .contains(volume == nullptr ? instance.home : volume->node.id)) {

@@ -1,0 +1,146 @@
+#!/usr/bin/python3
+"""A restored cluster finds the volumes that are newer than its backup, on machines that are network namespaces."""
+import argparse
+import glob
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+from cluster import Failed, wait_for, why_no_images
+from image_registry import Image, shell_files
+from joining import SKIPPED, Machines
+from namespaces import Unavailable, enter
+
+FIRST, CUT_OFF, SURVIVOR, RESTORED = 1, 2, 3, 4
+
+
+class Story:
+    def __init__(self, machines):
+        self.m, self.leader = machines, FIRST
+        self.image = f'{machines.directory}/layout'
+        Image({'Cmd': ['/bin/sh']}, [shell_files('sleep')]).write_layout(self.image)
+
+    def synod(self, *words, code=0):
+        return self.m.on(self.leader, *words, '--dir', self.m.folder(self.leader), code=code)
+
+    def apply(self, definition):
+        pathlib.Path(file := f'{self.m.directory}/definition.json').write_text(json.dumps(definition))
+        self.synod('apply', '--detach', file)
+
+    def container(self, name):
+        return {'image': self.image, 'parameters': [{'key': 'volume', 'value': f'{name}:/data'}]}
+
+    def start_app(self, name):
+        self.apply({'id': f'/{name}', 'cpus': 0.1, 'mem': 32, 'taskKillGracePeriodSeconds': 0,
+                    'cmd': 'echo >>/data/starts; exec sleep 600', 'container': {'docker': self.container(name)}})
+
+    def run_job(self, name):
+        self.apply({'id': name, 'run': {'cpus': 0.1, 'mem': 32, 'disk': 0, 'cmd': 'echo >>/data/starts',
+                                        'docker': self.container(name)}})
+        self.synod('job', 'run', name, '--detach')
+
+    def starts(self, name):
+        """By machine."""
+        return {number: len(pathlib.Path(file).read_text()) for number in range(1, 5)
+                for file in glob.glob(f'{self.m.folder(number)}/*/volumes/{name}/starts')}
+
+    def has_started(self, name, wanted):
+        try:
+            wait_for('its start', lambda: self.starts(name) == wanted, 60, 0.1)
+        except Failed:
+            raise Failed(f'{name} has started {self.starts(name)} times, not {wanted}') from None
+
+    def agents(self):
+        return json.loads(self.ask('status', '--output', 'json'))['agents']
+
+    def ask(self, *words):
+        """Whatever its exit code."""
+        command = ['nsenter', f'--net=/run/netns/{self.m.switch.name(self.leader)}', self.m.synod, *words]
+        return subprocess.run([*command, '--dir', self.m.folder(self.leader)], capture_output=True, text=True,
+                              timeout=60).stdout
+
+    def explained(self, name, pattern):
+        return wait_for(f'`explain {name}` to say {pattern}',
+                        lambda: re.search(pattern, ' '.join(self.ask('explain', name).split())), 60, 0.2)
+
+    def join(self, number):
+        self.m.join(number, self.m.switch.address(self.leader))
+
+    def before_the_loss(self):
+        m, saved = self.m, f'{self.m.directory}/moved.tar'
+        self.synod('drain', '--keep', self.agents()[0]['id'])
+        self.join(CUT_OFF)
+        self.start_app('moved')
+        self.has_started('moved', {CUT_OFF: 1})
+        self.synod('wait', 'moved')
+        self.synod('volume', 'backup', 'moved', saved, '--live')
+        self.join(SURVIVOR)
+        self.synod('cluster', 'backup', f'{m.directory}/cluster.backup')
+        m.switch.unplug(CUT_OFF)
+        wait_for('the loss of a node', lambda: 'unreachable' in [one['state'] for one in self.agents()], 90, 0.5)
+        self.synod('volume', 'restore', 'moved', saved, '--yes')
+        self.has_started('moved', {CUT_OFF: 1, SURVIVOR: 2})
+        self.start_app('later')
+        self.run_job('report')
+        for name in 'later', 'report':
+            self.has_started(name, {SURVIVOR: 1})
+
+    def restore(self):
+        self.synod('down')
+        self.leader = RESTORED
+        self.synod('cluster', 'restore', f'{self.m.directory}/cluster.backup',
+                   '--auth', f'file://{self.m.folder(FIRST)}/super', '--ip', self.m.switch.address(RESTORED))
+
+    def newer_volumes_are_awaited(self):
+        self.run_job('report')
+        self.start_app('later')
+        wait_for('the reason', lambda: RESTORED in self.starts('later') or
+                 f'{self.m.switch.address(SURVIVOR)} may have' in ' '.join(self.ask('explain', 'later').split()))
+        self.join(SURVIVOR)
+        for name in 'later', 'report':
+            self.has_started(name, {SURVIVOR: 2})
+
+    def a_lost_node_is_not_awaited(self):
+        self.start_app('new')
+        wait_for('a new volume', lambda: self.starts('new'))
+
+
+def play(machines):
+    address = machines.switch.address(FIRST)
+    machines.join(FIRST, '--first', address)
+    found = []
+    machines.switch.visit(FIRST, lambda: found.append(why_no_images([f'{address}:5051'])))
+    if found[0]:
+        print(f'skipped: {found[0]}')
+        return SKIPPED
+    story = Story(machines)
+    story.before_the_loss()
+    story.restore()
+    story.newer_volumes_are_awaited()
+    story.a_lost_node_is_not_awaited()
+    return 0
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument('--synod', required=True)
+    options = parser.parse_args()
+    try:
+        enter()
+    except Unavailable as error:
+        print(f'skipped: no network namespaces: {error}')
+        return SKIPPED
+    machines = Machines(options.synod)
+    try:
+        code = play(machines)
+    finally:
+        machines.end()
+    shutil.rmtree(machines.directory)
+    return code
+
+
+if __name__ == '__main__':
+    sys.exit(main())
