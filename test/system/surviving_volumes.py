@@ -11,7 +11,7 @@ import sys
 
 from cluster import Failed, wait_for, why_no_images
 from image_registry import Image, shell_files
-from joining import SKIPPED, Machines
+from joining import SKIPPED, Machines, expect
 from namespaces import Unavailable, enter
 
 FIRST, CUT_OFF, SURVIVOR, RESTORED = 1, 2, 3, 4
@@ -107,6 +107,14 @@ class Story:
         self.start_app('new')
         wait_for('a new volume', lambda: self.starts('new'))
 
+    def a_stale_copy_is_not_used(self):
+        """Its node has never heard of the restore of its volume, and still runs the task that the backup knows."""
+        self.m.switch.plug(CUT_OFF)
+        self.join(CUT_OFF)
+        self.synod('volume', 'move', 'moved', self.explained('moved', r'synod volume move APP ([\w.:-]*\w)')[1])
+        self.has_started('moved', {CUT_OFF: 1, SURVIVOR: 3})
+        expect('the notes', str(glob.glob(f'{self.m.folder(SURVIVOR)}/*/meta/supersedes/*')), r'^\[\]$')
+
 
 def play(machines):
     address = machines.switch.address(FIRST)
@@ -121,6 +129,7 @@ def play(machines):
     story.restore()
     story.newer_volumes_are_awaited()
     story.a_lost_node_is_not_awaited()
+    story.a_stale_copy_is_not_used()
     return 0
 
 

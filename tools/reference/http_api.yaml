@@ -623,7 +623,7 @@ groups:
         note: Naming an agent needs `own` on `/`. Persistent volumes on the former agent are set aside, unless `delete_old` is true.
         body: {instance!: integer, agent_id: string, agent: string, delete_old: boolean}
       PUT /synod/v1/volumes:
-        {internal: true, at: {agent: read /}, does: Note that another agent has a newer copy of a volume, body: json}
+        {internal: true, at: {agent: read /}, does: Note that another agent has a newer or an older copy of a volume, body: json}
       DELETE /synod/v1/volumes:
         {internal: true, at: {agent: read /}, does: Delete a volume,
          note: This and the transfers need `own` on `/`., body: json}

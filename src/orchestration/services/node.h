@@ -187,7 +187,8 @@ class Node : public election::ElectionHandler {
   volume_ops::Controller volumes_{operations_, core_, volume_agents_,
                                   [this](const core::Event& event) { submit(event); }};
   volume_ops::Inventory volume_inventory_{lane_, core_, volume_agents_,
-                                          [this](const core::Event& event) { submit(event); }};
+                                          [this](const core::Event& event) { submit(event); },
+                                          [this] { return replicas_.was_cluster_restored(); }};
   std::uint64_t unstored_catalog_epoch_ = 0;
   volume_ops::VolumeApi volume_api_{
       core_,

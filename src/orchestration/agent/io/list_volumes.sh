@@ -48,9 +48,9 @@ list() {
 measure 'du -sxDB1 --time=ctime --time-style=+%s%3N' "$@" |
   { measure 'stat -L -c %u:%g/%n' "$@" | list "$@"; } 3<&0
 
-# A superseded copy has no first field.
-for note in meta/superseded/*; do
-  if [ -f "$note" ] && { IFS= read -r successor && IFS= read -r volume; } <"$note"; then
-    printf '\0%s\0%s\0\0\0\0' "$volume" "$successor"
+# A note about another copy has no first field.
+for note in meta/superseded/* meta/supersedes/*; do
+  if [ -f "$note" ] && { IFS= read -r agents && IFS= read -r volume; } <"$note"; then
+    printf '\0%s\0%s\0%s\0\0\0' "$volume" "$agents" "${note%/*}"
   fi
 done

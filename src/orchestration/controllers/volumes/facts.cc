@@ -57,6 +57,17 @@ std::vector<StoredVolume> volumes_in(const json::Value& listed,
   return volumes;
 }
 
+void read_notes(const json::Value& listing, AgentFacts* agent) {
+  for (const auto& [path, successor] : listing["superseded"].members()) {
+    agent->superseded[path] = successor.as_string();
+  }
+  for (const auto& [path, ids] : listing["supersedes"].members()) {
+    for (const std::string_view id : text::split(ids.as_string(), ',')) {
+      agent->supersedes[path].emplace(id);
+    }
+  }
+}
+
 }  // namespace
 
 std::map<std::string, std::string> Facts::ids_by_name() const {
@@ -233,10 +244,8 @@ void Agents::list_one(const std::shared_ptr<Listing>& listing, AgentFacts& agent
                    [this, listing, &agent, listed](const Result<Bytes>& page) {
                      if (listed.ok() && page.ok()) {
                        const json::Value all = parsed(listed);
+                       read_notes(all, &agent);
                        agent.volumes = volumes_in(all, reservations_in(parsed(page), agent.id));
-                       for (const auto& [path, successor] : all["superseded"].members()) {
-                         agent.superseded[path] = successor.as_string();
-                       }
                      } else {
                        agent.volumes = with_context("agent " + agent.name,
                                                     listed.ok() ? page.error() : listed.error());

@@ -31,6 +31,8 @@ struct AgentFacts {
   std::string pin = {};                         // as a Compose service names it: "name=a1"
   // By a volume's path: the name of the agent whose copy has superseded this one's.
   std::map<std::string, std::string> superseded = {};
+  // Likewise: the ids of the agents that do not know yet that this copy has superseded theirs.
+  std::map<std::string, std::set<std::string>> supersedes = {};
 
   bool is_reachable() const {
     return state == "active" || state == "draining" || state == "deactivated";

@@ -11,8 +11,13 @@ namespace synod::services::volume_ops {
 class Inventory {
  public:
   Inventory(ports::Lane& lane, const core::Core& core, Agents& agents,
-            std::function<void(const core::Event&)> submit)
-      : lane_(lane), core_(core), agents_(agents), submit_(std::move(submit)) {}
+            std::function<void(const core::Event&)> submit,
+            std::function<bool()> was_cluster_restored)
+      : lane_(lane),
+        core_(core),
+        agents_(agents),
+        submit_(std::move(submit)),
+        superseded_(lane, core, agents, submit_, std::move(was_cluster_restored)) {}
 
   // An event that the core has handled. It may be a reason to ask agents.
   void hear(const core::Event& event);
@@ -37,7 +42,7 @@ class Inventory {
   const core::Core& core_;
   Agents& agents_;
   const std::function<void(const core::Event&)> submit_;
-  SupersededCopies superseded_{core_, agents_};
+  SupersededCopies superseded_;
   std::set<std::string> listed_;  // agents that have been asked, and have no new volumes
   std::set<std::string> answered_;
   std::set<volumes::Key> deleting_;

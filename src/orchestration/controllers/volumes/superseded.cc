@@ -1,5 +1,7 @@
 #include "orchestration/controllers/volumes/superseded.h"
 
+#include <algorithm>
+
 #include "orchestration/containerizer/volumes/superseded.h"
 
 namespace synod::services::volume_ops {
@@ -22,18 +24,51 @@ void SupersededCopies::hear(const core::ChangeVolumes& event) {
     }
     untold_.erase(current->key());
     const volumes::Volume* former = catalog.find({placed->from, current->name});
-    if (former != nullptr && !former->is_live() && !is_replicated(catalog, *current)) {
-      tell(former->key(),
-           untold_[former->key()] = {app_volume_of(*current).path, current->node.name});
+    if (former == nullptr || former->is_live() || is_replicated(catalog, *current)) {
+      continue;
     }
+    const Untold untold{app_volume_of(*current).path, current->node};
+    for (auto& [key, earlier] : untold_) {
+      if (key.name == current->name && earlier.successor.id == placed->from) {
+        tell(key, earlier = untold);
+      }
+    }
+    tell(former->key(), untold_[former->key()] = untold);
   }
 }
 
+// The successor's note says so. Only a restored catalog can be wrong about that.
+bool SupersededCopies::is_outdated(const volumes::Key& key, const std::string& successor,
+                                   const std::string& path) const {
+  const volumes::Catalog& catalog = core_.volumes();
+  if (!is_taken_for_current(catalog, key)) {
+    return catalog.find(key) == nullptr || !catalog.find(key)->is_live();
+  }
+  const volumes::Volume* newer = catalog.find({successor, key.name});
+  const bool is_forgotten =
+      newer == nullptr
+          ? !path.starts_with(named_directory)
+          : newer->users.empty() &&
+                (newer->name_space.empty() || newer->name_space == catalog.find(key)->name_space);
+  return was_cluster_restored_() && is_forgotten;
+}
+
 void SupersededCopies::repeat(const Facts& facts) {
+  for (const AgentFacts& agent : facts.agents) {
+    for (const auto& [path, formers] : agent.supersedes) {
+      const std::string name =
+          path.substr(path.starts_with(named_directory) ? named_directory.size() : 0);
+      for (const std::string& former : formers) {
+        if (!agent.superseded.contains(path) && is_outdated({former, name}, agent.id, path)) {
+          untold_.try_emplace({former, name}, Untold{path, {agent.id, agent.name}, true});
+        }
+      }
+    }
+  }
   std::erase_if(untold_, [&](const auto& one) {
-    const volumes::Volume* former = core_.volumes().find(one.first);
-    return facts.find(one.first.node) == nullptr || (former != nullptr && former->is_live());
+    return !is_outdated(one.first, one.second.successor.id, one.second.path);
   });
+  lock_copies();
   for (const auto& [key, untold] : untold_) {
     if (facts.is_reachable(key.node)) {
       tell(key, untold);
@@ -41,15 +76,67 @@ void SupersededCopies::repeat(const Facts& facts) {
   }
 }
 
+void SupersededCopies::lock_copies() {
+  std::set<volumes::Key> keys;
+  for (const auto& [key, untold] : untold_) {
+    if (is_taken_for_current(core_.volumes(), key)) {
+      keys.insert(key);
+    }
+  }
+  if (std::exchange(locked_, keys) != keys) {
+    submit_(core::ChangeVolumes{lane_.now(), {volumes::Locked{"superseded copies", keys}}});
+  }
+}
+
 void SupersededCopies::tell(const volumes::Key& key, const Untold& untold) {
   agents_.ask(key.node, "PUT",
               "?volume=" + http::percent_encode(untold.path) +
-                  "&superseded_by=" + http::percent_encode(untold.successor),
+                  "&superseded_by=" + http::percent_encode(untold.successor.name),
               {}, [this, key](const Result<Bytes>& noted) {
+                const auto found = untold_.find(key);
+                if (found == untold_.end()) {
+                  return;
+                }
                 if (noted.ok() || noted.error().code != ErrorCode::unreachable) {
-                  untold_.erase(key);
+                  on_told(key, untold_.extract(found).mapped());
+                } else if (!std::exchange(found->second.is_noted, true)) {
+                  write_note(found->second.successor.id, found->second.path);
                 }
               });
+}
+
+// A task that has started on that copy meanwhile ends. Its successor fails with the advice.
+void SupersededCopies::on_told(const volumes::Key& key, const Untold& untold) {
+  if (untold.is_noted) {
+    write_note(untold.successor.id, untold.path);
+  }
+  if (!locked_.contains(key)) {
+    return;
+  }
+  std::vector<std::string> tasks;
+  for (const auto& [task, ports] : core_.occupancy().tasks_on(key.node)) {
+    const auto [entry, instance] = core_.look_up(task);
+    if (instance != nullptr && std::ranges::count(core::Core::ran(*entry, *instance).claims,
+                                                  key.name, &volumes::Claim::name) != 0) {
+      tasks.emplace_back(task);
+    }
+  }
+  for (const std::string& task : tasks) {
+    submit_(core::EndTask{lane_.now(), 0, task});
+  }
+  lock_copies();
+}
+
+void SupersededCopies::write_note(const std::string& successor, const std::string& path) {
+  std::string ids;
+  for (const auto& [key, untold] : untold_) {
+    if (untold.successor.id == successor && untold.path == path) {
+      ids += (ids.empty() ? "" : ",") + key.node;
+    }
+  }
+  agents_.ask(successor, "PUT",
+              "?volume=" + http::percent_encode(path) + "&supersedes=" + http::percent_encode(ids),
+              {}, [](const Result<Bytes>&) {});
 }
 
 bool is_taken_for_current(const volumes::Catalog& catalog, const volumes::Key& key) {

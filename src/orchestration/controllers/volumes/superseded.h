@@ -1,5 +1,6 @@
 // A cluster that is restored from before a move takes the former copy for the current one. So the
-// former agent is told of each move, and starts no task on that copy for such a cluster.
+// former agent is told of each move, and starts no task on that copy for such a cluster. Until
+// it can be told, the new agent notes that, for later leaders and restored clusters.
 //
 // Source   docs/decisions/4200-agents-note-superseded-copies.md.
 // Threads  Confined to its Lane.
@@ -14,24 +15,41 @@ inline constexpr char no_upload[] = "none";
 
 class SupersededCopies {
  public:
-  SupersededCopies(const core::Core& core, Agents& agents) : core_(core), agents_(agents) {}
+  SupersededCopies(ports::Lane& lane, const core::Core& core, Agents& agents,
+                   std::function<void(const core::Event&)> submit,
+                   std::function<bool()> was_cluster_restored)
+      : lane_(lane),
+        core_(core),
+        agents_(agents),
+        submit_(std::move(submit)),
+        was_cluster_restored_(std::move(was_cluster_restored)) {}
 
   // After the core has handled it.
   void hear(const core::ChangeVolumes& event);
-  // Tells those that have returned.
+  // Takes over the notes of the listed agents, and tells those that have returned.
   void repeat(const Facts& facts);
 
  private:
   struct Untold {
     std::string path;
-    std::string successor;  // the name of its agent
+    volumes::Node successor;
+    bool is_noted = false;  // on the successor
   };
 
+  bool is_outdated(const volumes::Key& key, const std::string& successor,
+                   const std::string& path) const;
   void tell(const volumes::Key& key, const Untold& untold);
+  void on_told(const volumes::Key& key, const Untold& untold);
+  void write_note(const std::string& successor, const std::string& path);
+  void lock_copies();
 
+  ports::Lane& lane_;
   const core::Core& core_;
   Agents& agents_;
+  const std::function<void(const core::Event&)> submit_;
+  const std::function<bool()> was_cluster_restored_;
   std::map<volumes::Key, Untold> untold_;
+  std::set<volumes::Key> locked_;
 };
 
 // Whether the catalog takes that copy for the only one with the volume's data.

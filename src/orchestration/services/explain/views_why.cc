@@ -221,8 +221,9 @@ std::optional<Why> why_by_catalog(const Entry& entry, core::Instance instance,
     return Why{"no_offer", false, why, "starts after that"};
   }
   const volumes::Volume* volume = core::bound_volume(scheduler, entry, instance);
-  if (core::locked_nodes(scheduler, entry.app)
-          .contains(volume == nullptr ? instance.home : volume->node.id)) {
+  if (const std::string& node = volume == nullptr ? instance.home : volume->node.id;
+      core::locked_nodes(scheduler, entry.app).contains(node) &&
+      scheduler.volumes().is_reachable(node)) {
     return Why{"no_offer", false, "a volume operation has its volumes", "starts after that"};
   }
   if (instance.home.empty() && entry.app.labels.contains(core::pin_label)) {
