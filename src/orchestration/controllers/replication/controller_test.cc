@@ -222,7 +222,7 @@ class ReplicationController : public testing::Test {
 
   void run(const std::function<void()>& what) {
     process_->main_lane().deliver(world_.now(), what);
-    world_.run_for(Duration::seconds(30));
+    world_.run_for(step_time_);
   }
 
   // With an app that asks for two copies of this volume.
@@ -267,8 +267,8 @@ class ReplicationController : public testing::Test {
     run([&] { cluster().lead(zxid_epoch, {record}); });
   }
 
-  bool new_app_waits() {
-    world_.run_for(Duration::seconds(30));
+  bool new_app_waits(Duration after = Duration::seconds(30)) {
+    world_.run_for(after);
     const core::Core& core = cluster().controller->core();
     core::Instance instance;
     instance.index = 1;
@@ -292,6 +292,7 @@ class ReplicationController : public testing::Test {
     return backup;
   }
 
+  Duration step_time_ = Duration::seconds(30);
   sim::World world_{{}};
   sim::SimProcess* process_ = nullptr;
 };
@@ -412,16 +413,22 @@ TEST_F(ReplicationController, ARestoreCreatesNoVolumeBeforeItsSurvivorsAreListed
   EXPECT_FALSE(new_app_waits());
 }
 
-TEST_F(ReplicationController, ARecoveryCreatesNoVolumeUntilEachNodeHasAnsweredOrIsRemoved) {
-  cluster().agents.at("3").is_on = cluster().agents.at("4").is_on = false;
-  lead_with_new_app(restored_epoch);
-  EXPECT_TRUE(new_app_waits());
-  cluster().agents.at("3").is_on = true;
-  EXPECT_TRUE(new_app_waits());
-  cluster().agents.erase("4");
-  EXPECT_FALSE(new_app_waits());
+TEST_F(ReplicationController, ARecoveryWaitsOnlyBrieflyForADeadNode) {
   cluster().agents.at("3").is_on = false;
-  lead_with_new_app(restored_epoch + 1);
+  step_time_ = Duration::seconds(5);
+  lead_with_new_app(restored_epoch);
+  EXPECT_TRUE(new_app_waits(step_time_));
+  EXPECT_FALSE(new_app_waits());
+}
+
+TEST_F(ReplicationController, ARecoveryWithReplicatedVolumesAwaitsDeadNodesToo) {
+  in_store(resource("1", "2", 1));
+  on_nodes(resource("1", "2", 1));
+  cluster().agents.at("4").is_on = false;
+  lead_with_new_app(restored_epoch);
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  EXPECT_TRUE(new_app_waits(Duration::seconds(120)));
+  cluster().agents.erase("4");
   EXPECT_FALSE(new_app_waits());
 }
 

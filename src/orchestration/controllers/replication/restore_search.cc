@@ -68,6 +68,7 @@ void RestoreSearch::see_node(const std::string& id, const std::string& name) {
 }
 
 std::vector<std::string> RestoreSearch::review(Instant now, Polls* polls) {
+  began_at_ = std::min(began_at_, now);
   if (is_active() && now >= lists_at_) {
     lists_at_ = now + Duration::seconds(knows_nodes_ ? 10 : 2);
     list_(scope_.wrap([this](const Names& all) {
@@ -124,7 +125,7 @@ std::set<std::string> RestoreSearch::absent_nodes(bool is_strict, Instant now) c
     }
   }
   for (const auto& [id, name] : awaited_) {
-    if (!is_complete_ && is_absent(id)) {
+    if (!is_complete_ && is_strict && is_absent(id)) {
       names.insert(name);
     }
   }
@@ -137,8 +138,11 @@ std::set<std::string> RestoreSearch::unlisted_nodes(bool is_strict, Instant now)
     names.insert(core::any_absent_node);
   }
   for (const auto& [id, name] : awaited_) {
-    if ((expects_nodes_ || !is_complete_) && offered_at_.contains(id) &&
-        now - offered_at_.at(id) <= answer_patience) {
+    // Not for ever: scripts for 0.7.0 deploy new volumes while a dead node is still listed.
+    const bool may_answer = offered_at_.contains(id)
+                                ? now - offered_at_.at(id) <= answer_patience
+                                : !is_complete_ && began_at_ >= now - answer_patience;
+    if ((expects_nodes_ || !is_complete_) && may_answer) {
       names.insert(name);
     }
   }

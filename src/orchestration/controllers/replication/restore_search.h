@@ -60,6 +60,7 @@ class RestoreSearch {
   bool is_complete_ = true;
   bool knows_nodes_ = false;
   Instant lists_at_;
+  Instant began_at_ = Instant::max();
   Names awaited_;
   std::set<std::string> answered_;
   Names survivors_;  // the hosts of the agents that ran at the restore, until they answer
