@@ -82,8 +82,10 @@ Result<std::vector<std::string>> markers_for(Session& session, const Target& tar
     }
   }
   for (const json::Value& other : manifest["other_writers"].items()) {
-    if (origin == "/" + name && !manifest["consistent"].as_bool()) {
-      fmt::print(stderr, " {}\n", unloaded_dump_warning(std::string(other.as_string()), name));
+    if (origin == "/" + name) {
+      fmt::print(stderr, " {}\n",
+                 other_writer_warning(std::string(other.as_string()), name,
+                                      !manifest["consistent"].as_bool()));
     }
   }
   return markers;
@@ -124,9 +126,10 @@ std::string torn_files_warning(const std::string& app) {
          "damaged: load its dump before you use it";
 }
 
-std::string unloaded_dump_warning(const std::string& writer, const std::string& app) {
+std::string other_writer_warning(const std::string& writer, const std::string& app, bool is_live) {
   return "warning: " + writer + " also writes to the volumes of " + app +
-         ". Its files there were copied meanwhile, and may be damaged: restore it too";
+         (is_live ? ". Its files there were copied meanwhile, and may be damaged: restore it too"
+                  : ". Its other data is of another moment, unless it is restored from this copy");
 }
 
 Result<json::Value> read_volume_manifest(ports::File& file) {

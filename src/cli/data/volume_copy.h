@@ -22,7 +22,7 @@ Status upload_part(VolumeOperation& operation, const PieceSource& source);
 // command.
 std::map<std::string, bool> dumps_in(const json::Value& manifest, const std::string& app);
 std::string torn_files_warning(const std::string& app);
-std::string unloaded_dump_warning(const std::string& writer, const std::string& app);
+std::string other_writer_warning(const std::string& writer, const std::string& app, bool is_live);
 // As /v2/apps/ID has it; null for a pod, or for what is no app.
 Result<json::Value> app_definition(Session& session, const Target& target, const std::string& app);
 

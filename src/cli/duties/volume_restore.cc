@@ -72,6 +72,12 @@ void add_missing_instances(const std::string& name, const json::Value& definitio
   }
 }
 
+bool needs_more_than_files(const json::Value& app, bool are_live) {
+  const json::Value& labels = app["labels"];
+  return !labels["backup.znodes"].is_null() || !labels["backup.keys"].is_null() ||
+         (are_live && !labels[services::backup_command_label].is_null());
+}
+
 class VolumeRestore {
  public:
   VolumeRestore(Session& session, const Target& target, const OpenRepository& source,
@@ -237,61 +243,76 @@ class VolumeRestore {
     return {};
   }
 
-  // A copy that was made live gets the marker of the app's restore command. `together`: the apps
-  // that the same operation restores. `agent`: whose volumes it replaces; empty: those of any.
-  Result<Restoration> open(const Snapshot& snapshot, const std::set<std::string>& together,
-                           const std::string& agent = "") {
+  // A copy that was made live gets the marker of the app's restore command.
+  Result<Restoration> open(const Snapshot& snapshot) {
     const std::string name = snapshot.app.substr(1);
     Restoration one;
     SYNOD_TRY_ASSIGN(one.copy, open_copy(session_, *source_.repository, snapshot));
     SYNOD_TRY(check_own_volumes(one.copy, snapshot.app));
-    SYNOD_TRY(check_other_writers(snapshot, one.copy.manifest, together, agent));
     for (const auto& [app, had_command] : dumps_in(one.copy.manifest, name)) {
       SYNOD_TRY(add_marker(app, had_command, &one));
     }
     return one;
   }
 
-  // An app with further volumes gets its files in a live copy repaired only by its own restore.
+  // Every writer of a replaced volume must get its further data and its dump from the same copy.
+  // `together`: the apps that this copy restores. `agent`: whose volumes it replaces; empty: any's.
   Status check_other_writers(const Snapshot& snapshot, const json::Value& manifest,
                              const std::set<std::string>& together, const std::string& agent) {
     const std::string name = snapshot.app.substr(1);
-    if (!owners_.contains(name)) {
+    if (!owners_.contains(name) || owners_.at(name).is_read_only) {
       return {};
     }
     const AppVolumes own = part_on(owners_.at(name), agent);
     const std::string id = snapshot.member_after(copy_prefix);
+    const bool is_live = !manifest["consistent"].as_bool();
     for (const auto& [other, its] : owners_) {
-      if (other == name || !writes_to(its, own) || !manifest["sharers"][other].is_null()) {
+      if (other == name || !writes_to(its, own)) {
         continue;
       }
-      const std::string& saved_as = is_in_copy(other, id) ? other : its.saved_with;
-      const bool has_same_copy = is_in_copy(saved_as, id);
-      if (!has_same_copy && its.saved_with.empty() && has_backup(other) &&
-          choice_.includes(other)) {
-        say_(fmt::format("warning: {} and {} share a volume, and were not copied together", name,
-                         other));
-      }
-      if (manifest["consistent"].as_bool()) {
+      const bool is_apart =
+          is_in_copy(other, id) || its.saved_with.empty() || its.saved_with == name;
+      const std::string& saved_as = is_apart ? other : its.saved_with;
+      if (is_in_copy(saved_as, id) && together.contains(saved_as)) {
         continue;
       }
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, other));
-      const bool is_vouched_for = app["labels"][services::backup_command_label].is_null() &&
-                                  !its.has_persistent &&
-                                  std::ranges::includes(own.volumes, part_on(its, agent).written);
-      if ((has_same_copy && together.contains(saved_as)) || app.is_null() || is_vouched_for ||
-          app["labels"]["backup.mode"].as_string() == "off") {
+      const AppVolumes used = part_on(its, agent);
+      const bool has_more =
+          used.has_persistent || !std::ranges::includes(own.volumes, used.written);
+      if (app.is_null() || app["labels"]["backup.mode"].as_string() == "off" ||
+          (!has_more &&
+           (!manifest["sharers"][other].is_null() || !needs_more_than_files(app, is_live)))) {
         continue;
       }
+      const bool is_hidden =
+          choice_.is_restricted && access::top_of("/" + other) != access::top_of(snapshot.app);
+      const std::string shown = is_hidden ? "an app of another namespace" : other;
       if (choice_.is_job && app["instances"].as_int() != 0) {
-        return Error{ErrorCode::refused,
-                     fmt::format("{0} shares a volume with {1}, and would start on files that were "
-                                 "copied while it wrote them. {2}: synod stop {0}",
-                                 other, name, has_same_copy ? "Restore both, or first" : "First")};
+        return Error{
+            ErrorCode::refused,
+            fmt::format(
+                "{} shares a volume with {}, and would start on {}. {}", shown, name,
+                is_live ? "files that were copied while it wrote them" : "data from two moments",
+                is_hidden ? "An administrator can restore both"
+                          : way_to_restore_both(snapshot, saved_as) + other)};
       }
-      say_(unloaded_dump_warning(other, name));
+      say_(other_writer_warning(shown, name, is_live));
     }
     return {};
+  }
+
+  // It ends with the command that stops an app.
+  std::string way_to_restore_both(const Snapshot& snapshot, const std::string& other) const {
+    if (is_in_copy(other, snapshot.member_after(copy_prefix))) {
+      return "Restore both, or first: synod stop ";
+    }
+    for (auto [it, end] = by_app_.equal_range(snapshot.app.substr(1)); it != end; ++it) {
+      if (other != it->first && is_in_copy(other, it->second->member_after(copy_prefix))) {
+        return fmt::format("Restore both with --time {}Z, or first: synod stop ", it->second->time);
+      }
+    }
+    return "They have no backup in common. To accept that, first: synod stop ";
   }
 
   Status add_marker(const std::string& name, bool had_command, Restoration* what) {
@@ -334,8 +355,9 @@ class VolumeRestore {
       if (is_within_name(name, project) &&
           (all.apps.contains(name) || name == project || all.apps.contains(project)) &&
           apps.insert(name).second) {
-        SYNOD_TRY_ASSIGN(const Restoration its, open(one, all.apps));
+        SYNOD_TRY_ASSIGN(const Restoration its, open(one));
         const bool adds = merge_copy(its, one.member_after(copy_prefix), &supplied, &all);
+        SYNOD_TRY(adds ? check_other_writers(one, its.copy.manifest, all.apps, "") : Status());
         newest_cycle = apps.size() == 1 ? one.member_after(cycle_prefix) : newest_cycle;
         // Another app's copy may have brought all of its volumes.
         if (adds || chosen_.contains(name) || one.member_after(cycle_prefix) == newest_cycle) {
@@ -380,6 +402,7 @@ class VolumeRestore {
 
   // Instances of one node and one copy, with their request. `states` gets the znodes and keys.
   Result<std::pair<json::Value, Restoration>> merge_instances(const std::vector<Due>& dues,
+                                                              const std::set<std::string>& together,
                                                               Restoration* states) {
     Restoration all;
     for (const Due& due : dues) {
@@ -388,7 +411,8 @@ class VolumeRestore {
     Supplied supplied;
     std::vector<const Due*> saved;
     for (const Due& due : dues) {
-      SYNOD_TRY_ASSIGN(Restoration its, open(*due.snapshot, all.apps, due.agent));
+      SYNOD_TRY_ASSIGN(Restoration its, open(*due.snapshot));
+      SYNOD_TRY(check_other_writers(*due.snapshot, its.copy.manifest, together, due.agent));
       if (select_instance(due, &its.copy.manifest)) {
         merge_copy(its, due.copy(), &supplied, &all);
         saved.push_back(&due);
@@ -428,17 +452,22 @@ class VolumeRestore {
   // One operation for each node, so that those who share a volume stop and move together.
   Status restore_group(const std::set<std::string>& group) {
     std::map<std::tuple<std::string, std::string, std::string>, std::vector<Due>> places;
+    // By copy and agent. An instance without volumes has no agent yet.
+    std::map<std::pair<std::string, std::string>, std::set<std::string>> restored;
     for (const std::string& name : group) {
       SYNOD_TRY_ASSIGN(const std::vector<Due> dues, due_instances(name));
       for (const Due& due : dues) {
         places[{due.snapshot->time, due.copy(), due.agent.empty() ? due.number : due.agent}]
             .push_back(due);
+        restored[{due.copy(), due.agent}].insert(name);
+        restored[{due.copy(), ""}].insert(name);
       }
     }
     Restoration states;
     std::vector<std::pair<json::Value, Restoration>> steps;
     for (const auto& [place, dues] : places) {
-      SYNOD_TRY_ASSIGN(auto step, merge_instances(dues, &states));
+      SYNOD_TRY_ASSIGN(auto step,
+                       merge_instances(dues, restored[{dues[0].copy(), dues[0].agent}], &states));
       if (!step.second.instances.empty()) {
         steps.push_back(std::move(step));
       }
@@ -467,7 +496,8 @@ class VolumeRestore {
     if (is_whole && steps.back().snapshot->instance == "all") {
       steps = {{name, "", "", steps.back().snapshot}};
     }
-    SYNOD_TRY_ASSIGN(Restoration next, open(*steps[0].snapshot, {}, steps[0].agent));
+    SYNOD_TRY_ASSIGN(Restoration next, open(*steps[0].snapshot));
+    SYNOD_TRY(check_other_writers(*steps[0].snapshot, next.copy.manifest, {}, steps[0].agent));
     if (is_whole) {
       next.add_states(name, next.copy.manifest);
     }
@@ -481,10 +511,10 @@ class VolumeRestore {
       for (std::size_t i = 0; i < steps.size(); ++i) {
         const Due& due = steps[i];
         if (i != 0 && due.snapshot != steps[i - 1].snapshot) {
-          SYNOD_TRY_ASSIGN(next, open(*due.snapshot, {}, due.agent));
-        } else if (i != 0) {
-          SYNOD_TRY(check_other_writers(*due.snapshot, next.copy.manifest, {}, due.agent));
+          SYNOD_TRY_ASSIGN(next, open(*due.snapshot));
         }
+        SYNOD_TRY(i == 0 ? Status()
+                         : check_other_writers(*due.snapshot, next.copy.manifest, {}, due.agent));
         next.apps = {name};
         next.instances = due.number.empty() ? std::set<std::string>() : std::set{due.name()};
         SYNOD_TRY(restore(volume_request("restore", name, volumes, due.number), next));
