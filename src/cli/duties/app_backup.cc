@@ -9,6 +9,7 @@
 #include "cli/client/waiting.h"
 #include "cli/data/volume_copy.h"
 #include "cli/duties/app_state.h"
+#include "cli/duties/backup_groups.h"
 #include "cli/duties/backup_plan.h"
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
@@ -44,6 +45,15 @@ bool saves_one_replica(const json::Value& app) {
   return app["labels"]["backup.mode"].as_string() == "one";
 }
 
+bool writes_above(const AppVolumes& writer, const AppVolumes& other) {
+  return std::ranges::any_of(writer.written, [&other](const auto& parent) {
+    return std::ranges::any_of(other.written, [&parent](const auto& child) {
+      return child.second == parent.second && child.first != parent.first &&
+             is_within_name(child.first, parent.first);
+    });
+  });
+}
+
 class AppBackup {
  public:
   AppBackup(Session& session, const Target& target, const std::string& master,
@@ -70,7 +80,7 @@ class AppBackup {
       for (const Repository::Snapshot& one : snapshots) {
         if (!one.app.empty() && group_.contains(one.app.substr(1)) &&
             one.member_after(cycle_prefix) == std::to_string(job_["cycle"].as_int())) {
-          finished_.emplace(one.app.substr(1), one.instance);
+          finished_.try_emplace({one.app.substr(1), one.instance}, one.member_after(copy_prefix));
         }
       }
     }
@@ -97,10 +107,10 @@ class AppBackup {
 
   // What one operation copies.
   struct Copy {
-    std::string app;
-    std::string instance;  // empty: all
-    std::string agent;     // likewise
-    std::map<std::string, Numbers> members;
+    std::string app = {};
+    std::string instance = {};  // empty: all
+    std::string agent = {};     // likewise
+    std::map<std::string, Numbers> members = {};
     std::vector<NewSnapshot> snapshots = {};  // a retry looks for the last
   };
 
@@ -232,6 +242,23 @@ class AppBackup {
     return all;
   }
 
+  // Equal for apps whose chosen replicas are in one copy. Empty: it has none.
+  std::string source_of_replica(const std::string& app) const {
+    return finished_.contains({app, "any"}) ? finished_.at({app, "any"})
+           : replicas_.contains(app)        ? group_.at(app).instances.at(replicas_.at(app)).agent
+                                            : "";
+  }
+
+  // Whether a restore would give the sharers on that agent the copies of two other agents.
+  bool would_mix_replicas(const std::string& app, const std::string& agent) const {
+    const std::string own = source_of_replica(app);
+    return std::ranges::any_of(group_, [&](const auto& other) {
+      const std::string its = source_of_replica(other.first);
+      return !own.empty() && !its.empty() && own != its &&
+             share_a_volume(part_on(group_.at(app), agent), other.second);
+    });
+  }
+
   std::vector<std::pair<std::string, std::string>> instances_to_save() const {
     std::vector<std::pair<std::string, std::string>> all(replicas_.begin(), replicas_.end());
     for (const auto& [app, volumes] : group_) {
@@ -241,7 +268,8 @@ class AppBackup {
           return user.second.within.contains(name) && !saves_one_replica(user.second.app) &&
                  !part_on(user.second.volumes, agent).written.empty();
         };
-        if (!saves_one_replica(users_.at(app).app) || std::ranges::any_of(users_, needs_it)) {
+        if (!saves_one_replica(users_.at(app).app) || std::ranges::any_of(users_, needs_it) ||
+            would_mix_replicas(app, instance.agent)) {
           all.emplace_back(app, number);
         }
       }
@@ -287,15 +315,32 @@ class AppBackup {
     return copy;
   }
 
+  Result<std::set<std::string>> agents_with_primaries() {
+    std::set<std::string> agents;
+    for (const auto& [app, volumes] : group_) {
+      if (group_.size() == 1 || !saves_one_replica(users_.at(app).app)) {
+        continue;
+      }
+      SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, app));
+      for (const json::Value& task : state["tasks"].items()) {
+        if (task["primary"].as_bool() && volumes.instances.contains(number_of(task))) {
+          agents.insert(volumes.instances.at(number_of(task)).agent);
+        }
+      }
+    }
+    return agents;
+  }
+
   // An app without a healthy replica does not keep the others from their backups.
   Status choose_replicas() {
+    SYNOD_TRY_ASSIGN(const std::set<std::string> avoided, agents_with_primaries());
     Status all;
     std::string agent;
     for (const auto& [app, volumes] : group_) {
       if (!saves_one_replica(users_.at(app).app) || finished_.contains({app, "any"})) {
         continue;
       }
-      if (const Result<std::string> replica = choose_replica(app, agent); replica.ok()) {
+      if (const Result<std::string> replica = choose_replica(app, agent, avoided); replica.ok()) {
         replicas_[app] = *replica;
         agent = volumes.instances.at(*replica).agent;
       } else {
@@ -306,7 +351,8 @@ class AppBackup {
   }
 
   // Preferably one that is copied anyway: on `agent`, or beside another app of the group.
-  Result<std::string> choose_replica(const std::string& name, const std::string& agent) {
+  Result<std::string> choose_replica(const std::string& name, const std::string& agent,
+                                     const std::set<std::string>& avoided) {
     const json::Value& app = users_.at(name).app;
     const AppVolumes& volumes = group_.at(name);
     SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
@@ -320,10 +366,10 @@ class AppBackup {
     }
     std::ranges::stable_sort(numbers, std::greater(), [&](const std::string& number) {
       const std::string& own = volumes.instances.at(number).agent;
-      return std::pair(own == agent, std::ranges::any_of(users_, [&](const auto& other) {
-                         return other.first != name &&
-                                share_a_volume(part_on(volumes, own), other.second.volumes);
-                       }));
+      const bool is_beside = std::ranges::any_of(users_, [&](const auto& other) {
+        return other.first != name && share_a_volume(part_on(volumes, own), other.second.volumes);
+      });
+      return std::tuple(own == agent, is_beside, !avoided.contains(own));
     });
     Status checked =
         Error{ErrorCode::busy, (name == name_ ? "it" : name) + " has no healthy replica"};
@@ -380,20 +426,60 @@ class AppBackup {
     return true;
   }
 
-  // Whether the copy can be live: each volume then has an app whose command vouches for it.
-  Result<bool> dump_all(const Copy& copy) {
-    bool is_live = true;
-    for (const bool is_member : {true, false}) {
-      for (auto& [name, one] : users_) {
-        if (copy.members.contains(name) == is_member) {
-          SYNOD_TRY_ASSIGN(one.has_dump, is_member || is_live
-                                             ? dump(name, one.app, running_in(copy, name))
-                                             : false);
-          is_live &= one.has_dump || !is_member;
+  // Returns the part of the copy that needs its users suspended; without members if none does. That
+  // is all of it, unless each member has a dump, or one of the apps cannot stop.
+  Result<Copy> dump_all(const Copy& copy) {
+    Copy still{.agent = copy.agent};
+    for (const auto& [name, numbers] : copy.members) {
+      User& one = users_.at(name);
+      SYNOD_TRY_ASSIGN(one.has_dump, dump(name, one.app, running_in(copy, name)));
+      if (!one.has_dump && !volumes_.is_read_only) {
+        still.members[name] = numbers;
+      }
+    }
+    add_parents(copy, &still);
+    const bool one_keeps_running = std::ranges::any_of(users_, [&](const auto& one) {
+      return !running_in(copy, one.first).empty() &&
+             must_keep_running(part_on(one.second.volumes, copy.agent), one.second.app);
+    });
+    if (!still.members.empty() && (!one_keeps_running || still.members == copy.members)) {
+      return copy;
+    }
+    for (auto& [name, one] : users_) {
+      if (!copy.members.contains(name)) {
+        SYNOD_TRY_ASSIGN(one.has_dump, dump(name, one.app, running_in(copy, name)));
+      }
+    }
+    if (!still.members.empty()) {
+      still.app = still.members.begin()->first;
+      still.instance = still.members.begin()->second.front();
+    }
+    return still;
+  }
+
+  // A restore takes a directory from the copy of its parent.
+  void add_parents(const Copy& copy, Copy* still) const {
+    const auto children = still->members;
+    for (const auto& [name, numbers] : copy.members) {
+      for (const auto& child : children) {
+        if (writes_above(part_on(group_.at(name), copy.agent), group_.at(child.first))) {
+          still->members[name] = numbers;
         }
       }
     }
-    return is_live;
+  }
+
+  // With the members that are suspended as users of its volumes.
+  Copy with_users(Copy still, const Copy& copy) const {
+    const auto copied = still.members;
+    for (const auto& [name, numbers] : copy.members) {
+      if (std::ranges::any_of(copied, [&, &user = group_.at(name)](const auto& one) {
+            return share_a_volume(part_on(group_.at(one.first), copy.agent), user);
+          })) {
+        still.members[name] = numbers;
+      }
+    }
+    return still;
   }
 
   // A directory that the group only reads stays, because the listing names just one of its readers.
@@ -474,54 +560,77 @@ class AppBackup {
     return names;
   }
 
-  Status commit(const Copy& copy, CopyWriter& writer, bool is_live) const {
+  Status commit(const Copy& copy, const Copy& still, CopyWriter& writer) const {
     std::vector<std::pair<std::string, json::Value>> snapshots;
     snapshots.reserve(copy.snapshots.size());
     for (const NewSnapshot& one : copy.snapshots) {
-      snapshots.emplace_back(fmt::format("app=/{},instance={}", one.app, one.tag),
-                             manifest_of(copy, one, writer.manifest(), is_live));
+      snapshots.emplace_back(
+          fmt::format("app=/{},instance={}", one.app, one.tag),
+          manifest_of(copy, one, writer.manifest(), !still.members.contains(one.app)));
     }
     return writer.commit(snapshots, job_["cycle"].as_int());
   }
 
+  Result<std::map<std::string, CopyLimit>> limits_of(const Copy& copy) {
+    std::map<std::string, CopyLimit> limits;
+    for (const auto& [app, numbers] : copy.members) {
+      const std::string& own = group_.at(app).path;
+      const std::string path = own.empty() ? "/" + app : own;
+      if (!limits.contains(access::top_of(path))) {
+        SYNOD_TRY_ASSIGN(limits[access::top_of(path)],
+                         copy_limit(repository_, job_["quotas"], path, "/" + copy.app,
+                                    copy.snapshots.back().tag));
+      }
+    }
+    return limits;
+  }
+
+  json::Value request_for(const Copy& part, const Copy& copy, bool is_live) const {
+    json::Value request = volume_request("backup", part.app, group_.at(part.app), part.instance);
+    if (!companions_in(copy).empty()) {
+      request.set("with_instances", companions_in(part));
+    }
+    return request.set("live", is_live);
+  }
+
   Status save_copy(const Copy& copy) {
-    const std::string& tag = copy.snapshots.back().tag;
-    if (finished_.contains({copy.app, tag})) {
+    if (finished_.contains({copy.app, copy.snapshots.back().tag})) {
       return {};
     }
-    const bool was_running = !running_in(copy, copy.app).empty();
-    SYNOD_TRY_ASSIGN(const bool has_dumps, dump_all(copy));
-    const bool is_live = volumes_.is_read_only || has_dumps;
+    SYNOD_TRY_ASSIGN(const Copy still, dump_all(copy));
+    const bool is_live = still.members.empty();
+    const Copy& part = is_live ? copy : still;  // of the last pass
+    const Copy stopped = with_users(still, copy);
+    const bool was_running = !running_in(copy, part.app).empty();
     const bool has_two_passes = !is_live && std::ranges::any_of(users_, [&](const auto& one) {
       return !running_in(copy, one.first).empty();
     });
-    json::Value request = volume_request("backup", copy.app, group_.at(copy.app), copy.instance);
-    if (const json::Value::Array companions = companions_in(copy); !companions.empty()) {
-      request.set("with_instances", companions);
-    }
-    const std::string path = volumes_.path.empty() ? "/" + name_ : volumes_.path;
-    SYNOD_TRY_ASSIGN(CopyLimit limit,
-                     copy_limit(repository_, job_["quotas"], path, "/" + copy.app, tag));
-    CopyWriter writer(session_, repository_, std::move(limit));
+    SYNOD_TRY_ASSIGN(const auto limits, limits_of(copy));
+    CopyWriter writer(session_, repository_, limits);
     if (has_two_passes) {
-      SYNOD_TRY(check_may_stop(copy));
+      SYNOD_TRY(check_may_stop(stopped));
       VolumeOperation first(session_, target_, app_wait_max);
-      SYNOD_TRY(
-          first.finish(writer.read_volumes(first, request.set("live", true), true), copy.instance));
+      SYNOD_TRY(first.finish(writer.read_volumes(first, request_for(copy, copy, true), true),
+                             copy.instance));
     }
+    const json::Value first_manifest = writer.manifest();
     SYNOD_TRY(is_live ? Status() : refresh());
-    SYNOD_TRY(is_live ? Status() : check_may_stop(copy));
+    SYNOD_TRY(check_may_stop(stopped));
     VolumeOperation last(session_, target_, app_wait_max);
-    const Status copied = writer.read_volumes(last, request.set("live", is_live), has_two_passes);
+    const Status copied =
+        writer.read_volumes(last, request_for(part, copy, is_live), has_two_passes);
     if (!copied.ok()) {
-      return last.finish(copied, copy.instance);
+      return last.finish(copied, part.instance);
     }
     // An app that did not run before is not waited for.
-    const Status resumed = was_running ? last.finish({}, copy.instance) : last.await("done");
-    SYNOD_TRY(commit(copy, writer, is_live));
+    const Status resumed = was_running ? last.finish({}, part.instance) : last.await("done");
+    if (part.members != copy.members) {
+      writer.keep_rest_of(first_manifest);
+    }
+    SYNOD_TRY(commit(copy, still, writer));
     SYNOD_TRY(resumed);
-    for (const auto& [app, numbers] : copy.members) {
-      SYNOD_TRY(is_live ? Status() : await_health(app));
+    for (const auto& [app, numbers] : stopped.members) {
+      SYNOD_TRY(await_health(app));
     }
     return {};
   }
@@ -596,8 +705,9 @@ class AppBackup {
   std::map<std::string, AppVolumes> group_;
   std::map<std::string, User> users_;            // those, and the apps that have no further volumes
   std::map<std::string, std::string> replicas_;  // the chosen number, by app with backup.mode=one
-  std::set<std::pair<std::string, std::string>> visited_;   // apps and numbers
-  std::set<std::pair<std::string, std::string>> finished_;  // apps and tags of an earlier attempt
+  std::set<std::pair<std::string, std::string>> visited_;  // apps and numbers
+  // The ids of the copies of an earlier attempt, by app and tag.
+  std::map<std::pair<std::string, std::string>, std::string> finished_;
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "cli/data/volume_copy.h"
+#include "cli/duties/backup_groups.h"
 #include "cli/duties/repository.h"
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/access/limits.h"
@@ -26,30 +27,6 @@ bool has_backup_labels(const json::Value& app) {
                              [](const auto& label) { return label.first.starts_with("backup."); });
 }
 
-bool makes_dump(const json::Value& app) {
-  return !app["labels"][services::backup_command_label].as_string().empty() &&
-         app["instances"].as_int() != 0;
-}
-
-// Whether its instances on some node cannot stop together.
-bool must_keep_running(const AppVolumes& volumes, const json::Value& app) {
-  const std::int64_t least = app["minAvailable"].as_int();
-  return least != 0 && std::ranges::any_of(volumes.instances, [&](const auto& one) {
-           return one.second.is_in_use &&
-                  app["instances"].as_int() -
-                          std::ssize(part_on(volumes, one.second.agent).instances) <
-                      least;
-         });
-}
-
-// An app whose backup must fail would make that of its group fail too.
-bool can_be_grouped(const AppVolumes& volumes, const json::Value& app) {
-  const std::string_view mode = app["labels"]["backup.mode"].as_string();
-  return !app.is_null() && volumes.target.is_null() && app["mode"].as_string() != "global" &&
-         (mode.empty() || mode == "each" || mode == "one") &&
-         (makes_dump(app) || !must_keep_running(volumes, app));
-}
-
 void merge_job(const json::Value& other, json::Value* job) {
   const json::Value own = *job;
   json::Value others = json::Value(own["others"]).push(other["path"]);
@@ -65,40 +42,21 @@ void merge_job(const json::Value& other, json::Value* job) {
 // Apps that have further volumes beside a shared one become one job. Copies from two moments could
 // not restore both.
 void join_groups(const StoredData& data, const std::map<std::string, json::Value>& apps,
-                 std::map<std::string, json::Value>* jobs) {
-  // By namespace. Apps outside folders may share volumes too.
-  std::map<std::string, std::vector<std::string>> candidates;
+                 std::map<std::string, json::Value>* jobs, json::Value* unprotected) {
+  std::set<std::string> with_job;
   for (const auto& [name, job] : *jobs) {
-    if (apps.contains(name) && can_be_grouped(data.owners.at(name), apps.at(name)) &&
-        !data.owners.at(name).volumes.empty()) {
-      candidates[name.substr(0, name.find('/') + 1)].push_back(name);
+    if (apps.contains(name)) {
+      with_job.insert(name);
     }
   }
-  // The group of such an app is copied live, so it takes only apps with a dump.
-  const auto keeps_running = [&](const std::string& name) {
-    return must_keep_running(data.owners.at(name), apps.at(name));
-  };
-  std::set<std::string> taken;
-  for (auto& [folder, names] : candidates) {
-    std::ranges::stable_partition(names, keeps_running);
-    for (const std::string& first : names) {
-      const bool is_live = keeps_running(first);
-      if ((data.owners.at(first).path.empty() && !is_live) || !taken.insert(first).second) {
-        continue;
-      }
-      std::vector<std::string> group = {first};
-      for (std::size_t i = 0; i < group.size(); ++i) {
-        for (const std::string& name : names) {
-          if (!taken.contains(name) &&
-              share_a_volume(data.owners.at(group[i]), data.owners.at(name)) &&
-              (!is_live || makes_dump(apps.at(name)))) {
-            taken.insert(name);
-            group.push_back(name);
-            merge_job(jobs->extract(name).mapped(), &jobs->at(first));
-          }
-        }
-      }
+  const BackupGroups found = find_backup_groups(data.owners, apps, with_job);
+  for (const std::vector<std::string>& group : found.groups) {
+    for (std::size_t i = 1; i < group.size(); ++i) {
+      merge_job(jobs->extract(group[i]).mapped(), &jobs->at(group.front()));
     }
+  }
+  for (const auto& [name, why] : found.apart) {
+    unprotected->set("/" + name, why);
   }
 }
 
@@ -182,9 +140,9 @@ Result<json::Value> plan_backups(Session& session, const Target& target) {
   for (const std::string& name : with_common_volumes(data, jobs)) {
     jobs[name].set("suspends", true);
   }
-  join_groups(data, labelled, &jobs);
   json::Value planned = json::Value::array();
   json::Value unprotected = json::Value::object();
+  join_groups(data, labelled, &jobs, &unprotected);
   SYNOD_TRY(add_state_without_volumes(session, target, data, &unprotected));
   for (const auto& [name, job] : jobs) {
     if (labelled.contains(name)) {

@@ -7,6 +7,7 @@
 
 #include "cli/data/volume_copy.h"
 #include "cli/duties/volume_changes.h"
+#include "platform/access/limits.h"
 #include "platform/base/checksum.h"
 #include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
@@ -19,6 +20,11 @@ constexpr char layout_1_member[] = "volumes.tar";
 constexpr char layout_2_member[] = "layout-2.json";
 // So much of each pass waits on the disk. Small changes then keep no app stopped for restic.
 constexpr std::uint64_t staged_size_max = std::uint64_t{128} << 20U;
+
+std::string identity_of(const json::Value& volume) {
+  return fmt::format("{} {} {}", volume["kind"].as_string(), volume["name"].as_string(),
+                     volume["mounted_by"].as_string());
+}
 
 PieceSource read_stream(Repository& repository, const Repository::Snapshot& snapshot,
                         const json::Value& stream) {
@@ -60,13 +66,27 @@ Result<SavedCopy> open_layout_1(Session& session, Repository& repository,
 
 }  // namespace
 
-CopyWriter::CopyWriter(Session& session, Repository& repository, CopyLimit limit)
-    : session_(session),
-      repository_(repository),
-      id_(to_string(session.lane().entropy().uuid())),
-      limit_(std::move(limit)) {}
+CopyWriter::CopyWriter(Session& session, Repository& repository,
+                       const std::map<std::string, CopyLimit>& limits)
+    : session_(session), repository_(repository), id_(to_string(session.lane().entropy().uuid())) {
+  for (const auto& [name_space, limit] : limits) {
+    shares_[name_space].limit = limit;
+  }
+}
 
-Result<json::Value> CopyWriter::store(const PieceSource& source) {
+CopyWriter::Share& CopyWriter::share_of(const json::Value& part) {
+  const std::string_view user = part["mounted_by"].as_string();
+  for (const std::string& name_space :
+       {std::string(part["namespace"].as_string()),
+        access::top_of("/" + std::string(user.substr(0, user.rfind('.'))))}) {
+    if (shares_.contains(name_space)) {
+      return shares_.at(name_space);
+    }
+  }
+  return shares_.begin()->second;
+}
+
+Result<json::Value> CopyWriter::store(const PieceSource& source, Share& share) {
   const std::string name = fmt::format("{}.{}", id_, ++streams_);
   SYNOD_TRY_ASSIGN(const auto file, session_.machine().disk().open(repository_.path_of(name),
                                                                    ports::OpenMode::create_new));
@@ -78,10 +98,10 @@ Result<json::Value> CopyWriter::store(const PieceSource& source) {
     size += piece.size();
     checksum = crc32c(checksum, piece);
     has_ended = piece.empty();
-    pass_size_ += piece.size();
-    size_ = std::max(size_, pass_size_);
-    if (size_ > limit_.bytes) {
-      return Error{ErrorCode::full, limit_.problem};
+    share.pass_size += piece.size();
+    share.size = std::max(share.size, share.pass_size);
+    if (share.size > share.limit.bytes) {
+      return Error{ErrorCode::full, share.limit.problem};
     }
     return piece;
   };
@@ -110,21 +130,24 @@ Status CopyWriter::read_volumes(VolumeOperation& operation, const json::Value& r
                    session_.machine().host().disk_space(repository_.path_of("")));
   const std::uint64_t reserve = std::min(space.total_bytes / 10, std::uint64_t{4} << 30U);
   staging_left_ = space.available_bytes > reserve + staged_size_max ? staged_size_max : 0;
-  pass_size_ = 0;
+  for (auto& [name_space, share] : shares_) {
+    share.pass_size = 0;
+  }
+  const bool is_joint = !request["with_instances"].is_null();
   const KeepAlive alive(repository_, operation);
   const auto read_part = [&](const json::Value& part, json::Value* volume) -> Status {
-    if (part["kind"].as_string() == "persistent" && !request["with_instances"].is_null()) {
+    if (part["kind"].as_string() == "persistent" && is_joint) {
       volume->set("mounted_by", part["mounted_by"]);
     }
-    FirstPass& first =
-        first_[fmt::format("{} {} {} {}", part["instance"].as_int(), part["kind"].as_string(),
-                           part["name"].as_string(), part["mounted_by"].as_string())];
+    // The passes of a joint copy may be asked for in the names of different instances.
+    FirstPass& first = first_[fmt::format("{} {}", is_joint ? 0 : part["instance"].as_int(),
+                                          identity_of(*volume))];
     const bool is_first = has_two_passes && request["live"].as_bool();
     if (is_first) {
       first.index = to_string(session_.lane().entropy().uuid());
     }
     SYNOD_TRY_ASSIGN(const json::Value stream,
-                     store([&] { return operation.exchange(first.index); }));
+                     store([&] { return operation.exchange(first.index); }, share_of(part)));
     volume->set("first", first.stream).set("stream", stream);
     first.stream = stream;
     return {};
@@ -133,13 +156,34 @@ Status CopyWriter::read_volumes(VolumeOperation& operation, const json::Value& r
   return {};
 }
 
+void CopyWriter::keep_rest_of(const json::Value& first_manifest) {
+  json::Value instance = manifest_["instances"].items().front();
+  std::set<std::string> copied;
+  json::Value::Array volumes = instance["volumes"].items();
+  for (const json::Value& volume : volumes) {
+    copied.insert(identity_of(volume));
+  }
+  std::ranges::copy_if(
+      first_manifest["instances"].items().front()["volumes"].items(), std::back_inserter(volumes),
+      [&copied](const json::Value& one) { return !copied.contains(identity_of(one)); });
+  manifest_.set("instances", json::Value::Array{instance.set("volumes", volumes)});
+}
+
 Status CopyWriter::commit(const std::vector<std::pair<std::string, json::Value>>& snapshots,
                           std::int64_t cycle) {
   const std::string time = snapshots.size() == 1 ? "" : text::utc_seconds(session_.lane().wall());
   for (const auto& snapshot : snapshots) {
-    Repository::Words members = {
-        layout_2_member, copy_prefix + id_, cycle_prefix + std::to_string(cycle),
-        limit_.size_prefix + std::to_string(&snapshot == &snapshots.back() ? size_ : 0)};
+    Repository::Words members = {layout_2_member, copy_prefix + id_,
+                                 cycle_prefix + std::to_string(cycle)};
+    const std::size_t without_sizes = members.size();
+    for (const auto& [name_space, share] : shares_) {
+      if (&snapshot == &snapshots.back() && share.size != 0) {
+        members.push_back(share.limit.size_prefix + std::to_string(share.size));
+      }
+    }
+    if (members.size() == without_sizes) {
+      members.push_back(shares_.begin()->second.limit.size_prefix + "0");
+    }
     const Repository::Words own = members;
     for (const std::string& name : own) {
       SYNOD_TRY(write_secret(repository_.path_of(name),

@@ -15,12 +15,16 @@ namespace synod::cli {
 
 class CopyWriter {
  public:
-  CopyWriter(Session& session, Repository& repository, CopyLimit limit);
+  // `limits`: by namespace. What belongs to none of them counts in the first.
+  CopyWriter(Session& session, Repository& repository,
+             const std::map<std::string, CopyLimit>& limits);
 
   // Begins the backup operation, and reads all of its parts. With `has_two_passes`, a live one is
   // followed by one that stops the app and reads only what has changed.
   Status read_volumes(VolumeOperation& operation, const json::Value& request, bool has_two_passes);
   const json::Value& manifest() const { return manifest_; }
+  // After a second pass of only some volumes. Precondition: both passes had one instance.
+  void keep_rest_of(const json::Value& first_manifest);
   // Saves one snapshot for each of these tags and manifests, all with one time. The last has the
   // size that quotas count.
   Status commit(const std::vector<std::pair<std::string, json::Value>>& snapshots,
@@ -32,14 +36,19 @@ class CopyWriter {
     json::Value stream;
   };
 
-  Result<json::Value> store(const PieceSource& source);
+  struct Share {
+    CopyLimit limit;
+    std::uint64_t pass_size = 0;
+    std::uint64_t size = 0;  // of the larger pass
+  };
+
+  Share& share_of(const json::Value& part);
+  Result<json::Value> store(const PieceSource& source, Share& share);
 
   Session& session_;
   Repository& repository_;
   const std::string id_;
-  const CopyLimit limit_;
-  std::uint64_t pass_size_ = 0;
-  std::uint64_t size_ = 0;                  // of the larger pass
+  std::map<std::string, Share> shares_;     // by namespace
   std::map<std::string, FirstPass> first_;  // by instance, kind and name
   json::Value manifest_;
   Repository::Words staged_;

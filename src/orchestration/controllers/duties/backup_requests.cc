@@ -79,7 +79,10 @@ Status add_requested_job(BackupSchedule& schedule, const json::Value& body,
   job.path = paths.items().front().as_string();
   for (const json::Value& path : paths.items()) {
     if (kind == "restore" && access::top_of(path.as_string()) != access::top_of(job.path)) {
-      return Error{ErrorCode::invalid_argument, "restore one namespace at a time"};
+      if (!pass.may_everywhere(access::Right::own)) {
+        return Error{ErrorCode::invalid_argument, "restore one namespace at a time"};
+      }
+      job.path = "/";  // apps of two namespaces may share a volume
     }
   }
   job.author = pass.who().name;

@@ -64,7 +64,9 @@ volumes::Volume result_of(const core::Core& core, const Operation& operation, co
   if (const auto entry = core.apps().find(volumes::app_of(part.mounted_by));
       entry != core.apps().end()) {
     const volumes::User user = core::user_of(entry->second.app, 1);
-    volume.name_space = volumes::namespace_of(user.place);
+    // Root may use the volume of another namespace.
+    const bool is_own = part.name_space.empty() || part.name_space == access::top_of(user.place);
+    volume.name_space = is_own ? volumes::namespace_of(user.place) : part.name_space;
     volume.owner = user.owner;
     volume.users = {part.mounted_by};
   }

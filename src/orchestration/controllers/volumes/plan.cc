@@ -404,13 +404,29 @@ class Planner {
     return {};
   }
 
+  // Among instances of several namespaces, that of the volume's own.
+  std::string receiver_of(const AppVolume& volume) const {
+    const json::Value* saved = saved_volume(situation_, site_.instance, set_, volume);
+    const std::string name_space = saved != nullptr && !(*saved)["namespace"].as_string().empty()
+                                       ? std::string((*saved)["namespace"].as_string())
+                                       : access::top_of("/" + volumes::app_of(volume.mounted_by));
+    for (const Mounter& one : situation_.companions()) {
+      if (access::top_of(one.place) == name_space && name_space != access::top_of(target_.place)) {
+        return one.place;
+      }
+    }
+    return target_.place;
+  }
+
   // Restored data belongs to the namespace and the user of the app that gets it.
-  Status choose_owner(const std::optional<StoredVolume>& current, Part* part) const {
+  Status choose_owner(const AppVolume& volume, const std::optional<StoredVolume>& current,
+                      Part* part) const {
     const std::string saved_app(request_.manifest["app"].as_string());
-    if (const auto limits = situation_.pass.walls_at(target_.place)) {
-      part->name_space = access::top_of(target_.place);
-      part->needs_user =
-          request_.kind == Kind::restore && access::top_of(saved_app) != part->name_space;
+    const std::string place = receiver_of(volume);
+    if (const auto limits = situation_.pass.walls_at(place)) {
+      part->name_space = access::top_of(place);
+      part->needs_user = request_.kind == Kind::restore && place == target_.place &&
+                         access::top_of(saved_app) != part->name_space;
       part->user = limits->root ? "" : limits->user;
       part->maps_users = request_.kind == Kind::import && limits->userns && !part->user.empty();
     }
@@ -525,7 +541,7 @@ class Planner {
       SYNOD_TRY(choose_destination(volume, there.has_value(), &part));
     }
     if (uploads() && (!volume.is(directory) || operation_.is_restricted)) {
-      SYNOD_TRY(choose_owner(there, &part));
+      SYNOD_TRY(choose_owner(volume, there, &part));
     }
     if (volume.is(directory)) {
       const DirectoryRule rule = situation_.rule_of(volume);

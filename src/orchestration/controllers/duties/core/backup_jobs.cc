@@ -28,7 +28,8 @@ bool is_restored_by(const BackupJob& restore, const BackupJob& other) {
   const auto top = [](const std::string& path) { return path.substr(0, path.find('/', 1)); };
   return restore.kind == JobKind::restore &&
          (other.kind == JobKind::backup || other.kind == JobKind::restore) &&
-         (restore.path == "/" || top(restore.path) == top(other.path));
+         (restore.path == "/" || top(restore.path) == top(other.path) ||
+          std::ranges::count(other.others, top(restore.path), top) != 0);
 }
 
 bool may_start(const BackupJob& job, const RunningJobs& running) {

@@ -163,6 +163,17 @@ TEST_F(BackupJobs, OneThatHangsHoldsUpNeitherOthersNorTheNextCycle) {
   EXPECT_EQ(schedule.apps["/a/hangs"].problem, "it has not finished within 5000 s");
 }
 
+TEST_F(BackupJobs, AGroupMakesWayForARestoreInAnyOfItsNamespaces) {
+  planned = {{.path = "/a/tool"}};
+  planned[0].others = {"/b/db"};
+  pass(0);
+  saves_the_cluster();
+  ASSERT_TRUE(running().contains("/a/tool"));
+  add_job(schedule, {.kind = Kind::restore, .path = "/b", .request = "{}"}, view.now);
+  pass(1);
+  EXPECT_EQ(schedule.apps["/b/db"].problem, "it has made way for a restore");
+}
+
 TEST_F(BackupJobs, LongQueuesOfOtherNamespacesDoNotHoldUpAShortOne) {
   planned.clear();
   for (const char* name : {"/a/", "/b/", "/c/", "/d/"}) {
