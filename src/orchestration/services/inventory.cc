@@ -171,6 +171,25 @@ bool is_unresolved(const Inventory& from, const std::string& id) {
 
 Objects replica_objects(const Inventory& from) { return replicas::objects_of(from.replicated); }
 
+// Each request for the status asks this, so it skips the volumes of reachable nodes.
+void add_waiting_deletions(const volumes::Catalog& catalog, conditions::Conditions* all) {
+  for (auto it = catalog.all().begin(); it != catalog.all().end();) {
+    const auto& [key, volume] = *it;
+    if (catalog.is_reachable(key.node)) {
+      it = catalog.all().lower_bound({key.node + '\0', ""});
+      continue;
+    }
+    if (volume.state == volumes::State::deleting) {
+      all->push_back(conditions::make(
+          "VolumeDeleting",
+          fmt::format("the volume {} is not deleted yet, because {} is unreachable", key.name,
+                      volume.node.name),
+          volume.id, "/"));
+    }
+    ++it;
+  }
+}
+
 struct InventoryKind {
   std::string_view name;
   Objects (*list)(const Inventory&);
@@ -197,15 +216,7 @@ conditions::Conditions Inventory::conditions() const {
       std::ranges::move(object.conditions, std::back_inserter(all));
     }
   }
-  for (const auto& [key, volume] : apps.volumes().all()) {
-    if (volume.state == volumes::State::deleting && !apps.volumes().is_reachable(key.node)) {
-      all.push_back(conditions::make(
-          "VolumeDeleting",
-          fmt::format("the volume {} is not deleted yet, because {} is unreachable", key.name,
-                      volume.node.name),
-          volume.id, "/"));
-    }
-  }
+  add_waiting_deletions(apps.volumes(), &all);
   for (const auto& [path, why] : ports.unpublished()) {
     if (const std::string app = path.substr(path.empty() ? 0 : 1); apps.apps().contains(app)) {
       all.push_back(
