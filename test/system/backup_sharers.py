@@ -30,6 +30,10 @@ SERVICES = {'app': service('data'), 'db': dumping('db', 'data'), 'index': dumpin
             'queue': service('spool', znodes='/shop/queue'), 'wide': counting('wide'), 'deep': counting('deep'),
             'zone': dumping('zone', 'data', 'own'), 'bare': service(znodes='/shop/bare')}
 FILES = {'db': '/data/db', 'index': '/data/index', 'queue': '/spool/queue', 'zone': '/data/zone'}
+SOLO = {'id': '/pay/solo', 'cmd': 'trap exit TERM; sleep 9999 & wait', 'minAvailable': 1,
+        'labels': {'backup.command': 'true', 'backup.restore-command': 'true'},
+        'container': {'type': 'DOCKER',
+                      'docker': {'image': 'busybox', 'parameters': [{'key': 'volume', 'value': 'solo:/solo'}]}}}
 
 
 def inside(rig, name, script):
@@ -84,6 +88,12 @@ def a_team_has_its_idle_volume(rig):
     rig[1].shell(f'test -e {file}')
 
 
+def an_app_that_cannot_stop_goes_back(rig):
+    eventually(lambda: rig.synod('exec pay/solo -- sh -c "touch /solo/later"'))
+    rig.synod('backups restore pay/solo --yes', user='pia', timeout=90)
+    demand('later' not in eventually(lambda: rig.synod('exec pay/solo -- sh -c "ls /solo"')), 'it has not gone back')
+
+
 def a_failing_line_fails_the_backup(rig):
     inside(rig, 'db', 'rm /data/db')
     rig.laptop.attempt('synod backups now', timeout=400)
@@ -97,6 +107,7 @@ def test(rig, check):
         {'services': SERVICES, 'volumes': {'data': {}, 'spool': {}, 'wide': {}, 'deep': {}, 'own': {}}}))
     rig.synod('compose -f /srv/site/compose.yaml --group /shop/site up -d', user='ann')
     rig.laptop.shell('mkdir photos; touch photos/one; synod volume import photos photos --for /pay --agent h1')
+    rig.apply(SOLO, user='pia')
     write(rig, 'first')
     inside(rig, 'db', 'touch /dev/shm/running')
     access = sftp_server.serve(rig)
@@ -112,6 +123,7 @@ def test(rig, check):
     check('a live copy of further volumes has their dumps', go_back, rig, 'shop/site/zone', ('db', 'index'))
     check('a file loads its dumps', a_file_loads_its_dumps, rig, access)
     check('a team has its idle volume', a_team_has_its_idle_volume, rig)
+    check('an app that cannot stop goes back', an_app_that_cannot_stop_goes_back, rig)
     check('a failing line fails the backup', a_failing_line_fails_the_backup, rig)
 
 

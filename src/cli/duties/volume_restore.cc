@@ -637,6 +637,9 @@ class VolumeRestore {
     if (choice_.is_restricted) {
       request.set("restricted", true);
     }
+    if (replaces()) {
+      request.set("force", true);  // an app whose minAvailable lets none stop would wait forever
+    }
     VolumeOperation operation(session_, target_, {});
     const KeepAlive alive(*source_.repository, operation);
     SYNOD_TRY(operation.begin(request));
