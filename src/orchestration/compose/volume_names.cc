@@ -63,7 +63,8 @@ std::set<std::string> volumes_of_app(const json::Value& app) {
       }
     }
   }
-  std::erase_if(names, [](const std::string& name) { return name.starts_with('/'); });
+  // Host paths, and objects of the content store.
+  std::erase_if(names, [](const std::string& name) { return name.find('/') != std::string::npos; });
   return names;
 }
 

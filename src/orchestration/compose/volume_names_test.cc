@@ -61,5 +61,14 @@ TEST(VolumeNames, the_agent_looks_for_the_former_name_if_the_caller_cannot) {
             "pay_site.p_v was p_v");
 }
 
+TEST(VolumeNames, a_file_of_the_content_store_is_no_volume) {
+  const json::Value app = json::parse(R"({"container":{"docker":{"parameters":[
+      {"key":"mount","value":"type=content,source=store/shop@sha256:5f3a,target=/web.conf"},
+      {"key":"mount","value":"type=volume,source=data,target=/data"},
+      {"key":"volume","value":"/srv:/srv"}]}}})")
+                              .value();
+  EXPECT_THAT(volumes_of_app(app), testing::ElementsAre("data"));
+}
+
 }  // namespace
 }  // namespace synod::compose
