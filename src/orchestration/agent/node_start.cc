@@ -316,6 +316,7 @@ containerizer::Options Node::containerizer_options(const containerizer::Cgroups&
   made.default_registry = options_.default_registry;
   made.sandbox_directory = options_.sandbox_directory;
   made.capabilities = options_.capabilities;
+  made.open_files_max = options_.open_files_max;
   made.network_prefix = options_.network_prefix;
   made.agent_ip = options_.ip;
   made.resolver = options_.resolver;

@@ -1,6 +1,7 @@
 // The part of a plan that needs the image: what its container finds, and how it is run.
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "orchestration/containerizer/apparmor.sh.h"
 #include "orchestration/containerizer/compose_service.h"
@@ -286,6 +287,22 @@ void add_passwd_entry(const ImageFiles& image, const Surroundings& around, Plan&
   container.mounts.push_back(std::move(mount));
 }
 
+// A node that is itself a container may not raise its limit, and the usual Compose files of
+// databases ask for more. Returns a line of its preparation.
+std::string lower_open_files_limit(const Options& options, Container& container) {
+  std::string warning;
+  for (ProcessLimit& limit : container.limits) {
+    if (container.is_docker && limit.type == "RLIMIT_NOFILE" &&
+        limit.hard > options.open_files_max) {
+      limit.hard = options.open_files_max;
+      limit.soft = std::min(limit.soft, limit.hard);
+      warning = "synod: warning: the ulimit nofile is lowered to " + std::to_string(limit.hard) +
+                ", the most that this agent may grant";
+    }
+  }
+  return warning.empty() ? "" : "printf '%s\\n' " + quoted(std::as_const(warning)) + " >&2\n";
+}
+
 // A line of its preparation.
 std::string fallback_warning(const HostFiles& host, const Plan& plan) {
   const std::string warning =
@@ -418,7 +435,8 @@ Status add_image(const Options& options, const Request& request, const ImageFile
       is_command ? request.tasks.front().command() : request.executor.command();
   const mesos::VolumeLabels volumes =
       is_command ? mesos::volume_labels_of(request.tasks.front()) : mesos::VolumeLabels();
-  const std::string required = require_data(options, request, container);
+  const std::string required =
+      require_data(options, request, container) + lower_open_files_limit(options, container);
   SYNOD_TRY(add_setup(options, request, image, volumes, directory, plan));
   hide_cluster_directory(options.work_dir, &container);
   locate_content(options.work_dir, container);

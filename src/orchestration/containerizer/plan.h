@@ -63,7 +63,8 @@ struct Options {
   std::string runtime = "runc";
   std::string default_registry = "docker.io";
   std::string sandbox_directory = "/mnt/mesos/sandbox";
-  std::uint64_t capabilities = ~0ULL;  // the agent's own: it can give no others
+  std::uint64_t capabilities = ~0ULL;    // the agent's own: it can give no others
+  std::uint64_t open_files_max = ~0ULL;  // its hard limit, if it may not raise that
   // Of networks of their own (network.h): where their addresses lie, and where the agent listens.
   std::string network_prefix = "10.87";
   std::string agent_ip = "127.0.0.1";

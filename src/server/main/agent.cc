@@ -2,6 +2,7 @@
 #include "orchestration/agent/node.h"
 
 #include <pwd.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -293,6 +294,18 @@ std::uint64_t capabilities_bounding() {
   return 0;
 }
 
+// Only a trial tells: root in a user namespace has the capability, and may not use it.
+std::uint64_t fixed_open_files_limit() {
+  rlimit own{};
+  if (::getrlimit(RLIMIT_NOFILE, &own) != 0) {
+    return UINT64_MAX;
+  }
+  const rlimit higher{own.rlim_cur, own.rlim_max + 1};
+  const bool may_raise = ::setrlimit(RLIMIT_NOFILE, &higher) == 0;
+  ::setrlimit(RLIMIT_NOFILE, &own);
+  return may_raise ? UINT64_MAX : own.rlim_max;
+}
+
 // What is wrong; empty: nothing is.
 std::string complete_images(AgentFlags& given) {
   agent::Options& options = given.options;
@@ -303,6 +316,7 @@ std::string complete_images(AgentFlags& given) {
     options.own_environment.emplace("HOME", entry->pw_dir);
   }
   options.capabilities = capabilities_bounding();
+  options.open_files_max = fixed_open_files_limit();
   options.docker_config = given.docker_config;
   if (!given.docker_config.empty() && given.docker_config.front() != '{') {
     std::ifstream file(given.docker_config);

@@ -115,6 +115,7 @@ struct Options {
   std::string sandbox_directory = "/mnt/mesos/sandbox";
   std::map<std::string, std::string> own_environment;  // for the programs that pull and fetch
   std::uint64_t capabilities = ~0ULL;                  // those that the agent may hand on
+  std::uint64_t open_files_max = ~0ULL;                // its hard limit, if it may not raise that
   std::string network_prefix = "10.87";                // of containers' own addresses
   http::Audit::Options audit;
   // In memory, this agent's alone: for secrets that are files. Empty: there can be none.
