@@ -138,6 +138,16 @@ def a_build_has_its_secrets(r: Releases) -> None:
     r.down('hush')
 
 
+def a_build_begins_with_another_services_image(r: Releases) -> None:
+    r.release('base', 'one')
+    r.hub.write('chain', {'src/Dockerfile': 'FROM base\nENV V=first', 'b/Dockerfile': 'FROM only-local\nENV W=b',
+                          'c/Dockerfile': 'ARG BASE\nFROM ${BASE}\nENV W=c'})
+    r.compose('chain', 'services: {a: {build: src, image: only-local}, b: {build: b}, '
+                       'c: {build: {context: c, args: {BASE: only-local}}}}')('up', '-d')
+    expect('their base', r.versions('chain/b') + r.versions('chain/c'), ['first'] * 2)
+    r.down('chain')
+
+
 def a_restart_needs_no_registry(r: Releases) -> None:
     r.release('gone', 'one')
     text = 'services: {a: {image: gone, pull_policy: always, restart: always, volumes: ["./src:/src"]}}'
@@ -155,7 +165,7 @@ def a_restart_needs_no_registry(r: Releases) -> None:
 
 CHECKS = (a_failed_pull_changes_nothing, the_old_container_serves_during_a_pull,
           a_stack_follows_its_tag_and_rolls_back, only_a_pull_moves_a_project, a_restart_needs_no_registry,
-          a_pull_applies_to_a_service_that_is_built, a_build_has_its_secrets)
+          a_pull_applies_to_a_service_that_is_built, a_build_has_its_secrets, a_build_begins_with_another_services_image)
 
 
 def main() -> int:

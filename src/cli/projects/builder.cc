@@ -110,6 +110,28 @@ std::string local_tag(const OpenProject& open, const compose::Node& service) {
   return "localhost/" + compose::id_of(open.project.name) + "-" + compose::id_of(service.key);
 }
 
+// As under Docker, a Dockerfile may begin with the `image` that another service has built. A tag
+// of that name would hide the registry's image from all later builds.
+void add_built_bases(const Target& target, const OpenProject& open, const compose::Node& service,
+                     std::vector<std::string>* arguments) {
+  std::set<std::string> named = {"", service["image"].text};
+  for (const compose::Node& other : open.project.model["services"].children) {
+    const std::string& image = other["image"].text;
+    if (other["build"].is_null() || last_built_image(target, open, other).empty() ||
+        !named.insert(image).second) {
+      continue;
+    }
+    // buildah 1.28 looks for a context before it expands the arguments of FROM.
+    for (const compose::Node& argument : service["build"]["args"].children) {
+      const std::string flag = "--build-arg=" + argument.key + "=";
+      std::ranges::replace(*arguments, flag + image, flag + local_tag(open, other));
+    }
+    // Before the file's own `additional_contexts`, which override it.
+    arguments->insert(arguments->begin() + 1,
+                      "--build-context=" + image + "=container-image://" + local_tag(open, other));
+  }
+}
+
 Result<std::string> build_in(const std::string& scratch, Session& session, const Target& target,
                              const OpenProject& open, const compose::Node& service, bool is_quiet) {
   const compose::Node& build = service["build"];
@@ -117,6 +139,7 @@ Result<std::string> build_in(const std::string& scratch, Session& session, const
   std::vector<std::string> arguments = compose::build_flags(open.project, build);
   arguments.insert(arguments.begin(), "build");
   add_own_limits(&arguments);
+  add_built_bases(target, open, service, &arguments);
   const auto add_file = [&](const std::string& flag, const std::string& content) {
     arguments.push_back("--" + flag + "=" + scratch + "/" + flag);
     return ports::write_file_atomically(session.machine().disk(), scratch + "/" + flag, content);
