@@ -549,7 +549,8 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
                     std::move(content.intents),
                     lane_.wall().millis,
                     epoch,
-                    {std::move(content.volumes), content.catalog_epoch + 1 != epoch}});
+                    {std::move(content.volumes), content.catalog_epoch + 1 != epoch},
+                    true});
   quotas_ = std::make_unique<QuotaFeed>(
       lane_, network_, election_->client(),
       QuotaFeedOptions{options_.zk.path + ".synod", options_.tls, doors_.voucher(),
@@ -672,6 +673,7 @@ void Node::submit(const core::Event& event) {
   });
   jobs_.look();
   preemptor_.hear(event);
+  replacements_.look();
   if (options_.lists_volumes) {
     volume_inventory_.hear(event);
   }

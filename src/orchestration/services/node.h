@@ -55,6 +55,7 @@
 #include "orchestration/services/records/history.h"
 #include "orchestration/services/records/record_move.h"
 #include "orchestration/services/records/record_store.h"
+#include "orchestration/services/rollouts/replacement_checker.h"
 #include "orchestration/services/scheduler_link.h"
 #include "orchestration/services/spec/patterns.h"
 #include "orchestration/services/spec/pod_instances.h"
@@ -263,6 +264,13 @@ class Node : public election::ElectionHandler {
                           return leads_ && knows_quotas_ && !silent_ && link_ != nullptr &&
                                  link_->subscribed();
                         }}};
+  ReplacementChecker replacements_{
+      lane_,
+      core_,
+      doors_,
+      {std::bind_front(&AgentSnapshots::get, &snapshots_),
+       [this](const core::Event& event) { submit(event); },
+       [this] { return leads_ && link_ != nullptr && link_->subscribed(); }}};
   content::Keeper content_{lane_, network_, options_.tls, core_, content_sources()};
   ImagePuller images_{lane_,
                       network_,

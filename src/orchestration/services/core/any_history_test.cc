@@ -380,7 +380,7 @@ class World {
     for (const auto& [index, instance] : core_.apps().at(store->record.app.name).instances) {
       if (!instance.task_id.empty() || !instance.home.empty() || is_over(instance.phase)) {
         expected += stored_part(instance);
-      } else if (instance.crashes.count != 0) {
+      } else if (instance.crashes.count != 0 || instance.nomination) {
         Instance without_agent = instance;
         without_agent.agent_id.clear();
         expected += stored_part(without_agent);

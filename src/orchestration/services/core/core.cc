@@ -241,6 +241,7 @@ void Core::on(const Lead& event, Effects& effects) {
   learning_ = false;
   leading_ = true;
   token_ = event.token;
+  checks_replacements_ = event.checks_replacements;
   fencing_token_ = event.epoch << 32;
   wall_ahead_ms_ = event.at_ms - event.now.millis();
   load_volumes(event, apps_, volumes_);

@@ -14,7 +14,7 @@
 //             I6 a change ends nothing that serves before what replaces it has proven itself,
 //             beyond what the app allows; while its next version fails, the former one serves on.
 //             Where both would write to the same folder, or need the same port, the old one ends
-//             first, one place at a time.
+//             first, one place at a time, and only if the new one can start.
 //             I7 what is believed of a task is asked again: after every subscription and loss of an
 //                agent until there is an answer, and every few minutes.
 //             I8 a change is taken whole or not at all, also if its leader falls: one of several
@@ -167,6 +167,9 @@ class Core {
   // Instances with a nomination.
   const std::set<Place>& nominees() const { return nominees_; }
   const std::set<std::string>& ensembles() const { return ensembles_; }
+  // By app, the tasks that its update would stop before their replacements run.
+  using Unchecked = std::map<std::string, std::set<std::string>>;
+  const Unchecked& unchecked() const { return unchecked_; }
   // Another one whenever an app may have changed.
   std::uint64_t revision() const { return revisions_; }
   // The entry and instance of a task; null if it is of none.
@@ -401,6 +404,9 @@ class Core {
   // images.cc
   void on(const ImageReport& event, Effects& effects);
 
+  // replacements/checks.cc
+  void on(const ReplacementsChecked& event, Effects& effects);
+
   // global.cc: one instance on each matching agent
   static constexpr Duration node_patience = Duration::seconds(30);  // without an offer
   void discover_nodes(Entry& entry, Instant now);
@@ -508,6 +514,8 @@ class Core {
   placement::PendingQueue queue_;
   std::set<Place> nominees_;
   std::set<std::string> ensembles_;
+  Unchecked unchecked_;
+  bool checks_replacements_ = false;
   std::set<std::string> port_claimers_;  // apps that demand fixed ports, or once did
   std::set<Place> releasing_;  // taken down, and an offer is to bring what they had reserved
   std::set<Place> wiping_;     // with has_wiped_volumes

@@ -42,6 +42,7 @@ struct Lead {
   std::int64_t at_ms = 0;   // WallTime
   std::uint64_t epoch = 0;  // higher than that of every leader before
   volumes::Stored volumes = {};
+  bool checks_replacements = false;  // Core::unchecked() is answered
 };
 struct Subscribed {
   Instant now;
@@ -218,6 +219,13 @@ struct ImageReport {
   State state = State::pulling;
   std::string text;  // the progress; the digest, if it is known; the error
 };
+// The answer for an app of Core::unchecked().
+struct ReplacementsChecked {
+  Instant now;
+  std::string app;
+  std::uint64_t version = 0;                     // of the replacements
+  std::map<std::string, std::string> obstacles;  // by task; empty: its replacement can start
+};
 // What callers of apps were answered.
 struct Answered {
   struct Of {
@@ -246,7 +254,7 @@ struct GoOn {
 SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
              Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
              GoOn, MoveInstance, Preempt, SetEnsembles, Suspend, ImageReport, ChangeVolumes,
-             Rescale);
+             Rescale, ReplacementsChecked);
 
 // --- effects
 

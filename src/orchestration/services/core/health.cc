@@ -6,6 +6,7 @@
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/images/digests.h"
+#include "orchestration/services/core/replacements/checks.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/scaling/rescaling.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
@@ -309,6 +310,9 @@ Cause waiting_for(const Core::Entry& entry, const Census& census) {
                 (others == 0 ? "" : " and " + std::to_string(others) + " more") + goal};
   }
   if (auto cause = unready_cause(entry, census)) {
+    return *cause;
+  }
+  if (auto cause = replacement_obstacle(entry)) {
     return *cause;
   }
   if (share) {

@@ -8,6 +8,7 @@
 #include "orchestration/services/core/failover/lost_nodes.h"
 #include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/replacements/checks.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/storage/homes.h"
@@ -36,6 +37,12 @@ bool has_outdated_result(const Core::Entry& entry, const Instance& instance) {
 bool must_rest(const Core::Entry& entry, const Instance& instance) {
   return instance.task_id.empty() && instance.phase != Phase::resting &&
          !(is_over(instance.phase) && entry.app.keeps_result);
+}
+
+// `next`: the phase that it is about to have.
+bool keeps_its_room(const Core::Entry& entry, const Instance& instance, Phase next) {
+  return next == Phase::resting ? needs_its_room(entry, instance)
+                                : next == Phase::waiting && is_replaced_in_place(entry, instance);
 }
 
 // Whether anybody who asks for the app goes on to be served without it.
@@ -86,7 +93,7 @@ Instant alarm_of_phase(const Core::Entry& entry, const Instance& instance, const
 
 void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now) {
   phase = phase == Phase::waiting && is_suspended(entry, instance.index) ? Phase::resting : phase;
-  const bool keeps_room = phase == Phase::resting && needs_its_room(entry, instance);
+  const bool keeps_room = keeps_its_room(entry, instance, phase);
   if (keeps_room && instance.phase == Phase::stopping) {
     instance.nomination = {instance.agent_id, instance.agent_name, {}};
     nominees_.insert({entry.app.name, instance.index});

@@ -15,6 +15,7 @@
 #include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/replacements/checks.h"
 
 namespace synod::services::core {
 namespace {
@@ -111,19 +112,25 @@ Pace pace_of(const Core::Entry& entry) {
   return {one_less, in_turn, serving_min, most};
 }
 
-// The eviction rule for one look at a rollout. An app without a minAvailable is not counted.
+// The eviction rule and the check of replacements, for one look at a rollout. An app without a
+// minAvailable is not counted.
 class Allowance {
  public:
-  Allowance(const Core& core, const Core::Entry& entry)
-      : purpose_(Core::is_relocating(entry) ? Purpose::required : Purpose::own_update) {
+  // `unchecked`: gets the tasks to ask about; null: nobody would answer.
+  Allowance(const Core& core, const Core::Entry& entry, Core::Unchecked* unchecked, Instant now)
+      : entry_(entry),
+        unchecked_(unchecked),
+        now_(now),
+        purpose_(Core::is_relocating(entry) ? Purpose::required : Purpose::own_update) {
     if (entry.app.min_available != 0) {
       left_.emplace(core, entry, nominated_victims(core));
     }
   }
 
   // False: it must keep running.
-  bool take(const Instance& old) {
-    const bool may_stop = !left_ || old.is_forced_out || left_->allows(old, purpose_);
+  bool take(const Instance& old, bool is_replaced) {
+    const bool may_stop = (!left_ || old.is_forced_out || left_->allows(old, purpose_)) &&
+                          (is_replaced || may_stop_first(old));
     if (left_ && may_stop) {
       left_->take(old.task_id);
     }
@@ -131,6 +138,21 @@ class Allowance {
   }
 
  private:
+  // A drain stops it in any case.
+  bool may_stop_first(const Instance& old) {
+    if (unchecked_ == nullptr || old.must_move || !serves(entry_, old)) {
+      return true;
+    }
+    const std::optional<bool> answer = can_be_replaced(entry_, old, now_);
+    if (!answer) {
+      (*unchecked_)[entry_.app.name].insert(old.task_id);
+    }
+    return answer.value_or(false);
+  }
+
+  const Core::Entry& entry_;
+  Core::Unchecked* unchecked_;
+  Instant now_;
   Purpose purpose_;
   std::optional<Availability> left_;
 };
@@ -502,7 +524,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
   }
   auto [serving, twice] = count_serving(entry);
   const auto [one_less, in_turn, serving_min, most] = pace_of(entry);
-  Allowance allowance(*this, entry);
+  Allowance allowance(*this, entry, checks_replacements_ ? &unchecked_ : nullptr, now);
   bool done = true;
   for (const std::uint32_t place : places_with_primary_last(entry)) {
     Instance& old = entry.instances.at(place);
@@ -533,7 +555,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
       if (begins && less != 0) {
         begin_next(entry, place, now);
       } else if ((replaced || next == entry.instances.end() || in_vain(entry, next->second)) &&
-                 (left >= least || (in_turn && less == 0)) && allowance.take(old)) {
+                 (left >= least || (in_turn && less == 0)) && allowance.take(old, replaced)) {
         if (next != entry.instances.end() && !replaced) {
           erase(entry, next->first);  // it may need what the old one holds: a port, or the room
         }

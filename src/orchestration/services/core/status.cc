@@ -10,6 +10,7 @@
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
+#include "orchestration/services/core/replacements/checks.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 
@@ -392,7 +393,7 @@ std::optional<Instant> Core::assess_deployment(Entry& entry, const Census& censu
   if (!subscribed_) {
     return now + deadline_respite;
   }
-  if (census.unready == 0) {
+  if (census.unready == 0 && !replacement_obstacle(entry)) {
     return std::nullopt;  // an instance is about to count, or to fail: either brings it here again
   }
   return fail_deployment(entry,

@@ -7,6 +7,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -134,6 +135,13 @@ struct AppStatus {
 const VersionMark* mark_of(const AppStatus& status, std::int64_t version_ms);
 bool is_deploying(const AppStatus& status);
 
+// The last answer on whether old instances can be replaced (replacements/checks.h).
+struct ReplacementAnswers {
+  std::uint64_t version = 0;
+  Instant expires_at;
+  std::map<std::string, std::string> obstacles;  // by task; empty: its replacement can start
+};
+
 // What a leader keeps beside the stored status.
 struct StatusTracking {
   bool is_dirty = false;        // no record has it yet
@@ -143,6 +151,7 @@ struct StatusTracking {
   std::optional<Cause> revert;   // why a rollback is queued
   Instant revert_at;
   std::optional<Cause> pull;  // the progress or failure of the awaited image
+  ReplacementAnswers replacements;
 };
 
 }  // namespace synod::services::core

@@ -5,6 +5,7 @@
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/replacements/checks.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/storage/unknown_volumes.h"
@@ -450,6 +451,9 @@ std::optional<Why> why_at_present(const Entry& entry, const Surroundings& around
                   ", the old version keeps serving: " + why->text;
     }
     return why;
+  }
+  if (const auto obstacle = core::replacement_obstacle(entry)) {
+    return Why{"waits_for", true, obstacle->message, "is updated once its replacement can start"};
   }
   const auto changed = static_cast<std::size_t>(
       std::count_if(entry.instances.begin(), entry.instances.end(), [&entry](const auto& one) {

@@ -5,11 +5,13 @@
 #include <deque>
 #include <memory>
 
+#include "orchestration/services/core/health.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/forecast/change_forecast.h"
 #include "orchestration/services/forecast/failure_domains.h"
 #include "orchestration/services/forecast/preemption_plan.h"
 #include "orchestration/services/forecast/rebalancer.h"
+#include "orchestration/services/forecast/replacement_forecast.h"
 #include "orchestration/services/forecast/volume_forecast.h"
 
 namespace synod::services::forecast {
@@ -111,6 +113,36 @@ class Forecasts : public testing::Test {
     return run.losses();
   }
   Loss loss_of(const std::string& agent) { return forecast({AgentIds{agent}}).front(); }
+  void lead_with_checks() {
+    step(core::Lead{.now = now_, .token = "u", .checks_replacements = true});
+    step(core::Subscribed{now_});
+  }
+  // Time passes, and the questions about replacements are answered.
+  void check_for(int seconds, const std::string& cordoned = "") {
+    for (int i = 0; i < seconds; ++i) {
+      Snapshot current = *snapshot();
+      for (placement::Node& node : current.nodes) {
+        node.availability =
+            node.id == cordoned ? placement::Availability::drained : node.availability;
+      }
+      ReplacementForecast run(core_, current);
+      std::vector<core::ReplacementsChecked> answers;
+      for (const auto& [name, tasks] : core_.unchecked()) {
+        const core::Core::Entry& entry = core_.apps().at(name);
+        answers.push_back({now_, name, entry.app.version, run.obstacles(entry, tasks)});
+      }
+      for (const core::ReplacementsChecked& answer : answers) {
+        step(answer);
+      }
+      pass(1);
+    }
+  }
+  std::string progress(const std::string& app) const {
+    const core::Core::Entry& entry = core_.apps().at(app);
+    const core::Census census = core::census_of(entry);
+    return std::to_string(census.updated) + " of " + std::to_string(census.ready) + " " +
+           core::health_of(entry, census).cause.reason;
+  }
   // One look of the rebalancer; how many moves it began.
   std::size_t rebalance() {
     rebalancer_.hear_agents(std::to_string(agents_.size()));
@@ -653,6 +685,72 @@ TEST_F(Forecasts, a_machine_fails_with_all_its_servers_and_a_zone_with_its_machi
   const Topology weakened = topology_of(servers, *snapshot());
   EXPECT_TRUE(weakened.works_without(*weakened.find("h1")));
   EXPECT_FALSE(weakened.works_without(*weakened.find("h2")));
+}
+
+TEST_F(Forecasts, an_update_passes_over_the_instance_of_a_cordoned_node) {
+  lead_with_checks();
+  join_three();
+  App db = with_named_volume(service("db", 3));
+  deploy({db});
+  db.command = "next";
+  deploy({db});
+  check_for(40, "a1");
+  EXPECT_EQ(progress("db"), "2 of 3 Unschedulable");
+  check_for(20);
+  EXPECT_EQ(progress("db"), "3 of 3 Ready");
+}
+
+TEST_F(Forecasts, two_updates_do_not_count_on_the_same_room) {
+  lead_with_checks();
+  join("a1");
+  deploy({with_named_volume(service("a", 1, 500)), with_named_volume(service("b", 1, 500))});
+  deploy({with_named_volume(service("a", 1, 1400)), with_named_volume(service("b", 1, 1400))});
+  check_for(20);
+  EXPECT_EQ(progress("a"), "1 of 1 Ready");
+  EXPECT_EQ(progress("b"), "0 of 1 Unschedulable");
+}
+
+TEST_F(Forecasts, an_app_that_waits_does_not_take_the_room_of_an_update) {
+  join("a1");
+  App db = with_named_volume(service("db", 1, 1500));
+  deploy({db});
+  deploy({service("batch", 1, 1500)});
+  db.command = "next";
+  deploy({db});
+  EXPECT_EQ(progress("db"), "1 of 1 Ready");
+}
+
+TEST_F(Forecasts, an_update_waits_for_a_port_unless_its_holder_changes_too) {
+  const auto on_port = [](const std::string& name, std::uint32_t port) {
+    App app = with_named_volume(service(name, 1));
+    app.bridged = true;
+    app.ports = {{0, "tcp", "", {}, 80, port, true}};
+    return app;
+  };
+  lead_with_checks();
+  join("a1");
+  deploy({on_port("a", 80), on_port("b", 81)});
+  deploy({on_port("a", 81)});
+  check_for(20);
+  EXPECT_EQ(progress("a"), "0 of 1 Unschedulable");
+  deploy({on_port("b", 80)});
+  check_for(20);
+  EXPECT_EQ(progress("a"), "1 of 1 Ready");
+  EXPECT_EQ(progress("b"), "1 of 1 Ready");
+}
+
+TEST_F(Forecasts, an_update_that_cannot_begin_has_a_deadline) {
+  lead_with_checks();
+  join("a1");
+  App db = with_named_volume(service("db", 1));
+  db.progress_deadline = Duration::seconds(30);
+  db.auto_revert = true;
+  deploy({db});
+  db.cpus_milli = 9000;
+  deploy({db});
+  check_for(40);
+  EXPECT_NE(core_.apps().at("db").status.deployments.at(1).state, core::DeploymentState::running);
+  EXPECT_EQ(fewest_, SIZE_MAX);
 }
 
 }  // namespace

@@ -33,13 +33,14 @@ std::optional<std::string> placement_beyond(const access::Walls& walls, const co
 
 }  // namespace
 
-std::optional<std::string> why_beyond(const access::Walls& walls, const core::App& app) {
+std::optional<std::string> why_beyond(const access::Walls& walls, const core::App& app,
+                                      bool hardening) {
   if (auto why = placement_beyond(walls, app)) {
     return why;
   }
   if (is_pod(app)) {
     for (const PodContainer& container : pod_of(app).containers) {
-      if (auto why = why_beyond(walls, container.app)) {
+      if (auto why = why_beyond(walls, container.app, hardening)) {
         return "the container " + container.name + ": " + *why;
       }
     }
@@ -52,7 +53,8 @@ std::optional<std::string> why_beyond(const access::Walls& walls, const core::Ap
   fill_container(app.container, &info);
   const auto container = containerizer::container_from(info, "docker.io");
   // What no agent can give they say themselves.
-  return container.ok() ? containerizer::why_beyond(walls, app.user, &*container) : std::nullopt;
+  return container.ok() ? containerizer::why_beyond(walls, app.user, &*container, hardening)
+                        : std::nullopt;
 }
 
 std::optional<std::string> why_user_changes(const access::Walls& walls, const core::App& app) {

@@ -16,7 +16,8 @@ struct Walls;
 namespace synod::services {
 
 // Why not, in a sentence that says who can help.
-std::optional<std::string> why_beyond(const access::Walls& walls, const core::App& app);
+std::optional<std::string> why_beyond(const access::Walls& walls, const core::App& app,
+                                      bool hardening = true);
 
 // What an app that has run without limits loses, because its image then gets another user.
 std::optional<std::string> why_user_changes(const access::Walls& walls, const core::App& app);
