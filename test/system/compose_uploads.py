@@ -151,6 +151,44 @@ def a_replica_leaves_a_node_without_room_for_its_files(day: Day) -> None:
         compose('down')
 
 
+def files_must_fit_together(day: Day) -> None:
+    text = 'services: {%s}' % ', '.join(f'{name}: {{image: box, volumes: ["./{name}:/file:ro"]}}' for name in 'abc')
+    compose = day.compose('sum', text)
+
+    def write(size: int) -> None:
+        for name in 'abc':
+            with open(f'{compose.directory}/{name}', 'wb') as file:
+                file.write(os.urandom(size))
+    with small_store(day, 0), small_store(day, 1):
+        write(1)
+        compose('up', '-d', '--portable')
+        before = compose('ps', '-q')
+        write(3_500_000)  # they can be stored, and any one of them unpacked
+        expect_in(compose('up', '-d', '--wait-timeout=20', code=1), 'cannot store its new image or files')
+        expect('the tasks', compose('ps', '-q'), before)
+        compose('down')
+
+
+def a_container_leaves_a_node_that_has_filled(day: Day) -> None:
+    compose = day.compose('filled', 'services: {a: {image: box, restart: always, volumes: ["./src:/src:ro"]}}')
+    with small_store(day, 0):
+        compose('up', '-d', '--portable')
+        first = json.loads(day.synod('inspect', 'filled/a', '--output=json'))
+        with open(f'{compose.directory}/src/x', 'wb') as file:
+            file.write(os.urandom(25_000_000))
+        compose('stop')
+        compose('up', '-d', '--wait-timeout=1', code=1)
+        # On one machine a project is tied to the first agent.
+        app = json.loads(day.synod('inspect', 'filled/a', '--output=json'))
+        expect('its files have changed', app['container'] != first['container'], True)
+        del app['labels']['compose.agent']
+        directory = day.hub.write('filled', {'app.json': json.dumps({**app, 'constraints': []})})
+        day.c.run('apply', f'{directory}/app.json', '--timeout=1s', check=False)
+        wait_for('it to run', lambda: [phase for phase, _ in day.instances('filled/a').values()] == ['running'],
+                 45, 0.5)
+        compose('down')
+
+
 def a_change_stops_nothing_for_an_image_that_is_missing(day: Day) -> None:
     text = 'services: {a: {image: box, restart: always, volumes: ["data:/data"]}}\nvolumes: {data: }'
     compose = day.compose('lacks', text)
@@ -206,7 +244,8 @@ def main() -> int:
                        a_built_image_is_pushed, an_unfinished_upload_changes_nothing,
                        a_change_stops_nothing_for_an_image_that_is_missing,
                        a_rollback_stops_nothing_before_its_files_fit,
-                       a_replica_leaves_a_node_without_room_for_its_files)
+                       a_replica_leaves_a_node_without_room_for_its_files, files_must_fit_together,
+                       a_container_leaves_a_node_that_has_filled)
     finally:
         hub.close()
     return 0

@@ -171,6 +171,7 @@ groups:
       directory: string The directory of a project's file. Its bind mounts below that are backed up.
       leaveData: boolean `true` gives up the directories of a project's services that are not deployed.
       group: string The group of the apps that are to use it.
+      stops: string The services that the caller is about to stop and start again, separated by commas.
       digest: string The SHA-256 of an object's index.
       chunk: string The SHA-256 of a chunk.
       volume: string The name of a volume.
@@ -319,7 +320,7 @@ groups:
       PUT /synod/v1/content/objects/{digest}/chunks/{chunk}:
         {internal: true, at: {scheduler: change}, does: Store one of its chunks, query: [group], body: bytes}
       POST /synod/v1/content/deliveries:
-        {internal: true, at: {scheduler: change}, does: Copy objects to the nodes that run these services, query: [group],
+        {internal: true, at: {scheduler: change}, does: Copy objects to the nodes that run these services, query: [group, stops],
          body: object, gives: {200: {done!: boolean}}}
       GET /synod/v1/content/volumes/{volume}:
         {internal: true, at: {scheduler: read}, does: Compare a volume with the files that filled it, query: [group],

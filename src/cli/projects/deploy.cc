@@ -190,7 +190,8 @@ class Deployer {
     if (open_.project.is_portable && !images_before_.empty()) {
       files_.describe(&site_);
       SYNOD_TRY(translate());
-      SYNOD_TRY(deliver_content(session_, target_, open_.group, translation_, limit));
+      SYNOD_TRY(deliver_content(session_, target_, open_.group, translation_,
+                                files_.writers(survey_.apps), limit));
     }
     SYNOD_TRY_ASSIGN(exited_, find_exited());
     const projects::Names writers = files_.writers(survey_.apps);

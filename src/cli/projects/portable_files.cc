@@ -300,7 +300,8 @@ Status choose_portability(Session& session, const Target& target, const json::Va
 }
 
 Status deliver_content(Session& session, const Target& target, const std::string& group,
-                       const compose::Translation& translation, Duration limit) {
+                       const compose::Translation& translation, const std::set<std::string>& stops,
+                       Duration limit) {
   json::Value wanted = json::Value::object();
   for (const compose::ServiceApp& one : translation.apps) {
     json::Value objects = json::Value::array();
@@ -312,7 +313,10 @@ Status deliver_content(Session& session, const Target& target, const std::string
   }
   http::Request request;
   request.method = "POST";
-  request.target = "/synod/v1/content/deliveries?group=" + http::percent_encode(group);
+  request.target = "/synod/v1/content/deliveries?group=" + http::percent_encode(group) + "&stops=";
+  for (const std::string& id : stops) {
+    request.target += http::percent_encode(id.substr(id.rfind('/') + 1) + ",");
+  }
   request.headers.set("Content-Type", "application/json");
   request.body = json::to_string(wanted);
   Waiting waiting(session, limit);

@@ -18,9 +18,11 @@ Status choose_portability(Session& session, const Target& target, const json::Va
                           OpenProject* open);
 
 // Waits until the nodes that run these apps have their new images and files. The scheduler waits
-// for that too, but only after `up` has stopped the services whose volumes it refreshes.
+// for that too, but only after `up` has stopped the services whose volumes it refreshes. It fails
+// if one of those, `stops`, could not start again.
 Status deliver_content(Session& session, const Target& target, const std::string& group,
-                       const compose::Translation& translation, Duration limit);
+                       const compose::Translation& translation, const std::set<std::string>& stops,
+                       Duration limit);
 
 class PortableFiles {
  public:

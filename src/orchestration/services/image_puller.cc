@@ -10,6 +10,8 @@
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/placement/filters.h"
 #include "orchestration/services/spec/app_secrets.h"
+#include "orchestration/services/spec/container.h"
+#include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/storage/claims.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"
@@ -43,7 +45,10 @@ std::deque<PullingAgent> agents_to_pull(const core::Core& core, const core::Core
   std::deque<PullingAgent> running;
   std::deque<PullingAgent> others;
   for (const placement::Node& node : snapshot.nodes) {
-    if (!is_active_node(node) ||
+    // Its instance there may wait until the node accepts tasks, and must not stop before the pull.
+    const bool may_stay = entry.tasks_on.contains(node.id) && core::replaces_in_turn(entry.app) &&
+                          node.availability != placement::Availability::disconnected;
+    if ((!is_active_node(node) && !may_stay) ||
         !placement::meets(entry.app.constraints, *node.attributes, core.matches())) {
       continue;
     }
@@ -57,17 +62,58 @@ std::deque<PullingAgent> agents_to_pull(const core::Core& core, const core::Core
   return running.empty() ? others : running;
 }
 
-// Also a new one that its container names by digest, unless only a task has the login for it.
-core::Image image_to_pull(const core::Core::Entry& entry) {
-  const core::App& app = entry.app;
-  if (!app.image.name.empty() || !entry.former || !secrets_of(app).pull_config.empty()) {
-    return app.image;
+struct WantedImage {
+  core::Image image;
+  std::string login = {};  // the secret with the credentials for its registry
+};
+
+// `container`: an app, or one container of a pod.
+void add_image_of(const core::App& container, const std::string& before,
+                  std::vector<WantedImage>* images) {
+  const json::Value docker = json::parse(container.container).value_or({})["docker"];
+  const std::string name(docker["image"].as_string());
+  AppSecrets secrets = secrets_of(container);
+  WantedImage wanted{container.image.name.empty() ? core::Image{name} : container.image,
+                     secrets.pull_config.empty() ? "" : secrets.sources[secrets.pull_config]};
+  wanted.image.refreshes |= docker["forcePullImage"].as_bool();
+  if (!name.empty() && !has_image_file(container) &&
+      (!container.image.name.empty() || wanted.image.refreshes || !wanted.login.empty() ||
+       before.find('"' + name + '"') == std::string::npos)) {
+    images->push_back(std::move(wanted));
   }
-  const json::Value container = json::parse(app.container).value_or({});
-  const std::string name(container["docker"]["image"].as_string());
-  const bool is_new = name.find("@sha256:") != std::string::npos &&
-                      entry.former->container.find(name) == std::string::npos;
-  return {is_new ? name : ""};
+}
+
+// The one whose digest the core keeps; else those that the agents may lack.
+std::vector<WantedImage> images_to_pull(const core::Core::Entry& entry) {
+  const core::App& app = entry.app;
+  std::vector<WantedImage> images;
+  if (!entry.former) {
+    images.assign(app.image.name.empty() ? 0 : 1, {app.image});
+  } else if (is_pod(app)) {
+    for (PodContainer& one : pod_of(app).containers) {
+      one.app.image = {};
+      add_image_of(one.app, entry.former->pod, &images);
+    }
+  } else {
+    add_image_of(app, entry.former->container, &images);
+  }
+  return images;
+}
+
+// With those of the apps that are changed together with it, which need room too.
+content::Deliveries objects_to_deliver(const core::Core& core, const core::Core::Entry& entry) {
+  content::Deliveries all;
+  auto own = content::named_by(entry.app);
+  if (!entry.status.awaits_image || own.empty()) {
+    return all;
+  }
+  all[entry.app.name] = std::move(own);
+  if (const auto plan = core.plans().find(entry.deployment); plan != core.plans().end()) {
+    for (const std::string& name : plan->second.left) {
+      all.try_emplace(name, content::named_by(core.apps().at(name).app));
+    }
+  }
+  return all;
 }
 
 // Another request tries again at once.
@@ -87,10 +133,8 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
         app_(entry.app.name),
         definition_(entry.app.container + entry.app.pod),
         image_(entry.app.image),
-        pulled_(image_to_pull(entry)),
+        images_(images_to_pull(entry)),
         group_(image_.name.empty() ? core::user_of(entry.app, 1).place : ""),
-        objects_(entry.status.awaits_image ? content::named_by(entry.app)
-                                           : std::set<content::Reference>()),
         modules_(share_modules_of(entry.app)),
         is_awaited_(entry.status.awaits_image),
         needs_all_(core::replaces_in_turn(entry.app)) {
@@ -101,7 +145,10 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
 
  private:
   using State = core::ImageReport::State;
+  // For one of `images_`.
   struct Attempt {
+    std::size_t index = 0;
+    std::string login;
     std::deque<PullingAgent> queued;
     std::map<std::string, std::unique_ptr<http::Call>> asked;  // by agent
     std::optional<std::string> digest;                         // set once an agent has the image
@@ -130,19 +177,44 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
          std::ranges::none_of(snapshot->nodes, is_active_node))) {
       return begin_after(pull_poll_max);
     }
-    if (!pulled_.name.empty()) {
-      attempt_.queued = agents_to_pull(owner_.core_, entry->second, *snapshot);
+    agents_ = agents_to_pull(owner_.core_, entry->second, *snapshot);
+    objects_ = objects_to_deliver(owner_.core_, entry->second);
+    objects_.empty() ? pull(0) : deliver(pull_poll_min);
+  }
+
+  void pull(std::size_t index) {
+    attempt_ = {};
+    attempt_.index = index;
+    if (index == images_.size()) {
+      return finish();
     }
-    objects_.empty() ? ask_next() : deliver(pull_poll_min);
+    attempt_.queued = agents_;
+    if (images_[index].login.empty()) {
+      return ask_next();
+    }
+    owner_.callbacks_.logins.give(
+        "/" + app_, images_[index].login, scope_.wrap([this](Result<rights::Secrets::Given> given) {
+          if (given.ok()) {
+            attempt_.login = std::move(given->value);
+          } else if (++unanswered_ <= unanswered_pulls_max) {
+            return begin_after(pull_poll_max);
+          } else {  // as a scheduler without the key must
+            owner_.lane_.log().warning("services", "{}: its image is not pulled in advance: {}",
+                                       app_, given.error().message);
+            attempt_.queued.clear();
+          }
+          ask_next();
+        }));
   }
 
   void deliver(Duration pause) {
     owner_.callbacks_.content.refresh(scope_.wrap([this, pause] {
-      const auto arrived = owner_.callbacks_.content.deliver(app_, objects_, pulled_.name);
+      const auto arrived = owner_.callbacks_.content.deliver(
+          app_, objects_, images_.size() == 1 ? images_.front().image.name : "");
       if (!arrived.ok()) {
         fail(arrived.error().message);
       } else if (*arrived) {
-        ask_next();
+        pull(0);
       } else {
         owner_.lane_.after(pause, scope_.wrap([this, pause] {
           deliver(std::min(pause + pause / 4, pull_poll_max));
@@ -170,7 +242,7 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
   }
 
   std::string first_query() const {
-    core::Image image = pulled_;
+    core::Image image = images_[attempt_.index].image;
     if (image.is_pinned && image.digest.empty()) {
       image.digest = attempt_.digest.value_or("");
     }
@@ -189,6 +261,7 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
     }
     http::Request request;
     request.method = id.empty() ? "POST" : "GET";
+    request.body = id.empty() ? attempt_.login : "";
     request.target = fmt::format("/synod/v1/agents/{}/synod/v1/pulls?{}", agent.id,
                                  id.empty() ? first_query() : "id=" + http::percent_encode(id));
     http::sign(&request.headers, owner_.callbacks_.vouch, access::of_the_cluster());
@@ -236,10 +309,13 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
     if (!attempt_.digest && image_.refreshes) {
       attempt_.errors.push_back("no agent could be asked to pull " + image_.name);
     }
-    if (attempt_.errors.empty() || (attempt_.digest && !attempt_.lacks_needed_agent)) {
-      return report(State::pulled, attempt_.digest.value_or(""));
+    if (!attempt_.errors.empty() && (!attempt_.digest || attempt_.lacks_needed_agent)) {
+      fail(std::string(attempt_.errors.front()));
+    } else if (attempt_.index + 1 < images_.size()) {
+      owner_.lane_.after(Duration(), scope_.wrap([this] { pull(attempt_.index + 1); }));
+    } else {
+      report(State::pulled, attempt_.digest.value_or(""));
     }
-    fail(std::string(attempt_.errors.front()));
   }
 
   void fail(const std::string& why) {
@@ -264,13 +340,14 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
   const std::string key_;
   const std::string app_;
   const std::string definition_;
-  const core::Image image_;   // as the core knows it
-  const core::Image pulled_;  // without a name: none
-  const std::string group_;   // whose image it is
-  const std::set<content::Reference> objects_;
+  const core::Image image_;  // as the core knows it
+  const std::vector<WantedImage> images_;
+  const std::string group_;  // whose image it is
   const std::string modules_;
   const bool is_awaited_;
   const bool needs_all_;  // an instance stops before its successor starts, likely on the same agent
+  std::deque<PullingAgent> agents_;
+  content::Deliveries objects_;
   Attempt attempt_;
   int unanswered_ = 0;
   Duration backoff_ = Duration::seconds(1);

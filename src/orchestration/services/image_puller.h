@@ -13,6 +13,7 @@
 #include <string>
 
 #include "orchestration/controllers/content/keeper.h"
+#include "orchestration/rights/secrets.h"
 #include "orchestration/services/forecast/snapshot.h"
 #include "orchestration/services/images/image_keeper.h"
 #include "platform/access/seal.h"
@@ -28,6 +29,7 @@ class ImagePuller {
     std::function<std::optional<ports::HostPort>()> master;  // none unless this process leads
     access::Voucher vouch;
     content::Keeper& content;
+    rights::Secrets& logins;  // for registries
   };
 
   ImagePuller(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,

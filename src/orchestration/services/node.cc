@@ -206,6 +206,11 @@ certificates::Controller::Sources Node::certificate_sources() {
       [this] { return definitions_.binds(access::Pass(), "/"); }};
 }
 
+Result<access::SecretKeys> Node::secret_keys() const {
+  return options_.certificate_tools == nullptr ? Error{ErrorCode::not_found, "it has no key file"}
+                                               : options_.certificate_tools->secret_keys();
+}
+
 content::Keeper::Sources Node::content_sources() {
   const auto named_by_jobs = [this] {
     std::set<content::Reference> objects;
@@ -636,11 +641,13 @@ void Node::hear_master(const core::Event& event) {
   if (update == nullptr) {
     return submit(event);
   }
-  const Pods::Heard heard = pods_.hear(*update);
+  Pods::Heard heard = pods_.hear(*update);
   if (heard.acknowledge) {
     link_->perform(*heard.acknowledge);
   }
   if (heard.update) {
+    heard.update->lacks_room =
+        update->never_began && content_.has_no_room_for(heard.update->task_id);
     submit(*heard.update);
   }
 }

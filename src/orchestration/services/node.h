@@ -132,6 +132,7 @@ class Node : public election::ElectionHandler {
   void serve_apply_step(http::Request request, http::Responder responder);
   EnsembleController::Callbacks ensemble_callbacks();
   certificates::Controller::Sources certificate_sources();
+  Result<access::SecretKeys> secret_keys() const;
   content::Keeper::Sources content_sources();
   void loaded(const election::Leadership& leadership, StoreContent content);
   void lead(const election::Leadership& leadership, StoreContent content);
@@ -272,6 +273,8 @@ class Node : public election::ElectionHandler {
        [this](const core::Event& event) { submit(event); },
        [this] { return leads_ && link_ != nullptr && link_->subscribed(); }}};
   content::Keeper content_{lane_, network_, options_.tls, core_, content_sources()};
+  rights::Secrets logins_{lane_, doors_, nullptr, certificate_sources().secrets.read,
+                          [this] { return secret_keys(); }};
   ImagePuller images_{lane_,
                       network_,
                       options_.tls,
@@ -279,7 +282,7 @@ class Node : public election::ElectionHandler {
                       {std::bind_front(&AgentSnapshots::get, &snapshots_),
                        [this](const core::Event& event) { submit(event); },
                        [this] { return leads_ && !silent_ ? master_address_ : std::nullopt; },
-                       doors_.voucher(), content_}};
+                       doors_.voucher(), content_, logins_}};
   AutoRemoval auto_removal_{lane_, core_, [this](const core::Event& event) { submit(event); }};
   autoscale::Controller autoscaler_{
       lane_,

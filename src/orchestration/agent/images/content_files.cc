@@ -53,6 +53,19 @@ bool ContentFiles::is_unpacked(const content::Reference& object) const {
                            *trees, [](const std::string& name) { return !name.ends_with(".new"); });
 }
 
+// 0 if it is not stored yet: its own check then counts the others.
+std::uint64_t ContentFiles::size_to_unpack(const content::Reference& object) const {
+  std::uint64_t size = 0;
+  if (!is_unpacked(object)) {
+    const Bytes text =
+        ports::read_file(disk_, index_path(object), stored_file_size_max).value_or("");
+    for (const content::Chunk& chunk : content::parse_index(text).value_or({})) {
+      size += chunk.size;
+    }
+  }
+  return size;
+}
+
 Status ContentFiles::check_room(const std::string& name_space, std::uint64_t bytes,
                                 std::uint64_t quota, bool is_awaited,
                                 std::uint64_t unpacked_bytes) {
@@ -90,7 +103,8 @@ Status ContentFiles::check_room(const std::string& name_space, std::uint64_t byt
 
 Result<std::set<std::string>> ContentFiles::put_index(const content::Reference& object,
                                                       ByteView text, std::uint64_t quota,
-                                                      Instant now, bool is_awaited) {
+                                                      Instant now, bool is_awaited,
+                                                      const std::vector<std::string>& beside) {
   SYNOD_TRY_ASSIGN(const content::Index index, content::parse_index(text));
   if (access::to_hex(access::sha256(text)) != object.digest) {
     return Error{ErrorCode::malformed, "the index has another digest"};
@@ -107,7 +121,12 @@ Result<std::set<std::string>> ContentFiles::put_index(const content::Reference& 
       bytes += charge_for(chunk.size);
     }
   }
-  const std::uint64_t unpacked = is_awaited && !is_unpacked(object) ? size : 0;
+  std::uint64_t unpacked = is_awaited && !is_unpacked(object) ? size : 0;
+  for (const std::string& digest : beside) {
+    if (content::is_digest(digest) && digest != object.digest) {
+      unpacked += size_to_unpack({object.name_space, digest});
+    }
+  }
   if (missing.empty() && has(object)) {
     SYNOD_TRY(unpacked == 0 ? Status() : check_room(object.name_space, 0, quota, true, unpacked));
     return missing;

@@ -25,10 +25,11 @@ class ContentFiles {
   std::vector<content::Reference> list() const;
   bool has(const content::Reference& object) const;
   // Returns the chunks that are missing. If there are none, the object is stored. `is_awaited`: by
-  // a task, so it may use the disk's reserve, and needs room to be unpacked.
+  // a task, so it may use the disk's reserve, and needs room to be unpacked together with
+  // the stored objects of the digests `beside`.
   Result<std::set<std::string>> put_index(const content::Reference& object, ByteView text,
-                                          std::uint64_t quota, Instant now,
-                                          bool is_awaited = false);
+                                          std::uint64_t quota, Instant now, bool is_awaited = false,
+                                          const std::vector<std::string>& beside = {});
   Status put_chunk(const std::string& name_space, ByteView data, std::uint64_t quota, Instant now,
                    bool is_awaited = false);
   // Without `chunk`, its index. An object that proves damaged is dropped.
@@ -42,6 +43,7 @@ class ContentFiles {
   std::string index_path(const content::Reference& object) const;
   std::string chunk_path(const std::string& name_space, const std::string& digest) const;
   bool is_unpacked(const content::Reference& object) const;
+  std::uint64_t size_to_unpack(const content::Reference& object) const;
   Result<Bytes> read_verified(const std::string& path);
   Status check_room(const std::string& name_space, std::uint64_t bytes, std::uint64_t quota,
                     bool is_awaited, std::uint64_t unpacked_bytes = 0);

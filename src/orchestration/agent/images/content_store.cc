@@ -8,6 +8,7 @@
 
 #include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/paths.h"
+#include "platform/base/text/strings.h"
 #include "platform/ports/submit.h"
 
 namespace synod::agent {
@@ -53,7 +54,9 @@ Result<Bytes> serve_content(ContentFiles& files, const std::string& method,
   std::from_chars(limit.data(), limit.data() + limit.size(), quota);
   const bool is_awaited = query["awaited"] == "true";
   if (method == "PUT" && chunk.empty()) {
-    SYNOD_TRY_ASSIGN(const auto missing, files.put_index(*object, body, quota, now, is_awaited));
+    SYNOD_TRY_ASSIGN(const auto missing,
+                     files.put_index(*object, body, quota, now, is_awaited,
+                                     text::to_strings(text::fields(query["beside"], ","))));
     return fmt::format("{}", fmt::join(missing, "\n"));
   }
   SYNOD_TRY(method == "PUT" ? files.put_chunk(object->name_space, body, quota, now, is_awaited)

@@ -26,6 +26,32 @@ std::string query_for(const Reference& object, const std::string& chunk) {
   return "?object=" + http::percent_encode(object.text()) + "&chunk=" + chunk;
 }
 
+std::set<Reference> new_objects(const services::core::Core::Entry& entry,
+                                std::set<Reference> objects) {
+  for (const Reference& running : named_by(entry.former ? *entry.former : entry.app)) {
+    objects.erase(running);
+  }
+  return objects;
+}
+
+// Separated by commas, and few enough for a request's header.
+std::string new_digests_on(const services::core::Core& core, const Deliveries& all,
+                           const std::string& agent) {
+  constexpr std::size_t digests_max = 500;
+  std::set<std::string> digests;
+  for (const auto& [app, objects] : all) {
+    const auto found = core.apps().find(app);
+    if (found != core.apps().end() && found->second.tasks_on.contains(agent)) {
+      for (const Reference& object : new_objects(found->second, objects)) {
+        if (digests.size() < digests_max) {
+          digests.insert(object.digest);
+        }
+      }
+    }
+  }
+  return fmt::format("{}", fmt::join(digests, ","));
+}
+
 Result<Bytes> body_or_error(Result<http::Response> response) {
   if (!response.ok()) {
     return Error{ErrorCode::unreachable, response.error().message};
@@ -44,6 +70,7 @@ Result<Bytes> body_or_error(Result<http::Response> response) {
 
 struct Keeper::Transfer {
   Copy copy;
+  std::string beside;
   std::vector<std::string> missing = {};  // chunks
 };
 
@@ -223,32 +250,32 @@ void Keeper::act() {
   }
 }
 
-bool Keeper::begin_copy(const Copy& copy) {
+bool Keeper::begin_copy(const Copy& copy, const std::string& beside) {
   if (copying_.size() >= (copy.is_awaited ? copies_max : repairs_max)) {
     return false;
   }
   if (copying_.emplace(copy.object, copy.to).second) {
     unused_since_.erase(copy.object);
-    continue_copy(std::make_shared<Transfer>(Transfer{copy}));
+    continue_copy(std::make_shared<Transfer>(Transfer{copy, beside}));
   }
   return true;
 }
 
-Result<bool> Keeper::deliver(const std::string& app, const std::set<Reference>& objects,
+Result<bool> Keeper::deliver(const std::string& app, const Deliveries& all,
                              const std::string& image) {
   const auto found = core_.apps().find(app);
   if (found == core_.apps().end()) {
     return true;
   }
-  const services::core::Core::Entry& entry = found->second;
-  const std::set<Reference> running = named_by(entry.former ? *entry.former : entry.app);
+  const std::set<Reference> objects = new_objects(found->second, all.at(app));
   bool have_arrived = true;
-  for (const Reference& object : objects) {
-    for (const auto& [agent, count] : entry.tasks_on) {
-      if (!nodes_.contains(agent) || running.contains(object)) {
-        continue;
-      }
-      const auto arrived = deliver_to(agent, object, object.text() != image);
+  for (const auto& [agent, count] : found->second.tasks_on) {
+    if (!nodes_.contains(agent) || objects.empty()) {
+      continue;
+    }
+    const std::string beside = new_digests_on(core_, all, agent);
+    for (const Reference& object : objects) {
+      const auto arrived = deliver_to(agent, object, object.text() != image, beside);
       if (!arrived.ok()) {
         return Error{arrived.error().code,
                      fmt::format("{} runs on {}, which cannot store its new image or files: {}",
@@ -260,9 +287,31 @@ Result<bool> Keeper::deliver(const std::string& app, const std::set<Reference>& 
   return have_arrived;
 }
 
+Status Keeper::check_can_restart(const std::string& app) const {
+  const auto found = core_.apps().find(app);
+  for (const auto& [agent, node] : nodes_) {
+    if (found != core_.apps().end() && found->second.tasks_on.contains(agent) &&
+        (node.is_drained || node.is_full)) {
+      return Error{
+          ErrorCode::busy,
+          fmt::format("{} is not stopped, because it could not start again: {} is {}", app,
+                      node.machine, node.is_full ? "out of disk space" : "drained or cordoned")};
+    }
+  }
+  return {};
+}
+
+bool Keeper::has_no_room_for(const std::string& task) const {
+  const auto [entry, instance] = core_.look_up(task);
+  const auto node = instance == nullptr ? nodes_.end() : nodes_.find(instance->agent_id);
+  return node != nodes_.end() &&
+         std::ranges::any_of(named_by(services::core::Core::ran(*entry, *instance)),
+                             [&](const auto& one) { return node->second.rejected.contains(one); });
+}
+
 // A copy to an agent that has the object sends only the index, and so checks its room.
-Result<bool> Keeper::deliver_to(const std::string& agent, const Reference& object,
-                                bool checks_room) {
+Result<bool> Keeper::deliver_to(const std::string& agent, const Reference& object, bool checks_room,
+                                const std::string& beside) {
   Node& node = nodes_[agent];
   if (node.is_full) {
     return Error{ErrorCode::full, "it is out of disk space"};
@@ -279,7 +328,7 @@ Result<bool> Keeper::deliver_to(const std::string& agent, const Reference& objec
     if (holder.objects.contains(object)) {
       is_stored = true;
       if (holder.answers && node.answers) {
-        begin_copy({object, id, agent, true});
+        begin_copy({object, id, agent, true}, beside);
         break;
       }
     }
@@ -321,12 +370,13 @@ void Keeper::continue_copy(const std::shared_ptr<Transfer>& transfer) {
     continue_copy(transfer);
   };
   ask(copy.from, "GET", query_for(copy.object, chunk), {},
-      [this, copy, chunk, end, written](Result<Bytes> data) {
+      [this, transfer, copy, chunk, end, written](Result<Bytes> data) {
         if (!data.ok()) {
           note_failure(copy.from, copy.object, data.error());
           return end();
         }
-        put(copy.to, copy.object, chunk, *std::move(data), UINT64_MAX, written, copy.is_awaited);
+        put(copy.to, copy.object, chunk, *std::move(data), UINT64_MAX, written, copy.is_awaited,
+            chunk.empty() ? transfer->beside : "");
       });
 }
 
@@ -347,10 +397,12 @@ void Keeper::note_failure(const std::string& agent, const Reference& object, con
 }
 
 void Keeper::put(const std::string& agent, const Reference& object, const std::string& chunk,
-                 Bytes body, std::uint64_t quota, const Answered& answered, bool is_awaited) {
+                 Bytes body, std::uint64_t quota, const Answered& answered, bool is_awaited,
+                 const std::string& beside) {
   unused_since_.erase(object);
   ask(agent, "PUT",
-      fmt::format("{}&quota={}&awaited={}", query_for(object, chunk), quota, is_awaited),
+      fmt::format("{}&quota={}&awaited={}&beside={}", query_for(object, chunk), quota, is_awaited,
+                  beside),
       std::move(body),
       [this, agent, object, chunk, quota, answered, is_awaited](const Result<Bytes>& answer) {
         if (answer.ok()) {

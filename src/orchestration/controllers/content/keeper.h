@@ -29,6 +29,9 @@ inline bool is_senders_fault(const Error& error) {
 
 class ImageRelay;
 
+// By app, the objects of its next version.
+using Deliveries = std::map<std::string, std::set<Reference>>;
+
 class Keeper {
  public:
   struct Sources {
@@ -56,16 +59,21 @@ class Keeper {
   std::set<Reference> named_objects() const;
   const Nodes& nodes() const { return nodes_; }
   // Sends an object's index or, with `chunk`, one of its chunks. The answer to an index lists the
-  // chunks that are missing.
+  // chunks that are missing. `beside`: the digests of other objects that need room to be unpacked.
   void put(const std::string& agent, const Reference& object, const std::string& chunk, Bytes body,
-           std::uint64_t quota, const Answered& answered, bool is_awaited = false);
+           std::uint64_t quota, const Answered& answered, bool is_awaited = false,
+           const std::string& beside = {});
   // Copies the objects that are new to the app to the connected agents of its tasks. Call it again
-  // while it returns false. `full`: one has no room for an object, or to unpack it; the caller has
-  // `image` unpacked. `not_found`: no agent has one.
-  Result<bool> deliver(const std::string& app, const std::set<Reference>& objects,
+  // while it returns false. `full`: one has no room for an object, or to unpack those of `all` that
+  // are new there; the caller has `image` unpacked. `not_found`: no agent has one.
+  Result<bool> deliver(const std::string& app, const Deliveries& all,
                        const std::string& image = {});
+  // Fails if the app runs on an agent that accepts no tasks.
+  Status check_can_restart(const std::string& app) const;
+  // Whether the task's agent has lately rejected an object that it needs.
+  bool has_no_room_for(const std::string& task) const;
   // False if too many are under way.
-  bool begin_copy(const Copy& copy);
+  bool begin_copy(const Copy& copy, const std::string& beside = {});
   // `query` is for the agent's /synod/v1/content.
   void ask(const std::string& agent, const char* method, const std::string& query, Bytes body,
            const Answered& answered, Duration timeout = Duration::seconds(20));
@@ -85,7 +93,8 @@ class Keeper {
   void list(const std::string& agent);
   void note_failure(const std::string& agent, const Reference& object, const Error& error);
   void act();
-  Result<bool> deliver_to(const std::string& agent, const Reference& object, bool checks_room);
+  Result<bool> deliver_to(const std::string& agent, const Reference& object, bool checks_room,
+                          const std::string& beside);
   void continue_copy(const std::shared_ptr<Transfer>& transfer);
   void collect(const Needs& needs);
 

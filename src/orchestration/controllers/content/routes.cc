@@ -124,6 +124,7 @@ class ContentRoutes {
   }
 
   // The body lists, by the name of a service in the group, the objects of its next version.
+  // `stops` names the services that the caller is about to stop and start again.
   void deliver(const std::string& group, http::Request request, http::Responder responder) {
     constexpr std::size_t body_size_max = 1 << 20;
     const Bytes body = std::move(request.body);
@@ -131,13 +132,21 @@ class ContentRoutes {
     if (!asked.ok() || !asked->is_object() || group == "/") {
       return responder.respond(refusal(400, "The group or the body is not valid"));
     }
-    keeper_.refresh([this, group, asked = *asked,
+    keeper_.refresh([this, group, asked = *asked, stops = query_of(request, "stops"),
                      to = std::make_shared<http::Responder>(std::move(responder))] {
-      bool have_arrived = true;
+      const std::string prefix = group.substr(1) + "/";
+      for (const std::string_view name : text::fields(stops, ",")) {
+        if (const Status can = keeper_.check_can_restart(prefix + std::string(name)); !can.ok()) {
+          return to->respond(refusal(409, can.error().message));
+        }
+      }
+      Deliveries all;
       for (const auto& [name, objects] : asked.members()) {
-        const auto arrived =
-            keeper_.deliver(group.substr(1) + "/" + name,
-                            references_in(json::to_string(objects), namespace_of(group)));
+        all[prefix + name] = references_in(json::to_string(objects), namespace_of(group));
+      }
+      bool have_arrived = true;
+      for (const auto& [app, objects] : all) {
+        const auto arrived = keeper_.deliver(app, all);
         if (!arrived.ok()) {
           return to->respond(refusal(409, arrived.error().message));
         }

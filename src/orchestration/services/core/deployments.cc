@@ -260,6 +260,7 @@ void Core::restart(const std::string& name, const Deploy& event, Instant now, Ef
   }
   entry.app.changed_ms = entry.app.configured_ms = event.at_ms;
   entry.app.changed_by = event.by;
+  await_image_of_restart(&entry);
   begin_deployment(entry, &before, event);
   remember(name, &before, event.at_ms, &entry.app, event.request, effects);
   effects.push_back(Note{name, 0, "wanted", "restarted", "", ""});
@@ -461,9 +462,7 @@ void Core::take_up(const Lead& event, Effects& effects) {
   std::vector<Intent> intents = event.intents;
   for (const Intent& intent : intents) {
     const std::string& id = intent.change->id;
-    const bool is_known =
-        std::any_of(plans.begin(), plans.end(), [&id](const Plan& plan) { return plan.id == id; });
-    if (!is_known && !intent.change->passing) {
+    if (std::ranges::count(plans, id, &Plan::id) == 0 && !intent.change->passing) {
       plans.push_back({id, intent.change->at_ms, intent.steps, {}});
     }
   }

@@ -43,22 +43,37 @@ bool may_add_network_volume(const App& former, const App& app) {
          app.container.find("volume-opt=") != std::string::npos;
 }
 
-// Files of the content store and the images of Compose services are named by their digests.
-bool names_new_digest(const std::string& before, std::string_view now) {
-  constexpr std::string_view marker = "@sha256:";
+// Whether JSON text has a string that `before` lacks from the marker to its end.
+bool has_new_value(const std::string& before, std::string_view now, std::string_view marker) {
   for (auto at = now.find(marker); at != std::string_view::npos; at = now.find(marker, at + 1)) {
-    if (before.find(now.substr(at, marker.size() + 64)) == std::string::npos) {
+    const std::size_t end = now.find('"', at + marker.size());
+    if (before.find(now.substr(at, end - at + 1)) == std::string::npos) {
       return true;
     }
   }
   return false;
 }
 
+// Files of the content store are named by their digests.
+bool names_new_content(const App& former, const App& app) {
+  return has_new_value(former.container, app.container, "@sha256:") ||
+         has_new_value(former.pod, app.pod, "@sha256:") ||
+         (app.image.name.empty() &&
+          has_new_value(former.container, app.container, R"("image":")")) ||
+         has_new_value(former.pod, app.pod, R"("id":")");
+}
+
+// Each start may ask the registry: it is told to, or its login may have changed.
+bool may_pull_again(const App& app) {
+  return app.secrets.find(R"("pull":")") != std::string::npos ||
+         app.container.find(R"("forcePullImage":true)") != std::string::npos;
+}
+
 // Without a task nothing can be stopped too early, and a wait would start the former version.
 bool needs_delivery(const Core::Entry& entry) {
   return entry.former && entry.held != 0 && !entry.tasks_on.empty() &&
-         (names_new_digest(entry.former->container, entry.app.container) ||
-          names_new_digest(entry.former->pod, entry.app.pod));
+         (names_new_content(*entry.former, entry.app) ||
+          (replaces_in_turn(entry.app) && may_pull_again(entry.app)));
 }
 
 }  // namespace
@@ -82,6 +97,11 @@ void await_image(const App* before, Core::Entry* entry) {
   entry->status.awaits_image =
       begins && is_shown(*entry) && (app.instances != 0 || app.global) &&
       (app.image.name.empty() ? needs_delivery(*entry) : may_disagree || insists_on_image(*entry));
+  entry->tracking.pull.reset();
+}
+
+void await_image_of_restart(Core::Entry* entry) {
+  entry->status.awaits_image |= may_pull_again(entry->app) && needs_delivery(*entry);
   entry->tracking.pull.reset();
 }
 

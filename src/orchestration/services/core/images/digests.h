@@ -13,6 +13,7 @@ void inherit_digest(const App& before, Core::Entry* entry);
 
 // After a change. `before`: null if the app is new.
 void await_image(const App* before, Core::Entry* entry);
+void await_image_of_restart(Core::Entry* entry);
 
 // Whether the app keeps waiting if its image cannot be pulled. Otherwise its tasks try themselves.
 bool insists_on_image(const Core::Entry& entry);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/storage/bindings.h"
 
 namespace synod::services::core {
@@ -50,6 +51,9 @@ void review_home(const App& app, const Update& event, const std::string& token,
                  Instance* instance) {
   const bool has_no_files = event.never_began && !app.layer.empty() &&
                             app.keeps != Keeps::volumes && instance->home.empty();
+  // Only anonymous volumes are worth waiting for room.
+  instance->home_is_new |=
+      event.lacks_room && !instance->may_have_volumes && returns_to_its_files(app, *instance);
   if (has_no_files || !std::exchange(instance->home_is_new, false)) {
     return;
   }

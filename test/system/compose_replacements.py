@@ -1,0 +1,230 @@
+#!/usr/bin/python3
+"""No restart or update stops a service whose replacement cannot start.
+
+    compose_replacements.py --synod PROGRAM [--only NAME,...]
+
+Needs root; 77 without, or where images cannot be run.
+"""
+import base64
+import contextlib
+import json
+import os
+import resource
+import subprocess
+import sys
+
+from cluster import Cluster, wait_for, why_no_images
+from compose_daily import Day
+from compose_rig import Hub, busybox_files, expect, expect_in, image_of
+from conditions import kill_leader
+from image_space import room_for_images
+from images import SKIPPED, enter_network
+from reported import parse_options, run_checks
+
+DATABASE = 'services: {db: {image: box, restart: always, volumes: ["data:/data"], %s}}\nvolumes: {data: }'
+STOPS_FIRST = {'minimumHealthCapacity': 0, 'maximumOverCapacity': 0}
+
+
+@contextlib.contextmanager
+def cordoned(day, app):
+    agent = json.loads(day.c.run('ps', app, '--output=json').stdout)['apps'][0]['tasks'][0]['agent_id']
+    day.synod('drain', agent, '--keep')
+    try:
+        yield
+    finally:
+        day.synod('drain', agent, '--off')
+
+
+def set_secret(day, path, value):
+    subprocess.run([day.c.synod, 'secret', 'set', path, '--dir', day.c.directory], input=value, text=True, check=True,
+                   capture_output=True, timeout=60)
+
+
+def submit(day, app):
+    directory = day.hub.write('apps', {'app.json': json.dumps(app)})
+    out = day.c.run('apply', f'{directory}/app.json', '--timeout=1s', check=False)
+    expect(f'it is accepted: {out.stderr}', out.returncode in (0, 1, 4), True)
+
+
+def is_held(day, app, before, *why):
+    def has_said_why():
+        expect('the instances', day.instances(app), before)
+        said = day.c.run('explain', app, check=False).stdout
+        return all(part in ' '.join(said.split()) for part in why)
+    wait_for(f'{app} to say {why}', has_said_why, 30, 0.3)
+    expect('the instances', day.instances(app), before)
+
+
+def is_replaced(day, app, before):
+    def is_done():
+        now = day.instances(app).values()
+        return len(now) == len(before) and all(one[0] == 'running' and one not in before.values() for one in now)
+    wait_for(f'{app} to be replaced', is_done, 45, 0.3)
+
+
+def running(day, app):
+    submit(day, app)
+    name = app['id']
+    wait_for(f'{name} to run', lambda: [phase for phase, _ in day.instances(name).values()] == ['running'], 30, 0.2)
+    return day.instances(name)
+
+
+def a_restart_waits_for_a_cordoned_node(day):
+    compose = day.compose('cordon', DATABASE % '')
+    compose('up', '-d')
+    before = day.instances('cordon/db')
+    with cordoned(day, 'cordon/db'):
+        day.c.run('restart', 'cordon/db', '--timeout=1s', check=False)
+        is_held(day, 'cordon/db', before, 'keeps running', 'cordoned')
+        kill_leader(day.c, 'schedulers')
+        wait_for('the next leader', lambda: day.c.run('ps', 'cordon/db', check=False).returncode == 0
+                 and day.instances('cordon/db') == before, 30, 0.2)
+        is_held(day, 'cordon/db', before, 'keeps running', 'cordoned')
+    is_replaced(day, 'cordon/db', before)
+    compose('down', '-v')
+
+
+def an_app_that_is_not_tied_leaves_a_cordoned_node(day):
+    before = running(day, {'id': 'free', 'cmd': 'sleep 999', 'cpus': 0.1, 'upgradeStrategy': STOPS_FIRST})
+    with cordoned(day, 'free'):
+        day.synod('restart', 'free')
+        is_replaced(day, 'free', before)
+    day.synod('kill', 'free')
+
+
+def a_refresh_stops_nothing_on_a_cordoned_node(day):
+    compose = day.compose('refresh', 'services: {a: {image: box, volumes: ["./src:/src"]}}')
+    compose('up', '-d', '--portable')
+    before = day.instances('refresh/a')
+    day.hub.write('refresh', {'src/x': 'new'})
+    with cordoned(day, 'refresh/a'):
+        expect_in(compose('up', '-d', '--wait-timeout=10', code=1), 'could not start again')
+    expect('the instances', day.instances('refresh/a'), before)
+    compose('down')
+
+
+def an_update_that_fits_nowhere_stops_nothing(day):
+    app = {'id': 'fits', 'cmd': 'sleep 999', 'cpus': 0.1, 'upgradeStrategy': STOPS_FIRST}
+    before = running(day, app)
+    for change, why in ({'cpus': 900}, '900 cpus'), ({'constraints': [['hostname', 'IS', 'typo']]}, 'constraints'):
+        submit(day, {**app, **change})
+        is_held(day, 'fits', before, 'keeps running', why)
+    day.synod('kill', 'fits')
+
+
+def an_app_that_waits_does_not_take_the_room(day):
+    compose = day.compose('room', DATABASE % '')
+    compose('up', '-d')
+    before = day.instances('room/db')
+    app = json.loads(day.synod('inspect', 'room/db', '--output=json'))
+    submit(day, {**app, 'cpus': round(0.6 * day.c.status()['agents'][0]['total']['cpus'], 2)})
+    is_replaced(day, 'room/db', before)
+    before = day.instances('room/db')
+    app = json.loads(day.synod('inspect', 'room/db', '--output=json'))
+    submit(day, {'id': 'batch', 'cmd': 'sleep 999', 'cpus': app['cpus'], 'constraints': app['constraints']})
+    day.synod('restart', 'room/db', '--timeout=30s')
+    is_replaced(day, 'room/db', before)
+    day.synod('kill', 'batch')
+    compose('down', '-v')
+
+
+def a_restart_waits_for_a_deleted_secret(day):
+    set_secret(day, '/hush/word', 'one')
+    before = running(day, {'id': 'hush/a', 'cmd': 'sleep 999', 'cpus': 0.1, 'upgradeStrategy': STOPS_FIRST,
+                           'secrets': {'w': {'source': 'hush/word'}}, 'env': {'W': {'secret': 'w'}}})
+    day.synod('secret', 'rm', '/hush/word', '--force')
+    day.c.run('restart', 'hush/a', '--timeout=1s', check=False)
+    is_held(day, 'hush/a', before, 'keeps running', 'hush/word')
+    day.synod('kill', 'hush/a')
+
+
+def a_tag_is_pulled_first(day):
+    compose = day.compose('tag', DATABASE % '')
+    compose('up', '-d')
+    before = day.instances('tag/db')
+    app = json.loads(day.synod('inspect', 'tag/db', '--output=json'))
+    app['container']['docker']['image'] = 'box:typo'
+    submit(day, app)
+    is_held(day, 'tag/db', before, 'box:typo', 'no instance was replaced')
+    compose('down', '-v')
+
+
+def an_image_with_a_login_is_pulled_first(day):
+    def log_in(password):
+        auth = base64.b64encode(f'ann:{password}'.encode()).decode()
+        set_secret(day, '/private/login', json.dumps({'auths': {registry.host: {'auth': auth}}}))
+
+    def version(tag):
+        return {'id': 'private/a', 'cpus': 0.1, 'secrets': {'login': {'source': 'private/login'}},
+                'container': {'type': 'DOCKER', 'docker': {
+                    'image': f'{registry.host}/library/private:{tag}', 'pullConfig': {'secret': 'login'},
+                    'parameters': [{'key': 'volume', 'value': 'private-data:/data'}]}}}
+    registry = day.hub.registry
+    registry.private['library/private'] = 'ann:word'
+    day.hub.push('private:1', registry.images['library/box', 'latest'])
+    log_in('word')
+    before = running(day, version(1))
+    submit(day, version(2))
+    is_held(day, 'private/a', before, 'private:2', 'no instance was replaced')
+    day.hub.push('private:2', registry.images['library/box', 'latest'])
+    is_replaced(day, 'private/a', before)
+    before = day.instances('private/a')
+    log_in('wrong')
+    day.c.run('restart', 'private/a', '--timeout=1s', check=False)
+    is_held(day, 'private/a', before, 'no instance was replaced')
+    day.synod('kill', 'private/a')
+
+
+def the_images_of_a_pod_are_pulled_first(day):
+    def version(*images):
+        return {'id': 'pod', 'scheduling': {'upgrade': STOPS_FIRST}, 'containers': [
+            {'name': f'c{n}', 'resources': {'cpus': 0.1, 'mem': 32}, 'image': {'kind': 'DOCKER', 'id': image},
+             'exec': {'command': {'shell': 'sleep 999'}}} for n, image in enumerate(images)]}
+    day.hub.push('box:2', day.hub.registry.images['library/box', 'latest'])
+    before = running(day, version('box', 'box'))
+    submit(day, version('box:2', 'box:typo'))
+    is_held(day, 'pod', before, 'box:typo', 'no instance was replaced')
+    submit(day, version('box:2', 'box:2'))
+    is_replaced(day, 'pod', before)
+    day.synod('kill', 'pod')
+
+
+def a_limit_of_open_files_is_at_most_the_agents(day):
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    may_raise = subprocess.run(['prlimit', f'--nofile={hard + 1}', 'true'], capture_output=True).returncode == 0
+    compose = day.compose('files', 'services: {a: {image: box, command: [sh, -c, "ulimit -n; exec serve"], '
+                                   f'ulimits: {{nofile: {hard + 1}}}}}}}')
+    compose('up', '-d')
+    wait_for('its limit', lambda: f'{hard + may_raise}' in day.c.run('logs', 'files/a').stdout.split())
+    said = day.c.run('logs', 'files/a')
+    expect('a warning', 'nofile is lowered' in said.stdout + said.stderr, not may_raise)
+    compose('down')
+
+
+def main():
+    options = parse_options()
+    enter_network()
+    if os.geteuid() != 0:
+        print('skipped: not root')
+        return SKIPPED
+    hub = Hub()
+    try:
+        with open(os.path.expanduser('~/.config/containers/registries.conf'), 'a', encoding='utf-8') as file:
+            file.write(f'[[registry]]\nlocation = "{hub.registry.host}"\ninsecure = true\n')
+        hub.push('box', image_of(busybox_files(hub.directory), Cmd=['serve']))
+        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=2) as cluster:
+            if why_not := why_no_images(cluster.addresses('agent')):
+                print(f'skipped: {why_not}')
+                return SKIPPED
+            run_checks(options, Day(cluster, hub), an_app_that_is_not_tied_leaves_a_cordoned_node,
+                       a_refresh_stops_nothing_on_a_cordoned_node, an_update_that_fits_nowhere_stops_nothing,
+                       an_app_that_waits_does_not_take_the_room, a_restart_waits_for_a_deleted_secret, a_tag_is_pulled_first,
+                       an_image_with_a_login_is_pulled_first, the_images_of_a_pod_are_pulled_first,
+                       a_limit_of_open_files_is_at_most_the_agents, a_restart_waits_for_a_cordoned_node)
+    finally:
+        hub.close()
+    return 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())
