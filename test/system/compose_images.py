@@ -165,7 +165,8 @@ def a_restart_needs_no_registry(r: Releases) -> None:
 
 CHECKS = (a_failed_pull_changes_nothing, the_old_container_serves_during_a_pull,
           a_stack_follows_its_tag_and_rolls_back, only_a_pull_moves_a_project, a_restart_needs_no_registry,
-          a_pull_applies_to_a_service_that_is_built, a_build_has_its_secrets, a_build_begins_with_another_services_image)
+          a_pull_applies_to_a_service_that_is_built, a_build_has_its_secrets,
+          a_build_begins_with_another_services_image)
 
 
 def main() -> int:

@@ -218,8 +218,9 @@ def main():
                 return SKIPPED
             run_checks(options, Day(cluster, hub), an_app_that_is_not_tied_leaves_a_cordoned_node,
                        a_refresh_stops_nothing_on_a_cordoned_node, an_update_that_fits_nowhere_stops_nothing,
-                       an_app_that_waits_does_not_take_the_room, a_restart_waits_for_a_deleted_secret, a_tag_is_pulled_first,
-                       an_image_with_a_login_is_pulled_first, the_images_of_a_pod_are_pulled_first,
+                       an_app_that_waits_does_not_take_the_room, a_restart_waits_for_a_deleted_secret,
+                       a_tag_is_pulled_first, an_image_with_a_login_is_pulled_first,
+                       the_images_of_a_pod_are_pulled_first,
                        a_limit_of_open_files_is_at_most_the_agents, a_restart_waits_for_a_cordoned_node)
     finally:
         hub.close()

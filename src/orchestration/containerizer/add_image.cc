@@ -289,7 +289,7 @@ void add_passwd_entry(const ImageFiles& image, const Surroundings& around, Plan&
 
 // A node that is itself a container may not raise its limit, and the usual Compose files of
 // databases ask for more. Returns a line of its preparation.
-std::string lower_open_files_limit(const Options& options, Container& container) {
+std::string cap_nofile(const Options& options, Container& container) {
   std::string warning;
   for (ProcessLimit& limit : container.limits) {
     if (container.is_docker && limit.type == "RLIMIT_NOFILE" &&
@@ -435,8 +435,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
       is_command ? request.tasks.front().command() : request.executor.command();
   const mesos::VolumeLabels volumes =
       is_command ? mesos::volume_labels_of(request.tasks.front()) : mesos::VolumeLabels();
-  const std::string required =
-      require_data(options, request, container) + lower_open_files_limit(options, container);
+  const auto required = require_data(options, request, container) + cap_nofile(options, container);
   SYNOD_TRY(add_setup(options, request, image, volumes, directory, plan));
   hide_cluster_directory(options.work_dir, &container);
   locate_content(options.work_dir, container);
