@@ -296,11 +296,31 @@ def compose_rejects_the_rest_by_name(d: Day) -> None:
     expect('what was started', compose('ps', '-a', '-q'), '')
 
 
+def the_port_of_replicas_follows_a_new_address(d: Day) -> None:
+    compose = d.compose('float', 'services: {web: {image: box, hostname: web, scale: 2, ports: ["8002:80"], '
+                                 'healthcheck: {test: "true", interval: 1s}}}')
+    compose('up', '-d')
+    expect('ps', compose('ps', '--format', '{{.Health}}'), 'healthy\nhealthy\n')
+    client = f'compose-client-{os.getpid()}'
+    subprocess.run(['ip', 'netns', 'add', client], check=True)
+    try:
+        subprocess.run(f'ip link add out up type veth peer name eth0 netns {client} && ip addr add 192.0.2.1/24 dev out'
+                       f' && ip -n {client} addr add 192.0.2.2/24 dev eth0 && ip -n {client} link set eth0 up',
+                       shell=True, check=True)
+        for address in '192.0.2.11', '192.0.2.12', '192.0.2.13':  # one could meet a slow refresh by chance
+            subprocess.run(['ip', 'addr', 'add', f'{address}/32', 'dev', 'out'], check=True)
+            get = ['ip', 'netns', 'exec', client, 'curl', '-sf', '-m1', '--noproxy', '*', f'http://{address}:8002']
+            wait_for(address, lambda: subprocess.run(get, capture_output=True, check=False).stdout == b'web\n', 4, 0.1)
+    finally:
+        subprocess.run(['ip', 'netns', 'del', client], check=True)
+    compose('down')
+
+
 CHECKS = (exited_containers_are_started, a_server_that_stays_down_is_a_failure,
           only_compose_up_runs_a_migration_again, compose_file_selects_the_files,
           a_dockerfile_may_have_copy_link, a_missing_external_volume_is_named, compose_starts_and_lists_services,
           compose_stops_and_starts_services, compose_prints_logs_and_runs_commands, compose_builds_only_when_asked,
-          compose_prints_the_project, compose_rejects_the_rest_by_name)
+          compose_prints_the_project, compose_rejects_the_rest_by_name, the_port_of_replicas_follows_a_new_address)
 
 
 def main() -> int:

@@ -49,8 +49,16 @@ void Dataplane::refresh_addresses() {
   }
   gateway_.set_machine_addresses(std::move(addresses));
   const bool publishes = virtual_ips_ != nullptr && virtual_ips_->publishes_ports();
-  timer_ = lane_.after(publishes ? published_refresh_interval : addresses_refresh_interval,
-                       [this] { refresh_addresses(); });
+  refresh_at_ = Instant::max();
+  refresh_addresses_within(publishes ? published_refresh_interval : addresses_refresh_interval);
+}
+
+void Dataplane::refresh_addresses_within(Duration delay) {
+  if (lane_.now() + delay < refresh_at_) {
+    refresh_at_ = lane_.now() + delay;
+    refresh_.reset();
+    lane_.after(delay, refresh_.wrap([this] { refresh_addresses(); }));
+  }
 }
 
 void Dataplane::start_virtual_ips(const DataplanePorts& ports, names::Directory& directory) {
@@ -66,6 +74,13 @@ void Dataplane::start_virtual_ips(const DataplanePorts& ports, names::Directory&
   }
   VirtualIpOptions options = *options_.virtual_ips;
   options.machine = options_.address;
+  // The app may be the first to publish a port, which must not wait for the slow refresh.
+  options.on_published = [this, tell = options.on_published](const auto&... what) {
+    refresh_addresses_within(published_refresh_interval);
+    if (tell) {
+      tell(what...);
+    }
+  };
   virtual_ips_ =
       std::make_unique<VirtualIps>(lane_, network_, ports.listening_datagrams, directory,
                                    steering_.get(), std::move(options), gateway_.handler());
@@ -208,6 +223,7 @@ void Dataplane::uninstall(std::function<void()> done) {
   if (steering_ != nullptr) {
     steering_->uninstall(std::move(then));
   } else {
+    refresh_.reset();
     lane_.cancel(timer_);
     timer_ = lane_.after(Duration(), std::move(then));
   }

@@ -82,6 +82,7 @@ class Dataplane {
   void start_virtual_ips(const DataplanePorts& ports, names::Directory& directory);
   void start_dns(const DataplanePorts& ports, names::Directory& directory);
   void refresh_addresses();
+  void refresh_addresses_within(Duration delay);
 
   ports::Lane& lane_;
   ports::Network& network_;
@@ -98,6 +99,8 @@ class Dataplane {
   std::unique_ptr<StandbyAddresses> standby_addresses_;
   std::unique_ptr<names::DnsServer> dns_;
   ports::TimerId timer_;
+  Instant refresh_at_ = Instant::max();
+  ports::Scope refresh_;
 };
 
 }  // namespace synod::dataplane
