@@ -74,23 +74,32 @@ class Connection:
         self.server: Address | None = None
         self.ends: Ends | None = None
         self.tcp: asyncio.WriteTransport | None = None
+        self.dial: asyncio.Task[None] | None = None
 
     def close(self) -> None:
+        if self.dial:
+            self.dial.cancel()
         if self.ends:
             self.ends[1].transport.abort()
-        self.ends = None
+        self.ends = self.dial = None
+
+    async def connect(self, server: Address) -> None:
+        ends = await asyncio.open_connection(*server, local_addr=(self.host, 0))
+        self.tcp = ends[1].transport
+        await ends[1].start_tls(self.tls, server_hostname=server[0])
+        self.ends = ends
 
     async def request(self, server: Address, line: str, body: bytes, kind: str) -> bytes:
         """The body of a stream is left to be read."""
         async with self.turn:
             if self.ends is None or self.ends[1].is_closing() or self.ends[0].at_eof() or server != self.server:
                 self.close()
-                self.ends = ends = await asyncio.open_connection(*server, local_addr=(self.host, 0))
-                self.tcp = ends[1].transport
-                await ends[1].start_tls(self.tls, server_hostname=server[0])
-                if self.ends is not ends:
-                    ends[1].transport.abort()
-                    raise EOFError('it was closed during its handshake')
+                self.dial = dial = asyncio.create_task(self.connect(server))
+                await asyncio.wait([dial])
+                if not dial.cancelled():
+                    dial.result()
+            if self.ends is None:
+                raise EOFError('it was closed during its handshake')
             self.server, (reader, writer) = server, self.ends
             writer.write(f'{line} HTTP/1.1\r\nHost: {server[0]}\r\nContent-Type: {kind}\r\n'
                          f'Accept: {kind}\r\nContent-Length: {len(body)}\r\n\r\n'.encode() + body)
