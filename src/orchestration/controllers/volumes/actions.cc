@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/superseded.h"
 #include "orchestration/services/records/volume_json.h"
 #include "platform/access/limits.h"
@@ -184,7 +183,7 @@ void Actions::commit(const Operation& operation, const Part& part, const Agents:
       part.sets_aside ? "&set_aside=true" : "", operation.is_restricted ? "&only_own=true" : "");
   // A container that never starts there would not record it, and `down -v` would leave it.
   const volumes::Volume* former = core_.volumes().find({part.former_agent, part.name});
-  if (part.kind == "anonymous" || is_anonymous_name(part.name, operation.app, part.instance)) {
+  if (part.kind == "anonymous") {
     const std::string app =
         part.mounted_by.empty() ? operation.app : volumes::app_of(part.mounted_by);
     query += "&owner=" + http::percent_encode(anonymous_owner(app));

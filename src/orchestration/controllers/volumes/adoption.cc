@@ -29,14 +29,33 @@ std::string app_of_reserved(const core::Core& core, const std::string& name) {
   return "";
 }
 
-}  // namespace
-
 // "shop_db.1.anonymous.data-5f3a1c22"; after `up -V`, "shop_db.1-r1766738400000.anonymous...".
 bool is_anonymous_name(const std::string& name, const std::string& app, std::uint32_t instance) {
   const std::string own = core::as_word(app) + "." + std::to_string(instance);
   const std::size_t mark = name.find(".anonymous.", own.size());
   return mark != std::string::npos && name.starts_with(mark == own.size() ? own : own + "-r") &&
          name.find(containerizer::set_aside_mark) == std::string::npos;
+}
+
+}  // namespace
+
+std::optional<AppVolume> adopted_anonymous(const std::string& name, const Mounter& mounter) {
+  if (!is_anonymous_name(name, mounter.app, mounter.instance) ||
+      name.find('/') != std::string::npos) {
+    return std::nullopt;
+  }
+  return app_volume_of({.kind = volumes::Kind::anonymous, .name = name, .users = {mounter.name()}});
+}
+
+void adopt_anonymous_parts(Records& records) {
+  for (auto& [id, operation] : records.operations) {
+    for (Part& part : operation.parts) {
+      if (part.kind == "named" && is_anonymous_name(part.name, operation.app, part.instance)) {
+        part.kind = "anonymous";
+        part.mounted_by = operation.app + "." + std::to_string(part.instance);
+      }
+    }
+  }
 }
 
 bool is_volume_at(const StoredVolume& stored, const std::string& path,

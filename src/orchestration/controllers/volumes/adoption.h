@@ -9,8 +9,10 @@
 
 namespace synod::services::volume_ops {
 
-// Whether the volume of that name is an anonymous one of the instance.
-bool is_anonymous_name(const std::string& name, const std::string& app, std::uint32_t instance);
+// The volume of that name in a backup, if it is an anonymous one of the instance.
+std::optional<AppVolume> adopted_anonymous(const std::string& name, const Mounter& mounter);
+// The operations of 0.7.0 call anonymous volumes named.
+void adopt_anonymous_parts(Records& records);
 
 // Whether `stored` is the volume at that path, or has grown from that seed. A persistent one must
 // also have that reservation, if one is given.

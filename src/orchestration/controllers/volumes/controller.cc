@@ -55,6 +55,7 @@ void Controller::lead(operations::Store& store, const Bytes& stored) {
     return;
   }
   records_ = *std::move(records);
+  adopt_anonymous_parts(records_);
   std::vector<std::string> running;
   for (const auto& [id, operation] : records_.operations) {
     if (operation.step != Step::done) {

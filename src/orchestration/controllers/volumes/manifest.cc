@@ -53,12 +53,9 @@ void add_saved_anonymous(const Situation& situation, std::uint32_t number, Volum
     for (const json::Value& saved :
          is_member ? situation.request.manifest["instances"].items() : json::Value::Array()) {
       for (const json::Value& one : saved["volumes"].items()) {
-        const std::string name(one["name"].as_string());
-        if (is_anonymous_name(name, mounter.app, mounter.instance) &&
-            name.find('/') == std::string::npos &&
-            std::ranges::count(set->volumes, name, &AppVolume::name) == 0) {
-          set->volumes.push_back(app_volume_of(
-              {.kind = volumes::Kind::anonymous, .name = name, .users = {mounter.name()}}));
+        const auto own = adopted_anonymous(std::string(one["name"].as_string()), mounter);
+        if (own && std::ranges::count(set->volumes, own->name, &AppVolume::name) == 0) {
+          set->volumes.push_back(*own);
         }
       }
     }
