@@ -325,7 +325,7 @@ json::Value BackupDuty::document(const nodes::NodeRound& round, const access::Pa
     }
   }
   json::Value unprotected = json::Value::object();
-  for (const auto& [path, what] : schedule.unprotected) {
+  for (const auto& [path, what] : unprotected_data(schedule)) {
     if (pass.may(access::Right::read, path)) {
       unprotected.append_member(path, what);
     }
@@ -407,7 +407,7 @@ std::vector<BackupDuty::Warning> BackupDuty::warnings() const {
   if (schedule.is_enabled && !schedule.verify_problem.empty()) {
     texts.push_back("the backups were not verified: " + schedule.verify_problem);
   }
-  for (const auto& [path, what] : schedule.unprotected) {
+  for (const auto& [path, what] : unprotected_data(schedule)) {
     if (schedule.is_enabled) {
       texts.push_back(fmt::format("{} has data without a backup: {}", path, what));
     }

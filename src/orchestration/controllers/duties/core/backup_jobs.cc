@@ -11,6 +11,7 @@ using JobState = BackupJob::State;
 using RunningJobs = std::vector<const BackupJob*>;
 
 constexpr std::int64_t queued_ms_max = std::int64_t{24} * 3600 * 1000;
+constexpr std::int64_t joint_ms_min = 300'000;
 constexpr std::int64_t result_life_ms = 300'000;
 // A job that takes long may hang, so it makes way for others after a while.
 constexpr std::int64_t new_job_ms = 20'000;
@@ -22,6 +23,20 @@ constexpr int jobs_per_namespace = 3;
 std::string backup_namespace(const std::string& path) {
   const std::size_t end = path.find('/', 1);
   return end == std::string::npos ? "" : path.substr(0, end);
+}
+
+bool spans_namespaces(const BackupJob& job) {
+  return std::ranges::any_of(job.others, [&job](const std::string& other) {
+    return backup_namespace(other) != backup_namespace(job.path);
+  });
+}
+
+bool have_common_app(const BackupJob& one, const BackupJob& other) {
+  const auto is_in_other = [&other](const std::string& id) {
+    return id == other.path || std::ranges::count(other.others, id) != 0;
+  };
+  return one.kind == other.kind &&
+         (is_in_other(one.path) || std::ranges::any_of(one.others, is_in_other));
 }
 
 bool is_restored_by(const BackupJob& restore, const BackupJob& other) {
@@ -40,7 +55,7 @@ bool may_start(const BackupJob& job, const RunningJobs& running) {
     alike += is_alike ? 1 : 0;
     if (job.kind == JobKind::prune || other->kind == JobKind::prune ||
         is_restored_by(job, *other) || is_restored_by(*other, job) ||
-        (is_alike && (other->path == job.path || (job.suspends && other->suspends)))) {
+        have_common_app(job, *other) || (is_alike && job.suspends && other->suspends)) {
       return false;
     }
   }
@@ -121,8 +136,13 @@ bool may_have_stray_job(const BackupSchedule& schedule, const BackupView& view) 
 }
 
 // Empty while it may go on.
-std::string why_given_up(const BackupJob& job, const BackupView& view) {
+std::string why_given_up(const BackupJob& job, const BackupView& view, Duration every) {
   const std::int64_t age = view.now.millis - job.since.millis;
+  // One team could hold it up, so the parts get the other half of the interval.
+  if (!job.parts.empty() && spans_namespaces(job) &&
+      view.now.millis - job.cycle_at.millis > std::max(every.millis() / 2, joint_ms_min)) {
+    return "it has taken half of the interval";
+  }
   if (job.state == JobState::queued) {
     return age > queued_ms_max ? "it has waited a day for other jobs, or for a node" : "";
   }
@@ -140,13 +160,12 @@ std::string why_given_up(const BackupJob& job, const BackupView& view) {
 
 void note_backup(BackupSchedule& schedule, const BackupJob& job, const BackupOutcome& outcome,
                  WallTime now) {
-  std::vector<std::string> ids = job.others;
-  ids.push_back(job.path);
-  for (const std::string& id : ids) {
+  for (const std::string& id : apps_of(job)) {
     if (const auto app = schedule.apps.find(id); app != schedule.apps.end()) {
       app->second.problem = outcome.problem;
       if (outcome.problem.empty()) {
         app->second.saved_at = outcome.resumed.empty() ? job.since : job.cycle_at;
+        app->second.apart = job.apart;
       }
     }
   }
@@ -169,7 +188,13 @@ void note_verification(BackupSchedule& schedule, const BackupOutcome& outcome, W
 }
 
 void end_job(BackupSchedule& schedule, BackupJob& job, const BackupOutcome& outcome, WallTime now) {
-  if (job.kind == JobKind::backup) {
+  job.state = JobState::done;
+  if (!job.parts.empty() && !outcome.problem.empty()) {
+    // The reason may quote the command of another team.
+    for (const BackupJob& part : parts_of(job, spans_namespaces(job) ? "" : outcome.problem)) {
+      add_job(schedule, part, now);
+    }
+  } else if (job.kind == JobKind::backup) {
     note_backup(schedule, job, outcome, now);
   } else if (job.kind == JobKind::verify) {
     note_verification(schedule, outcome, now);
@@ -179,7 +204,6 @@ void end_job(BackupSchedule& schedule, BackupJob& job, const BackupOutcome& outc
       schedule.abandoned.clear();
     }
   }
-  job.state = JobState::done;
   job.problem = outcome.problem;
   job.since = now;
 }
@@ -194,13 +218,35 @@ void make_way_for_restores(BackupSchedule& schedule, const BackupView& view) {
       if (job.kind == JobKind::backup && job.state == JobState::running &&
           is_restored_by(restore, job)) {
         abandon(schedule, job, view);
-        end_job(schedule, job, {"it has made way for a restore"}, view.now);
+        if (job.parts.empty()) {
+          end_job(schedule, job, {"it has made way for a restore"}, view.now);
+        } else {  // a part could use the volumes of that restore
+          BackupJob again = job;
+          again.state = JobState::queued;
+          job.state = JobState::done;
+          add_job(schedule, std::move(again), view.now);
+        }
       }
     }
   }
 }
 
 }  // namespace
+
+std::vector<std::string> apps_of(const BackupJob& job) {
+  std::vector<std::string> ids = job.others;
+  ids.push_back(job.path);
+  return ids;
+}
+
+std::vector<BackupJob> parts_of(const BackupJob& job, const std::string& problem) {
+  std::vector<BackupJob> parts = job.parts;
+  for (BackupJob& part : parts) {
+    part.apart = "no copy is of one moment with its sharers, because their joint copy has failed" +
+                 (problem.empty() ? "" : ": " + problem);
+  }
+  return parts;
+}
 
 void add_job(BackupSchedule& schedule, BackupJob job, WallTime now) {
   job.since = now;
@@ -226,7 +272,7 @@ void end_jobs(BackupSchedule& schedule, const BackupView& view) {
     }
     if (const auto outcome = view.job_outcomes.find(id); outcome != view.job_outcomes.end()) {
       end_job(schedule, job, outcome->second, view.now);
-    } else if (const std::string why = why_given_up(job, view); !why.empty()) {
+    } else if (const std::string why = why_given_up(job, view, schedule.every); !why.empty()) {
       abandon(schedule, job, view);
       end_job(schedule, job, {why}, view.now);
     }

@@ -16,17 +16,32 @@ bool is_saved(const BackupSchedule& schedule, const BackupItem& item) {
   return schedule.failures != 0 && item.problem.empty() && item.saved_at >= schedule.cycle_at;
 }
 
+void queue_if_due(BackupSchedule& schedule, const BackupJob& job, WallTime now) {
+  const BackupJob* earlier = find_job(schedule, BackupJob::Kind::backup, job.path);
+  const bool is_under_way = earlier != nullptr && earlier->cycle_at == schedule.cycle_at;
+  const std::vector<std::string> ids = apps_of(job);
+  const auto has_backup = [&](const auto& id) { return is_saved(schedule, schedule.apps[id]); };
+  const auto was_tried = [&](const auto& id) {
+    return has_backup(id) || !schedule.apps[id].problem.empty();
+  };
+  // A retry must not suspend or await the apps of the other parts again.
+  if (!job.parts.empty() && schedule.failures != 0 && std::ranges::any_of(ids, was_tried) &&
+      (!is_under_way || earlier->parts.empty())) {
+    for (const BackupJob& part : parts_of(job, "")) {
+      queue_if_due(schedule, part, now);
+    }
+  } else if (!is_under_way && !std::ranges::all_of(ids, has_backup)) {
+    add_job(schedule, job, now);
+  }
+}
+
 void queue_planned(BackupSchedule& schedule, const std::vector<BackupJob>& planned, WallTime now) {
   std::map<std::string, BackupItem> apps;
   for (const BackupJob& job : planned) {
-    bool is_done = is_saved(schedule, apps[job.path] = schedule.apps[job.path]);
-    for (const std::string& id : job.others) {
-      is_done &= is_saved(schedule, apps[id] = schedule.apps[id]);
+    for (const std::string& id : apps_of(job)) {
+      apps[id] = schedule.apps[id];
     }
-    const BackupJob* earlier = find_job(schedule, BackupJob::Kind::backup, job.path);
-    if (!is_done && (earlier == nullptr || earlier->cycle_at != schedule.cycle_at)) {
-      add_job(schedule, job, now);
-    }
+    queue_if_due(schedule, job, now);
   }
   schedule.apps = std::move(apps);
   add_job(schedule, {.kind = BackupJob::Kind::prune, .limit = prune_time_max}, now);
@@ -235,6 +250,16 @@ std::vector<std::string> skipped_apps(const BackupSchedule& schedule) {
     }
   }
   return ids;
+}
+
+std::map<std::string, std::string> unprotected_data(const BackupSchedule& schedule) {
+  std::map<std::string, std::string> all = schedule.unprotected;
+  for (const auto& [id, app] : schedule.apps) {
+    if (!app.apart.empty()) {
+      all.emplace(id, app.apart);
+    }
+  }
+  return all;
 }
 
 std::string problem_of(const BackupSchedule& schedule, const BackupItem& item, WallTime now,

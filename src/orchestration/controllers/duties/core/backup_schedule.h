@@ -7,6 +7,7 @@
 //             again.
 //             B4 Nothing is saved with a new setting until every working node has opened the same
 //                repository with it.
+//             B5 The failure of a job that has parts is not that of its apps.
 // Purity      Functions of their arguments.
 #pragma once
 
@@ -25,6 +26,7 @@ struct BackupItem {
   WallTime saved_at = {};    // when its last good run began
   std::string problem = {};  // of its last run
   std::string damage = {};   // that the last verification has found
+  std::string apart = {};    // why its last backup is not of one moment with its sharers'
 };
 
 struct BackupJob {
@@ -47,6 +49,8 @@ struct BackupJob {
   std::string process = {};  // this and the next as in BackupNode
   std::string hostname = {};
   std::string problem = {};
+  std::vector<BackupJob> parts = {};  // that take its place if it fails
+  std::string apart = {};             // of such a part: as in BackupItem
 
   bool is_requested() const { return !request.empty(); }
 };
@@ -121,6 +125,8 @@ BackupSchedule resumed_schedule(BackupSchedule previous, const BackupSchedule& f
 // Empty if no node can make the next backup.
 std::string next_host(const BackupSchedule& schedule, const BackupView& view);
 std::vector<std::string> skipped_apps(const BackupSchedule& schedule);
+// By path: the data that has no backup, or none of one moment.
+std::map<std::string, std::string> unprotected_data(const BackupSchedule& schedule);
 // Its failure, or that it is late; empty if all is well.
 std::string problem_of(const BackupSchedule& schedule, const BackupItem& item, WallTime now,
                        const std::string& app = "");
