@@ -579,7 +579,7 @@ groups:
         query: [restart, adopt, release]
         note: 'Adopting, and every change of an adopted ensemble, needs `own` on `/`. `synod ensemble adopt` prepares the coordinators, and sends `login`, `super_digest`, `coordinators` and `definition` as JSON.'
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
-      GET /synod/v1/stored-volumes: {at: {scheduler: read}, does: List volumes with their owners, query: [app, sizes, targets]}
+      GET /synod/v1/stored-volumes: {at: {scheduler: read}, does: List volumes with their owners, query: [app, sizes, targets, around]}
       DELETE /synod/v1/stored-volumes:
         at: {scheduler: change}
         does: Delete a volume that no instance has
@@ -603,7 +603,7 @@ groups:
         body: {kind!: backup|restore|import|move|remove, app: string, instance: integer, agent_id: string, volume: string,
                path: string, live: boolean, 'yes': boolean, force: boolean, manifest: object, only: [string],
                volume_id: string, host_paths: boolean, restricted: boolean, if_stopped: boolean,
-               with_instances: [string]}
+               with_instances: [string], with_volumes: [string], held: [string], queue: boolean}
       GET /synod/v1/volume-operations/{id}: {at: {scheduler: change}, does: Get an operation}
       POST /synod/v1/volume-operations/{id}:
         {internal: true, at: {scheduler: change}, does: Send or receive a piece of its data, query: [piece], body: bytes, gives: {200: bytes}}

@@ -307,6 +307,16 @@ void Catalog::on(const OwnerDeleted& deleted) {
     volume.owner = {};
     put(std::move(volume));
   }
+  // It no longer ties the backups of the volumes that it has shared.
+  const std::string user = "job:" + deleted.owner.name + ".1";
+  for (const auto& [key, known] : volumes_) {
+    if (deleted.owner.kind == Owner::Kind::job && known.users.size() > 1 &&
+        known.users.contains(user)) {
+      Volume volume = known;
+      volume.users.erase(user);
+      put(std::move(volume));
+    }
+  }
 }
 
 void Catalog::note_operation(const Key& key) {

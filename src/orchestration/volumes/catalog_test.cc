@@ -51,6 +51,14 @@ TEST_F(VolumeCatalog, a_listing_that_a_removal_has_overtaken_adopts_nothing) {
   EXPECT_EQ(bound(), "S1");
 }
 
+TEST_F(VolumeCatalog, a_deleted_job_no_longer_writes_to_the_volume_of_an_app) {
+  const User job{"job:shop.sum.1", "/shop/sum", {Owner::Kind::job, "shop.sum"}};
+  catalog_.use(user_, claims_, node_, State::current);
+  catalog_.use(job, claims_, node_, State::current);
+  catalog_.apply(OwnerDeleted{job.owner});
+  EXPECT_EQ(catalog_.find(key_)->users, std::set{user_.name});
+}
+
 TEST_F(VolumeCatalog, volumes_follow_an_agent_to_its_new_id) {
   catalog_.use(user_, claims_, node_, State::current);
   catalog_.apply(NodesSeen{{{"S1", false}, {"S2", true}}});

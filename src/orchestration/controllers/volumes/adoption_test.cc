@@ -118,5 +118,21 @@ TEST_F(RecordsOf070, every_volume_is_in_one_scheduled_backup) {
                                           "deleted named", "blog named", "blog anonymous"));
 }
 
+TEST_F(RecordsOf070, a_backup_lists_its_own_volumes_and_agent_and_no_others) {
+  list_agents();
+  const Request request;
+  const access::Pass pass = access::Pass::to_all();
+  const Facts facts;
+  const IsInProject is_in_project;
+  const Situation all{core_, request, pass, facts, is_in_project};
+  const json::Value targets = backup_targets(all);
+  for (const json::Value& target : targets.items()) {
+    Situation own = all;
+    EXPECT_THAT(narrow_to_backups(std::string(target["name"].as_string()), &own),
+                testing::Contains(std::string(target["uses"].items()[0]["agent_id"].as_string())));
+    EXPECT_EQ(json::to_string(backup_targets(own)), json::to_string(json::Value::Array{target}));
+  }
+}
+
 }  // namespace
 }  // namespace synod::services::volume_ops

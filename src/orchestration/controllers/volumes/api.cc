@@ -45,10 +45,11 @@ bool is_volume_name(const std::string& name) {
 }
 
 Result<Request> request_of(const json::Value& body) {
-  const std::set<std::string> fields = {"kind",       "app",        "instance",   "agent_id",
-                                        "volume",     "path",       "live",       "yes",
-                                        "manifest",   "force",      "only",       "volume_id",
-                                        "host_paths", "restricted", "if_stopped", "with_instances"};
+  const std::set<std::string> fields = {
+      "kind",           "app",          "instance",   "agent_id",   "volume",
+      "path",           "live",         "yes",        "manifest",   "force",
+      "only",           "volume_id",    "host_paths", "restricted", "if_stopped",
+      "with_instances", "with_volumes", "held",       "queue"};
   for (const auto& [name, value] : body.members()) {
     if (!fields.contains(name)) {
       return Error{ErrorCode::invalid_argument, "unknown field \"" + name + "\""};
@@ -62,12 +63,15 @@ Result<Request> request_of(const json::Value& body) {
   request.is_restricted = body["restricted"].as_bool();
   request.path = body["path"].as_string();
   request.with_host_paths = body["host_paths"].as_bool();
-  for (const json::Value& name : body["only"].items()) {
-    request.only.emplace(name.as_string());
+  for (const auto& [field, names] : {std::pair("only", &request.only),
+                                     {"with_instances", &request.with_instances},
+                                     {"with_volumes", &request.with_volumes},
+                                     {"held", &request.held}}) {
+    for (const json::Value& name : body[field].items()) {
+      names->emplace(name.as_string());
+    }
   }
-  for (const json::Value& name : body["with_instances"].items()) {
-    request.with_instances.emplace(name.as_string());
-  }
+  request.queues = body["queue"].as_bool();
   request.agent_id = body["agent_id"].as_string();
   request.volume = body["volume"].as_string();
   request.is_live = body["live"].as_bool();
@@ -84,8 +88,8 @@ Result<Request> request_of(const json::Value& body) {
                       : request.is_live && kind != Kind::backup        ? "only a backup can be live"
                       : kind == Kind::move && request.agent_id.empty() ? "a move needs agent_id"
                       : !request.only.empty() && !copies ? "only applies to a backup or restore"
-                      : !request.with_instances.empty() && !copies
-                          ? "with_instances applies to a backup or restore"
+                      : request.is_joint() && !copies
+                          ? "with_instances and with_volumes apply to a backup or restore"
                       : (kind == Kind::backup || kind == Kind::remove) && !request.agent_id.empty()
                           ? "agent_id does not apply"
                       : kind == Kind::import && !is_volume_name(request.volume)
@@ -164,22 +168,31 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
         failure_response({ErrorCode::not_found, "there is no app \"" + only + "\" with volumes"}));
   }
   inventory_.look([this, to, only, pass = request.pass, sizes = flag(request, "sizes", true),
-                   targets = flag(request, "targets", false)](Result<Facts> facts) {
+                   targets = flag(request, "targets", false),
+                   around = query_of(request, "around")](Result<Facts> facts) {
     if (!facts.ok()) {
       return to->respond(refusal(503, facts.error().message));
     }
     facts->has_sizes = sizes;
+    Request asked;
+    asked.target = only;
     std::set<std::string> ids;
-    for (const AgentFacts& agent : facts->agents) {
-      ids.insert(agent.id);
+    if (around.empty()) {
+      for (const AgentFacts& agent : facts->agents) {
+        ids.insert(agent.id);
+      }
+    } else {
+      Situation before{core_, asked, pass, *facts, is_in_project_};
+      ids = narrow_to_backups(around, &before);
     }
     inventory_.list(*std::move(facts), ids, [=, this](const Facts& listed) {
-      Request asked;
-      asked.target = only;
-      const Situation situation{core_, asked, pass, listed, is_in_project_};
+      Situation situation{core_, asked, pass, listed, is_in_project_};
+      if (!around.empty()) {
+        narrow_to_backups(around, &situation);  // again: the listing adopts anonymous volumes
+      }
       json::Value document = volumes_document(situation, controller_.records());
       if (targets) {
-        document.set("targets", backup_targets(situation));
+        document.set("targets", backup_targets(situation)).set("jobs", job_volumes(situation));
       }
       to->respond(answer(200, document));
     });
@@ -356,6 +369,8 @@ void VolumeApi::choose_agents(const std::shared_ptr<Planning>& planning,
   for (const Site& site : planning->sites) {
     ids.insert({site.agent_id, situation->set_of(site.instance).agent_id});
   }
+  // Measuring reads the directories of all volumes of the agent.
+  planning->facts.has_sizes = planning->request.kind != Kind::backup;
   inventory_.list(planning->facts, ids, [this, planning](Facts facts) {
     planning->facts = std::move(facts);
     ask_abilities(planning, Abilities::catalog);
@@ -394,7 +409,7 @@ void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, Abilities
     operation->by = planning->by;
   }
   const Status begun =
-      operation.ok() ? controller_.begin(*std::move(operation),
+      operation.ok() ? controller_.begin(*std::move(operation), planning->request.queues,
                                          [to = planning->to](const Operation& stored) {
                                            to->respond(answer(200, operation_document(stored)));
                                          })

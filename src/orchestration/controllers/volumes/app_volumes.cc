@@ -106,7 +106,8 @@ Mounter mounter_of(const core::Core& core, const core::Core::Entry& entry, std::
   mounter.is_tied = core::is_bound_to_home(app);
   mounter.ends_by_itself = entry.removed || app.name.starts_with(core::run_prefix) ||
                            app.labels.contains(core::one_off_label);
-  mounter.can_stop = app.instances == 0 || (app.pod.empty() && !app.global);
+  mounter.can_stop = app.instances == 0 || app.pod.empty();
+  mounter.is_global = app.global && app.instances != 0;
   if (const auto pin = app.labels.find(core::pin_label); pin != app.labels.end()) {
     mounter.pin = core::group_of(app.name) + " " + pin->second;
   }

@@ -35,7 +35,8 @@ struct Mounter {
   bool has_run = false;         // there, so it may use what it names
   bool is_tied = false;         // by its home; else that agent is only where it runs or has run
   bool ends_by_itself = false;  // a run of a job, or a one-off container
-  bool can_stop = true;         // it is no pod, and not global
+  bool can_stop = true;         // it is no pod
+  bool is_global = false;       // so it cannot leave its agent
   std::string pin = {};         // equal for the services of a project that are pinned together
   std::vector<AppVolume> volumes = {};
 
@@ -56,6 +57,7 @@ struct StoredVolume {
 };
 
 inline constexpr std::string_view named_directory = "volumes/";
+inline constexpr std::string_view job_user_prefix = "job:";  // in the catalog: "job:shop.report.1"
 
 bool is_stateful(const core::Core::Entry& entry);
 // Without its anonymous volumes. The instance need not exist.

@@ -92,12 +92,15 @@ void Controller::when_stored(std::function<void()> stored) {
   runner_.store(catalog_subject, {std::string(volumes_node), encode(records_)}, std::move(stored));
 }
 
-Status Controller::begin(Operation operation, const std::function<void(const Operation&)>& stored) {
+Status Controller::begin(Operation operation, bool queues,
+                         const std::function<void(const Operation&)>& stored) {
   if (unreadable_) {
     return *unreadable_;
   }
   for (const auto& [id, run] : runs_) {
-    if (const Operation& other = records_.operations.at(id); shares_data(operation, other)) {
+    const Operation& other = records_.operations.at(id);
+    const bool waits = queues && operation.kind == Kind::backup && other.kind == Kind::backup;
+    if (!waits && shares_data(operation, other)) {
       return Error{ErrorCode::busy, fmt::format("a volume {} of this data is under way, begun by "
                                                 "{}. An abandoned transfer ends after 20 s",
                                                 name_of(other.kind), other.by)};

@@ -38,8 +38,10 @@ class Controller final : public operations::Controller {
   std::string waits_for(const std::string& id) const;
   std::vector<operations::Summary> summaries() const override;
 
-  // Calls back once it is stored. busy if another one is under way for that app or volume.
-  Status begin(Operation operation, const std::function<void(const Operation&)>& stored);
+  // Calls back once it is stored. busy if another one is under way for that app or volume,
+  // unless both are backups and it `queues`: then it waits for the other's locks.
+  Status begin(Operation operation, bool queues,
+               const std::function<void(const Operation&)>& stored);
   // The same callback for one that exists.
   void confirm(const std::string& id, const std::function<void(const Operation&)>& stored);
   // Calls back once all earlier changes of the catalog are durable.

@@ -39,12 +39,12 @@ class Listing {
       }
     }
     for (const auto& [key, stored] : stored_) {
-      if (!listed_.contains(key)) {
+      if (!listed_.contains(key) && !situation.scope) {
         add_of_no_instance(*agents_.at(key.node), *stored);
       }
     }
-    for (const auto& [key, volume] : catalog_.all()) {
-      add_recorded(volume);
+    for (const volumes::Volume* volume : situation.recorded()) {
+      add_recorded(*volume);
     }
   }
 
@@ -238,10 +238,11 @@ json::Value volumes_document(const Situation& situation, const Records& records)
   json::Value unlisted = json::Value::array();
   json::Value overlays = json::Value::object();
   for (const AgentFacts& agent : situation.facts.agents) {
-    if (agent.has_overlay) {
+    // Which agents were asked would tell a team where the volumes of another are.
+    if (agent.has_overlay && !situation.scope) {
       overlays.append_member(agent.id, *agent.has_overlay);
     }
-    if (!agent.volumes.ok()) {
+    if (!agent.volumes.ok() && !situation.scope) {
       unlisted.push(unlisted_row(situation, agent));
     }
   }

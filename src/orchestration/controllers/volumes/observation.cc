@@ -55,7 +55,12 @@ bool lacks_volume(const core::Core& core, const Operation& operation, const Moun
   });
 }
 
-void find_unplanned_users(const core::Core& core, const Operation& operation, View* view) {
+void find_unplanned_users(const core::Core& core, Operation operation, View* view) {
+  std::erase_if(operation.parts,
+                [&](const Part& one) { return operation.is_live && !one.is_held; });
+  if (operation.parts.empty()) {
+    return;
+  }
   const auto is_affected = [&operation](const volumes::Claim& claim) {
     return (claim.writes || claim.kind == volumes::Kind::named) &&
            std::ranges::count(operation.parts, claim.name, &Part::name) != 0;
@@ -66,7 +71,7 @@ void find_unplanned_users(const core::Core& core, const Operation& operation, Vi
     }
     for (const auto& [index, instance] : entry.instances) {
       const Mounter one = mounter_of(core, entry, core::place_of(index));
-      if (is_unplanned_user(operation, one)) {
+      if (is_unplanned_user(operation, one) && (!operation.is_live || one.ends_by_itself)) {
         const bool is_shown = !operation.is_restricted ||
                               access::top_of(one.place) == access::top_of(operation.place);
         const bool ends = one.ends_by_itself || (instance.phase != core::Phase::running &&
@@ -144,7 +149,7 @@ View view_of(const core::Core& core, const Operation& operation) {
   if (operation.step == Step::stopping) {
     view.eviction_wait = eviction_wait(core, operation, view);
   }
-  if (!operation.is_live && (operation.step == Step::stopping || operation.step == Step::copying)) {
+  if (operation.step == Step::stopping || operation.step == Step::copying) {
     find_unplanned_users(core, operation, &view);
   }
   if (operation.if_stopped && operation.step <= Step::stopping) {
@@ -157,7 +162,7 @@ std::set<volumes::Key> keys_of(const Operation& operation) {
   std::set<volumes::Key> keys;
   for (const Part& part : operation.parts) {
     for (const std::string& agent : {part.from_agent, part.to_agent}) {
-      if (part.can_be_shared() && !agent.empty()) {
+      if (part.can_be_shared() && !agent.empty() && (!operation.is_live || part.is_held)) {
         keys.insert({agent, part.name});
       }
     }

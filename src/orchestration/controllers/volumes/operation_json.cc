@@ -26,11 +26,12 @@ constexpr std::array<std::pair<const char*, std::string Part::*>, 14> part_texts
      {"former_agent", &Part::former_agent},
      {"within", &Part::within},
      {"upload", &Part::upload}}};
-constexpr std::array<std::pair<const char*, bool Part::*>, 5> part_flags = {
+constexpr std::array<std::pair<const char*, bool Part::*>, 6> part_flags = {
     {{"keeps_other_users", &Part::keeps_other_users},
      {"maps_users", &Part::maps_users},
      {"needs_user", &Part::needs_user},
      {"sets_aside", &Part::sets_aside},
+     {"held", &Part::is_held},
      {"committed", &Part::is_committed}}};
 
 json::Value encode_part(const Part& part) {

@@ -29,7 +29,8 @@ class Planner {
         target_(situation.target),
         facts_(situation.facts),
         sites_(sites),
-        has_catalog_(abilities == Abilities::catalog) {
+        has_catalog_(abilities == Abilities::catalog),
+        idle_(situation.idle_companions()) {
     operation_.suspends = abilities != Abilities::scaling;
   }
 
@@ -49,6 +50,11 @@ class Planner {
       site_ = site;
       SYNOD_TRY(add_set());
     }
+    for (const volumes::Volume* one : idle_) {
+      if (std::ranges::count(operation_.parts, one->node.id, &Part::former_agent) == 0) {
+        return Error{ErrorCode::busy, name() + " and " + one->name + " are not on one node"};
+      }
+    }
     if (operation_.parts.empty() && kind != Kind::remove && !moves_instances_) {
       return nothing_to_copy();
     }
@@ -56,7 +62,7 @@ class Planner {
       return needs_consent("this deletes the data of " + removed_);
     }
     if (!has_catalog_ && (!operation_.others.empty() || !operation_.pins.empty() ||
-                          (target_.app.empty() && kind != Kind::import))) {
+                          !idle_.empty() || (target_.app.empty() && kind != Kind::import))) {
       return Error{ErrorCode::unsupported,
                    "these volumes do not belong to one app alone, and an app scheduler runs an "
                    "earlier release. Nothing was changed; upgrade it first"};
@@ -70,6 +76,13 @@ class Planner {
   bool uploads() const { return request_.kind == Kind::restore || request_.kind == Kind::import; }
   bool relocates() const { return site_.agent_id != set_.agent_id && !set_.agent_id.empty(); }
   std::string name() const { return target_.name_of(site_.instance); }
+
+  // nullptr unless the request's `with_volumes` has it.
+  const volumes::Volume* as_idle_companion(const AppVolume& volume) const {
+    const auto found =
+        std::ranges::find(idle_, volumes::Key{set_.agent_id, volume.name}, &volumes::Volume::key);
+    return found == idle_.end() || !volume.is(volumes::Kind::named) ? nullptr : *found;
+  }
 
   void warn(const std::string& text) {
     if (std::ranges::count(operation_.notes, "warning: " + text) == 0) {
@@ -101,7 +114,7 @@ class Planner {
         return Error{ErrorCode::busy, name() + " and " + one.name() + " are not on one node"};
       }
     }
-    const bool has_companions = !request_.with_instances.empty();
+    const bool has_companions = request_.is_joint();
     if ((relocates() && kind != Kind::remove) || (has_companions && set_.agent_id.empty())) {
       set_ = situation_.moving_with(site_.instance);
       SYNOD_TRY(add_followers());
@@ -164,7 +177,8 @@ class Planner {
     const Kind kind = request_.kind;
     const bool is_asked = kind == Kind::import
                               ? volume.is(volumes::Kind::named) && volume.name == request_.volume
-                              : request_.only.empty() || request_.only.contains(volume.name);
+                              : request_.only.empty() || request_.only.contains(volume.name) ||
+                                    as_idle_companion(volume) != nullptr;
     if ((!is_asked && (kind == Kind::import || !relocates())) ||
         (volume.is(anonymous) && kind == Kind::remove)) {
       return false;
@@ -189,6 +203,15 @@ class Planner {
                                          : is_of_project(volume);
     }
     if (relocates() && !volume.is(anonymous)) {
+      // Its app would follow, and start empty although it has a backup of its own.
+      const auto user = std::ranges::find_if(
+          set_.others, [&volume](const Mounter& one) { return one.mounts(volume.name); });
+      if (!is_asked && user != set_.others.end()) {
+        return Error{ErrorCode::invalid_argument,
+                     fmt::format("{} must share its node with {}, whose data is not in this "
+                                 "backup. Restore both",
+                                 name(), shown_name(*user))};
+      }
       SYNOD_TRY(warn_with_consent(lack + ", which starts empty"));
     } else {
       warn(lack);
@@ -276,7 +299,7 @@ class Planner {
     for (const Mounter& other : set_.others) {
       const bool has_only_pin =
           other.volumes.empty() && situation_.may(access::Right::change, other.place);
-      if (may_suspend(other)) {
+      if (may_suspend(other) && !other.is_global) {
         suspend(other, site_);
       } else if (!has_only_pin) {
         return in_use(other, "the volumes of " + name());
@@ -415,7 +438,11 @@ class Planner {
         return one.place;
       }
     }
-    return target_.place;
+    const volumes::Volume* idle = as_idle_companion(volume);
+    return idle != nullptr && access::top_of(place_of(*idle)) != access::top_of(target_.place) &&
+                   place_of(*idle) != "/"
+               ? place_of(*idle)
+               : target_.place;
   }
 
   // Restored data belongs to the namespace and the user of the app that gets it.
@@ -523,6 +550,8 @@ class Planner {
     Part part{site_.instance, volume_kind_name(volume.kind), volume.name};
     part.mounted_by = volume.writes ? volume.mounted_by : "";
     part.former_agent = set_.agent_id;
+    const volumes::Volume* idle = as_idle_companion(volume);
+    part.is_held = idle != nullptr && request_.held.contains(idle->id);
     if ((kind == Kind::backup || kind == Kind::move) && has_moved_before(volume)) {
       return add_moved_part(volume, std::move(part));
     }
@@ -609,14 +638,19 @@ class Planner {
       const VolumeSet set = situation_.set_of(site.instance);
       return !set.has_task && !set.agent_id.empty() && !facts_.is_reachable(set.agent_id);
     });
+    const bool stays = std::ranges::all_of(operation_.after, [this](const Site& site) {
+      return site.agent_id == situation_.set_of(site.instance).agent_id;
+    });
+    const bool can_stop = !target_.is_pod && (!target_.is_global || (stays && operation_.suspends));
     operation_.stops = !request_.is_live && !target_.app.empty() &&
                        (writes_ || request_.kind != Kind::backup) &&
-                       (!all_wait || (operation_.suspends && target_.can_stop));
+                       (!all_wait || (operation_.suspends && can_stop));
     operation_.instances = target_.instances;
-    if (operation_.stops && target_.instances != 0 && !target_.can_stop) {
-      return Error{ErrorCode::busy,
-                   target_.name + (target_.is_pod ? " is a pod: scale it to 0 first"
-                                                  : " is global, and cannot be stopped")};
+    if (operation_.stops && target_.instances != 0 && !can_stop) {
+      return Error{
+          ErrorCode::busy,
+          target_.name + (target_.is_pod ? " is a pod: scale it to 0 first"
+                                         : " is global, so its volumes stay on their nodes")};
     }
     if (request_.kind == Kind::backup && !request_.is_live) {
       SYNOD_TRY(operation_.stops ? check_can_restart(target_.app) : Status());
@@ -654,6 +688,7 @@ class Planner {
   const Facts& facts_;
   const std::vector<Site>& sites_;
   const bool has_catalog_;
+  const volumes::Catalog::Found idle_;
   Site site_;  // that is being planned
   VolumeSet set_;
   Operation operation_;

@@ -129,7 +129,7 @@ Status place_sites(const Situation& situation, const forecast::Snapshot* snapsho
     }
     const bool is_joint =
         !set.agent_id.empty() &&
-        (!set.pins.empty() || !situation.request.with_instances.empty() ||
+        (!set.pins.empty() || situation.request.is_joint() ||
          std::ranges::count(set.volumes, volumes::Kind::named, &AppVolume::kind) != 0);
     const auto [at, is_new] = by_origin.try_emplace(
         is_joint ? set.agent_id : target.name_of(site.instance) + set.agent_id, groups.size());

@@ -35,7 +35,7 @@ Target app_target(const Situation& situation, const core::App& app) {
   target.name = target.app = app.name;
   target.place = "/" + app.name;
   target.is_pod = !app.pod.empty();
-  target.can_stop = !target.is_pod && !app.global;
+  target.is_global = app.global;
   target.is_tied = core::is_bound_to_home(app) || app.labels.contains(core::pin_label);
   target.instances = app.instances;
   for (const Mounter& one : situation.mounters) {
@@ -97,7 +97,7 @@ Target project_target(const Situation& situation, const std::string& group) {
 Target job_target(const Situation& situation, const std::string& id) {
   volumes::Catalog::Found written;
   for (const auto& [key, volume] : situation.core.volumes().all()) {
-    if (volume.users.contains("job:" + id + ".1")) {
+    if (volume.users.contains(std::string(job_user_prefix) + id + ".1")) {
       written.push_back(&volume);
     }
   }
@@ -174,6 +174,27 @@ std::vector<Mounter> Situation::companions() const {
   return found;
 }
 
+volumes::Catalog::Found Situation::recorded() const {
+  if (scope) {
+    return *scope;
+  }
+  volumes::Catalog::Found all;
+  for (const auto& [key, volume] : core.volumes().all()) {
+    all.push_back(&volume);
+  }
+  return all;
+}
+
+volumes::Catalog::Found Situation::idle_companions() const {
+  volumes::Catalog::Found found =
+      request.with_volumes.empty() ? volumes::Catalog::Found() : recorded();
+  std::erase_if(found, [this](const volumes::Volume* one) {
+    return !request.with_volumes.contains(one->id) || one->kind != volumes::Kind::named ||
+           (!one->is_live() && one->state != volumes::State::lost);
+  });
+  return found;
+}
+
 VolumeSet Situation::set_of(std::uint32_t number) const {
   VolumeSet set;
   if (const auto found = target.sets.find(number); found != target.sets.end()) {
@@ -186,6 +207,11 @@ VolumeSet Situation::set_of(std::uint32_t number) const {
       add_volume(volume, &set);
     }
   }
+  for (const volumes::Volume* one : idle_companions()) {
+    if (one->node.id == set.agent_id) {
+      add_volume(app_volume_of(*one), &set);
+    }
+  }
   return set;
 }
 
@@ -195,6 +221,13 @@ Status check_companions(const Situation& situation) {
     const auto one = std::ranges::find(companions, name, &Mounter::name);
     if (one == companions.end() || !situation.may(access::Right::change, one->place)) {
       return Error{ErrorCode::not_found, "there is no instance \"" + name + "\" with volumes"};
+    }
+  }
+  const volumes::Catalog::Found idle = situation.idle_companions();
+  for (const std::string& id : situation.request.with_volumes) {
+    const auto one = std::ranges::find(idle, id, &volumes::Volume::id);
+    if (one == idle.end() || !situation.may(access::Right::change, place_of(**one))) {
+      return Error{ErrorCode::not_found, "there is no named volume with the id \"" + id + "\""};
     }
   }
   return companions.empty() || !situation.target.app.empty()

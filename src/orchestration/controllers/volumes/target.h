@@ -20,6 +20,8 @@ struct Request {
   std::optional<std::uint32_t> instance;  // else all
   std::set<std::string> only;             // names of volumes; empty: all
   std::set<std::string> with_instances;   // "shop/db.1": their volumes count as the target's
+  std::set<std::string> with_volumes;     // ids of volumes without an app: likewise
+  std::set<std::string> held;             // those of them that no run may use during a live backup
   std::string agent_id;
   std::string volume;  // of an import
   std::string path;    // that is to own it
@@ -29,7 +31,10 @@ struct Request {
   bool if_stopped = false;
   bool is_restricted = false;    // a server asks for a team, and gets a team's checks
   bool with_host_paths = false;  // also those outside the project's directory
+  bool queues = false;           // a backup waits for other backups of its volumes
   json::Value manifest;          // of a restore
+
+  bool is_joint() const { return !with_instances.empty() || !with_volumes.empty(); }
 };
 
 // Volumes on one agent.
@@ -47,7 +52,7 @@ struct Target {
   std::string place;  // where its caller needs the permission
   std::string app;    // empty: it is no app
   bool is_pod = false;
-  bool can_stop = true;
+  bool is_global = false;
   bool is_tied = true;  // it would wait for an agent that is lost
   std::uint32_t instances = 0;
   std::map<std::uint32_t, VolumeSet> sets;  // of an app: by instance
@@ -66,7 +71,10 @@ struct Situation {
   const IsInProject& is_in_project;
   std::vector<Mounter> mounters = all_mounters(core, facts.ids_by_name());
   Target target = {};
+  std::optional<volumes::Catalog::Found> scope = {};  // of a listing that is not of all volumes
 
+  // The catalog's volumes, or those in the scope.
+  volumes::Catalog::Found recorded() const;
   bool is_restricted() const {
     return request.is_restricted || !pass.may_everywhere(access::Right::own);
   }
@@ -76,6 +84,8 @@ struct Situation {
   }
   // Those of the request's `with_instances` whose apps exist.
   std::vector<Mounter> companions() const;
+  // Those of its `with_volumes` that are recorded.
+  volumes::Catalog::Found idle_companions() const;
   // The target's own volumes.
   VolumeSet set_of(std::uint32_t number) const;
   // The same, with all that must share their agent if they leave it.

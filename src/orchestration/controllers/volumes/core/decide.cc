@@ -344,7 +344,8 @@ Instances other_instances(const Operation& operation, const std::string& app) {
 
 // While it only waits, the users of its volumes must be able to restart.
 bool holds_volumes(const Operation& operation, const View& view) {
-  if (operation.is_live || operation.step < Step::stopping || operation.step >= Step::resuming) {
+  if ((operation.is_live && std::ranges::none_of(operation.parts, &Part::is_held)) ||
+      operation.step < Step::stopping || operation.step >= Step::resuming) {
     return false;
   }
   return operation.step != Step::stopping || has_suspended(view) ||
