@@ -78,9 +78,11 @@ Result<json::Value> list_stored_volumes(Session& session, const Target& target,
                                           http::percent_encode(app), measures)));
 }
 
-Result<json::Value> list_backup_targets(Session& session, const Target& target) {
+Result<json::Value> list_backup_targets(Session& session, const Target& target,
+                                        const std::string& around) {
   return as_json(call_volumes(session, target, "GET",
-                              fmt::format("{}?sizes=false&targets=true", stored_volumes_route)));
+                              fmt::format("{}?sizes=false&targets=true&around={}",
+                                          stored_volumes_route, http::percent_encode(around))));
 }
 
 Result<json::Value> remove_stored_volume(Session& session, const Target& target,

@@ -13,8 +13,10 @@ namespace synod::cli {
 // `app`: only the volumes of this one, unless it is empty.
 Result<json::Value> list_stored_volumes(Session& session, const Target& target,
                                         const std::string& app = "", bool measures = true);
-// All volumes without their sizes, and in `targets` what scheduled backups copy.
-Result<json::Value> list_backup_targets(Session& session, const Target& target);
+// All volumes without their sizes, and in `targets` what scheduled backups copy. With
+// `around`, only the targets of these names, one in each line, and what is linked to them.
+Result<json::Value> list_backup_targets(Session& session, const Target& target,
+                                        const std::string& around);
 // With a group, the answer's `kept_for` names another project that owns it.
 Result<json::Value> remove_stored_volume(Session& session, const Target& target,
                                          const std::string& agent_id, const std::string& path,

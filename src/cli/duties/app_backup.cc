@@ -11,6 +11,7 @@
 #include "cli/duties/app_state.h"
 #include "cli/duties/backup_groups.h"
 #include "cli/duties/backup_plan.h"
+#include "cli/duties/restoration.h"
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
 #include "orchestration/services/spec/failover/restore_step.h"
@@ -68,8 +69,9 @@ class AppBackup {
   Result<bool> run() {
     SYNOD_TRY_ASSIGN(app_, app_definition(session_, target_, name_));
     SYNOD_TRY_ASSIGN(timeout_, backup_timeout(app_));
-    SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_));
+    SYNOD_TRY_ASSIGN(const StoredData data, list_group());
     SYNOD_TRY(take_volumes(data));
+    can_queue_ = data.can_queue;
     // Before the volumes, so that a log position in it is never ahead of them.
     SYNOD_TRY_ASSIGN(state_, read_app_state(session_, target_, "/" + name_, app_["labels"]));
     SYNOD_TRY(read_group(data));
@@ -77,7 +79,7 @@ class AppBackup {
     // The repository says which copies are finished, also after the loss of their node.
     if (job_["attempt"].as_int() != 0) {
       SYNOD_TRY_ASSIGN(const auto snapshots, repository_.snapshots());
-      for (const Repository::Snapshot& one : snapshots) {
+      for (const Repository::Snapshot& one : without_partial_copies(snapshots)) {
         if (!one.app.empty() && group_.contains(one.app.substr(1)) &&
             one.member_after(cycle_prefix) == std::to_string(job_["cycle"].as_int())) {
           finished_.try_emplace({one.app.substr(1), one.instance}, one.member_after(copy_prefix));
@@ -112,7 +114,21 @@ class AppBackup {
     std::string agent = {};     // likewise
     std::map<std::string, Numbers> members = {};
     std::vector<NewSnapshot> snapshots = {};  // a retry looks for the last
+
+    bool is_joint() const {
+      return members.size() > 1 || (!instance.empty() && members.at(app).size() > 1);
+    }
   };
+
+  Result<StoredData> list_group() {
+    std::set<std::string> names = {name_};
+    for (const json::Value& path : job_["others"].items()) {
+      names.emplace(path.as_string().substr(1));
+    }
+    return stored_data(session_, target_, names);
+  }
+
+  bool is_idle(const std::string& name) const { return !group_.at(name).idle_ids.empty(); }
 
   Status take_volumes(const StoredData& data) {
     const auto found = data.owners.find(name_);
@@ -127,7 +143,7 @@ class AppBackup {
   }
 
   Status refresh() {
-    SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_));
+    SYNOD_TRY_ASSIGN(const StoredData data, list_group());
     return take_volumes(data);
   }
 
@@ -226,7 +242,7 @@ class AppBackup {
     if (!mode.empty() && mode != "each" && mode != "one") {
       return Error{ErrorCode::invalid_argument, "the label backup.mode must be each, one or off"};
     }
-    if (group_.size() == 1 && volumes_.has_named && mode != "one") {
+    if (group_.size() == 1 && volumes_.has_named && mode != "one" && !is_global(app_)) {
       const Numbers all = numbers_of(volumes_);
       return save_copy({name_, "", "", {{name_, all}}, {{name_, "all", all}}});
     }
@@ -255,7 +271,7 @@ class AppBackup {
     return std::ranges::any_of(group_, [&](const auto& other) {
       const std::string its = source_of_replica(other.first);
       return !own.empty() && !its.empty() && own != its &&
-             share_a_volume(part_on(group_.at(app), agent), other.second);
+             are_linked(part_on(group_.at(app), agent), other.second);
     });
   }
 
@@ -286,9 +302,15 @@ class AppBackup {
     for (std::size_t i = 0; i < apps.size(); ++i) {
       for (const auto& [other, volumes] : group_) {
         if (std::ranges::count(apps, other) == 0 &&
-            share_a_volume(part_on(group_.at(apps[i]), agent), volumes)) {
+            are_linked(part_on(group_.at(apps[i]), agent), volumes)) {
           apps.push_back(other);
         }
+      }
+    }
+    // Only the operation of an app takes further instances.
+    for (const std::string& name : apps) {
+      if (is_idle(app) && !is_idle(name)) {
+        return copy_around(name, numbers_of(part_on(group_.at(name), agent)).front());
       }
     }
     Copy copy{app, number, agent, {}};
@@ -367,7 +389,7 @@ class AppBackup {
     std::ranges::stable_sort(numbers, std::greater(), [&](const std::string& number) {
       const std::string& own = volumes.instances.at(number).agent;
       const bool is_beside = std::ranges::any_of(users_, [&](const auto& other) {
-        return other.first != name && share_a_volume(part_on(volumes, own), other.second.volumes);
+        return other.first != name && are_linked(part_on(volumes, own), other.second.volumes);
       });
       return std::tuple(own == agent, is_beside, !avoided.contains(own));
     });
@@ -427,20 +449,27 @@ class AppBackup {
   }
 
   // Returns the part of the copy that needs its users suspended; without members if none does. That
-  // is all of it, unless each member has a dump, or one of the apps cannot stop.
+  // is all of it, unless each app has a dump, one cannot stop, or would stop only for another team.
   Result<Copy> dump_all(const Copy& copy) {
     Copy still{.agent = copy.agent};
     for (const auto& [name, numbers] : copy.members) {
       User& one = users_.at(name);
       SYNOD_TRY_ASSIGN(one.has_dump, dump(name, one.app, running_in(copy, name)));
-      if (!one.has_dump && !volumes_.is_read_only) {
+      if (!one.has_dump && !volumes_.is_read_only && !can_be_held(copy, name)) {
         still.members[name] = numbers;
       }
     }
     add_parents(copy, &still);
+    add_volumes_of_jobs(copy, &still);
+    const Copy stopped = with_users(still, copy);
     const bool one_keeps_running = std::ranges::any_of(users_, [&](const auto& one) {
+      const auto is_of_its_team = [&one](const auto& other) {
+        return folder_of_app(other.first) == folder_of_app(one.first);
+      };
       return !running_in(copy, one.first).empty() &&
-             must_keep_running(part_on(one.second.volumes, copy.agent), one.second.app);
+             (must_keep_running(part_on(one.second.volumes, copy.agent), one.second.app) ||
+              (copy.members.contains(one.first) && !stopped.members.contains(one.first) &&
+               std::ranges::none_of(still.members, is_of_its_team)));
     });
     if (!still.members.empty() && (!one_keeps_running || still.members == copy.members)) {
       return copy;
@@ -451,10 +480,32 @@ class AppBackup {
       }
     }
     if (!still.members.empty()) {
-      still.app = still.members.begin()->first;
-      still.instance = still.members.begin()->second.front();
+      const auto first = std::ranges::min_element(
+          still.members, {}, [this](const auto& one) { return is_idle(one.first); });
+      still.app = first->first;
+      still.instance = first->second.front();
     }
     return still;
+  }
+
+  // A job's own volumes need no app suspended, only that no run uses them during the copy.
+  bool can_be_held(const Copy& copy, const std::string& name) const {
+    return is_idle(name) && !is_idle(copy.app) &&
+           std::ranges::none_of(copy.members, [&](const auto& other) {
+             return other.first != name && share_a_volume(group_.at(name), group_.at(other.first));
+           });
+  }
+
+  // They belong in the pass that has the job's other volumes.
+  void add_volumes_of_jobs(const Copy& copy, Copy* still) const {
+    for (const auto& [name, numbers] : copy.members) {
+      const auto is_linked = [&, &own = group_.at(name)](const auto& other) {
+        return are_linked(own, group_.at(other.first));
+      };
+      if (is_idle(name) && std::ranges::any_of(still->members, is_linked)) {
+        still->members[name] = numbers;
+      }
+    }
   }
 
   // A restore takes a directory from the copy of its parent.
@@ -537,27 +588,18 @@ class AppBackup {
         group.push(name);
       }
     }
-    if (!companions_in(copy).empty()) {
+    if (copy.is_joint()) {
       manifest.set("instances", instances_of(snapshot, manifest)).set("app", "/" + app);
+    }
+    if (is_global(users_.at(app).app)) {
+      manifest.set("agent_id", copy.agent);
     }
     const json::Value own = describe(users_.at(app));
     return manifest.set("state", own["state"])
         .set("has_restore_command", own["has_restore_command"])
         .set("sharers", sharers)
         .set("other_writers", group)
-        .set("consistent", !is_live || volumes_.is_read_only);
-  }
-
-  static json::Value::Array companions_in(const Copy& copy) {
-    json::Value::Array names;
-    for (const auto& [app, numbers] : copy.members) {
-      for (const std::string& number : numbers) {
-        if (app != copy.app || (!copy.instance.empty() && number != copy.instance)) {
-          names.emplace_back(fmt::format("{}.{}", app, number));
-        }
-      }
-    }
-    return names;
+        .set("consistent", !is_live || volumes_.is_read_only || is_idle(app));
   }
 
   Status commit(const Copy& copy, const Copy& still, CopyWriter& writer) const {
@@ -585,10 +627,31 @@ class AppBackup {
     return limits;
   }
 
-  json::Value request_for(const Copy& part, const Copy& copy, bool is_live) const {
+  // `still`: the part of the copy that gets a second pass.
+  json::Value request_for(const Copy& part, const Copy& copy, const Copy& still,
+                          bool is_live) const {
     json::Value request = volume_request("backup", part.app, group_.at(part.app), part.instance);
-    if (!companions_in(copy).empty()) {
-      request.set("with_instances", companions_in(part));
+    json::Value::Array instances;
+    json::Value::Array volumes;
+    json::Value::Array held;
+    for (const auto& [app, numbers] : part.members) {
+      for (const std::string& id : group_.at(app).idle_ids) {
+        volumes.emplace_back(id);
+        if (!still.members.contains(app)) {
+          held.emplace_back(id);
+        }
+      }
+      for (const std::string& number : numbers) {
+        if (!is_idle(app) && (app != part.app || number != part.instance)) {
+          instances.emplace_back(fmt::format("{}.{}", app, number));
+        }
+      }
+    }
+    if (copy.is_joint()) {
+      request.set("with_instances", instances).set("with_volumes", volumes).set("held", held);
+    }
+    if (can_queue_) {
+      request.set("queue", true);
     }
     return request.set("live", is_live);
   }
@@ -610,7 +673,7 @@ class AppBackup {
     if (has_two_passes) {
       SYNOD_TRY(check_may_stop(stopped));
       VolumeOperation first(session_, target_, app_wait_max);
-      SYNOD_TRY(first.finish(writer.read_volumes(first, request_for(copy, copy, true), true),
+      SYNOD_TRY(first.finish(writer.read_volumes(first, request_for(copy, copy, still, true), true),
                              copy.instance));
     }
     const json::Value first_manifest = writer.manifest();
@@ -618,7 +681,7 @@ class AppBackup {
     SYNOD_TRY(check_may_stop(stopped));
     VolumeOperation last(session_, target_, app_wait_max);
     const Status copied =
-        writer.read_volumes(last, request_for(part, copy, is_live), has_two_passes);
+        writer.read_volumes(last, request_for(part, copy, still, is_live), has_two_passes);
     if (!copied.ok()) {
       return last.finish(copied, part.instance);
     }
@@ -653,7 +716,7 @@ class AppBackup {
       return Error{ErrorCode::busy,
                    fmt::format("its minAvailable of {} does not let it stop. {}", least, advice)};
     }
-    if (desired < 2 || stopped.empty()) {
+    if (desired < 2 || stopped.empty() || is_global(user.app)) {
       return {};
     }
     SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
@@ -700,6 +763,7 @@ class AppBackup {
   json::Value app_;
   json::Value state_;
   Duration timeout_;
+  bool can_queue_ = false;
   AppVolumes volumes_;
   // It, and the apps whose volumes are copied with its own, as they were at the start.
   std::map<std::string, AppVolumes> group_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <tuple>
 
 #include "orchestration/services/spec/failover/restore_step.h"
 
@@ -13,12 +14,9 @@ bool makes_dump(const json::Value& app) {
          app["instances"].as_int() != 0;
 }
 
-// Apps outside folders count as one namespace.
-std::string folder_of_app(const std::string& name) { return name.substr(0, name.find('/') + 1); }
-
 class Grouping {
  public:
-  using Names = std::vector<std::string>;
+  using Names = BackupGroups::Names;
 
   Grouping(const std::map<std::string, AppVolumes>& owners,
            const std::map<std::string, json::Value>& apps, const std::set<std::string>& with_job)
@@ -31,32 +29,36 @@ class Grouping {
         candidates_.insert(name);
       }
     }
-    for (const std::string& name : candidates_) {
-      if (!group_of_.contains(name)) {
-        add_groups_around(name);
-      }
+    for (std::set<std::string> left = candidates_; !left.empty();) {
+      add_group(take_linked(&left, [](const auto&, const auto&) { return true; }));
     }
     for (const auto& [name, others] : links_) {
-      if (std::ranges::any_of(others, std::bind_front(&Grouping::is_apart_from, this, name))) {
-        found_.apart[name] =
-            candidates_.contains(name)
-                ? "no copy is of one moment with its sharers, which are in more than two namespaces"
-                : "no copy is of one moment with the apps that share its volumes";
+      if (!candidates_.contains(name) &&
+          std::ranges::any_of(others, std::bind_front(&Grouping::is_apart_from, this, name))) {
+        found_.apart[name] = "no copy is of one moment with the apps that share its volumes";
       }
     }
     return found_;
   }
 
  private:
-  // As `share_a_volume`, without comparing all pairs.
+  // As `are_linked`, without comparing all pairs.
   void link_sharers() {
     std::map<std::pair<std::string, std::string>, Names> users;
+    std::map<std::pair<std::string, std::string>, Names> by_job;
     for (const auto& [name, app] : apps_) {
-      for (const auto& volume : owners_.at(name).volumes) {
-        if (!app.is_null()) {
+      const AppVolumes& own = owners_.at(name);
+      for (const auto& volume : own.volumes) {
+        if (!app.is_null() || !own.idle_ids.empty()) {
           users[volume].push_back(name);
         }
       }
+      for (const auto& job : own.jobs) {
+        by_job[job].push_back(name);
+      }
+    }
+    for (const auto& [job, names] : by_job) {
+      link(names, names);
     }
     for (const auto& [volume, names] : users) {
       const auto& [path, agent] = volume;
@@ -72,7 +74,7 @@ class Grouping {
   void link(const Names& some, const Names& others) {
     for (const std::string& one : some) {
       for (const std::string& other : others) {
-        if (one != other && share_a_volume(owners_.at(one), owners_.at(other))) {
+        if (one != other && are_linked(owners_.at(one), owners_.at(other))) {
           links_[one].insert(other);
           links_[other].insert(one);
         }
@@ -96,58 +98,51 @@ class Grouping {
   bool can_be_grouped(const std::string& name) const {
     const json::Value& app = apps_.at(name);
     const std::string_view mode = app["labels"]["backup.mode"].as_string();
-    return owners_.at(name).target.is_null() && app["mode"].as_string() != "global" &&
+    const AppVolumes& own = owners_.at(name);
+    return (own.target.is_null() ? !app.is_null() : !own.idle_ids.empty()) &&
            (mode.empty() || mode == "each" || mode == "one") &&
            (makes_dump(app) || can_suspend_users_of(name));
   }
 
-  Names linked_with(const std::string& first, bool stays_in_namespace) const {
-    std::set<std::string> group = {first};
-    for (Names open = {first}; !open.empty();) {
-      const std::set<std::string>& others = links_.at(open.back());
-      open.pop_back();
-      for (const std::string& other : others) {
-        if (candidates_.contains(other) &&
-            (!stays_in_namespace || folder_of_app(other) == folder_of_app(first)) &&
-            group.insert(other).second) {
-          open.push_back(other);
+  // Removes the first name, and all that the chosen links lead to. Those with a backup of their
+  // own come first, and apps before the volumes of no app.
+  Names take_linked(std::set<std::string>* left, const auto& follows) const {
+    Names found = {left->extract(left->begin()).value()};
+    for (std::size_t i = 0; i < found.size(); ++i) {
+      for (const std::string& other : links_.at(found[i])) {
+        if (left->contains(other) && follows(found[i], other)) {
+          found.push_back(left->extract(other).value());
         }
       }
     }
-    return {group.begin(), group.end()};
+    std::ranges::sort(found, {}, [this](const std::string& one) { return rank_of(one); });
+    return found;
   }
 
-  // An app that uses the volumes of two teams must not let one of them fail the other's backup.
-  void add_groups_around(const std::string& first) {
-    const Names all = linked_with(first, false);
-    std::set<std::string> namespaces;
-    for (const std::string& name : all) {
-      namespaces.insert(folder_of_app(name));
-    }
-    for (const std::string& name : all) {
-      if (group_of_.contains(name)) {
-        continue;
-      }
-      Names group = linked_with(name, namespaces.size() > 2);
-      for (const std::string& member : group) {
-        group_of_[member] = name;
-      }
-      std::ranges::stable_partition(
-          group, [this](const std::string& one) { return !owners_.at(one).path.empty(); });
-      if (group.size() > 1) {
-        found_.groups.push_back(std::move(group));
-      }
-    }
+  std::tuple<bool, bool, std::string> rank_of(const std::string& name) const {
+    return {!owners_.at(name).idle_ids.empty(), owners_.at(name).path.empty(), name};
   }
 
-  // Unless `other` alone is the reason. A backup of read-only files copies no shared volume.
+  void add_group(const Names& all) {
+    if (all.size() == 1) {
+      return;
+    }
+    std::vector<Names>& parts = found_.groups.emplace_back();
+    for (std::set<std::string> left(all.begin(), all.end()); !left.empty();) {
+      parts.push_back(take_linked(&left, [this](const std::string& one, const std::string& other) {
+        return folder_of_app(one) == folder_of_app(other) &&
+               share_a_volume(owners_.at(one), owners_.at(other));
+      }));
+    }
+    std::ranges::sort(parts, {}, [this](const Names& part) { return rank_of(part.front()); });
+  }
+
+  // A backup of read-only files copies no shared volume.
   bool is_apart_from(const std::string& name, const std::string& other) const {
-    return with_job_.contains(name) && with_job_.contains(other) &&
-           !owners_.at(name).is_read_only &&
-           (writes_to(owners_.at(name), owners_.at(other)) ||
-            writes_to(owners_.at(other), owners_.at(name))) &&
-           (!candidates_.contains(name) ||
-            (candidates_.contains(other) && group_of_.at(name) != group_of_.at(other)));
+    const AppVolumes& own = owners_.at(name);
+    const AppVolumes& its = owners_.at(other);
+    return with_job_.contains(name) && with_job_.contains(other) && !own.is_read_only &&
+           (writes_to(own, its) || writes_to(its, own) || !share_a_volume(own, its));
   }
 
   const std::map<std::string, AppVolumes>& owners_;
@@ -155,7 +150,6 @@ class Grouping {
   const std::set<std::string>& with_job_;
   std::map<std::string, std::set<std::string>> links_;
   std::set<std::string> candidates_;
-  std::map<std::string, std::string> group_of_;  // a name that stands for the group
   BackupGroups found_;
 };
 

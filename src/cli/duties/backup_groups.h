@@ -11,8 +11,12 @@
 namespace synod::cli {
 
 struct BackupGroups {
-  std::vector<std::vector<std::string>> groups;  // each of several apps, that of its job first
-  std::map<std::string, std::string> apart;      // why an app is not copied with its sharers
+  using Names = std::vector<std::string>;  // that of the job first
+
+  // Each of several apps, in the parts that are saved by themselves if the joint copy fails: what
+  // shares volumes within one namespace.
+  std::vector<std::vector<Names>> groups;
+  std::map<std::string, std::string> apart;  // why an app is not copied with its sharers
 };
 
 // `apps`: definitions by name. `with_job`: those of them that are not saved as a part of another.

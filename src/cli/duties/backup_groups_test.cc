@@ -38,7 +38,7 @@ TEST_F(SharingApps, nested_directories_link_them_and_siblings_do_not) {
   add("blog/outer", {"/srv/data"});
   add("blog/inner", {"/srv/data/db/main"});
   add("blog/other", {"/srv/data2"});
-  EXPECT_THAT(find().groups, ElementsAre(ElementsAre("blog/inner", "blog/outer")));
+  EXPECT_THAT(find().groups, ElementsAre(ElementsAre(ElementsAre("blog/inner", "blog/outer"))));
   EXPECT_THAT(find().apart, IsEmpty());
 }
 
@@ -53,27 +53,34 @@ TEST_F(SharingApps, a_reader_whose_backup_has_only_its_files_is_no_warning) {
   EXPECT_THAT(find().apart, IsEmpty());
 }
 
-TEST_F(SharingApps, two_namespaces_are_one_group) {
-  add("ops/tool", {"data", "tool"});
-  add("shop/db", {"data", "db"});
-  EXPECT_THAT(find().groups, ElementsAre(ElementsAre("ops/tool", "shop/db")));
-  EXPECT_THAT(find().apart, IsEmpty());
-}
-
-TEST_F(SharingApps, a_third_namespace_does_not_join_two_teams) {
+TEST_F(SharingApps, any_number_of_namespaces_are_one_group_with_a_part_for_each) {
   add("ops/tool", {"data", "bills"});
   add("pay/db", {"bills", "own"});
   add("shop/db", {"data", "spool"});
   add("shop/web", {"spool", "web"});
-  EXPECT_THAT(find().groups, ElementsAre(ElementsAre("shop/db", "shop/web")));
-  EXPECT_THAT(find().apart, ElementsAre(Key("ops/tool"), Key("pay/db"), Key("shop/db")));
+  EXPECT_THAT(find().groups, ElementsAre(ElementsAre(ElementsAre("ops/tool"), ElementsAre("pay/db"),
+                                                     ElementsAre("shop/db", "shop/web"))));
+  EXPECT_THAT(find().apart, IsEmpty());
+}
+
+TEST_F(SharingApps, a_job_links_the_holders_of_its_volumes_and_an_app_leads_them) {
+  add("shop/a@job", {"state"}, "null");
+  owners["shop/a@job"].idle_ids = {"1-1"};
+  owners["shop/a@job"].target = json::Value::object();
+  add("shop/db", {"data"});
+  add("shop/other", {"other"});
+  owners["shop/a@job"].jobs = owners["shop/db"].jobs = {{"shop.a", "a1"}};
+  EXPECT_THAT(find().groups,
+              ElementsAre(ElementsAre(ElementsAre("shop/db"), ElementsAre("shop/a@job"))));
+  EXPECT_THAT(find().apart, IsEmpty());
 }
 
 TEST_F(SharingApps, a_dump_links_an_app_that_cannot_stop_to_one_without_a_dump) {
   add("shop/always", {"left"}, keeps_running);
   add("shop/between", {"left", "right"}, dumps);
   add("shop/plain", {"right", "own"});
-  EXPECT_THAT(find().groups, ElementsAre(ElementsAre("shop/always", "shop/between", "shop/plain")));
+  EXPECT_THAT(find().groups,
+              ElementsAre(ElementsAre(ElementsAre("shop/always", "shop/between", "shop/plain"))));
   EXPECT_THAT(find().apart, IsEmpty());
 }
 
@@ -82,8 +89,9 @@ TEST_F(SharingApps, one_that_cannot_be_copied_with_the_others_is_named) {
   add("shop/between", {"left", "right"}, dumps);
   add("shop/plain", {"left", "own"});
   add("shop/global", {"right", "more"}, R"({"instances": 1, "mode": "global"})");
-  EXPECT_THAT(find().groups, ElementsAre(ElementsAre("shop/always", "shop/between")));
-  EXPECT_THAT(find().apart, ElementsAre(Key("shop/global"), Key("shop/plain")));
+  EXPECT_THAT(find().groups,
+              ElementsAre(ElementsAre(ElementsAre("shop/always", "shop/between", "shop/global"))));
+  EXPECT_THAT(find().apart, ElementsAre(Key("shop/plain")));
 }
 
 }  // namespace

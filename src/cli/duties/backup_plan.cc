@@ -50,9 +50,20 @@ void join_groups(const StoredData& data, const std::map<std::string, json::Value
     }
   }
   const BackupGroups found = find_backup_groups(data.owners, apps, with_job);
-  for (const std::vector<std::string>& group : found.groups) {
-    for (std::size_t i = 1; i < group.size(); ++i) {
-      merge_job(jobs->extract(group[i]).mapped(), &jobs->at(group.front()));
+  for (const std::vector<BackupGroups::Names>& group : found.groups) {
+    json::Value::Array parts;
+    for (const BackupGroups::Names& names : group) {
+      json::Value& part = parts.emplace_back(jobs->extract(names.front()).mapped());
+      for (std::size_t i = 1; i < names.size(); ++i) {
+        merge_job(jobs->extract(names[i]).mapped(), &part);
+      }
+    }
+    json::Value& joint = (*jobs)[group.front().front()] = parts.front();
+    for (std::size_t i = 1; i < parts.size(); ++i) {
+      merge_job(parts[i], &joint);
+    }
+    if (parts.size() > 1) {
+      joint.set("parts", parts);
     }
   }
   for (const auto& [name, why] : found.apart) {
@@ -118,7 +129,7 @@ Result<json::Value> plan_backups(Session& session, const Target& target) {
   for (const auto& [name, volumes] : data.owners) {
     // Its job reports a failure.
     json::Value app = app_definition(session, target, name).value_or({});
-    if (app["labels"]["backup.mode"].as_string() != "off") {
+    if (app["labels"]["backup.mode"].as_string() != "off" && !volumes.is_gone) {
       labelled[name] = std::move(app);
     }
   }

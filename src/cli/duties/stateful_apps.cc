@@ -8,6 +8,8 @@
 namespace synod::cli {
 namespace {
 
+constexpr std::size_t names_size_max = 2000;  // in a URL
+
 void add_volume(const json::Value& row, const std::string& number, bool writes, AppVolumes* owner) {
   owner->has_persistent |= row["type"].as_string() == "persistent";
   if (row["type"].as_string() != "persistent") {
@@ -24,32 +26,72 @@ void add_volume(const json::Value& row, const std::string& number, bool writes, 
   instance.is_in_use |= row["state"].as_string() == "in use";
 }
 
-std::string name_of_target(const json::Value& target) {
-  std::string name(target["target"].as_string());
-  if (target["kind"].as_string() == "job") {
-    std::ranges::replace(name, '.', '/');
-    name += "@job";
-  } else if (target["kind"].as_string() == "volume") {
-    name.append("@").append(target["volume_id"].as_string());
-    if (const std::string_view name_space = target["namespace"].as_string();
-        name_space.size() > 1) {
-      name.insert(0, std::string(name_space.substr(1)) + "/");
-    }
-  }
-  return name;
-}
-
-// An app needs no backup of its own if one that has a backup uses all of its volumes too.
+// An app needs no backup of its own if one that has a backup uses all of its volumes too. A team
+// can restore only the backups of its namespace.
 void find_sharers(const std::set<std::string>& targets, std::map<std::string, AppVolumes>* owners) {
   for (auto& [name, app] : *owners) {
     if (targets.contains(name) || app.volumes.empty()) {
       continue;
     }
+    std::vector<std::string> own;
+    std::vector<std::string> foreign;
     for (const std::string& other : targets) {
+      if (share_a_volume(app, owners->at(other))) {
+        (folder_of_app(name) == folder_of_app(other) ? own : foreign).push_back(other);
+      }
+    }
+    for (const std::string& other : own.empty() ? foreign : own) {
       if (!owners->at(other).is_read_only &&
           std::ranges::includes(owners->at(other).volumes, app.volumes)) {
         app.saved_with = other;
         app.project = owners->at(other).project;
+      }
+    }
+  }
+}
+
+void add_target(const json::Value& target, AppVolumes* owner) {
+  const std::string_view kind = target["kind"].as_string();
+  const json::Value::Array& uses = target["uses"].items();
+  owner->project = target["project"].as_string();
+  owner->path = target["path"].as_string();
+  owner->is_gone = target["lost"].as_bool();
+  owner->is_read_only = true;
+  const auto is_beside_first = [&uses](const json::Value& use) {
+    return use["type"].as_string() == "named" && use["agent_id"] == uses.front()["agent_id"];
+  };
+  const bool can_join =
+      (kind == "job" || kind == "volume") && std::ranges::all_of(uses, is_beside_first);
+  for (const json::Value& use : uses) {
+    add_volume(use, std::to_string(use["instance"].as_int()), use["writes"].as_bool(), owner);
+    owner->is_read_only &= !use["writes"].as_bool();
+    if (can_join) {
+      owner->idle_ids.emplace(use["id"].as_string());
+    }
+  }
+  if (!target["volume_id"].as_string().empty()) {
+    owner->target = json::Value::object({{"volume_id", target["volume_id"]}});
+  } else if (kind != "app" || owner->is_read_only) {
+    owner->target = json::Value::object({{"app", target["target"]}, {"only", target["volumes"]}});
+  }
+}
+
+void add_jobs(const json::Value& rows, StoredData* data) {
+  std::multimap<VolumesOnAgents::value_type, std::string> writers;
+  for (const json::Value& row : rows.items()) {
+    data->jobs[std::string(row["job"].as_string())].emplace(row["name"].as_string(),
+                                                            row["agent_id"].as_string());
+  }
+  std::erase_if(data->jobs, [](const auto& job) { return job.second.size() == 1; });
+  for (const auto& [job, volumes] : data->jobs) {
+    for (const auto& volume : volumes) {
+      writers.emplace(volume, job);
+    }
+  }
+  for (auto& [name, owner] : data->owners) {
+    for (const auto& volume : owner.volumes) {
+      for (auto [it, end] = writers.equal_range(volume); it != end; ++it) {
+        owner.jobs.emplace(it->second, volume.second);
       }
     }
   }
@@ -76,28 +118,27 @@ StoredData stored_data_in(const json::Value& listing) {
   }
   std::set<std::string> targets;
   for (const json::Value& target : listing["targets"].items()) {
-    AppVolumes& owner = data.owners[*targets.insert(name_of_target(target)).first];
-    owner.project = target["project"].as_string();
-    owner.path = target["path"].as_string();
-    owner.is_read_only = true;
-    for (const json::Value& use : target["uses"].items()) {
-      add_volume(use, std::to_string(use["instance"].as_int()), use["writes"].as_bool(), &owner);
-      owner.is_read_only &= !use["writes"].as_bool();
-    }
-    if (!target["volume_id"].as_string().empty()) {
-      owner.target = json::Value::object({{"volume_id", target["volume_id"]}});
-    } else if (target["kind"].as_string() != "app" || owner.is_read_only) {
-      owner.target = json::Value::object({{"app", target["target"]}, {"only", target["volumes"]}});
-    }
+    add_target(target, &data.owners[*targets.emplace(target["name"].as_string()).first]);
   }
   find_sharers(targets, &data.owners);
+  add_jobs(listing["jobs"], &data);
+  data.can_queue = listing["targets"].is_array();
   return data;
 }
 
-Result<StoredData> stored_data(Session& session, const Target& target) {
-  SYNOD_TRY_ASSIGN(const json::Value listing, list_backup_targets(session, target));
+Result<StoredData> stored_data(Session& session, const Target& target,
+                               const std::set<std::string>& names) {
+  std::string around;
+  for (const std::string& name : names) {
+    around.append(around.empty() ? "" : "\n").append(name);
+  }
+  SYNOD_TRY_ASSIGN(
+      const json::Value listing,
+      list_backup_targets(session, target, around.size() > names_size_max ? "" : around));
   return stored_data_in(listing);
 }
+
+std::string folder_of_app(const std::string& name) { return name.substr(0, name.find('/') + 1); }
 
 bool is_within_name(std::string_view name, std::string_view group) {
   return group.empty() || name == group || (name.starts_with(group) && name[group.size()] == '/');
@@ -119,12 +160,19 @@ bool share_a_volume(const AppVolumes& one, const AppVolumes& other) {
          });
 }
 
+bool are_linked(const AppVolumes& one, const AppVolumes& other) {
+  return share_a_volume(one, other) || std::ranges::any_of(one.jobs, [&other](const auto& job) {
+           return other.jobs.contains(job);
+         });
+}
+
 AppVolumes part_on(AppVolumes app, const std::string& agent) {
   if (!agent.empty()) {
     const auto is_elsewhere = [&agent](const auto& volume) { return volume.second != agent; };
     std::erase_if(app.instances, [&agent](const auto& one) { return one.second.agent != agent; });
     std::erase_if(app.volumes, is_elsewhere);
     std::erase_if(app.written, is_elsewhere);
+    std::erase_if(app.jobs, is_elsewhere);
   }
   return app;
 }

@@ -11,9 +11,11 @@
 #include "cli/data/volume_copy.h"
 #include "cli/duties/app_state.h"
 #include "cli/duties/content_backup.h"
+#include "cli/duties/copy_checks.h"
 #include "cli/duties/restoration.h"
 #include "cli/duties/stateful_apps.h"
 #include "orchestration/services/core/deployment.h"
+#include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/access/rights.h"
 #include "platform/base/text/utc.h"
@@ -72,12 +74,6 @@ void add_missing_instances(const std::string& name, const json::Value& definitio
   }
 }
 
-bool needs_more_than_files(const json::Value& app, bool are_live) {
-  const json::Value& labels = app["labels"];
-  return !labels["backup.znodes"].is_null() || !labels["backup.keys"].is_null() ||
-         (are_live && !labels[services::backup_command_label].is_null());
-}
-
 class VolumeRestore {
  public:
   VolumeRestore(Session& session, const Target& target, const OpenRepository& source,
@@ -99,8 +95,9 @@ class VolumeRestore {
     SYNOD_TRY(
         note("the content store", restore_content(session_, target_, source_, choice_, say_)));
     for (const std::string& project : whole_projects()) {
-      SYNOD_TRY(note(project, restore_project(project)));
-      std::erase_if(chosen_, [&](const auto& one) { return is_within_name(one.first, project); });
+      SYNOD_TRY_ASSIGN(const std::set<std::string> members, members_of(project));
+      SYNOD_TRY(note(project, restore_project(project, members)));
+      std::erase_if(chosen_, [&members](const auto& one) { return members.contains(one.first); });
     }
     while (!chosen_.empty()) {
       const auto& [name, volumes] = *chosen_.begin();
@@ -118,16 +115,12 @@ class VolumeRestore {
 
  private:
   bool replaces() const { return choice_.yes && !choice_.only_lost; }
-  bool has_backup(const std::string& name) const { return by_app_.contains(name); }
-  // Backups of 0.7.0 name no copy.
-  bool is_in_copy(const std::string& name, const std::string& id) const {
-    return by_copy_.contains(id) && by_copy_.at(id).contains(name);
-  }
+  bool has_backup(const std::string& name) const { return index_.by_app.contains(name); }
 
   // The newest. Of one cycle, its own precedes the one that stands for any instance.
   const Snapshot* snapshot_of(const std::string& name, const std::string& number) const {
     const Snapshot* any = nullptr;
-    for (auto [it, end] = by_app_.equal_range(name); it != end; ++it) {
+    for (auto [it, end] = index_.by_app.equal_range(name); it != end; ++it) {
       const Snapshot& one = *it->second;
       const std::string cycle = one.member_after(cycle_prefix);
       if (any != nullptr && (cycle.empty() || cycle != any->member_after(cycle_prefix))) {
@@ -162,15 +155,10 @@ class VolumeRestore {
   }
 
   Status choose() {
-    for (const Snapshot& one : snapshots_) {
-      if (!one.app.empty()) {
-        by_app_.emplace(one.app.substr(1), &one);
-        by_copy_[one.member_after(copy_prefix)].insert(one.app.substr(1));
-      }
-    }
-    by_copy_.erase("");
-    SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_));
-    owners_ = data.owners;
+    SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_));
+    std::erase_if(data.owners,
+                  [this](const auto& one) { return one.second.is_gone && !has_backup(one.first); });
+    data_ = data;
     for (const auto& [name, volumes] : data.owners) {
       const std::string& other = volumes.saved_with;
       if (choice_.includes(name) && (other.empty() || !has_backup(other))) {
@@ -200,7 +188,13 @@ class VolumeRestore {
         }
       }
     }
-    for (const auto& [name, volumes] : chosen_) {
+    for (auto& [name, volumes] : chosen_) {
+      SYNOD_TRY_ASSIGN(const json::Value definition, app_definition(session_, target_, name));
+      if (is_global(definition) && has_backup(name)) {  // nodes may have joined since
+        std::erase_if(volumes.instances, [this, &app = name](const auto& one) {
+          return one.second.agent.empty() || snapshot_of(app, one.first) == nullptr;
+        });
+      }
       const Status clear = replaces() && choice_.before.empty() && volumes.target.is_null()
                                ? check_one_life(session_, target_, name, snapshots_)
                                : Status();
@@ -226,6 +220,37 @@ class VolumeRestore {
     }
     std::erase_if(whole, [&](const std::string& one) { return partial.contains(one); });
     return whole;
+  }
+
+  // Other apps and jobs may be in its folder too. A deleted app may have been a service.
+  Result<bool> is_of_project(const std::string& name, const std::string& project) {
+    if (name == project || name.substr(0, name.rfind('/')) != project) {
+      return name == project;
+    }
+    SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
+    return app.is_null() ? name.find('@') == std::string::npos
+                         : !app["labels"][services::core::project_label].is_null();
+  }
+
+  // Of the chosen: its services, and the volumes of the jobs that write to theirs.
+  Result<std::set<std::string>> members_of(const std::string& project) {
+    std::set<std::string> members;
+    for (const auto& [name, volumes] : chosen_) {
+      SYNOD_TRY_ASSIGN(const bool is_member, is_of_project(name, project));
+      if (is_member) {
+        members.insert(name);
+      }
+    }
+    for (const auto& [name, volumes] : chosen_) {
+      const auto is_linked = [this, &own = volumes](const std::string& member) {
+        return are_linked(own, chosen_.at(member));
+      };
+      if (!volumes.idle_ids.empty() && has_backup(name) &&
+          std::ranges::any_of(members, is_linked)) {
+        members.insert(name);
+      }
+    }
+    return members;
   }
 
   // Anybody can put the name of another team's volume into an app, and so into its backups.
@@ -255,66 +280,6 @@ class VolumeRestore {
     return one;
   }
 
-  // Every writer of a replaced volume must get its further data and its dump from the same copy.
-  // `together`: the apps that this copy restores. `agent`: whose volumes it replaces; empty: any's.
-  Status check_other_writers(const Snapshot& snapshot, const json::Value& manifest,
-                             const std::set<std::string>& together, const std::string& agent) {
-    const std::string name = snapshot.app.substr(1);
-    if (!owners_.contains(name) || owners_.at(name).is_read_only) {
-      return {};
-    }
-    const AppVolumes own = part_on(owners_.at(name), agent);
-    const std::string id = snapshot.member_after(copy_prefix);
-    const bool is_live = !manifest["consistent"].as_bool();
-    for (const auto& [other, its] : owners_) {
-      if (other == name || !writes_to(its, own)) {
-        continue;
-      }
-      const bool is_apart =
-          is_in_copy(other, id) || its.saved_with.empty() || its.saved_with == name;
-      const std::string& saved_as = is_apart ? other : its.saved_with;
-      if (is_in_copy(saved_as, id) && together.contains(saved_as)) {
-        continue;
-      }
-      SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, other));
-      const AppVolumes used = part_on(its, agent);
-      const bool has_more =
-          used.has_persistent || !std::ranges::includes(own.volumes, used.written);
-      if (app.is_null() || app["labels"]["backup.mode"].as_string() == "off" ||
-          (!has_more &&
-           (!manifest["sharers"][other].is_null() || !needs_more_than_files(app, is_live)))) {
-        continue;
-      }
-      const bool is_hidden =
-          choice_.is_restricted && access::top_of("/" + other) != access::top_of(snapshot.app);
-      const std::string shown = is_hidden ? "an app of another namespace" : other;
-      if (choice_.is_job && app["instances"].as_int() != 0) {
-        return Error{
-            ErrorCode::refused,
-            fmt::format(
-                "{} shares a volume with {}, and would start on {}. {}", shown, name,
-                is_live ? "files that were copied while it wrote them" : "data from two moments",
-                is_hidden ? "An administrator can restore both"
-                          : way_to_restore_both(snapshot, saved_as) + other)};
-      }
-      say_(other_writer_warning(shown, name, is_live));
-    }
-    return {};
-  }
-
-  // It ends with the command that stops an app.
-  std::string way_to_restore_both(const Snapshot& snapshot, const std::string& other) const {
-    if (is_in_copy(other, snapshot.member_after(copy_prefix))) {
-      return "Restore both, or first: synod stop ";
-    }
-    for (auto [it, end] = by_app_.equal_range(snapshot.app.substr(1)); it != end; ++it) {
-      if (other != it->first && is_in_copy(other, it->second->member_after(copy_prefix))) {
-        return fmt::format("Restore both with --time {}Z, or first: synod stop ", it->second->time);
-      }
-    }
-    return "They have no backup in common. To accept that, first: synod stop ";
-  }
-
   Status add_marker(const std::string& name, bool had_command, Restoration* what) {
     SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
     const bool has_command = !app["labels"][services::restore_command_label].as_string().empty();
@@ -340,24 +305,25 @@ class VolumeRestore {
   }
 
   // In one operation, so that the apps stop together and move to one node.
-  Status restore_project(const std::string& project) {
+  Status restore_project(const std::string& project, const std::set<std::string>& members) {
     Restoration all;
-    for (const auto& [name, volumes] : chosen_) {
-      if (is_within_name(name, project)) {
-        all.apps.insert(name);
-      }
-    }
+    all.apps = members;
+    std::set<std::string> seen;
     std::set<std::string> apps;
     Supplied supplied;
     std::string newest_cycle;
     for (const Snapshot& one : snapshots_) {
       const std::string name = one.app.empty() ? "" : one.app.substr(1);
-      if (is_within_name(name, project) &&
-          (all.apps.contains(name) || name == project || all.apps.contains(project)) &&
-          apps.insert(name).second) {
+      if (!seen.insert(name).second) {
+        continue;
+      }
+      SYNOD_TRY_ASSIGN(const bool is_idle_service,
+                       members.contains(project) ? is_of_project(name, project) : false);
+      if (members.contains(name) || name == project || is_idle_service) {
+        apps.insert(name);
         SYNOD_TRY_ASSIGN(const Restoration its, open(one));
         const bool adds = merge_copy(its, one.member_after(copy_prefix), &supplied, &all);
-        SYNOD_TRY(adds ? check_other_writers(one, its.copy.manifest, all.apps, "") : Status());
+        SYNOD_TRY(adds ? checks_.check(one, its.copy.manifest, all.apps, "") : Status());
         newest_cycle = apps.size() == 1 ? one.member_after(cycle_prefix) : newest_cycle;
         // Another app's copy may have brought all of its volumes.
         if (adds || chosen_.contains(name) || one.member_after(cycle_prefix) == newest_cycle) {
@@ -370,8 +336,19 @@ class VolumeRestore {
     }
     add_nested_markers(&all);
     restored_.merge(apps);
-    return while_stopped(all.apps_with_state(),
-                         [&] { return restore(volume_request("restore", project, {}, ""), all); });
+    json::Value request = volume_request("restore", project, {}, "");
+    add_idle_volumes(members, &request);
+    return while_stopped(all.apps_with_state(), [&] { return restore(request, all); });
+  }
+
+  void add_idle_volumes(const std::set<std::string>& names, json::Value* request) const {
+    json::Value::Array ids;
+    for (const std::string& name : names) {
+      ids.insert(ids.end(), chosen_.at(name).idle_ids.begin(), chosen_.at(name).idle_ids.end());
+    }
+    if (!ids.empty()) {
+      request->set("with_volumes", ids);
+    }
   }
 
   // The chosen apps that have a copy in common with `name`, or with these.
@@ -389,7 +366,7 @@ class VolumeRestore {
       const std::set<std::string> ids = copies_of(open.back());
       open.pop_back();
       for (const std::string& id : ids) {
-        for (const std::string& other : by_copy_.at(id)) {
+        for (const std::string& other : index_.by_copy.at(id)) {
           if (chosen_.contains(other) && copies_of(other).contains(id) &&
               group.insert(other).second) {
             open.push_back(other);
@@ -412,7 +389,7 @@ class VolumeRestore {
     std::vector<const Due*> saved;
     for (const Due& due : dues) {
       SYNOD_TRY_ASSIGN(Restoration its, open(*due.snapshot));
-      SYNOD_TRY(check_other_writers(*due.snapshot, its.copy.manifest, together, due.agent));
+      SYNOD_TRY(checks_.check(*due.snapshot, its.copy.manifest, together, due.agent));
       if (select_instance(due, &its.copy.manifest)) {
         merge_copy(its, due.copy(), &supplied, &all);
         saved.push_back(&due);
@@ -431,13 +408,18 @@ class VolumeRestore {
     json::Value request;
     json::Value instances = json::Value::array();
     json::Value companions = json::Value::array();
+    const auto is_app = [this](const Due* due) { return chosen_.at(due->app).idle_ids.empty(); };
+    std::ranges::stable_partition(saved, is_app);
     for (const Due* due : saved) {
       all.instances.insert(due->name());
       if (due->app != saved.front()->app) {
-        companions.push(due->name());
+        if (is_app(due)) {
+          companions.push(due->name());
+        }
         continue;
       }
-      request = volume_request("restore", due->app, {}, "");
+      request = volume_request("restore", due->app,
+                               is_app(due) ? AppVolumes() : chosen_.at(due->app), "");
       instances.push(json::Value::object(
           {{"instance", std::int64_t{std::strtoll(due->number.c_str(), nullptr, 10)}},
            {"volumes", volumes}}));
@@ -445,6 +427,7 @@ class VolumeRestore {
     if (!companions.items().empty()) {
       request.set("with_instances", companions);
     }
+    add_idle_volumes(all.apps, &request);
     all.copy.manifest.set("instances", instances);
     return std::pair(request, all);
   }
@@ -497,7 +480,7 @@ class VolumeRestore {
       steps = {{name, "", "", steps.back().snapshot}};
     }
     SYNOD_TRY_ASSIGN(Restoration next, open(*steps[0].snapshot));
-    SYNOD_TRY(check_other_writers(*steps[0].snapshot, next.copy.manifest, {}, steps[0].agent));
+    SYNOD_TRY(checks_.check(*steps[0].snapshot, next.copy.manifest, {}, steps[0].agent));
     if (is_whole) {
       next.add_states(name, next.copy.manifest);
     }
@@ -514,7 +497,7 @@ class VolumeRestore {
           SYNOD_TRY_ASSIGN(next, open(*due.snapshot));
         }
         SYNOD_TRY(i == 0 ? Status()
-                         : check_other_writers(*due.snapshot, next.copy.manifest, {}, due.agent));
+                         : checks_.check(*due.snapshot, next.copy.manifest, {}, due.agent));
         next.apps = {name};
         next.instances = due.number.empty() ? std::set<std::string>() : std::set{due.name()};
         SYNOD_TRY(restore(volume_request("restore", name, volumes, due.number), next));
@@ -538,7 +521,7 @@ class VolumeRestore {
   Status await_stopped(const std::string& name) {
     Waiting waiting(session_, restored_wait_max);
     do {
-      SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_));
+      SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_, {name}));
       if (std::ranges::none_of(data.owners[name].instances,
                                [](const auto& one) { return one.second.is_in_use; })) {
         return {};
@@ -552,6 +535,9 @@ class VolumeRestore {
     std::map<std::string, std::int64_t> counts;
     for (const std::string& name : replaces() ? names : std::set<std::string>()) {
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
+      if (is_global(app)) {
+        continue;  // it cannot be scaled; each operation suspends the instance of its node
+      }
       if (app["instances"].as_int() != 0) {
         say_("stopping " + name);
         counts[name] = app["instances"].as_int();
@@ -579,7 +565,7 @@ class VolumeRestore {
     if (replaces()) {
       return {};
     }
-    SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_));
+    SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_, what.apps));
     for (const std::string& app : what.apps) {
       for (const auto& [number, one] : data.owners[app].instances) {
         if (!one.is_lost && (what.instances.empty() ||
@@ -689,10 +675,10 @@ class VolumeRestore {
   const OpenRepository& source_;
   const RestoreChoice& choice_;
   const std::function<void(const std::string&)>& say_;
-  const std::vector<Snapshot> snapshots_;                 // the newest first
-  std::multimap<std::string, const Snapshot*> by_app_;    // likewise
-  std::map<std::string, std::set<std::string>> by_copy_;  // apps
-  std::map<std::string, AppVolumes> owners_;
+  const std::vector<Snapshot> snapshots_;  // the newest first
+  const SnapshotIndex index_{snapshots_};
+  StoredData data_;
+  CopyChecks checks_{session_, target_, choice_, index_, data_, say_};
   std::map<std::string, AppVolumes> chosen_;  // and not restored yet
   std::set<std::string> restored_;
   bool has_changed_data_ = false;
