@@ -614,14 +614,17 @@ class AppBackup {
   }
 
   Result<std::map<std::string, CopyLimit>> limits_of(const Copy& copy) {
+    SnapshotNames next;
+    for (const NewSnapshot& one : copy.snapshots) {
+      next.emplace("/" + one.app, one.tag);
+    }
     std::map<std::string, CopyLimit> limits;
     for (const auto& [app, numbers] : copy.members) {
       const std::string& own = group_.at(app).path;
       const std::string path = own.empty() ? "/" + app : own;
       if (!limits.contains(access::top_of(path))) {
         SYNOD_TRY_ASSIGN(limits[access::top_of(path)],
-                         copy_limit(repository_, job_["quotas"], path, "/" + copy.app,
-                                    copy.snapshots.back().tag));
+                         copy_limit(repository_, job_["quotas"], path, next));
       }
     }
     return limits;

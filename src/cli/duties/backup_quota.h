@@ -3,6 +3,8 @@
 // Source  docs/scheduled-backups.md, "Quotas".
 #pragma once
 
+#include <set>
+
 #include "cli/duties/repository.h"
 
 namespace synod::cli {
@@ -13,11 +15,21 @@ struct CopyLimit {
   std::string problem = {};  // of a larger copy
 };
 
+// The apps and instances of a copy's snapshots: "/shop/db" and "all".
+using SnapshotNames = std::set<std::pair<std::string, std::string>>;
+
+struct QuotaUse {
+  std::int64_t bytes = 0;
+  std::int64_t replaced_bytes = 0;  // of these, by the next copy
+};
+
 // "100GB,/shop=1TB,/pay=none" as bytes by namespace; "/" has the default.
 Result<json::Value> parse_backup_quotas(std::string_view text);
-// For the next copy of this instance of `app`, "/shop/db", in the namespace of `path`.
+// For the part of the next copy that is in the namespace of `path`.
 Result<CopyLimit> copy_limit(Repository& repository, const json::Value& quotas,
-                             const std::string& path, const std::string& app,
-                             const std::string& instance);
+                             const std::string& path, const SnapshotNames& next);
+// `snapshots`: the newest first.
+QuotaUse quota_use(const std::vector<Repository::Snapshot>& snapshots,
+                   const std::string& name_space, const SnapshotNames& next);
 
 }  // namespace synod::cli
