@@ -15,7 +15,7 @@
 #include "cli/duties/restoration.h"
 #include "cli/duties/stateful_apps.h"
 #include "orchestration/services/core/deployment.h"
-#include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/access/rights.h"
 #include "platform/base/text/utc.h"
@@ -530,31 +530,40 @@ class VolumeRestore {
     return Error{ErrorCode::timed_out, name + " has not stopped"};
   }
 
-  // As by `synod stop`, so that an app that is restored in part stays stopped if this process dies.
-  Status while_stopped(const std::set<std::string>& names, const std::function<Status()>& work) {
-    std::map<std::string, std::int64_t> counts;
-    for (const std::string& name : replaces() ? names : std::set<std::string>()) {
+  // `counts` gets the instances that each had.
+  Status stop_all(const std::set<std::string>& names, std::map<std::string, std::int64_t>* counts) {
+    for (const std::string& name : names) {
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
-      if (is_global(app)) {
-        continue;  // it cannot be scaled; each operation suspends the instance of its node
+      // A global app cannot be scaled. Each operation suspends the instance of its node.
+      if (app.is_null() || is_global(app)) {
+        continue;
       }
       if (app["instances"].as_int() != 0) {
         say_("stopping " + name);
-        counts[name] = app["instances"].as_int();
+        (*counts)[name] = app["instances"].as_int();
         SYNOD_TRY(scale(name, 0));
       }
-      SYNOD_TRY(app.is_null() ? Status() : await_stopped(name));
+      SYNOD_TRY(await_stopped(name));
     }
+    return {};
+  }
+
+  // As by `synod stop`, so that an app that is restored in part stays stopped if this process dies.
+  Status while_stopped(const std::set<std::string>& names, const std::function<Status()>& work) {
+    std::map<std::string, std::int64_t> counts;
     has_changed_data_ = false;
-    Status done = work();
+    Status done = replaces() ? stop_all(names, &counts) : Status();
+    done = done.ok() ? work() : done;
+    const bool is_partial = !done.ok() && has_changed_data_;
     for (const auto& [name, count] : counts) {
-      if (done.ok() || !has_changed_data_) {
-        SYNOD_TRY(scale(name, count));
-      } else {
+      if (is_partial) {
         // A backup that is made meanwhile would have the partial data.
         say_(fmt::format(
             "{0} stays stopped. Repeat the restore with --time {1}Z, and then: synod start {0}",
             name, source_.snapshots.front().time));
+      } else if (const Status started = scale(name, count); !started.ok()) {
+        say_(fmt::format("{0} may still be stopped: synod start {0}", name));
+        done = done.ok() ? with_context(name, started.error()) : done;
       }
     }
     return done;
