@@ -748,9 +748,11 @@ void Node::perform(const core::Effect& effect) {
     }
   } else if (link_ != nullptr) {
     for (core::Effect& told : pods_.for_master(effect)) {
-      if (auto* accept = std::get_if<core::Accept>(&told);
-          accept != nullptr && replicas_.was_cluster_restored()) {
-        volume_ops::require_current_copies(core_.volumes(), accept);
+      if (auto* accept = std::get_if<core::Accept>(&told)) {
+        volumes_.keep_images(accept);
+        if (replicas_.was_cluster_restored()) {
+          volume_ops::require_current_copies(core_.volumes(), accept);
+        }
       }
       link_->perform(told);
     }

@@ -41,6 +41,7 @@
 #include "orchestration/services/image_puller.h"
 #include "orchestration/services/ingress_hosts.h"
 #include "orchestration/services/inventory.h"
+#include "orchestration/services/known_secrets.h"
 #include "orchestration/services/loss_api.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/patience.h"
@@ -200,7 +201,10 @@ class Node : public election::ElectionHandler {
       std::bind_front(&AgentSnapshots::get, &snapshots_),
       [this] { return leader_status(); },
       std::bind_front(&Node::all_know, this),
-      std::bind_front(&projects::ProjectController::has_path, &projects_)};
+      std::bind_front(&projects::ProjectController::has_path, &projects_),
+      [this](const core::App& app) {
+        return why_no_secrets(doors_.book().get(), app, "/" + app.name);
+      }};
   replicas::NodeLinks node_links_{lane_, network_, options_.tls,
                                   [this] { return master_address_; }};
   replicas::Controller replicas_{lane_,

@@ -12,6 +12,8 @@
 namespace synod::services::volume_ops {
 namespace {
 
+constexpr std::string_view forced_pull = R"("forcePullImage":true)";
+
 std::string reason_of(const Operation& operation) {
   return fmt::format("volume {} by {}", name_of(operation.kind), operation.by);
 }
@@ -163,7 +165,42 @@ void Actions::suspend(const Operation& operation, const std::string& app,
       app == operation.app ? instances_to_stop(operation, view) : other_instances(operation, app);
   core::Suspension suspension{view.suspended.value_or(instances), reason_of(operation),
                               operation.is_half_done};
+  note_images(app, suspension.instances);
   submit_(core::Suspend{lane_.now(), request(done), app, operation.id, std::move(suspension)});
+}
+
+void Actions::note_images(const std::string& app, const Instances& instances) {
+  std::erase_if(kept_images_,
+                [this](const auto& one) { return !core_.apps().contains(std::get<0>(one.first)); });
+  const auto entry = core_.apps().find(app);
+  if (entry == core_.apps().end() ||
+      entry->second.app.container.find(forced_pull) == std::string::npos) {
+    return;
+  }
+  for (const auto& [index, one] : entry->second.instances) {
+    if (instances.contains(index) && !one.task_id.empty() &&
+        one.version == entry->second.app.version) {
+      kept_images_[{app, index, one.agent_id}] = entry->second.app.changed_ms;
+    }
+  }
+}
+
+void Actions::keep_images(core::Accept* accept) {
+  for (core::AppLaunch& launch : accept->apps) {
+    const std::size_t at =
+        kept_images_.empty() ? std::string::npos : launch.app.container.find(forced_pull);
+    if (at == std::string::npos) {
+      continue;
+    }
+    bool resumes = false;
+    for (const core::TaskLaunch& task : launch.tasks) {
+      const auto kept = kept_images_.extract({launch.app.name, task.index, accept->agent_id});
+      resumes |= kept && kept.mapped() == launch.app.changed_ms;
+    }
+    if (resumes) {
+      launch.app.container.replace(at, forced_pull.size(), R"("forcePullImage":false)");
+    }
+  }
 }
 
 // Only for an operation that a scheduler of 0.6.0 has begun, or may have to finish.

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <map>
+#include <tuple>
 
 #include "orchestration/controllers/volumes/observation.h"
 #include "orchestration/controllers/volumes/transfers.h"
@@ -25,6 +26,9 @@ class Actions {
   void change_catalog(std::vector<volumes::Change> changes) {
     submit_(core::ChangeVolumes{lane_.now(), std::move(changes)});
   }
+  // An instance returns from its suspension with the image that its agent has, in spite of
+  // `forcePullImage`. The registry may be down, or its tag may have moved.
+  void keep_images(core::Accept* accept);
   // A leader of 0.6.0 may have ended their operations.
   void end_orphaned_suspensions(const Records& records);
 
@@ -32,6 +36,7 @@ class Actions {
   std::uint64_t request(const Agents::Answered& done);
   void check_agents(const Operation& operation, const Agents::Answered& done);
   void suspend(const Operation& operation, const std::string& app, const Agents::Answered& done);
+  void note_images(const std::string& app, const Instances& instances);
   void scale(const Operation& operation, std::uint32_t instances, const Agents::Answered& done);
   void commit(const Operation& operation, const Part& part, const Agents::Answered& done);
   void place(const Operation& operation, const Site& site, const Agents::Answered& done);
@@ -44,6 +49,8 @@ class Actions {
   const core::Core& core_;
   Agents& agents_;
   const Submit submit_;
+  // By app, instance and agent: the app's `changed_ms` when its task was suspended.
+  std::map<std::tuple<std::string, std::uint32_t, std::string>, std::int64_t> kept_images_;
   std::map<std::uint64_t, Agents::Answered> requests_;     // to the core
   std::uint64_t requests_made_ = std::uint64_t{1} << 60U;  // apart from the numbers of the API's
 };

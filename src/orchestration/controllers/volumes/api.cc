@@ -298,6 +298,7 @@ void VolumeApi::list_operations(const http::Request& request, const Reply& to) {
 
 Result<Situation> VolumeApi::situation_of(const Planning& planning) const {
   Situation situation{core_, planning.request, planning.pass, planning.facts, is_in_project_};
+  situation.why_no_secrets = why_no_secrets_;
   SYNOD_TRY_ASSIGN(situation.target, find_target(situation));
   SYNOD_TRY(may_change(planning.pass, situation.target.place));
   SYNOD_TRY(check_companions(situation));

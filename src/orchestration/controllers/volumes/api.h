@@ -23,7 +23,7 @@ class VolumeApi {
 
   VolumeApi(const core::Core& core, Agents& agents, Inventory& inventory, Controller& controller,
             forecast::SnapshotSource snapshots, std::function<Api::LeaderStatus()> leader_status,
-            AllKnow all_know, IsInProject is_in_project)
+            AllKnow all_know, IsInProject is_in_project, WhyNoSecrets why_no_secrets)
       : core_(core),
         agents_(agents),
         inventory_(inventory),
@@ -31,7 +31,8 @@ class VolumeApi {
         snapshots_(std::move(snapshots)),
         leader_status_(std::move(leader_status)),
         all_know_(std::move(all_know)),
-        is_in_project_(std::move(is_in_project)) {}
+        is_in_project_(std::move(is_in_project)),
+        why_no_secrets_(std::move(why_no_secrets)) {}
 
   void serve(http::Router& router);
 
@@ -75,6 +76,7 @@ class VolumeApi {
   const std::function<Api::LeaderStatus()> leader_status_;
   const AllKnow all_know_;
   const IsInProject is_in_project_;
+  const WhyNoSecrets why_no_secrets_;
 };
 
 }  // namespace synod::services::volume_ops

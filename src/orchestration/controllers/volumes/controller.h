@@ -32,6 +32,7 @@ class Controller final : public operations::Controller {
   // `stored`: empty if there is no record.
   void lead(operations::Store& store, const Bytes& stored);
   void on_reply(const core::Reply& reply) { actions_.on_reply(reply); }
+  void keep_images(core::Accept* accept) { actions_.keep_images(accept); }
 
   const Records& records() const { return records_; }
   // Empty if nothing holds it up.

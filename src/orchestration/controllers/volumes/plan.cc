@@ -661,8 +661,8 @@ class Planner {
     return {};
   }
 
-  // Its tasks keep running after a limit of their namespace is lowered or their node is cordoned,
-  // but no new one starts.
+  // Its tasks keep running after a limit of their namespace is lowered, a secret is deleted or
+  // their node is cordoned, but no new one starts.
   Status check_can_restart(const std::string& name) const {
     const auto entry = situation_.core.apps().find(name);
     if (entry == situation_.core.apps().end() || entry->second.tasks_on.empty()) {
@@ -670,6 +670,9 @@ class Planner {
     }
     const auto limits = situation_.pass.walls_at("/" + name);
     auto why = limits ? why_beyond(*limits, entry->second.app) : std::nullopt;
+    if (std::string lack = situation_.why_no_secrets(entry->second.app); !lack.empty()) {
+      why = std::move(lack);
+    }
     for (const Part& part : operation_.parts) {
       const AgentFacts& agent = *facts_.find(part.from_agent);
       if (agent.state != "active" && entry->second.tasks_on.contains(agent.id)) {

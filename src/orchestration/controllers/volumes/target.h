@@ -62,6 +62,9 @@ struct Target {
   }
 };
 
+// Empty if all secrets of the app exist.
+using WhyNoSecrets = std::function<std::string(const core::App&)>;
+
 // Borrows the core, and is valid until its next step.
 struct Situation {
   const core::Core& core;
@@ -72,6 +75,7 @@ struct Situation {
   std::vector<Mounter> mounters = all_mounters(core, facts.ids_by_name());
   Target target = {};
   std::optional<volumes::Catalog::Found> scope = {};  // of a listing that is not of all volumes
+  WhyNoSecrets why_no_secrets = nullptr;
 
   // The catalog's volumes, or those in the scope.
   volumes::Catalog::Found recorded() const;
