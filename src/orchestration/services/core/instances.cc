@@ -40,9 +40,11 @@ bool must_rest(const Core::Entry& entry, const Instance& instance) {
 }
 
 // `next`: the phase that it is about to have.
-bool keeps_its_room(const Core::Entry& entry, const Instance& instance, Phase next) {
-  return next == Phase::resting ? needs_its_room(entry, instance)
-                                : next == Phase::waiting && is_replaced_in_place(entry, instance);
+bool keeps_its_room(const Core& core, const Core::Entry& entry, const Instance& instance,
+                    Phase next) {
+  return next == Phase::resting
+             ? needs_its_room(entry, instance)
+             : next == Phase::waiting && is_replaced_in_place(core, entry, instance);
 }
 
 // Whether anybody who asks for the app goes on to be served without it.
@@ -93,7 +95,7 @@ Instant alarm_of_phase(const Core::Entry& entry, const Instance& instance, const
 
 void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now) {
   phase = phase == Phase::waiting && is_suspended(entry, instance.index) ? Phase::resting : phase;
-  const bool keeps_room = keeps_its_room(entry, instance, phase);
+  const bool keeps_room = keeps_its_room(*this, entry, instance, phase);
   if (keeps_room && instance.phase == Phase::stopping) {
     instance.nomination = {instance.agent_id, instance.agent_name, {}};
     nominees_.insert({entry.app.name, instance.index});

@@ -235,8 +235,8 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     Instance& instance = entry.instances.at(in_line.looked_at);
     const placement::Request request = request_in(*this, in_line, entry, strays_, now);
     const placement::Query query{request, in_line.peers, occupancy_, matches_};
-    const bool returns =
-        returns_to_its_files(app, instance) && now < instance.until && !instance.nomination;
+    const bool returns = returns_to_its_files(app, instance) && now < instance.until &&
+                         (!instance.nomination || instance.nomination->victims.empty());
     // Agents on which the app has just failed are the last choice.
     const auto avoids = [&](const placement::Node& node) {
       return returns ? node.id != instance.agent_id : machines_.avoids(in_line.app, node.id, now);

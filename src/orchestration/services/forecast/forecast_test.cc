@@ -34,6 +34,11 @@ App with_named_volume(App app) {
   return app;
 }
 
+App stopping_first(App app) {
+  app.serving_min_milli = app.surplus_max_milli = 0;
+  return app;
+}
+
 // A master and agents with two CPUs each. Tasks run at once.
 class Forecasts : public testing::Test {
  protected:
@@ -137,6 +142,11 @@ class Forecasts : public testing::Test {
       pass(1);
     }
   }
+  void end_slow_kills() {
+    for (const core::Kill& kill : std::exchange(slow_kills_, std::nullopt).value_or(Kills())) {
+      perform(kill);
+    }
+  }
   std::string progress(const std::string& app) const {
     const core::Core::Entry& entry = core_.apps().at(app);
     const core::Census census = core::census_of(entry);
@@ -230,6 +240,8 @@ class Forecasts : public testing::Test {
   Rebalancer rebalancer_;
   int plans_ = 0;
   std::size_t fewest_ = SIZE_MAX;  // tasks of all apps, after any was killed
+  using Kills = std::vector<core::Kill>;
+  std::optional<Kills> slow_kills_;  // their tasks still run
 
  private:
   struct Task {
@@ -260,7 +272,9 @@ class Forecasts : public testing::Test {
     }
   }
   void perform(const core::Kill& kill) {
-    if (tasks_.erase(kill.task_id) != 0) {
+    if (slow_kills_) {
+      slow_kills_->push_back(kill);
+    } else if (tasks_.erase(kill.task_id) != 0) {
       fewest_ = std::min(fewest_, tasks_.size());
       step(core::Update{now_, kill.task_id, kill.agent_id, core::TaskState::killed, "u", "", "",
                         wall()});
@@ -717,6 +731,48 @@ TEST_F(Forecasts, an_app_that_waits_does_not_take_the_room_of_an_update) {
   deploy({service("batch", 1, 1500)});
   db.command = "next";
   deploy({db});
+  EXPECT_EQ(progress("db"), "1 of 1 Ready");
+}
+
+TEST_F(Forecasts, an_app_that_is_not_tied_keeps_its_room_too) {
+  lead_with_checks();
+  join("a1");
+  App web = stopping_first(service("web", 1, 1500));
+  deploy({web});
+  deploy({service("batch", 1, 1500)});
+  web.command = "next";
+  deploy({web});
+  check_for(20);
+  EXPECT_EQ(progress("web"), "1 of 1 Ready");
+}
+
+TEST_F(Forecasts, a_container_that_keeps_its_room_returns_to_its_files) {
+  lead_with_checks();
+  join("a1");
+  App web = stopping_first(service("web", 1));
+  web.layer = "one";
+  deploy({web, service("batch", 1, 1500), service("large", 1, 9000)});
+  join("a2");
+  web.command = "next";
+  deploy({web});
+  check_for(20);
+  EXPECT_EQ(progress("web"), "1 of 1 Ready");
+  EXPECT_EQ(spread("web"), (Counts{{"a1", 1}}));
+}
+
+TEST_F(Forecasts, a_larger_replacement_whose_node_fills_during_the_stop_starts_once_there_is_room) {
+  lead_with_checks();
+  join("a1");
+  deploy({with_named_volume(service("db", 1, 500))});
+  slow_kills_.emplace();
+  deploy({with_named_volume(service("db", 1, 1500))});
+  check_for(2);
+  deploy({service("batch", 1, 1000)});
+  end_slow_kills();
+  check_for(20);
+  EXPECT_EQ(census_of(core_.apps().at("db")).ready, 0U);
+  deploy({service("batch", 0, 1000)});
+  check_for(20);
   EXPECT_EQ(progress("db"), "1 of 1 Ready");
 }
 

@@ -8,6 +8,16 @@ namespace {
 // Also the interval at which an update that waits asks again.
 constexpr Duration replacement_check_lifetime = Duration::seconds(2);
 
+// The master is told all kept rooms at each change, so a large update must not keep one per place.
+constexpr std::uint32_t untied_rooms_max = 100;
+
+// An instance that is not tied to its agent needs its room kept only while another app waits.
+bool competes_for_room(const Core& core, const Core::Entry& entry, const Instance& instance) {
+  return core.queue().positions().size() > (core.queue().contains(entry.app.name) ? 1U : 0U) &&
+         instance.index <= untied_rooms_max && !instance.must_move &&
+         entry.app.constraints == Core::ran(entry, instance).constraints;
+}
+
 }  // namespace
 
 std::optional<bool> can_be_replaced(const Core::Entry& entry, const Instance& old, Instant now) {
@@ -20,13 +30,16 @@ std::optional<bool> can_be_replaced(const Core::Entry& entry, const Instance& ol
   return found->second.empty();
 }
 
-bool is_replaced_in_place(const Core::Entry& entry, const Instance& instance) {
+bool is_replaced_in_place(const Core& core, const Core::Entry& entry, const Instance& instance) {
   const App& app = entry.app;
-  const bool is_tied = app.keeps == Keeps::volumes ? instance.home == instance.agent_id
-                                                   : app.global || app.labels.contains(pin_label);
-  return is_tied && app.volumes.empty() && entry.former && instance.phase == Phase::stopping &&
-         instance.preempted_by.empty() && entry.places.contains(instance.index) &&
-         !entry.instances.contains(instance.index + next_place);
+  if (!app.volumes.empty() || !entry.former || instance.phase != Phase::stopping ||
+      !instance.preempted_by.empty() || !entry.places.contains(instance.index) ||
+      entry.instances.contains(instance.index + next_place)) {
+    return false;
+  }
+  return app.keeps == Keeps::volumes ? instance.home == instance.agent_id
+                                     : app.global || app.labels.contains(pin_label) ||
+                                           competes_for_room(core, entry, instance);
 }
 
 std::optional<Cause> replacement_obstacle(const Core::Entry& entry) {
