@@ -5,10 +5,12 @@
 
 Needs root; 77 without, or where images cannot be run.
 """
+import glob
 import json
 import os
 import shutil
 import signal
+import struct
 import subprocess
 import sys
 
@@ -44,6 +46,21 @@ def converted_data_is_only_replaced_on_request(day: Day) -> None:
     for flags, name in ((), 'photo'), (('--overwrite', 'data'), 'sample'):
         compose('up', '-d', *flags)
         expect('the files', day.inside('converted/a', 'ls /data'), [name])
+    compose('down')
+
+
+def a_conversion_keeps_extended_attributes(day: Day) -> None:
+    compose = project(day, 'attributes', {'data/file': ''}, a=['./data:/data'])
+    compose('up', '-d')
+    entries = (1, 6, 0xffffffff), (2, 4, 1234), (4, 4, 0xffffffff), (16, 4, 0xffffffff), (32, 0, 0xffffffff)
+    acl = struct.pack('<I', 2) + b''.join(struct.pack('<HHI', *entry) for entry in entries)
+    kept = ('.', 'user.id', b'top'), ('file', 'user.id', b'file'), ('file', 'system.posix_acl_access', acl)
+    for path, name, value in kept:
+        os.setxattr(f'{compose.directory}/data/{path}', name, value)
+    compose('up', '-d', '--portable')
+    volume, = glob.glob(f'{day.c.directory}/*/volumes/attributes.data-*')
+    for path, name, value in kept:
+        expect(f'{name} of {path}', os.getxattr(f'{volume}/{path}', name), value)
     compose('down')
 
 
@@ -362,6 +379,7 @@ def main() -> int:
                        an_emptied_volume_stays_empty_elsewhere,
                        a_file_that_becomes_a_directory_follows_no_link,
                        a_directory_that_becomes_a_file_keeps_its_data, a_link_to_a_volume_shows_its_data,
+                       a_conversion_keeps_extended_attributes,
                        a_forgotten_file_can_be_added, debug_opens_no_image_of_another_namespace)
     finally:
         hub.close()

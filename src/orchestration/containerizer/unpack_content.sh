@@ -3,11 +3,12 @@
 # `store` is the namespace's directory, `owner` who gets the files, if not as in the archive, and
 # owners below the ID `kept_apart` stay different users of the container.
 
-# $1 the object, $2 a new directory whose parent only root can enter. GNU tar keeps one archive
-# inside an empty directory: it drops / and .. from names, and makes such links last.
+# $1 the object, $2 a new directory whose parent only root can enter, $3 an option for tar. GNU tar keeps
+# one archive inside an empty directory: it drops / and .. from names, and makes such links last.
 unpack() {
   verify_object "${store:?}" "$1" && mkdir -m 755 -- "$2" && print_object "$store" "$1" |
-    tar --extract --file=- --numeric-owner --preserve-permissions --directory="$2" ${3:+"$3"} &&
+    tar --extract --file=- --numeric-owner --preserve-permissions --xattrs --xattrs-include='user.*' \
+      --directory="$2" ${3:+"$3"} &&
     find "$2" \( -type b -o -type c \) -delete || return
   if [ -n "${owner?}" ]; then
     find "$2" -type f -perm /6000 -exec chmod ug-s -- {} + &&
@@ -34,7 +35,9 @@ record_seed() {
 }
 
 stage_seed() {
-  mkdir -m 700 -- "$stage" && echo "$2" >"$stage/sum" && unpack "$1" "$stage/files" || return
+  acls=--acls
+  [ -z "$owner" ] || acls= # they would name other users
+  mkdir -m 700 -- "$stage" && echo "$2" >"$stage/sum" && unpack "$1" "$stage/files" "$acls" || return
   [ -z "$owner" ] || chmod o= -- "$stage/files" || return
   # Files that are moved into a synchronous volume (agent/replicas) inherit nothing. It fails for links.
   [ ! -e "${volume%/*/*}/synchronous-${volume##*/}" ] || chattr -Rf +S "$stage/files" || true
@@ -46,7 +49,7 @@ stage_seed() {
 settle_seed() {
   if [ -d "$ready" ]; then
     find "$ready" -mindepth 1 -maxdepth 1 ! -name lost+found -exec mv --backup=numbered -t "$volume" -- {} + &&
-      chown --reference="$ready" -- "$volume" && chmod --reference="$ready" -- "$volume" &&
+      rm -rf -- "$ready/lost+found" && cp --archive --attributes-only -T -- "$ready" "$volume" &&
       sync -f -- "$volume" && record_seed "$(cat "$stage/sum")" && rm -rf -- "$ready" || return
   fi
   rm -rf -- "$stage"
