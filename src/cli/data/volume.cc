@@ -154,6 +154,26 @@ std::pair<std::string, std::string> app_and_instance(Session& session, const Tar
                                                             : std::pair(name, std::string());
 }
 
+// An instance that was stopped on a cordoned node does not start there again by itself.
+Error with_instances_down(Session& session, const Target& target, const json::Value& operation,
+                          Error error) {
+  std::set<std::string> apps = {std::string(operation["app"].as_string())};
+  for (const json::Value& other : operation["others"].items()) {
+    apps.emplace(other["app"].as_string());
+  }
+  apps.erase("");
+  for (const std::string& name : apps) {
+    const json::Value app = find_app(session, target, name).value_or({});
+    for (const json::Value& instance : app["tasks"].items()) {
+      if (const json::Value& why = instance["why"]; why["kind"].as_string() == "no_room") {
+        error.message += fmt::format("\n {} does not run: {}; {}", instance["name"].as_string(),
+                                     why["text"].as_string(), why["next"].as_string());
+      }
+    }
+  }
+  return error;
+}
+
 Status run_volume_verb(Session& session, const VolumeFlags& flags,
                        const std::vector<std::string>& words) {
   SYNOD_TRY_ASSIGN(const Target target, find_target(session, flags.target));
@@ -194,11 +214,14 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
   if (!instance.empty()) {
     request.set("instance", std::int64_t{std::stoi(instance)});
   }
-  return operation.finish(verb == "backup" ? back_up_volumes(session, operation, request, words[2])
-                          : verb == "restore"
-                              ? restore_volumes(session, target, operation, request, words[2])
-                              : operation.begin(request),
-                          instance);
+  const Status done = operation.finish(
+      verb == "backup"    ? back_up_volumes(session, operation, request, words[2])
+      : verb == "restore" ? restore_volumes(session, target, operation, request, words[2])
+                          : operation.begin(request),
+      instance);
+  return done.ok() || verb != "move"
+             ? done
+             : with_instances_down(session, target, operation.state(), done.error());
 }
 
 }  // namespace
