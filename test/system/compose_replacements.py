@@ -62,10 +62,14 @@ def is_replaced(day, app, before):
     wait_for(f'{app} to be replaced', is_done, 45, 0.3)
 
 
+def phases(day, app):
+    return [phase for phase, _ in day.instances(app).values()]
+
+
 def running(day, app):
     submit(day, app)
     name = app['id']
-    wait_for(f'{name} to run', lambda: [phase for phase, _ in day.instances(name).values()] == ['running'], 30, 0.2)
+    wait_for(f'{name} to run', lambda: phases(day, name) == ['running'], 30, 0.2)
     return day.instances(name)
 
 
@@ -103,6 +107,111 @@ def a_refresh_stops_nothing_on_a_cordoned_node(day):
     compose('down')
 
 
+def an_overwrite_stops_nothing_on_a_cordoned_node(day):
+    compose = day.compose('over', 'services: {a: {image: box, volumes: ["./src:/src"]}}')
+    compose('up', '-d', '--portable')
+    before = day.instances('over/a')
+    day.inside('over/a', 'touch /src/own')
+    with cordoned(day, 'over/a'):
+        said = compose('up', '-d', '--overwrite', 'src', '--wait-timeout=10', code=1)
+        expect('the instances', day.instances('over/a'), before)
+    expect_in(said, 'could not start again')
+    compose('down')
+
+
+def with_cpus(cpus, more=''):
+    return 'services: {a: {image: box, %s deploy: {resources: {reservations: {cpus: "%.2f"}}}}}' % (more, cpus)
+
+
+def most_cpus(day):
+    return round(0.6 * day.c.status()['agents'][0]['total']['cpus'], 2)
+
+
+def a_refresh_stops_nothing_that_would_not_fit(day):
+    compose = day.compose('grows', with_cpus(0.1, 'volumes: ["./src:/src"],'))
+    compose('up', '-d', '--portable')
+    before = day.instances('grows/a')
+    day.hub.write('grows', {'src/x': 'new', 'compose.yaml': with_cpus(900, 'volumes: ["./src:/src"],')})
+    said = compose('up', '-d', '--wait-timeout=10', code=1)
+    expect('the instances', day.instances('grows/a'), before)
+    expect_in(said, 'could not start again', '900 cpus')
+    compose('down')
+
+
+def a_refresh_gives_no_room_away(day):
+    compose = day.compose('kept', with_cpus(most_cpus(day), 'volumes: ["./src:/src"],'))
+    compose('up', '-d', '--portable')
+    before = day.instances('kept/a')
+    app = json.loads(day.synod('inspect', 'kept/a', '--output=json'))
+    batch = {'id': 'batch', 'cmd': 'sleep 999', 'cpus': app['cpus'], 'constraints': app['constraints']}
+    try:
+        submit(day, batch)
+        waits_and_says(day, 'batch', 'cpus')
+        day.hub.write('kept', {'src/x': 'new'})
+        said = compose('up', '-d', '--wait-timeout=10', code=1)
+        expect('the instances', day.instances('kept/a'), before)
+        expect_in(said, 'another app is waiting', '--overwrite')
+        compose('up', '-d', '--overwrite', 'src', '--wait-timeout=30')
+        expect('the file', day.inside('kept/a', 'cat /src/x'), ['new'])
+        submit(day, {**batch, 'cpus': 900})
+        day.hub.write('kept', {'src/x': 'newer'})
+        compose('up', '-d', '--wait-timeout=30')
+        expect('beside an app that fits nowhere', day.inside('kept/a', 'cat /src/x'), ['newer'])
+    finally:
+        day.synod('kill', 'batch')
+        compose('down')
+
+
+def a_failed_move_says_what_stays_down(day):
+    volume = {'key': 'volume', 'value': 'moved:/data'}
+    before = running(day, {'id': 'moved', 'cpus': 0.1, 'cmd': 'exec sleep 999', 'taskKillGracePeriodSeconds': 0,
+                           'container': {'type': 'DOCKER', 'docker': {'image': 'box', 'parameters': [volume]}}})
+    day.inside('moved', 'head -c 5000000 /dev/urandom >/data/rows')
+    other, = (name for name in ('a1', 'a2') if not os.path.exists(f'{day.c.directory}/{name}/volumes/moved'))
+    os.makedirs(volumes := f'{day.c.directory}/{other}/volumes', exist_ok=True)
+    subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=1m', 'volumes', volumes], check=True)
+    try:
+        with cordoned(day, 'moved'):
+            expect_in(day.synod('volume', 'move', 'moved', other, code=1), 'moved.1 does not run', 'drain --off')
+        is_replaced(day, 'moved', before)
+        expect('the data', day.inside('moved', 'stat -c %s /data/rows'), ['5000000'])
+    finally:
+        subprocess.run(['umount', '-l', volumes], check=True)
+        day.synod('kill', 'moved')
+
+
+def an_app_that_is_not_tied_keeps_its_room(day):
+    app = {'id': 'untied', 'cmd': 'sleep 999', 'cpus': most_cpus(day), 'upgradeStrategy': STOPS_FIRST}
+    before = running(day, app)
+    submit(day, {**app, 'id': 'batch', 'instances': 2})
+    try:
+        wait_for('a full cluster', lambda: sorted(phases(day, 'batch')) == ['running', 'waiting'], 30, 0.2)
+        day.synod('restart', 'untied', '--timeout=20s')
+        is_replaced(day, 'untied', before)
+    finally:
+        day.synod('kill', 'batch')
+        day.synod('kill', 'untied')
+
+
+def waits_and_says(day, app, why):
+    wait_for(f'{app} to say {why}', lambda: phases(day, app) == ['waiting'] and why in ' '.join(
+        day.c.run('explain', app, check=False).stdout.split()), 30, 0.3)
+
+
+def a_node_that_is_cordoned_during_a_stop_is_waited_for(day):
+    compose = day.compose('late', DATABASE % 'command: [sh, -c, "trap : TERM; until rm /data/go; do sleep 0.1; done"], '
+                                             'stop_grace_period: 60s')
+    compose('up', '-d')
+    before = day.instances('late/db')
+    day.c.run('restart', 'late/db', '--timeout=1s', check=False)
+    wait_for('the stop', lambda: phases(day, 'late/db') == ['stopping'], 30, 0.2)
+    with cordoned(day, 'late/db'):
+        day.c.run('exec', 'late/db', '--', 'sh', '-c', 'touch /data/go', check=False)
+        waits_and_says(day, 'late/db', 'cordoned')
+    is_replaced(day, 'late/db', before)
+    compose('down', '-v', '--timeout=0')
+
+
 def an_update_that_fits_nowhere_stops_nothing(day):
     app = {'id': 'fits', 'cmd': 'sleep 999', 'cpus': 0.1, 'upgradeStrategy': STOPS_FIRST}
     before = running(day, app)
@@ -117,7 +226,7 @@ def an_app_that_waits_does_not_take_the_room(day):
     compose('up', '-d')
     before = day.instances('room/db')
     app = json.loads(day.synod('inspect', 'room/db', '--output=json'))
-    submit(day, {**app, 'cpus': round(0.6 * day.c.status()['agents'][0]['total']['cpus'], 2)})
+    submit(day, {**app, 'cpus': most_cpus(day)})
     is_replaced(day, 'room/db', before)
     before = day.instances('room/db')
     app = json.loads(day.synod('inspect', 'room/db', '--output=json'))
@@ -219,6 +328,10 @@ def main():
             run_checks(options, Day(cluster, hub), an_app_that_is_not_tied_leaves_a_cordoned_node,
                        a_refresh_stops_nothing_on_a_cordoned_node, an_update_that_fits_nowhere_stops_nothing,
                        an_app_that_waits_does_not_take_the_room, a_restart_waits_for_a_deleted_secret,
+                       an_overwrite_stops_nothing_on_a_cordoned_node, a_refresh_stops_nothing_that_would_not_fit,
+                       an_app_that_is_not_tied_keeps_its_room, a_refresh_gives_no_room_away,
+                       a_failed_move_says_what_stays_down,
+                       a_node_that_is_cordoned_during_a_stop_is_waited_for,
                        a_tag_is_pulled_first, an_image_with_a_login_is_pulled_first,
                        the_images_of_a_pod_are_pulled_first,
                        a_limit_of_open_files_is_at_most_the_agents, a_restart_waits_for_a_cordoned_node)

@@ -172,6 +172,7 @@ groups:
       leaveData: boolean `true` gives up the directories of a project's services that are not deployed.
       group: string The group of the apps that are to use it.
       stops: string The services that the caller is about to stop and start again, separated by commas.
+      suspends: string Those that it is about to suspend, which keep their resources.
       digest: string The SHA-256 of an object's index.
       chunk: string The SHA-256 of a chunk.
       volume: string The name of a volume.
@@ -320,8 +321,8 @@ groups:
       PUT /synod/v1/content/objects/{digest}/chunks/{chunk}:
         {internal: true, at: {scheduler: change}, does: Store one of its chunks, query: [group], body: bytes}
       POST /synod/v1/content/deliveries:
-        {internal: true, at: {scheduler: change}, does: Copy objects to the nodes that run these services, query: [group, stops],
-         body: object, gives: {200: {done!: boolean}}}
+        {internal: true, at: {scheduler: change}, does: Copy objects to the nodes that run these services,
+         query: [group, stops, suspends], body: object, gives: {200: {done!: boolean}}}
       GET /synod/v1/content/volumes/{volume}:
         {internal: true, at: {scheduler: read}, does: Compare a volume with the files that filled it, query: [group],
          gives: {200: {state!: string, sum!: string, files!: string, agents!: [string]}}}

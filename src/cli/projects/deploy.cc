@@ -191,10 +191,15 @@ class Deployer {
       files_.describe(&site_);
       SYNOD_TRY(translate());
       SYNOD_TRY(deliver_content(session_, target_, open_.group, translation_,
-                                files_.writers(survey_.apps), limit));
+                                files_.writers(survey_.apps), files_.suspended(survey_.apps),
+                                limit));
     }
     SYNOD_TRY_ASSIGN(exited_, find_exited());
     const projects::Names writers = files_.writers(survey_.apps);
+    if (!writers.empty()) {
+      SYNOD_TRY_ASSIGN(const Json planned, ask_for_plan(session_, target_, specs_for_plan(), true));
+      SYNOD_TRY(check_room_to_restart(planned, survey_, writers));
+    }
     Status ready = writers.empty() ? Status() : pause_and_scan_again(writers);
     ready = ready.ok() ? files_.overwrite([&] {
       return writers.empty() ? Status() : pause_.check_still_paused();

@@ -301,7 +301,7 @@ Status choose_portability(Session& session, const Target& target, const json::Va
 
 Status deliver_content(Session& session, const Target& target, const std::string& group,
                        const compose::Translation& translation, const std::set<std::string>& stops,
-                       Duration limit) {
+                       const std::set<std::string>& suspends, Duration limit) {
   json::Value wanted = json::Value::object();
   for (const compose::ServiceApp& one : translation.apps) {
     json::Value objects = json::Value::array();
@@ -313,9 +313,12 @@ Status deliver_content(Session& session, const Target& target, const std::string
   }
   http::Request request;
   request.method = "POST";
-  request.target = "/synod/v1/content/deliveries?group=" + http::percent_encode(group) + "&stops=";
-  for (const std::string& id : stops) {
-    request.target += http::percent_encode(id.substr(id.rfind('/') + 1) + ",");
+  request.target = "/synod/v1/content/deliveries?group=" + http::percent_encode(group);
+  for (const auto& [key, ids] : {std::pair("&stops=", &stops), {"&suspends=", &suspends}}) {
+    request.target += key;
+    for (const std::string& id : *ids) {
+      request.target += http::percent_encode(id.substr(id.rfind('/') + 1) + ",");
+    }
   }
   request.headers.set("Content-Type", "application/json");
   request.body = json::to_string(wanted);
@@ -353,6 +356,11 @@ std::vector<std::string> PortableFiles::archiver(const std::string& path) const 
   }
   if (one.kind == PathKind::content) {
     words.emplace_back("--mtime=@0");
+  } else if (is_being_converted(open_)) {  // some programs keep their metadata in attributes
+    std::ranges::replace(words, std::string("--format=gnu"), std::string("--format=posix"));
+    words.insert(words.end(),
+                 {"--xattrs", "--acls",
+                  "--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime"});
   }
   for (const auto& [inner, is_file] : one.inner) {
     words.push_back("--exclude=." + as_glob(inner.substr(path.size())) + "/*");
@@ -519,20 +527,20 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   seed.sum = (is_converted ? converted_mark : "") + sum;
   SYNOD_TRY(add_upload(path));
   // An agent fills only a volume that is empty.
-  if (const std::string_view before = found["sum"].as_string();
-      may_fill && (changes_type || (!before.empty() && before != sum))) {
-    refreshed_.insert(one.volume);
-  }
-  if (!may_fill || refreshed_.contains(one.volume)) {
+  const std::string_view before = found["sum"].as_string();
+  if (!may_fill || changes_type || (!before.empty() && before != sum)) {
     overwritten_.insert(path);
+    if (!overwrites) {
+      refreshed_.insert(one.volume);
+    }
   }
   // The deployed version could not start with the other type.
   if (changes_type || refreshed_.contains(one.volume)) {
     paused_.insert(one.volume);
   }
-  return std::string(!may_fill        ? "is overwritten from here"
-                     : state == "new" ? "is filled from here"
-                                      : "is refreshed from here");
+  return std::string(state == "new" ? "is filled from here"
+                     : overwrites   ? "is overwritten from here"
+                                    : "is refreshed from here");
 }
 
 Status PortableFiles::check_overwritten_paths() const {
@@ -603,6 +611,18 @@ std::set<std::string> PortableFiles::writers(const json::Value::Array& apps) con
     if (open_.unconverted.contains(id) ||
         std::ranges::any_of(paused_, std::bind_front(mounts_volume, std::cref(app)))) {
       ids.insert(id);
+    }
+  }
+  return ids;
+}
+
+std::set<std::string> PortableFiles::suspended(const json::Value::Array& apps) const {
+  std::set<std::string> ids;
+  for (const json::Value& app : apps) {
+    for (const std::string& path : overwritten_) {
+      if (mounts_volume(app, open_.paths.at(path).volume)) {
+        ids.emplace(app["id"].as_string());
+      }
     }
   }
   return ids;

@@ -19,10 +19,10 @@ Status choose_portability(Session& session, const Target& target, const json::Va
 
 // Waits until the nodes that run these apps have their new images and files. The scheduler waits
 // for that too, but only after `up` has stopped the services whose volumes it refreshes. It fails
-// if one of those, `stops`, could not start again.
+// if one of those, `stops`, or of `suspends` could not start again.
 Status deliver_content(Session& session, const Target& target, const std::string& group,
                        const compose::Translation& translation, const std::set<std::string>& stops,
-                       Duration limit);
+                       const std::set<std::string>& suspends, Duration limit);
 
 class PortableFiles {
  public:
@@ -34,6 +34,8 @@ class PortableFiles {
   Status upload();
   // The IDs of the apps that must stop before the files are scanned for the last time.
   std::set<std::string> writers(const json::Value::Array& apps) const;
+  // Those that are suspended while a volume is overwritten.
+  std::set<std::string> suspended(const json::Value::Array& apps) const;
   // Replaces the volumes that are refreshed or overwritten, each only if `confirm` succeeds.
   Status overwrite(const std::function<Status()>& confirm);
   Duration time_spent() const { return time_spent_; }

@@ -114,4 +114,24 @@ Status check_published_ports(Session& session, const OpenProject& open, const Su
   return {};
 }
 
+Status check_room_to_restart(const json::Value& planned, const Survey& survey,
+                             const std::set<std::string>& ids) {
+  std::map<std::string, std::int64_t> running;
+  for (const json::Value& app : survey.apps) {
+    running[std::string(app["id"].as_string())] = app["tasksRunning"].as_int();
+  }
+  for (const json::Value& app : planned["apps"].items()) {
+    const std::string name(app["name"].as_string());
+    const std::int64_t unplaced = app["where"]["unplaced"].as_int();
+    if (ids.contains("/" + name) && unplaced != 0 &&
+        app["instances"]["after"].as_int() - unplaced < running["/" + name]) {
+      return Error{ErrorCode::busy,
+                   fmt::format("{} is not stopped, because it could not start again: {}. Nothing "
+                               "was changed",
+                               name, app["where"]["text"].as_string())};
+    }
+  }
+  return {};
+}
+
 }  // namespace synod::cli

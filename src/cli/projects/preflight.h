@@ -12,4 +12,8 @@ Result<std::map<int, int>> moved_ports(const OpenProject& open, const Survey& su
 Status check_published_ports(Session& session, const OpenProject& open, const Survey& survey,
                              const compose::Site& site, const compose::Translation& translation);
 
+// The scheduler's plan has room for what runs of the apps that `up` is about to stop by itself.
+Status check_room_to_restart(const json::Value& planned, const Survey& survey,
+                             const std::set<std::string>& ids);
+
 }  // namespace synod::cli

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "orchestration/controllers/content/image_relay.h"
+#include "orchestration/services/core/requests.h"
 #include "platform/base/text/strings.h"
 #include "platform/http/members.h"
 
@@ -50,6 +51,19 @@ std::string new_digests_on(const services::core::Core& core, const Deliveries& a
     }
   }
   return fmt::format("{}", fmt::join(digests, ","));
+}
+
+// Whether the app, which waits, would fit on the agent with these resources more.
+bool would_fit(const services::core::Core::Entry& entry, const std::string& agent,
+               resources::Quantities freed) {
+  const auto last = entry.tried.last().find(agent);
+  if (last == entry.tried.last().end() ||
+      !std::holds_alternative<services::placement::Insufficient>(last->second.rejection)) {
+    return false;
+  }
+  freed.add(last->second.offer->scalars);
+  return std::ranges::all_of(services::core::resources_of(entry.app),
+                             [&](const auto& one) { return one.amount <= freed.of(one.name); });
 }
 
 Result<Bytes> body_or_error(Result<http::Response> response) {
@@ -296,6 +310,37 @@ Status Keeper::check_can_restart(const std::string& app) const {
           ErrorCode::busy,
           fmt::format("{} is not stopped, because it could not start again: {} is {}", app,
                       node.machine, node.is_full ? "out of disk space" : "drained or cordoned")};
+    }
+  }
+  return {};
+}
+
+Status Keeper::check_nobody_waits_for(const std::set<std::string>& apps) const {
+  std::map<std::string, resources::Quantities> freed;  // by agent
+  std::uint32_t lowest = UINT32_MAX;
+  for (const std::string& app : apps) {
+    const auto found = core_.apps().find(app);
+    if (found == core_.apps().end()) {
+      continue;
+    }
+    lowest = std::min(lowest, found->second.app.priority);
+    for (const auto& [agent, count] : found->second.tasks_on) {
+      for (const auto& [name, amount] : services::core::resources_of(found->second.app)) {
+        freed[agent].add(name, amount * count);
+      }
+    }
+  }
+  // One of a lower priority would be preempted. It is not named: the caller may not see it.
+  for (const auto& waiting : core_.queue().positions()) {
+    for (const auto& [agent, amounts] : freed) {
+      if (waiting.priority >= lowest && !apps.contains(waiting.app) && nodes_.contains(agent) &&
+          would_fit(core_.apps().at(waiting.app), agent, amounts)) {
+        return Error{ErrorCode::busy,
+                     fmt::format("{} could not start again after a stop, because another app is "
+                                 "waiting for the resources on {}. Add capacity, or pass "
+                                 "--overwrite for each path that is to be refreshed",
+                                 fmt::join(apps, ", "), nodes_.at(agent).machine)};
+      }
     }
   }
   return {};

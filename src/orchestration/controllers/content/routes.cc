@@ -124,7 +124,8 @@ class ContentRoutes {
   }
 
   // The body lists, by the name of a service in the group, the objects of its next version.
-  // `stops` names the services that the caller is about to stop and start again.
+  // `stops` names the services that the caller is about to stop and start again, and `suspends`
+  // those that keep their resources meanwhile.
   void deliver(const std::string& group, http::Request request, http::Responder responder) {
     constexpr std::size_t body_size_max = 1 << 20;
     const Bytes body = std::move(request.body);
@@ -133,12 +134,11 @@ class ContentRoutes {
       return responder.respond(refusal(400, "The group or the body is not valid"));
     }
     keeper_.refresh([this, group, asked = *asked, stops = query_of(request, "stops"),
+                     suspends = query_of(request, "suspends"),
                      to = std::make_shared<http::Responder>(std::move(responder))] {
       const std::string prefix = group.substr(1) + "/";
-      for (const std::string_view name : text::fields(stops, ",")) {
-        if (const Status can = keeper_.check_can_restart(prefix + std::string(name)); !can.ok()) {
-          return to->respond(refusal(409, can.error().message));
-        }
+      if (const Status can = check_stops(prefix, stops, suspends); !can.ok()) {
+        return to->respond(refusal(409, can.error().message));
       }
       Deliveries all;
       for (const auto& [name, objects] : asked.members()) {
@@ -175,6 +175,18 @@ class ContentRoutes {
   }
 
  private:
+  Status check_stops(const std::string& prefix, const std::string& stops,
+                     const std::string& suspends) const {
+    for (const std::string_view name : text::fields(suspends, ",")) {
+      SYNOD_TRY(keeper_.check_can_restart(prefix + std::string(name)));
+    }
+    std::set<std::string> stopped;
+    for (const std::string_view name : text::fields(stops, ",")) {
+      SYNOD_TRY(keeper_.check_can_restart(*stopped.insert(prefix + std::string(name)).first));
+    }
+    return keeper_.check_nobody_waits_for(stopped);
+  }
+
   std::vector<std::string> holders_of(const Reference& object) const {
     std::vector<std::string> agents;
     for (const auto& [id, node] : keeper_.nodes()) {
