@@ -53,7 +53,8 @@ def taken_name(rig, db):
     """The only spare has another team's volume of that name."""
     (primary, standby), [spare] = db.copies(), rig.add_guests(1)
     other = Ledger(rig, '/pay/db')
-    rig.apply(other.app(constraints=[['hostname', 'LIKE', f'{spare}|{spare.address}']]), user='pia')
+    on_spare = [['hostname', 'LIKE', f'{spare}|{spare.address}']]
+    rig.apply(other.app(cpus=0.05, mem=32, constraints=on_spare), user='pia')
     other.writes(spare)
     standby.lose_power()
 
@@ -63,16 +64,19 @@ def taken_name(rig, db):
     eventually(has_current_copy, 200, 2)
     db.writes(primary)
     primary.lose_power()
-    demand(db.copies('Unavailable')[0] == spare, 'the copy on the spare was not promoted')
-    primary.power_on()
-    db.writes(primary, 180)
-    rig.synod('restart pay/db', user='pia', timeout=200)
+    db.writes(spare)
+    demand(rig.laptop.attempt('synod volume backup shop/db /tmp/shop.tar --live', 'ann').returncode, 'it was backed up')
+    rig.synod('volume backup pay/db /tmp/pay.tar', user='pia', timeout=200)
     other.writes(spare)
-    standby.power_on()
-    demand(db.copies(within=240) == [primary, standby], 'the spare was not replaced')
-    rig.synod(f'node remove {spare.address} --lose-data', timeout=200)
-    rig.synod('delete pay/db')
-    spare.lose_power()
+
+    primary.power_on()
+    [row] = rig.ask('volume ls pay/db')['volumes']
+    rig.synod('delete pay/db', timeout=200)
+    eventually(lambda: rig.synod(f'volume rm db --agent {row["agent"]} --yes', user='pia'))
+    db.copies(within=180)
+    db.writes()
+    demand('alias' not in (found := spare.shell('ls -A /var/lib/synod/agent/volumes')), found)
+    rig.synod(f'node remove {standby.address} --lose-data', timeout=200)
 
 
 def rejoined_node(rig, db):

@@ -15,10 +15,12 @@
 #include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/volume_seeds.h"
+#include "orchestration/containerizer/volumes/alias.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/volume_labels.h"
 #include "orchestration/translate/amounts.h"
 #include "platform/access/limits.h"
+#include "platform/base/text/data_paths.h"
 #include "platform/http/members.h"
 #include "platform/http/own_address.h"
 
@@ -41,6 +43,12 @@ bool mounts_volume(const core::Task& task, const std::string& name) {
   }
   if (mesos::volume_labels_of(info).is_anonymous(name)) {
     return true;
+  }
+  if (std::ranges::any_of(info.labels().labels(), [&name](const v1::Label& label) {
+        return label.key() == text::existing_data_label &&
+               containerizer::is_alias_of(label.value(), name);
+      })) {
+    return false;
   }
   const auto container = containerizer::container_from(
       info.has_container() ? info.container() : info.executor().container(), "docker.io");

@@ -9,9 +9,11 @@
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/keep_layer.sh.h"
 #include "orchestration/containerizer/network.h"
+#include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/preparation.h"
 #include "orchestration/containerizer/share_network.sh.h"
 #include "orchestration/containerizer/shell_word.h"
+#include "orchestration/containerizer/volumes/alias.h"
 #include "orchestration/containerizer/volumes/superseded.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
@@ -63,6 +65,22 @@ std::string superseded_lines(const Options& options, const Mount& mount,
       note, quoted(name));
 }
 
+void use_aliases(const Options& options, const std::set<std::string>& existing,
+                 Container& container) {
+  for (const std::string& alias : existing) {
+    for (Mount& mount : container.mounts) {
+      if (mount.is_named && is_alias_of(alias, mount.source.substr(mount.source.rfind('/') + 1))) {
+        mount.source = volume_directory(options.work_dir, alias);
+      }
+    }
+    for (ContentNeed& need : container.objects) {
+      if (!need.volume.empty() && is_alias_of(alias, need.volume)) {
+        need.volume = alias;
+      }
+    }
+  }
+}
+
 }  // namespace
 
 Status add_service_network(const Options& options, const Request& request, Plan& plan) {
@@ -109,6 +127,7 @@ std::string require_data(const Options& options, const Request& request, Contain
           access::place_of_app(label.value()).substr(label.value().starts_with('/') ? 0 : 1));
     }
   }
+  use_aliases(options, existing, container);
   std::string lines;
   for (Mount& mount : container.mounts) {
     const std::string source = quoted(std::as_const(mount.source));

@@ -137,6 +137,7 @@ Value to_json(const Copy& copy) {
                         {"open", setup.is_open},
                         {"in_group", setup.is_in_group},
                         {"paused", setup.is_paused},
+                        {"aliased", setup.is_aliased},
                         {"links", list_of(setup.links)},
                         {"mounted", files.is_mounted},
                         {"copying", files.is_copying},
@@ -153,7 +154,8 @@ Value to_json(const Copy& copy) {
 Setup setup_from(const Value& json) {
   return {json["epoch"].as_int(),     json["copy"].as_int(),      json["disk_mib"].as_int(),
           json["attached"].as_bool(), json["open"].as_bool(),     json["paused"].as_bool(),
-          names_in(json["links"]),    json["in_group"].as_bool(), json["minor"].as_int()};
+          names_in(json["links"]),    json["in_group"].as_bool(), json["minor"].as_int(),
+          json["aliased"].as_bool()};
 }
 
 Files files_from(const Value& json) {

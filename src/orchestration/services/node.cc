@@ -750,6 +750,7 @@ void Node::perform(const core::Effect& effect) {
     for (core::Effect& told : pods_.for_master(effect)) {
       if (auto* accept = std::get_if<core::Accept>(&told)) {
         volumes_.keep_images(accept);
+        replicas_.add_aliases(accept);
         if (replicas_.was_cluster_restored()) {
           volume_ops::require_current_copies(core_.volumes(), accept);
         }

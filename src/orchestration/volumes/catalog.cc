@@ -65,6 +65,10 @@ void Catalog::use(const User& user, Claims claims, const Node& node, State evide
         (!is_visible(*known, user.place) || !known->is_live())) {
       continue;
     }
+    if (known != nullptr && !is_visible(*known, user.place) &&
+        replicated_.contains({namespace_of(user.place), claim.name})) {
+      continue;  // it runs on its own volume, by an alias
+    }
     Volume volume = known != nullptr ? *known
                                      : Volume{.kind = claim.kind,
                                               .name = claim.name,

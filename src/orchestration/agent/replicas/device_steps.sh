@@ -121,6 +121,26 @@ step_attach() {
 
 is_own_link() { [ "$(readlink -- "volumes/$1")" = "$run/live/$1" ]; }
 
+# Tasks reach the volumes by these links while a name is taken (containerizer/volumes/alias.h).
+link_aliases() {
+  for one in $VOLUMES; do
+    alias=.alias@${SPACE#/}@$one
+    load "meta/volume_namespaces/$alias" /
+    [ "$value" = "$SPACE" ] || echo "$SPACE" >"meta/volume_namespaces/$alias"
+    [ "$(readlink -- "volumes/$alias")" = "$run/live/$one" ] || ln -sT -- "$run/live/$one" "volumes/$alias"
+  done
+  : >"$run/aliased"
+}
+
+unlink_aliases() {
+  rm -f -- "$run/aliased"
+  for link in volumes/.alias@*; do
+    case $(readlink -- "$link") in
+      "$run"/*) rm -f -- "$link" "meta/volume_namespaces/${link#*/}" "meta/volume_owners/${link#*/}" ;;
+    esac
+  done
+}
+
 # A link leads nowhere unless this copy is open, so no task can start on an empty directory.
 step_link() {
   (umask 066 && mkdir -p volumes meta/volume_namespaces)
@@ -136,6 +156,8 @@ step_link() {
       # A spare may have another namespace's volume, whose directory is absent while it is converted.
       load "meta/volume_namespaces/$name" "$SPACE"
       if { [ "$COPY" != 1 ] && [ "$value" != "$SPACE" ]; } || ! ln -sT -- "$run/live/$name" "volumes/$name"; then
+        load "meta/volume_namespaces/$name" '' # only access control records a local volume's namespace
+        [ "$COPY" = 1 ] || [ "$value" = "$SPACE" ] || link_aliases
         fail "the node has another volume named $name"
       fi
       rm -f -- "meta/volume_namespaces/$name" "meta/volume_owners/$name"
@@ -143,6 +165,7 @@ step_link() {
     load "meta/volume_namespaces/$name" /
     [ "$value" = "$SPACE" ] || [ "$SPACE" = / ] || echo "$SPACE" >"meta/volume_namespaces/$name"
   done
+  unlink_aliases
   echo "$VOLUMES" >"$run/links"
 }
 
@@ -215,6 +238,7 @@ step_evict() {
 
 step_remove() {
   take_down
+  unlink_aliases
   [ ! -d volumes ] || find volumes -maxdepth 1 -lname "$run/*" -printf '%f\n' |
     while read -r name; do unlink_volume "$name"; done
   remove_data
@@ -226,7 +250,7 @@ flag() { if [ -e "$run/$1" ]; then printf '"%s":true,' "$1"; fi; }
 print_setup() {
   printf '{"minor":%s,' "$minor"
   [ ! -L "$home/data" ] || printf '"in_group":true,'
-  flag attached && flag open && flag paused
+  flag attached && flag open && flag paused && flag aliased
   for pair in epoch:epoch copy:copy disk_mib:size; do
     load "$home/${pair#*:}" 0
     printf '"%s":%s,' "${pair%:*}" "$value"
@@ -240,7 +264,7 @@ print_setup() {
 umask 066
 export LVM_SUPPRESS_FD_WARNINGS=1
 if [ ! -d "$run" ] || [ ! -d "$home" ]; then
-  rm -f -- "$run/links" # those of a former work directory, if the node has joined again
+  rm -f -- "$run/links" "$run/aliased" # those of a former work directory, if the node has joined again
   mkdir -p -- "$run" "$home"
 fi
 # A step of the previous agent may still run.

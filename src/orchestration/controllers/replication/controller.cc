@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "orchestration/containerizer/volumes/alias.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/bindings.h"
@@ -173,6 +174,25 @@ void Controller::hear(const core::Event& event, std::optional<core::Event>* narr
     for (core::Offer& offer :
          std::get<core::Offers>(narrowed->emplace(narrowed->value_or(event))).offers) {
       offer.scalars = is_lost(offer) ? resources::Quantities() : offer.scalars;
+    }
+  }
+}
+
+void Controller::add_aliases(core::Accept* accept) const {
+  for (const auto& [id, one] : all_) {
+    const Resource& record = one.record;
+    if (!one.aliased_on.contains(accept->agent_id)) {
+      continue;
+    }
+    for (core::AppLaunch& launch : accept->apps) {
+      for (const std::string& name : core::named_volumes_of(launch.app)) {
+        if (!holds_any(record, core::volume_namespace_of(launch.app), {name})) {
+          continue;
+        }
+        for (core::TaskLaunch& task : launch.tasks) {
+          task.existing.push_back(containerizer::volume_alias(record.name_space, name));
+        }
+      }
     }
   }
 }
@@ -357,9 +377,7 @@ void Controller::round() {
     }
     if (one.record.stage != Stage::deleting && !one.is_in_doubt) {
       const Users users = users_of(one.record);
-      if (holds_names(links_, one.record, one.record.primary.id)) {
-        follow_primary(core_, one.record, users, now(), &events);
-      }
+      follow(one, &events);
       for (std::size_t i = 0; one.stops_users && i < users.size(); ++i) {
         stopped.insert(users[i]->app.name);
       }
@@ -386,14 +404,20 @@ void Controller::round() {
   }
 }
 
+void Controller::follow(const Tracked& one, Events* events) const {
+  const bool has_aliases = is_aliased(links_, one.record);
+  if (has_aliases || holds_names(links_, one.record, one.record.primary.id)) {
+    follow_primary(core_, one.record, users_of(one.record), has_aliases, now(), events);
+  }
+}
+
 // In the turn in which their tasks were declared lost. The core would otherwise ask the master
 // about them, and take back those that it still lists.
 void Controller::move_instances() {
   Events events;
   for (const auto& [id, one] : all_) {
-    if (one.record.stage != Stage::deleting && !one.is_in_doubt &&
-        holds_names(links_, one.record, one.record.primary.id)) {
-      follow_primary(core_, one.record, users_of(one.record), now(), &events);
+    if (one.record.stage != Stage::deleting && !one.is_in_doubt) {
+      follow(one, &events);
     }
   }
   std::ranges::for_each(events, callbacks_.submit);
@@ -543,6 +567,10 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
           copy.setup.epoch == record.epoch) {
         (is_primary ? seen.primary : seen.standby) = copy;
         reported_at = report->asked_at;
+        one.aliased_on.erase(agent);
+        if (copy.setup.is_aliased) {
+          one.aliased_on.insert(agent);
+        }
       }
     }
     (is_primary ? seen.primary_silent : seen.standby_silent) =
@@ -553,7 +581,8 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
   one.useful_at = is_standby_useful(record, seen) ? now() : one.useful_at;
   seen.standby_useless = std::min(now() - one.useful_at, links_.answering_for(record.primary.id));
   if (seen.primary && seen.primary->setup.is_open && !seen.primary->device.is_frozen &&
-      !seen.primary->device.is_hung && holds_names(links_, record, record.primary.id)) {
+      !seen.primary->device.is_hung &&
+      (seen.primary->setup.is_aliased || holds_names(links_, record, record.primary.id))) {
     one.available_at = now();
   }
   seen.may_import = now() >= one.imports_at;

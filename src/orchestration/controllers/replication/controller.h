@@ -24,6 +24,8 @@ struct Tracked {
   bool stops_users = false;
   replication::Observation seen = {};
   std::map<std::string, Instant> reported_at = {};  // by node, with the epoch of that time
+  // As each node last reported. A launch without its alias would ask for the other volume.
+  std::set<std::string> aliased_on = {};
   Instant useful_at = changed_at;
   Instant available_at = changed_at;
   Instant switches_until = {};
@@ -57,6 +59,8 @@ class Controller {
   void see(const core::Effect& effect);
   // `narrowed`: what the core gets instead, if it is set.
   void hear(const core::Event& event, std::optional<core::Event>* narrowed);
+  // Names the links by which its tasks reach volumes whose names are taken on their node.
+  void add_aliases(core::Accept* accept) const;
   // Why this definition is rejected; empty if it is not.
   std::string why_not(const core::App& app) const;
 
@@ -88,6 +92,7 @@ class Controller {
   bool had_replicas_at_restore() const;
   void wake();
   void round();
+  void follow(const Tracked& one, Events* events) const;
   void move_instances();
   void scan_apps();
   void enlist_apps();

@@ -158,6 +158,7 @@ class FakeCluster : public operations::Store {
       replication::Copy seen = copy_of(record, self);
       if (agent.has_other_volume) {
         seen.setup.links = seen.files.volumes = {};
+        seen.setup.is_aliased = true;
       }
       json::Value copy = to_json(seen);
       copy.set("mounted", agent.mounts && copy["mounted"].as_bool());
@@ -518,7 +519,23 @@ TEST_F(ReplicationController, AnotherNamespaceDoesNotKeepAVolumeFromItsSecondCop
   EXPECT_EQ(copies_with({"1", "3", "4"}), "14");
   EXPECT_EQ(copies_with({"1", "3"}), "13");
   EXPECT_EQ(copies_with({"3"}), "3");
-  EXPECT_FALSE(catalog.replicated().at({"/shop", "db"}).is_available);
+  EXPECT_TRUE(catalog.replicated().at({"/shop", "db"}).is_available);
+  EXPECT_EQ(catalog.find({"3", "db"})->name_space, "/pay");
+  core::Accept accept;
+  accept.agent_id = "3";
+  accept.apps.resize(2);
+  for (core::AppLaunch& launch : accept.apps) {
+    launch.app = cluster().controller->core().apps().at("shop/db").app;
+    launch.tasks.emplace_back();
+  }
+  accept.apps[1].app.name = "pay/db";
+  cluster().controller->add_aliases(&accept);
+  EXPECT_EQ(accept.apps[0].tasks[0].existing, std::vector<std::string>{".alias@shop@db"});
+  EXPECT_TRUE(accept.apps[1].tasks[0].existing.empty());
+  copies_with({});  // a launch can be under way when a report is missed
+  accept.apps[0].tasks[0].existing.clear();
+  cluster().controller->add_aliases(&accept);
+  EXPECT_EQ(accept.apps[0].tasks[0].existing, std::vector<std::string>{".alias@shop@db"});
   EXPECT_EQ(copies_with({"2", "3"}), "23");
   EXPECT_TRUE(catalog.replicated().at({"/shop", "db"}).is_available);
 }

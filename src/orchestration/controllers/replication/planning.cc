@@ -83,6 +83,12 @@ bool holds_names(const NodeLinks& links, const Resource& record, const std::stri
                                record.names(Content::ready));
 }
 
+bool is_aliased(const NodeLinks& links, const Resource& record) {
+  const NodeReport* report = links.report(record.primary.id);
+  return report != nullptr && report->copies.contains(record.id) &&
+         report->copies.at(record.id).setup.is_aliased;
+}
+
 Result<Resource> Planner::resource_for(const core::App& app) const {
   const std::string name_space = core::volume_namespace_of(app);
   std::set<std::string> names = core::named_volumes_of(app);

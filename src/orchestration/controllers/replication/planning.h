@@ -13,10 +13,12 @@ namespace synod::services::replicas {
 std::int64_t size_mib_of(const core::App& app);
 
 // Whether that node has reported that its copy holds the names of the volumes. A node has one
-// volume of each name, so a copy beside another namespace's volume keeps the data, but serves no
-// task.
+// volume of each name, so only tasks can reach a copy beside another namespace's volume.
 bool holds_names(const NodeLinks& links, const replication::Resource& record,
                  const std::string& node);
+
+// Whether its primary is such a copy.
+bool is_aliased(const NodeLinks& links, const replication::Resource& record);
 
 struct Planner {
   const core::Core& core;

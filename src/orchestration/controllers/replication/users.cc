@@ -32,6 +32,17 @@ void move_catalog_records(const core::Core& core, const replication::Resource& r
   }
 }
 
+// Launches make them where the other volume has none, because it is a standby.
+void erase_catalog_records(const core::Core& core, const replication::Resource& record, Instant now,
+                           Events* events) {
+  for (const std::string& name : record.names()) {
+    const volumes::Volume* known = core.volumes().find({record.primary.id, name});
+    if (known != nullptr && known->name_space == record.name_space && known->is_live()) {
+      events->emplace_back(core::ChangeVolumes{now, {volumes::Marked{known->key(), std::nullopt}}});
+    }
+  }
+}
+
 }  // namespace
 
 UserIndex::UserIndex(const core::Core& core) {
@@ -92,12 +103,12 @@ core::Update lost_with_its_node(const core::Instance& instance, Instant now, std
 }
 
 void follow_primary(const core::Core& core, const replication::Resource& record, const Users& users,
-                    Instant now, Events* events) {
+                    bool is_aliased, Instant now, Events* events) {
   const replication::Member& primary = record.primary;
   if (record.names(replication::Content::ready).empty()) {
     return;
   }
-  move_catalog_records(core, record, now, events);
+  (is_aliased ? erase_catalog_records : move_catalog_records)(core, record, now, events);
   for (const core::Core::Entry* entry : users) {
     for (const auto& [index, instance] : entry->instances) {
       if (!instance.task_id.empty()) {

@@ -29,8 +29,9 @@ std::set<std::string> synchronous_volumes(const replication::Resource& record, c
 
 core::Update lost_with_its_node(const core::Instance& instance, Instant now, std::string why);
 
+// `is_aliased`: the catalog's keys on the primary's node are those of other volumes.
 void follow_primary(const core::Core& core, const replication::Resource& record, const Users& users,
-                    Instant now, Events* events);
+                    bool is_aliased, Instant now, Events* events);
 // `stopped`: all apps that are to be.
 void suspend_users(const core::Core& core, const std::set<std::string>& stopped, Instant now,
                    Events* events);

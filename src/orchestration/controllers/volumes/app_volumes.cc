@@ -4,6 +4,7 @@
 
 #include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/replicated.h"
 #include "platform/access/limits.h"
 
 namespace synod::services::volume_ops {
@@ -39,7 +40,8 @@ void locate(const core::Core& core, const core::Core::Entry& entry, Mounter* mou
   }
 }
 
-// A definition can name the volume of another namespace, but its agent starts no such task.
+// A definition can name the volume of another namespace, but its agent starts no such task. A
+// replicated app runs on its own volume of that name.
 void drop_foreign_volumes(const core::Core& core, Mounter* mounter) {
   const core::Core::Entry& entry = core.apps().at(mounter->app);
   const auto runs_with = [&](const std::string& name) {
@@ -52,8 +54,9 @@ void drop_foreign_volumes(const core::Core& core, Mounter* mounter) {
     const volumes::Volume* known = core.volumes().find({mounter->agent_id, volume.name});
     return volume.is(volumes::Kind::named) && known != nullptr &&
            !volumes::is_visible(*known, mounter->place) &&
-           !known->users.contains(core::user_of(entry.app, mounter->instance).name) &&
-           !runs_with(volume.name);
+           (core::replication_of(core, entry.app) != nullptr ||
+            (!known->users.contains(core::user_of(entry.app, mounter->instance).name) &&
+             !runs_with(volume.name)));
   });
 }
 

@@ -708,6 +708,14 @@ Status check_replicated(const Situation& situation, const Operation& operation) 
     const auto found = all.find(
         {part.name_space.empty() ? volumes::namespace_of(operation.place) : part.name_space,
          part.name});
+    const volumes::Volume* there =
+        found == all.end() ? nullptr
+                           : situation.core.volumes().find({found->second.primary.id, part.name});
+    if (there != nullptr && !there->name_space.empty() && there->name_space != found->first.first) {
+      return Error{ErrorCode::busy, "the primary copy of " + part.name + " is on " +
+                                        found->second.primary.name +
+                                        ", where another namespace has that name. Add a node"};
+    }
     if (found != all.end() && !part.to_agent.empty() && part.to_agent != found->second.primary.id) {
       return Error{ErrorCode::busy,
                    part.name + " is replicated, and its primary copy is on " +

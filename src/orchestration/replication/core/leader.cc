@@ -215,7 +215,7 @@ bool is_available(const Resource& record, const Observation& seen, const std::st
   }
   return record.volumes.at(volume) == Content::ready && record.stage == Stage::serving &&
          seen.primary && is_working(seen.primary) && seen.primary->setup.is_open &&
-         seen.primary->files.volumes.contains(volume);
+         (seen.primary->setup.is_aliased || seen.primary->files.volumes.contains(volume));
 }
 
 Resource forced_onto(Resource record, const std::string& node) {

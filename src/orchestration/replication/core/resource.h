@@ -103,6 +103,7 @@ struct Setup {
   std::set<std::string> links = {};  // the names that are reserved on this node
   bool is_in_group = false;          // of LVM
   std::int64_t minor = 0;
+  bool is_aliased = false;  // another namespace has one of the names, so tasks use other links
 };
 
 struct Files {
