@@ -88,10 +88,10 @@ class Story:
         for name in 'later', 'report':
             self.has_started(name, {SURVIVOR: 1})
 
-    def restore(self):
+    def restore(self, *flags):
         self.synod('down')
         self.leader = RESTORED
-        self.synod('cluster', 'restore', f'{self.m.directory}/cluster.backup',
+        self.synod('cluster', 'restore', f'{self.m.directory}/cluster.backup', *flags,
                    '--auth', f'file://{self.m.folder(FIRST)}/super', '--ip', self.m.switch.address(RESTORED))
 
     def newer_volumes_are_awaited(self):
@@ -115,8 +115,84 @@ class Story:
         self.has_started('moved', {CUT_OFF: 1, SURVIVOR: 3})
         expect('the notes', str(glob.glob(f'{self.m.folder(SURVIVOR)}/*/meta/supersedes/*')), r'^\[\]$')
 
+    def play(self):
+        self.before_the_loss()
+        self.restore()
+        self.newer_volumes_are_awaited()
+        self.a_lost_node_is_not_awaited()
+        self.a_stale_copy_is_not_used()
 
-def play(machines):
+
+class FormerNodeFirst(Story):
+    """A named and a persistent volume are restored elsewhere while their node is off. It is the first to return."""
+    APPS = 'moved', 'kept'
+
+    def starts(self, name):
+        return super().starts(name) or {
+            number: len(pathlib.Path(file).read_text()) for number in range(1, 5)
+            for file in glob.glob(f'{self.m.folder(number)}/*/persistent/synod/{name}.*/starts')}
+
+    def all_have_started(self, wanted):
+        for name in self.APPS:
+            self.has_started(name, wanted)
+
+    def before_the_loss(self):
+        m = self.m
+        self.synod('drain', '--keep', self.agents()[0]['id'])
+        self.join(CUT_OFF)
+        self.start_app('moved')
+        self.apply({'id': '/kept', 'cpus': 0.1, 'mem': 32, 'taskKillGracePeriodSeconds': 0,
+                    'cmd': 'echo >>data/starts; exec sleep 600', 'container': {'type': 'MESOS', 'volumes': [
+                        {'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 10}}]}})
+        self.all_have_started({CUT_OFF: 1})
+        for name in self.APPS:
+            self.synod('wait', name)
+            self.synod('volume', 'backup', name, f'{m.directory}/{name}.tar', '--live')
+        self.join(SURVIVOR)
+        self.synod('cluster', 'backup', f'{m.directory}/cluster.backup')
+        m.switch.unplug(CUT_OFF)
+        m.on(CUT_OFF, 'down', '--dir', m.folder(CUT_OFF))
+        wait_for('the loss of a node', lambda: 'unreachable' in [one['state'] for one in self.agents()], 90, 0.5)
+        for name in self.APPS:
+            self.synod('volume', 'restore', name, f'{m.directory}/{name}.tar', '--yes', '--agent',
+                       next(one['id'] for one in self.agents() if m.switch.address(SURVIVOR) in str(one)))
+        self.all_have_started({CUT_OFF: 1, SURVIVOR: 2})
+
+    def are_held(self, starts):
+        for name in self.APPS:
+            wait_for(f'`explain {name}` to name the wait', lambda name=name: self.starts(name) != starts or
+                     'a newer copy of its volumes' in ' '.join(self.ask('explain', name).split()), 60, 0.2)
+        self.synod('run', '--foreground', '--', 'true')  # so offers have come
+        self.all_have_started(starts)
+
+    def the_restore_awaits_the_new_node(self):
+        self.restore('--await-nodes')
+        self.synod('drain', '--keep', self.agents()[0]['id'])
+        self.m.switch.plug(CUT_OFF)
+        self.join(CUT_OFF)
+        self.are_held({CUT_OFF: 1, SURVIVOR: 2})
+        self.join(SURVIVOR)
+        self.synod('node', 'set', '--all-returned')
+        self.synod('volume', 'move', 'moved', self.explained('moved', r'synod volume move APP ([\w.:-]*\w)')[1])
+        self.all_have_started({CUT_OFF: 1, SURVIVOR: 3})
+
+    def so_does_a_recovery(self):
+        self.synod('down')
+        self.synod('cluster', 'recover', '--yes', '--await-nodes')
+        for name in self.APPS:
+            self.synod('stop', name)
+            self.synod('start', name, '--detach')
+        self.are_held({CUT_OFF: 1, SURVIVOR: 3})
+        self.synod('node', 'set', '--all-returned')
+        self.all_have_started({CUT_OFF: 1, SURVIVOR: 4})
+
+    def play(self):
+        self.before_the_loss()
+        self.the_restore_awaits_the_new_node()
+        self.so_does_a_recovery()
+
+
+def play(machines, story):
     address = machines.switch.address(FIRST)
     machines.join(FIRST, '--first', address)
     found = []
@@ -124,18 +200,14 @@ def play(machines):
     if found[0]:
         print(f'skipped: {found[0]}')
         return SKIPPED
-    story = Story(machines)
-    story.before_the_loss()
-    story.restore()
-    story.newer_volumes_are_awaited()
-    story.a_lost_node_is_not_awaited()
-    story.a_stale_copy_is_not_used()
+    story(machines).play()
     return 0
 
 
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
+    parser.add_argument('--former-node-first', action='store_true')
     options = parser.parse_args()
     try:
         enter()
@@ -144,7 +216,7 @@ def main():
         return SKIPPED
     machines = Machines(options.synod)
     try:
-        code = play(machines)
+        code = play(machines, FormerNodeFirst if options.former_node_first else Story)
     finally:
         machines.end()
     shutil.rmtree(machines.directory)

@@ -552,7 +552,7 @@ int cluster_main(const std::vector<std::string>& arguments) {
   flags.toggle("yes", &given.yes,
                "recover, secure: proceed; without it, only say what would happen");
   flags.toggle("await-nodes", &given.await_nodes,
-               "restore: create no named volume until `synod node set --all-returned`");
+               "restore, recover: use no local volume until `synod node set --all-returned`");
   UpgradeFlags upgrade;
   add_upgrade_flags(flags, &upgrade);
   if (const auto exit = flags.parse(arguments)) {
@@ -570,7 +570,7 @@ int cluster_main(const std::vector<std::string>& arguments) {
        : secures
            ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls", "await-nodes"}
        : recovers
-           ? std::vector{"base-port", "auth", "keep", "zk", "master", "output", "await-nodes"}
+           ? std::vector{"base-port", "auth", "keep", "zk", "master", "output"}
            : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
     if (flags.given().contains(flag)) {
       return fail("cluster", {ErrorCode::invalid_argument,

@@ -193,6 +193,11 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
   const coordinator::DataPlace place{config.data_log_dir + "/log", config.data_dir + "/snapshots"};
   SYNOD_TRY(check_is_newest(session, target, line->peer.host, place));
   SYNOD_TRY(check_address(session, paths, line->peer.host, flags.ip));
+  RecoverOptions options{.yes = flags.yes, .starts_it = true};
+  if (flags.await_nodes) {
+    SYNOD_TRY_ASSIGN(const auto zk, zkclient::parse_connect_string(target.zk));
+    options.awaiting = zk.path;
+  }
   if (paths.has_units()) {
     SYNOD_TRY(run_program(session, {"systemctl", "stop", "synod-coordinator.service"}));
   } else {
@@ -200,8 +205,7 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
   }
   // A failure before the data is replaced leaves the file as it was, and the ensemble's log
   // decides.
-  auto code = recover_data(session.machine(), config.data_dir, place,
-                           {.yes = flags.yes, .starts_it = true});
+  auto code = recover_data(session.machine(), config.data_dir, place, options);
   if (paths.has_units()) {
     SYNOD_TRY(run_program(session, {"chown", "-R", paths.user() + ":", config.data_dir}));
   }
@@ -233,6 +237,9 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
                      "reaching this one, they can form a second cluster.\n"
                      " Remove each, where you are logged in: synod node remove NAME")
                 .c_str());
+  if (flags.await_nodes) {
+    std::puts(as_typed(" Once all others are back: synod node set --all-returned").c_str());
+  }
   return exit_success;
 }
 

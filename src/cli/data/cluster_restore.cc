@@ -122,10 +122,9 @@ class ClusterRestore {
     return found;
   }
 
-  // They may have volumes that are newer than the backup. See docs/formats/volumes.md.
-  Status await_nodes(znode::State& state) {
-    const std::string services = masters_path() + ".services";
-    if (state.tree().find(services) == nullptr) {
+  // They may have volumes that are newer than the backup.
+  Status await_survivors(znode::State& state) {
+    if (state.tree().find(masters_path() + ".services") == nullptr) {
       return {};
     }
     const json::Value survivors =
@@ -134,11 +133,7 @@ class ClusterRestore {
       fmt::print(" awaits   {}, which still runs; no new volume is created until it joins again\n",
                  host.as_string());
     }
-    return replace_data(state, services + "/@replicated:search",
-                        json::to_string(json::Value::object({{"searched_epoch", 0},
-                                                             {"awaits_nodes", flags_.await_nodes},
-                                                             {"survivors", survivors}})),
-                        session_.lane().wall());
+    return await_nodes(state, masters_path(), flags_.await_nodes, survivors, session_.lane().wall());
   }
 
   // One directory for each voter.
@@ -158,7 +153,7 @@ class ClusterRestore {
     SYNOD_TRY(write_secrets_key());
     coordinator::Replayed replayed;
     replayed.state = std::move(backup_.state);
-    SYNOD_TRY(await_nodes(replayed.state));
+    SYNOD_TRY(await_survivors(replayed.state));
     SYNOD_TRY(forget_agents(replayed.state, masters_path(), session_.lane().wall()));
     coordinator::Refounding founding = found_anew(session_.machine(), replayed, members);
     for (std::size_t i = 0; i < members.size(); ++i) {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/cluster/stored_cluster.h"
 #include "coordination/coordinator/journal/owner.h"
 #include "coordination/keyspace/store.h"
 #include "platform/base/text/utc.h"
@@ -224,6 +225,13 @@ void say_where_to_move(const std::string& path) {
               path.c_str(), number.c_str());
 }
 
+Status await_nodes(znode::State& state, const std::string& path, bool awaits_all,
+                   const json::Value& survivors, WallTime now) {
+  const json::Value search = json::Value::object(
+      {{"searched_epoch", 0}, {"awaits_nodes", awaits_all}, {"survivors", survivors}});
+  return replace_data(state, path + ".services/@replicated:search", json::to_string(search), now);
+}
+
 Result<int> recover_data(machine::Machine& machine, const std::string& directory,
                          const coordinator::DataPlace& place, const RecoverOptions& options) {
   ports::Disk& disk = machine.disk();
@@ -253,6 +261,10 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
   if (!options.yes) {
     std::puts("Nothing was changed. Pass --yes to proceed.");
     return exit_usage;
+  }
+  if (!options.awaiting.empty()) {
+    SYNOD_TRY(await_nodes(replayed.state, options.awaiting, true, json::Value::object(),
+                          machine.main_lane().wall()));
   }
   SYNOD_TRY_ASSIGN(std::vector<std::string> unfinished, waiting_members(disk, directory));
   unfinished.push_back(place.log);

@@ -751,7 +751,9 @@ void Controller::publish(Events* events) const {
           !one.stops_users && is_available(record, one.seen, name)};
     }
   }
-  if (const auto nodes = search_.unlisted_nodes(had_replicas_at_restore(), now());
+  const bool is_strict = had_replicas_at_restore();
+  if (const core::AwaitedNodes nodes{search_.unlisted_nodes(is_strict, now()),
+                                     search_.possible_successors(is_strict, now())};
       nodes != core::awaited_nodes(core_)) {
     events->emplace_back(core::ChangeVolumes{now(), {core::await_nodes(nodes)}});
   }

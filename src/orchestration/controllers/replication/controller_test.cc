@@ -79,6 +79,11 @@ class FakeCluster : public operations::Store {
     submit(core::ChangeVolumes{lane_.now(), {volumes::Placed{volume}}});
   }
 
+  void add_local_volume(const std::string& name) {
+    const volumes::Volume volume{.name = name, .name_space = "/shop", .node = {"1", "1"}};
+    submit(core::ChangeVolumes{lane_.now(), {volumes::Placed{volume}}});
+  }
+
   std::map<std::string, FakeAgent> agents;
   std::optional<Controller> controller;
   std::map<std::string, Bytes> stored;
@@ -276,6 +281,32 @@ class ReplicationController : public testing::Test {
     return core::required_agent(core, core.apps().at("shop/new"), instance).agent_id == "-";
   }
 
+  // With two apps that have their data on the node 1: in a named volume, and in a persistent one.
+  void lead_with_known_volumes(std::int64_t zxid_epoch) {
+    std::vector<core::Record> records(2);
+    records[0].app.name = "shop/named";
+    records[0].app.claims = {{volumes::Kind::named, "named", true}};
+    records[1].app.name = "shop/persistent";
+    records[1].app.volumes.emplace_back();
+    run([&] {
+      cluster().lead(zxid_epoch, records);
+      cluster().add_local_volume("named");
+    });
+  }
+
+  int known_volumes_waiting(Duration after = Duration::seconds(30)) {
+    world_.run_for(after);
+    const core::Core& core = cluster().controller->core();
+    core::Instance instance;
+    instance.index = 1;
+    instance.home = "1";
+    int count = 0;
+    for (const auto& [name, entry] : core.apps()) {
+      count += core::required_agent(core, entry, instance).agent_id == "-" ? 1 : 0;
+    }
+    return count;
+  }
+
   void promote_with_consent(const std::string& node) {
     run([&] { cluster().controller->store(forced_onto(all().at("old").record, node)); });
   }
@@ -385,9 +416,60 @@ TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesCreatesNoVolumeUntilAllH
   EXPECT_FALSE(new_app_waits());
 }
 
+TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesUsesNoCopyUntilAllHaveReturned) {
+  cluster().stored = {{"@replicated:search", R"({"searched_epoch":0,"awaits_nodes":true})"}};
+  for (const std::int64_t zxid_epoch : {restored_epoch, restored_epoch + 1}) {
+    lead_with_known_volumes(zxid_epoch);
+    EXPECT_EQ(known_volumes_waiting(), 2);
+  }
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  EXPECT_EQ(known_volumes_waiting(), 0);
+  lead_with_known_volumes(restored_epoch + 2);
+  EXPECT_EQ(known_volumes_waiting(), 0);
+}
+
+TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesOutlastsOneThatHasJoinedAndIsSilent) {
+  cluster().stored = {{"@replicated:search", R"({"searched_epoch":0,"awaits_nodes":true})"}};
+  cluster().agents.at("3").is_on = false;
+  lead_with_new_app(restored_epoch);
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  EXPECT_TRUE(new_app_waits());
+  cluster().agents.erase("3");
+  EXPECT_FALSE(new_app_waits());
+}
+
+TEST_F(ReplicationController, ARecoveryUsesNoCopyWhileANodeMayStillAnswer) {
+  cluster().agents.at("3").is_on = false;
+  step_time_ = Duration::seconds(5);
+  lead_with_known_volumes(1);
+  EXPECT_EQ(known_volumes_waiting(step_time_), 0);
+  lead_with_known_volumes(restored_epoch);
+  EXPECT_EQ(known_volumes_waiting(step_time_), 2);
+  EXPECT_EQ(known_volumes_waiting(), 0);
+}
+
+TEST_F(ReplicationController, OnlyARestoreWithReplicatedVolumesUsesNoCopyBeforeItsSurvivors) {
+  cluster().stored = {
+      {"@replicated:search", R"({"searched_epoch":0,"survivors":{"5":"10.0.0.5"}})"}};
+  lead_with_known_volumes(restored_epoch);
+  EXPECT_EQ(known_volumes_waiting(), 0);
+  in_store(resource("1", "2", 1));
+  on_nodes(resource("1", "2", 1));
+  lead_with_known_volumes(restored_epoch + 1);
+  EXPECT_EQ(known_volumes_waiting(), 2);
+  cluster().agents["5"] = {"10.0.0.5"};
+  core::Offers offers;
+  offers.offers.emplace_back().agent_id = "5";
+  std::optional<core::Event> narrowed;
+  run([&] { cluster().controller->hear(offers, &narrowed); });
+  EXPECT_EQ(known_volumes_waiting(), 0);
+}
+
 TEST_F(ReplicationController, ARestoreOntoNewMachinesWaitsForNobody) {
   lead_with_new_app(restored_epoch);
   EXPECT_FALSE(new_app_waits());
+  lead_with_known_volumes(restored_epoch + 1);
+  EXPECT_EQ(known_volumes_waiting(), 0);
 }
 
 TEST_F(ReplicationController, ARestoreCreatesNoVolumeBeforeItsSurvivorsAreListed) {

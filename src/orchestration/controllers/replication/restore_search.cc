@@ -125,7 +125,7 @@ std::set<std::string> RestoreSearch::absent_nodes(bool is_strict, Instant now) c
     }
   }
   for (const auto& [id, name] : awaited_) {
-    if (!is_complete_ && is_strict && is_absent(id)) {
+    if (!is_complete_ && (is_strict || awaits_nodes_) && is_absent(id)) {
       names.insert(name);
     }
   }
@@ -134,6 +134,25 @@ std::set<std::string> RestoreSearch::absent_nodes(bool is_strict, Instant now) c
 
 std::set<std::string> RestoreSearch::unlisted_nodes(bool is_strict, Instant now) const {
   std::set<std::string> names = absent_nodes(is_strict, now);
+  names.merge(nodes_about_to_answer(now));
+  return names;
+}
+
+// Unless it was asked to, a cluster does not keep its databases down for a node that may be gone.
+// And a script for 0.7.0 may wait for the apps of one survivor before it joins the next.
+std::set<std::string> RestoreSearch::possible_successors(bool is_strict, Instant now) const {
+  if (awaits_nodes_) {
+    return unlisted_nodes(is_strict, now);
+  }
+  std::set<std::string> names = is_complete_ ? std::set<std::string>() : nodes_about_to_answer(now);
+  for (const auto& [id, host] : is_strict ? survivors_ : Names()) {
+    names.insert(host);
+  }
+  return names;
+}
+
+std::set<std::string> RestoreSearch::nodes_about_to_answer(Instant now) const {
+  std::set<std::string> names;
   if (!is_complete_ && !knows_nodes_) {
     names.insert(core::any_absent_node);
   }

@@ -43,8 +43,12 @@ class RestoreSearch {
   std::set<std::string> unlisted_nodes(bool is_strict, Instant now) const;
   // Those that are not about to answer.
   std::set<std::string> absent_nodes(bool is_strict, Instant now) const;
+  // Those that are also awaited for the volumes that the catalog knows. If a volume was restored
+  // elsewhere while its node was away, only its new node can tell that the former copy is stale.
+  std::set<std::string> possible_successors(bool is_strict, Instant now) const;
 
  private:
+  std::set<std::string> nodes_about_to_answer(Instant now) const;
   void see_node(const std::string& id, const std::string& name);
   void forget_survivor(const std::string& id);
   void save();

@@ -214,12 +214,15 @@ std::optional<Why> why_by_dry_run(const Entry& entry, const core::Instance& inst
 // It has no home, but its data is on some node, or an operation has that data.
 std::optional<Why> why_by_catalog(const Entry& entry, core::Instance instance,
                                   const Surroundings& around) {
-  if (around.scheduler == nullptr || entry.app.claims.empty()) {
+  if (around.scheduler == nullptr) {
     return std::nullopt;
   }
   const core::Core& scheduler = *around.scheduler;
   if (const std::string why = core::why_awaits_nodes(scheduler, entry, instance); !why.empty()) {
     return Why{"no_offer", false, why, "starts after that"};
+  }
+  if (entry.app.claims.empty()) {
+    return std::nullopt;
   }
   const volumes::Volume* volume = core::bound_volume(scheduler, entry, instance);
   if (const std::string& node = volume == nullptr ? instance.home : volume->node.id;

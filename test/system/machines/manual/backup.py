@@ -40,6 +40,7 @@ def the_whole_cluster_is_lost(rig, page, check):
     other.shell(advice.advised(printed, 'synod join'))
     other.shell('systemctl enable --now synod-ingress')
     apps.web_answers(other)
+    page.type(laptop, 'synod node set --all-returned')
     explained = ' '.join(laptop.attempt('synod explain shop/db').stdout.split())
     laptop.shell(advice.advised(explained, 'synod volume restore').partition('FILE')[0] + '/home/ann/db.tar')
     demand(apps.database_log(rig) == ['started', 'flushed', 'started'], apps.database_log(rig))
