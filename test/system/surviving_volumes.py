@@ -3,7 +3,9 @@
 import argparse
 import glob
 import json
+import os
 import pathlib
+import pty
 import re
 import shutil
 import subprocess
@@ -56,11 +58,13 @@ class Story:
     def agents(self):
         return json.loads(self.ask('status', '--output', 'json'))['agents']
 
+    def command(self, *words):
+        return ['nsenter', f'--net=/run/netns/{self.m.switch.name(self.leader)}', self.m.synod, *words,
+                '--dir', self.m.folder(self.leader)]
+
     def ask(self, *words):
         """Whatever its exit code."""
-        command = ['nsenter', f'--net=/run/netns/{self.m.switch.name(self.leader)}', self.m.synod, *words]
-        return subprocess.run([*command, '--dir', self.m.folder(self.leader)], capture_output=True, text=True,
-                              timeout=60).stdout
+        return subprocess.run(self.command(*words), capture_output=True, text=True, timeout=60).stdout
 
     def explained(self, name, pattern):
         return wait_for(f'`explain {name}` to say {pattern}',
@@ -88,10 +92,10 @@ class Story:
         for name in 'later', 'report':
             self.has_started(name, {SURVIVOR: 1})
 
-    def restore(self, *flags):
+    def restore(self, run):
         self.synod('down')
         self.leader = RESTORED
-        self.synod('cluster', 'restore', f'{self.m.directory}/cluster.backup', *flags,
+        return run('cluster', 'restore', f'{self.m.directory}/cluster.backup',
                    '--auth', f'file://{self.m.folder(FIRST)}/super', '--ip', self.m.switch.address(RESTORED))
 
     def newer_volumes_are_awaited(self):
@@ -117,7 +121,7 @@ class Story:
 
     def play(self):
         self.before_the_loss()
-        self.restore()
+        expect('a restore by a script', self.restore(self.synod), 'warning  without --await-nodes')
         self.newer_volumes_are_awaited()
         self.a_lost_node_is_not_awaited()
         self.a_stale_copy_is_not_used()
@@ -165,8 +169,15 @@ class FormerNodeFirst(Story):
         self.synod('run', '--foreground', '--', 'true')  # so offers have come
         self.all_have_started(starts)
 
+    def in_a_terminal(self, *words):
+        """Its user presses Enter."""
+        ours, theirs = pty.openpty()
+        os.write(ours, b'\n')
+        subprocess.run(['setsid', '--wait', '--ctty', *self.command(*words)], stdin=theirs, stderr=theirs, check=True,
+                       timeout=150)
+
     def the_restore_awaits_the_new_node(self):
-        self.restore('--await-nodes')
+        self.restore(self.in_a_terminal)
         self.synod('drain', '--keep', self.agents()[0]['id'])
         self.m.switch.plug(CUT_OFF)
         self.join(CUT_OFF)

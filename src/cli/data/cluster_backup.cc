@@ -562,6 +562,7 @@ int cluster_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   given.file = words.back();
+  given.asks_about_nodes = !flags.given().contains("await-nodes");
   const bool backs_up = words.front() == "backup";
   const bool recovers = words.front() == "recover";
   const bool secures = words.front() == "secure";

@@ -23,6 +23,7 @@ struct ClusterFlags {
   std::int64_t base_port = 0;
   bool yes = false;
   bool await_nodes = false;
+  bool asks_about_nodes = false;  // that flag was not given
 };
 
 struct OpenedBackup {

@@ -217,6 +217,11 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
     SYNOD_TRY(replace_private_file(paths.zoo_config, without_other_servers(text, own)));
   }
   SYNOD_TRY(resume_node(session, paths));
+  if (code.ok() && !flags.yes && !flags.await_nodes) {
+    std::puts(
+        "If a node with volumes is off and will return, also pass --await-nodes: it may have data "
+        "that this node has not heard of.");
+  }
   if (!code.ok() || *code != exit_success) {
     return code;
   }

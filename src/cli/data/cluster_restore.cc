@@ -16,6 +16,7 @@
 #include "orchestration/controllers/duties/backup_record.h"
 #include "orchestration/controllers/nodes/stored_nodes.h"
 #include "orchestration/rights/keeper.h"
+#include "platform/machine/console.h"
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
@@ -36,6 +37,32 @@ struct RestoredStart {
   std::vector<std::string> arguments;
 };
 
+// Only the operator can tell a node that is off from one that is destroyed. A script gets no
+// question, or goes on without an answer, because it may deploy new volumes right afterwards.
+Result<bool> ask_whether_nodes_return(Session& session) {
+  if (::tcgetpgrp(STDIN_FILENO) != ::getpgrp() || ::isatty(STDERR_FILENO) == 0) {
+    return false;
+  }
+  std::fputs(
+      "Can a node of the old cluster return with its disk, even one that is off now? Then apps "
+      "with\nvolumes wait for `synod node set --all-returned`. [Y/n; no after 60 s] ",
+      stderr);
+  machine::Console console(session.lane());
+  std::string answer;
+  bool has_ended = false;
+  console.read([&answer](ByteView piece) { answer += piece; }, [&has_ended] { has_ended = true; });
+  const Instant deadline = session.lane().now() + Duration::seconds(60);
+  while (answer.empty() && !has_ended && session.lane().now() < deadline) {
+    if (!session.wait(Duration::millis(50))) {
+      return Error{ErrorCode::closed, "interrupted"};
+    }
+  }
+  if (!answer.ends_with('\n')) {
+    std::fputs("\n", stderr);
+  }
+  return !answer.empty() && answer.front() != 'n' && answer.front() != 'N';
+}
+
 class ClusterRestore {
  public:
   ClusterRestore(Session& session, const ClusterFlags& flags)
@@ -55,6 +82,9 @@ class ClusterRestore {
                                                                : flags_.target.directory);
     if (is_local) {
       return restore_local();
+    }
+    if (flags_.asks_about_nodes && has_app_scheduler(backup_.state)) {
+      SYNOD_TRY_ASSIGN(awaits_nodes_, ask_whether_nodes_return(session_));
     }
     if (is_joined) {
       return restore_joined();
@@ -97,6 +127,10 @@ class ClusterRestore {
 
   std::string masters_path() const { return std::string(backup_.manifest["path"].as_string()); }
 
+  bool has_app_scheduler(const znode::State& state) const {
+    return state.tree().find(masters_path() + ".services") != nullptr;
+  }
+
   // The hosts of the backup's agents that still accept a connection, by id.
   json::Value surviving_agents(const znode::State& state) {
     constexpr std::size_t dials_at_once = 200;
@@ -124,7 +158,7 @@ class ClusterRestore {
 
   // They may have volumes that are newer than the backup.
   Status await_survivors(znode::State& state) {
-    if (state.tree().find(masters_path() + ".services") == nullptr) {
+    if (!has_app_scheduler(state)) {
       return {};
     }
     const json::Value survivors =
@@ -133,7 +167,14 @@ class ClusterRestore {
       fmt::print(" awaits   {}, which still runs; no new volume is created until it joins again\n",
                  host.as_string());
     }
-    return await_nodes(state, masters_path(), flags_.await_nodes, survivors, session_.lane().wall());
+    if (awaits_nodes_) {
+      std::puts(" awaits   all nodes; no task starts on a local volume until you confirm, as below");
+    } else if (!backup_.manifest["local"].as_bool()) {
+      std::puts(
+          " warning  without --await-nodes, an app can start on an empty or stale volume while the "
+          "node with its data is away");
+    }
+    return await_nodes(state, masters_path(), awaits_nodes_, survivors, session_.lane().wall());
   }
 
   // One directory for each voter.
@@ -281,6 +322,7 @@ class ClusterRestore {
   Session& session_;
   ports::Disk& disk_;
   const ClusterFlags& flags_;
+  bool awaits_nodes_ = flags_.await_nodes;
   std::string credentials_;
   std::string login_;
   OpenedBackup backup_;
