@@ -19,6 +19,7 @@ using replication::Resource;
 using replication::Stage;
 
 constexpr Duration round_interval = Duration::millis(200);
+constexpr Duration shut_out_patience = Duration::seconds(30);  // a preemption may make room
 constexpr Duration absent_node_patience = Duration::seconds(86'400);
 
 std::string znode_of(const Resource& record) { return "@replicated:" + record.id; }
@@ -597,7 +598,31 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
     seen.spare = spare.ok() ? std::optional(*spare) : std::nullopt;
     one.no_spare = spare.ok() ? "" : spare.error().message;
   }
+  switch_if_shut_out(one);
   observe_users(one);
+}
+
+const placement::Node* Controller::recent_node(const Tracked& one,
+                                               const replication::Member& member) const {
+  if (nodes_ == nullptr || nodes_->asked_at <= one.changed_at ||
+      now() - nodes_->asked_at >= Duration::seconds(5)) {
+    return nullptr;
+  }
+  const auto found = std::ranges::find(nodes_->nodes, member.id, &placement::Node::id);
+  return found == nodes_->nodes.end() ? nullptr : &*found;
+}
+
+// A standby reserves no CPU or memory, so a failover can lead to a full node.
+void Controller::switch_if_shut_out(Tracked& one) {
+  const placement::Node* primary = recent_node(one, one.record.primary);
+  const placement::Node* standby = recent_node(one, one.record.standby);
+  const Users users = users_of(one.record);
+  if (primary == nullptr || standby == nullptr || one.record.sync != replication::Sync::current ||
+      !is_app_shut_out(core_, users, *primary) || !could_run_all(core_, users, *standby)) {
+    one.fitted_at = now();
+  } else if (now() - one.fitted_at >= shut_out_patience) {
+    switch_over(one.record.id);  // it lasts, although the apps that stop for it make room
+  }
 }
 
 void Controller::observe_users(Tracked& one) {
@@ -613,11 +638,8 @@ void Controller::observe_users(Tracked& one) {
     }
   }
   const auto is = [&](const replication::Member& member, placement::Availability wanted) {
-    return nodes_ != nullptr && nodes_->asked_at > one.changed_at &&
-           now() - nodes_->asked_at < Duration::seconds(5) &&
-           std::ranges::any_of(nodes_->nodes, [&](const placement::Node& node) {
-             return node.id == member.id && node.availability == wanted;
-           });
+    const placement::Node* node = recent_node(one, member);
+    return node != nullptr && node->availability == wanted;
   };
   std::erase_if(leaving_until_, [this](const auto& node) { return node.second < now(); });
   const bool may_leave = is_waiting || leaving_until_.contains(record.primary.id);

@@ -28,6 +28,7 @@ struct Tracked {
   std::set<std::string> aliased_on = {};
   Instant useful_at = changed_at;
   Instant available_at = changed_at;
+  Instant fitted_at = changed_at;  // since then, its apps have fitted only on the standby
   Instant switches_until = {};
   Instant imports_at = {};
   Instant changes_port_at = {};
@@ -101,7 +102,9 @@ class Controller {
   void adopt_from(const std::string& agent, const NodeReport& report);
   void compare_records(Tracked& one);
   void observe(Tracked& one, std::int64_t quota_mib);
+  const placement::Node* recent_node(const Tracked& one, const replication::Member& member) const;
   void observe_users(Tracked& one);
+  void switch_if_shut_out(Tracked& one);
   void prefetch_images(Tracked& one);
   void advance(Tracked& one);
   void change_port(Tracked& one);

@@ -28,6 +28,7 @@ struct FakeAgent {
   bool has_other_volume = false;  // of the same name
   bool is_listed = true;
   bool is_old = false;
+  std::int64_t free_cpus_milli = 0;
 };
 
 class FakeCluster : public operations::Store {
@@ -115,6 +116,7 @@ class FakeCluster : public operations::Store {
         placement::Node& node = made.nodes.emplace_back();
         node.id = node.name = id;
         node.attributes = std::make_shared<placement::Attributes>();
+        node.unreserved.scalars.add("cpus", agent.free_cpus_milli);
       }
     }
     return std::make_shared<forecast::Snapshot>(made);
@@ -620,6 +622,26 @@ TEST_F(ReplicationController, AnotherNamespaceDoesNotKeepAVolumeFromItsSecondCop
   EXPECT_EQ(accept.apps[0].tasks[0].existing, std::vector<std::string>{".alias@shop@db"});
   EXPECT_EQ(copies_with({"2", "3"}), "23");
   EXPECT_TRUE(catalog.replicated().at({"/shop", "db"}).is_available);
+}
+
+TEST_F(ReplicationController, AnAppThatFitsOnlyOnTheStandbyMovesThere) {
+  const auto primary_with = [this](std::int64_t first, std::int64_t second) {
+    cluster().agents.at("1").free_cpus_milli = first;
+    cluster().agents.at("2").free_cpus_milli = second;
+    world_.run_for(Duration::seconds(60));
+    return all().at("old").record.primary.id;
+  };
+  in_store(resource("1", "2", 1));
+  core::Record record;
+  record.app.name = "shop/db";
+  record.app.instances = 1;
+  record.app.cpus_milli = 1000;
+  record.app.claims = {{volumes::Kind::named, "db", true}};
+  run([&] { cluster().lead(1, {record}); });
+  EXPECT_EQ(primary_with(500, 900), "1");
+  EXPECT_EQ(primary_with(1000, 4000), "1");
+  EXPECT_EQ(primary_with(500, 1000), "2");
+  EXPECT_EQ(primary_with(500, 1000), "2");
 }
 
 TEST_F(ReplicationController, ACopyFollowsTheAddressOfItsNode) {

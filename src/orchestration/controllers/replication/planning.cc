@@ -89,6 +89,22 @@ bool is_aliased(const NodeLinks& links, const Resource& record) {
          report->copies.at(record.id).setup.is_aliased;
 }
 
+bool is_app_shut_out(const core::Core& core, const Users& users, const placement::Node& node) {
+  return std::ranges::any_of(users, [&](const core::Core::Entry* one) {
+    return one->tasks_on.empty() && !one->waiting.empty() &&
+           (node.available({}, "cpus") < one->app.cpus_milli ||
+            node.available({}, "mem") < one->app.mem_milli ||
+            !placement::meets(one->app.constraints, *node.attributes, core.matches()));
+  });
+}
+
+bool could_run_all(const core::Core& core, const Users& users, const placement::Node& node) {
+  return node.availability == placement::Availability::active && has_room(node, users) &&
+         std::ranges::all_of(users, [&](const core::Core::Entry* one) {
+           return placement::meets(one->app.constraints, *node.attributes, core.matches());
+         });
+}
+
 Result<Resource> Planner::resource_for(const core::App& app) const {
   const std::string name_space = core::volume_namespace_of(app);
   std::set<std::string> names = core::named_volumes_of(app);

@@ -20,6 +20,10 @@ bool holds_names(const NodeLinks& links, const replication::Resource& record,
 // Whether its primary is such a copy.
 bool is_aliased(const NodeLinks& links, const replication::Resource& record);
 
+// Whether one of these apps has no task, and cannot get one there.
+bool is_app_shut_out(const core::Core& core, const Users& users, const placement::Node& node);
+bool could_run_all(const core::Core& core, const Users& users, const placement::Node& node);
+
 struct Planner {
   const core::Core& core;
   const UserIndex& users;
