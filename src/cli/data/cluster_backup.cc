@@ -570,9 +570,8 @@ int cluster_main(const std::vector<std::string>& arguments) {
        backs_up ? std::vector{"ip", "base-port", "yes", "await-nodes"}
        : secures
            ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls", "await-nodes"}
-       : recovers
-           ? std::vector{"base-port", "auth", "keep", "zk", "master", "output"}
-           : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
+       : recovers ? std::vector{"base-port", "auth", "keep", "zk", "master", "output"}
+                  : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
     if (flags.given().contains(flag)) {
       return fail("cluster", {ErrorCode::invalid_argument,
                               fmt::format("--{} does not apply to {}", flag, words.front())});

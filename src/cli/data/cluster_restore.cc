@@ -168,7 +168,8 @@ class ClusterRestore {
                  host.as_string());
     }
     if (awaits_nodes_) {
-      std::puts(" awaits   all nodes; no task starts on a local volume until you confirm, as below");
+      std::puts(
+          " awaits   all nodes; no task starts on a local volume until you confirm, as below");
     } else if (!backup_.manifest["local"].as_bool()) {
       std::puts(
           " warning  without --await-nodes, an app can start on an empty or stale volume while the "

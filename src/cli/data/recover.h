@@ -40,7 +40,7 @@ struct RecoverOptions {
   std::int64_t id = 0;  // 0: as the log says
   std::string members;
   bool yes = false;
-  bool starts_it = false;  // the caller starts the server
+  bool starts_it = false;     // the caller starts the server
   std::string awaiting = {};  // the masters' znode, if their cluster is to await all nodes
 };
 
