@@ -92,7 +92,7 @@ class Simulation {
 
   void fault() {
     ModelMachine& one = drbd_.machines.at(chance_.below(3));
-    switch (chance_.below(16)) {
+    switch (chance_.below(19)) {
       case 0: power_off(one); break;
       case 1: one.has_bad_disk = true; break;
       case 2:
@@ -113,8 +113,22 @@ class Simulation {
         break;
       case 11: recover_cluster(); break;
       case 12: now_ += chance_.below(4) == 0 ? 2000 : 100; break;  // no clock is trusted
+      case 13: agents_[one.id].order.reset(); break;  // its agent restarts, and its step runs on
+      case 14: change_leader(); break;
       default: repair();
     }
+  }
+
+  // The next one has only what was stored.
+  void change_leader() {
+    if (const auto next = std::exchange(storing_, std::nullopt); next && chance_.below(2) == 0) {
+      store(*next);
+    }
+    for (auto& [id, agent] : agents_) {
+      agent.reported_at = -1000;
+      agent.valid_at = now_;
+    }
+    changed_at_ = useful_at_ = now_;
   }
 
   void recover_cluster() {
