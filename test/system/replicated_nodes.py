@@ -34,6 +34,18 @@ def creation(rig, db):
     db.writes(db.copies()[0])
 
 
+def empty_files(rig, db):
+    """They take no blocks."""
+    primary, folder = db.copies()[0], '/var/lib/synod/agent/volumes/db/many'
+
+    def inodes():
+        return int(primary.shell(f'stat -f -c %c {folder}'))
+    primary.shell(f'mkdir {folder}')
+    before = inodes()
+    primary.shell(f'cd {folder}; seq {before * 3 // 5} | xargs touch', timeout=300)
+    eventually(lambda: demand(inodes() > before, 'it stays small'), 90)
+
+
 def taken_port(rig, db):
     """DRBD listens only while it connects, so another team's app gets the port."""
     (primary, standby), [row] = db.copies(), rig.ask('volume ls')['replicated']
@@ -127,8 +139,8 @@ def removed_primary(rig, db):
     db.writes(standby)
 
 
-CHECKS = (foreign_device, creation, taken_port, taken_name, rejoined_node, leaving_primary, new_addresses,
-          removed_primary)
+CHECKS = (foreign_device, creation, empty_files, taken_port, taken_name, rejoined_node, leaving_primary,
+          new_addresses, removed_primary)
 
 
 def test(rig, check):

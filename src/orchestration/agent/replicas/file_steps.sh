@@ -137,11 +137,12 @@ step_verify() {
   touch -- "$top/verified"
 }
 
+# Empty files use up the inodes first, which only growth adds to.
 print_usage() {
-  usage=$(stat -f -c '%a*%S/1048576' -- "$top")
   read -r size <"$top/size" || return
-  # shellcheck disable=SC2004 # an expression
-  printf ',"size_mib":%s,"used_mib":%s' "$size" $((size - $usage))
+  blocks=$(stat -f -c "$size-%a*%S/1048576" -- "$top") inodes=$(stat -f -c "$size*(%c-%d)/%c" -- "$top")
+  # shellcheck disable=SC2004 # expressions
+  printf ',"size_mib":%s,"used_mib":%s' "$size" $(($blocks > $inodes ? $blocks : $inodes))
   total=1
   for name in $IMPORTS; do
     usage=$(du -sm -- "volumes/$name" 2>/dev/null | cut -f1)
