@@ -186,6 +186,7 @@ void Core::subscribe_unknown(const AgentId& id, const AgentSubscribe& event) {
       ask_registry(MarkReachable{record_of(id, event.info)}, {});
     }
     recovered_agents_.erase(recovered);
+    agent_returned_at_ = now_;
   }
   Agent& agent = add_agent(id);
   agent.stream = event.stream;

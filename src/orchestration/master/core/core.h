@@ -533,6 +533,7 @@ class Core {
   std::set<Timer> timers_;
   Instant reregister_end_ = Instant::max();
   Instant recovered_at_;                // when this master began to wait for agents
+  Instant agent_returned_at_;           // the latest of those
   Instant unknown_leases_renewed_;      // at the latest, of agents that it does not know
   std::size_t silent_ = 0;              // of agents_
   std::optional<Instant> outage_seen_;  // when most agents were silent last

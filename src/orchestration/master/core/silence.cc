@@ -93,9 +93,12 @@ Instant Core::given_up_at(const Agent& agent) const {
   return given_up_at(agent.heard, patience_with(agent), options_.outage_patience);
 }
 
+// While agents keep returning, the missing ones are probably waiting for their turn.
 Instant Core::missing_given_up_at() const {
-  return given_up_at(recovered_at_, options_.agent_reregister_timeout,
-                     options_.reregister_outage_patience);
+  const Duration longest = options_.reregister_outage_patience;
+  return std::max(
+      given_up_at(recovered_at_, options_.agent_reregister_timeout, longest),
+      std::min(agent_returned_at_ + options_.agent_ping_timeout * 2, recovered_at_ + longest));
 }
 
 // Whether to look again later, though the time of a silent agent would be up.
