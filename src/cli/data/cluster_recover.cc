@@ -171,6 +171,23 @@ Result<int> found_again_at(Session& session, const NodePaths& paths, const std::
   return exit_success;
 }
 
+void print_next_steps(bool is_secure, const std::string& host, const ClusterFlags& flags) {
+  std::puts(
+      as_typed(is_secure
+                   ? " this node serves alone; spares and the other surviving nodes now rejoin "
+                     "the control plane by themselves"
+                   : " this node serves alone. Add others, with empty data: synod join " + host +
+                         " --coordinator")
+          .c_str());
+  std::puts(as_typed(" keep the lost nodes off until they are wiped: if they start without "
+                     "reaching this one, they can form a second cluster.\n"
+                     " Remove each, where you are logged in: synod node remove NAME")
+                .c_str());
+  if (flags.await_nodes) {
+    std::puts(as_typed(" Once all others are back: synod node set --all-returned").c_str());
+  }
+}
+
 Result<int> recover_here(Session& session, const ClusterFlags& flags) {
   ports::Disk& disk = session.machine().disk();
   const NodePaths paths = node_paths(disk, flags.target.directory);
@@ -231,20 +248,7 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
     SYNOD_TRY(run_program(
         session, {"systemctl", "try-restart", "synod-master.service", "synod-services.service"}));
   }
-  std::puts(
-      as_typed(disk.exists(paths.node_file).value_or(false)
-                   ? " this node serves alone; spares and the other surviving nodes now rejoin "
-                     "the control plane by themselves"
-                   : " this node serves alone. Add others, with empty data: synod join " +
-                         line->peer.host + " --coordinator")
-          .c_str());
-  std::puts(as_typed(" keep the lost nodes off until they are wiped: if they start without "
-                     "reaching this one, they can form a second cluster.\n"
-                     " Remove each, where you are logged in: synod node remove NAME")
-                .c_str());
-  if (flags.await_nodes) {
-    std::puts(as_typed(" Once all others are back: synod node set --all-returned").c_str());
-  }
+  print_next_steps(disk.exists(paths.node_file).value_or(false), line->peer.host, flags);
   return exit_success;
 }
 
