@@ -552,6 +552,7 @@ groups:
       app: string Only the volumes of this app.
       sizes: boolean `false` leaves out the sizes, and waits for no silent agent.
       targets: boolean Also list what scheduled backups copy.
+      around: string With `targets`, only those with these names (one in each line), and what is linked to them.
       target: string An app, project, volume or id.
       agent_id: string The volume's agent.
       volume: string The volume's `path`.
@@ -580,7 +581,8 @@ groups:
         query: [restart, adopt, release]
         note: 'Adopting, and every change of an adopted ensemble, needs `own` on `/`. `synod ensemble adopt` prepares the coordinators, and sends `login`, `super_digest`, `coordinators` and `definition` as JSON.'
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
-      GET /synod/v1/stored-volumes: {at: {scheduler: read}, does: List volumes with their owners, query: [app, sizes, targets, around]}
+      GET /synod/v1/stored-volumes:
+        {at: {scheduler: read}, does: List volumes with their owners, query: [app, sizes, targets, around]}
       DELETE /synod/v1/stored-volumes:
         at: {scheduler: change}
         does: Delete a volume that no instance has
