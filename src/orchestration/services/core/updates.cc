@@ -107,6 +107,16 @@ void blame(const App& app, const Instance& instance, const Update& event, Machin
   }
 }
 
+// Each attempt to complete counts, however long it took.
+bool has_recovered(const App& app, const Instance& instance, Duration lived) {
+  return instance.phase == Phase::running && !counts_attempts(app) &&
+         lived >= recovers_after(app, instance.failures);
+}
+
+bool keeps_room_without_volumes(const Instance& instance) {
+  return instance.home.empty() && instance.nomination && instance.nomination->victims.empty();
+}
+
 }  // namespace
 
 // Whether the task's end is being recorded: then it is acknowledged when that is done, however
@@ -252,9 +262,7 @@ void Core::hear_readiness(Entry& entry, Instance& instance, std::uint32_t status
 void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects& effects) {
   const bool asked = settle_preemption(entry.app, event, &instance);
   const Duration lived = lifetime_of(instance, event, asked);
-  // Each attempt to complete counts, however long it took.
-  const bool recovered = instance.phase == Phase::running && !counts_attempts(entry.app) &&
-                         lived >= recovers_after(entry.app, instance.failures);
+  const bool recovered = has_recovered(entry.app, instance, lived);
   const bool by_others = is_ended_by_others(instance, event);
   instance.losses += instance.phase == Phase::launching && !asked ? 1 : 0;
   const bool has_reason = instance.is_late || !instance.preempted_by.empty();
@@ -308,9 +316,11 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   if (asked || moves || elsewhere || event.state == TaskState::lost) {
     // Ours to end, or not the app's fault: it starts again at once if it is still wanted.
     begin_anew(entry, instance, event, asked, moves);
-    if (leaves_agent && instance.phase == Phase::waiting &&
-        returns_to_its_files(entry.app, instance)) {
-      instance.until = event.now;
+    if (leaves_agent && instance.phase == Phase::waiting) {
+      instance.until = returns_to_its_files(entry.app, instance) ? event.now : instance.until;
+      if (keeps_room_without_volumes(instance)) {
+        drop_nomination(entry, instance);
+      }
     }
     return;
   }

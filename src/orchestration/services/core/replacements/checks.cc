@@ -14,7 +14,7 @@ constexpr std::uint32_t untied_rooms_max = 100;
 // An instance that is not tied to its agent needs its room kept only while another app waits.
 bool competes_for_room(const Core& core, const Core::Entry& entry, const Instance& instance) {
   return core.queue().positions().size() > (core.queue().contains(entry.app.name) ? 1U : 0U) &&
-         instance.index <= untied_rooms_max && !instance.must_move &&
+         instance.index <= untied_rooms_max &&
          entry.app.constraints == Core::ran(entry, instance).constraints;
 }
 
