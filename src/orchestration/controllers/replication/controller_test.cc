@@ -117,6 +117,7 @@ class FakeCluster : public operations::Store {
         node.id = node.name = id;
         node.attributes = std::make_shared<placement::Attributes>();
         node.unreserved.scalars.add("cpus", agent.free_cpus_milli);
+        node.unreserved.scalars.add("mem", 4'000'000);
       }
     }
     return std::make_shared<forecast::Snapshot>(made);
