@@ -301,7 +301,12 @@ void start_jobs(BackupSchedule& schedule, const BackupView& view) {
   order_backups(queued, running);
   std::ranges::stable_partition(queued, &BackupJob::is_requested);
   for (BackupJob* job : queued) {
-    const bool must_wait = job->kind == JobKind::prune && schedule.is_running;
+    // The parts of a failed job are queued behind the pruning of their run.
+    const auto goes_first = [job](const BackupJob* other) {
+      return other->kind == JobKind::backup && other->run <= job->run;
+    };
+    const bool must_wait = job->kind == JobKind::prune &&
+                           (schedule.is_running || std::ranges::any_of(queued, goes_first));
     if (must_wait || !may_start(*job, running)) {
       continue;
     }
