@@ -59,7 +59,8 @@ apply_seed() {
   settle_seed || return
   read_seed "$volume" "$record"
   if [ -n "${seeded_sum?}" ]; then
-    return 0
+    # After --overwrite, the former version of the service starts first, and records its own sum.
+    [ "$seeded_sum" = "$2" ] || has_sum "$volume" "$seeded_sum" || record_seed "$2"
   elif is_empty "$volume" && [ ! -e "$mark" ]; then
     stage_seed "$1" "$2" || { settle_seed; return 1; }
     settle_seed
