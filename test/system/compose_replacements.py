@@ -207,7 +207,7 @@ def a_node_that_is_cordoned_during_a_stop_is_waited_for(day):
     wait_for('the stop', lambda: phases(day, 'late/db') == ['stopping'], 30, 0.2)
     with cordoned(day, 'late/db'):
         day.c.run('exec', 'late/db', '--', 'sh', '-c', 'touch /data/go', check=False)
-        waits_and_says(day, 'late/db', 'cordoned')
+        waits_and_says(day, 'late/db', 'drain --off')
     is_replaced(day, 'late/db', before)
     compose('down', '-v', '--timeout=0')
 

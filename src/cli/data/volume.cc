@@ -154,6 +154,21 @@ std::pair<std::string, std::string> app_and_instance(Session& session, const Tar
                                                             : std::pair(name, std::string());
 }
 
+// The scheduler needs a moment to start an instance, or to find out why it cannot.
+json::Value settled_app(Session& session, const Target& target, const std::string& name) {
+  const auto is_undecided = [](const json::Value& instance) {
+    return instance["phase"].as_string() == "waiting" &&
+           instance["why"]["kind"].as_string() != "no_room";
+  };
+  const Instant deadline = session.lane().now() + Duration::seconds(5);
+  json::Value app;
+  do {
+    app = find_app(session, target, name).value_or({});
+  } while (std::ranges::any_of(app["tasks"].items(), is_undecided) &&
+           session.lane().now() < deadline && session.wait(Duration::millis(200)));
+  return app;
+}
+
 // An instance that was stopped on a cordoned node does not start there again by itself.
 Error with_instances_down(Session& session, const Target& target, const json::Value& operation,
                           Error error) {
@@ -163,7 +178,7 @@ Error with_instances_down(Session& session, const Target& target, const json::Va
   }
   apps.erase("");
   for (const std::string& name : apps) {
-    const json::Value app = find_app(session, target, name).value_or({});
+    const json::Value app = settled_app(session, target, name);
     for (const json::Value& instance : app["tasks"].items()) {
       if (const json::Value& why = instance["why"]; why["kind"].as_string() == "no_room") {
         error.message += fmt::format("\n {} does not run: {}; {}", instance["name"].as_string(),
