@@ -12,7 +12,8 @@ constexpr std::pair<const char*, std::string BackupJob::*> job_texts[] = {
     {"path", &BackupJob::path},       {"request", &BackupJob::request},
     {"by", &BackupJob::author},       {"host", &BackupJob::host},
     {"process", &BackupJob::process}, {"hostname", &BackupJob::hostname},
-    {"problem", &BackupJob::problem}, {"apart", &BackupJob::apart}};
+    {"problem", &BackupJob::problem}, {"apart", &BackupJob::apart},
+    {"part_of", &BackupJob::part_of}};
 
 // The first if it is none of them.
 template <typename Enum>

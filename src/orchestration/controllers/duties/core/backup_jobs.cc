@@ -15,6 +15,7 @@ constexpr std::int64_t joint_ms_min = 300'000;
 constexpr std::int64_t result_life_ms = 300'000;
 // A job that takes long may hang, so it makes way for others after a while.
 constexpr std::int64_t new_job_ms = 20'000;
+constexpr std::int64_t part_head_start_ms = 60'000;
 constexpr int new_jobs_per_node = 2;
 constexpr int jobs_per_node = 8;
 constexpr int jobs_per_namespace = 3;
@@ -47,7 +48,13 @@ bool is_restored_by(const BackupJob& restore, const BackupJob& other) {
           std::ranges::count(other.others, top(restore.path), top) != 0);
 }
 
-bool may_start(const BackupJob& job, const RunningJobs& running) {
+// A part suspends the apps of the others, which would fail their dumps. It may also hang.
+bool waits_for_part(const BackupJob& job, const BackupJob& other, WallTime now) {
+  return !job.part_of.empty() && job.part_of == other.part_of &&
+         std::abs(now.millis - other.since.millis) < part_head_start_ms;
+}
+
+bool may_start(const BackupJob& job, const RunningJobs& running, WallTime now) {
   int alike = 0;
   for (const BackupJob* other : running) {
     const bool is_alike =
@@ -55,7 +62,8 @@ bool may_start(const BackupJob& job, const RunningJobs& running) {
     alike += is_alike ? 1 : 0;
     if (job.kind == JobKind::prune || other->kind == JobKind::prune ||
         is_restored_by(job, *other) || is_restored_by(*other, job) ||
-        have_common_app(job, *other) || (is_alike && job.suspends && other->suspends)) {
+        waits_for_part(job, *other, now) || have_common_app(job, *other) ||
+        (is_alike && job.suspends && other->suspends)) {
       return false;
     }
   }
@@ -242,6 +250,7 @@ std::vector<std::string> apps_of(const BackupJob& job) {
 std::vector<BackupJob> parts_of(const BackupJob& job, const std::string& problem) {
   std::vector<BackupJob> parts = job.parts;
   for (BackupJob& part : parts) {
+    part.part_of = job.path;
     part.apart = "no copy is of one moment with its sharers, because their joint copy has failed" +
                  (problem.empty() ? "" : ": " + problem);
   }
@@ -307,7 +316,7 @@ void start_jobs(BackupSchedule& schedule, const BackupView& view) {
     };
     const bool must_wait = job->kind == JobKind::prune &&
                            (schedule.is_running || std::ranges::any_of(queued, goes_first));
-    if (must_wait || !may_start(*job, running)) {
+    if (must_wait || !may_start(*job, running, view.now)) {
       continue;
     }
     job->host = host_for_job(schedule, view, running);

@@ -51,6 +51,7 @@ struct BackupJob {
   std::string problem = {};
   std::vector<BackupJob> parts = {};  // that take its place if it fails
   std::string apart = {};             // of such a part: as in BackupItem
+  std::string part_of = {};           // the path of the job that it replaces
 
   bool is_requested() const { return !request.empty(); }
 };

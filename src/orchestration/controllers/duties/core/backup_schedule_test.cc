@@ -189,8 +189,9 @@ struct JointBackup : BackupJobs {
 TEST_F(JointBackup, TheFailureOfOneTeamIsNotThatOfTheOther) {
   ends("/a/tool", {"a secret of /a"});
   EXPECT_EQ(problem("/b/db"), "");
-  ends("/b/db");
+  EXPECT_THAT(running(), testing::SizeIs(1));
   ends("/a/tool", {"a secret of /a"});
+  ends("/b/db");
   EXPECT_EQ(problem("/a/tool"), "failed: a secret of /a");
   EXPECT_EQ(problem("/b/db"), "");
   EXPECT_THAT(unprotected_data(schedule).at("/b/db"), testing::Not(testing::HasSubstr("secret")));
