@@ -37,7 +37,7 @@ def run(rig, name):
 
 
 def runs_in(node, *volumes):
-    return [int(node.shell(f'cat {VOLUMES}/{volume}/runs | wc -l')) for volume in volumes]
+    return [int(node.shell(f'cat {VOLUMES}/{volume}/runs 2>/dev/null | wc -l')) for volume in volumes]
 
 
 def go_back(rig, words, job, *volumes):

@@ -1,7 +1,7 @@
 """Sharers in any namespaces and global apps get one copy, and no team fails the backup of another."""
 import sys
 
-from backup_moments import DUMPS, counting, go_back, inside
+from backup_moments import DUMPS, counting, go_back, inside, is_refused
 from machines import sandbox, sftp_server
 from machines.checks import demand
 
@@ -30,6 +30,8 @@ def rows(rig):
 
 def a_team_has_the_backup_of_its_volume(rig):
     inside(rig, 'pay/plain', 'touch /v/plain/later')
+    is_refused(rig, 'pay/plain', 'another namespace', 'pia')
+    rig.synod('stop ops/audit')
     rig.synod('backups restore pay/plain --yes', user='pia', timeout=300)
     demand('later' not in inside(rig, 'pay/plain', 'ls /v/plain'), 'it has not gone back')
 
