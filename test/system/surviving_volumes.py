@@ -166,7 +166,7 @@ class FormerNodeFirst(Story):
         for name in self.APPS:
             wait_for(f'`explain {name}` to name the wait', lambda name=name: self.starts(name) != starts or
                      'a newer copy of its volumes' in ' '.join(self.ask('explain', name).split()), 60, 0.2)
-        self.synod('run', '--foreground', '--', 'true')  # so offers have come
+        self.m.on(self.leader, 'run', '--dir', self.m.folder(self.leader), '--foreground', 'true')  # offers have come
         self.all_have_started(starts)
 
     def in_a_terminal(self, *words):
@@ -192,7 +192,7 @@ class FormerNodeFirst(Story):
         self.synod('cluster', 'recover', '--yes', '--await-nodes')
         for name in self.APPS:
             self.synod('stop', name)
-            self.synod('start', name, '--detach')
+            self.ask('start', name, '--timeout=1s')
         self.are_held({CUT_OFF: 1, SURVIVOR: 3})
         self.synod('node', 'set', '--all-returned')
         self.all_have_started({CUT_OFF: 1, SURVIVOR: 4})

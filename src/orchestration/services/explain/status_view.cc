@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "orchestration/services/core/health.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
 #include "orchestration/services/explain/unchecked.h"
 
 namespace synod::services {
@@ -13,6 +14,18 @@ namespace {
 
 using Json = json::Value;
 using core::DeploymentState;
+
+// A failure stays the cause until the instance has run again, so it must name what prevents that.
+std::string obstacle_after_failure(const core::Core::Entry& entry, const core::Instance& instance,
+                                   const Surroundings& around) {
+  if (instance.phase != core::Phase::waiting || around.scheduler == nullptr) {
+    return "";
+  }
+  const auto why = why_of(entry, instance, around);
+  const bool is_held = why && (why->is_from_dry_run || why->kind == "no_room" ||
+                               !core::why_awaits_nodes(*around.scheduler, entry, instance).empty());
+  return is_held ? "; now it cannot start: " + why->text : "";
+}
 
 // Offers say only what did not fit. The master knows what is free, also where it offers nothing.
 core::Health health_with_capacity(const core::Core::Entry& entry, const core::Census& census,
@@ -29,6 +42,9 @@ core::Health health_with_capacity(const core::Core::Entry& entry, const core::Ce
       health.cause = {core::reasons::unschedulable,
                       name_of(entry, *census.waiting) + " cannot be placed: " + why->text};
     }
+  }
+  if (health.cause.reason == core::reasons::instance_failed && census.crashed != nullptr) {
+    health.cause.message += obstacle_after_failure(entry, *census.crashed, around);
   }
   return health;
 }
