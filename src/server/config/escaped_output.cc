@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "platform/machine/console.h"
 
 namespace synod::cli {
@@ -69,11 +71,13 @@ std::string escape_json_strings(std::string_view json) {
   std::string escaped;
   escaped.reserve(json.size());
   for (std::size_t i = 0; i < json.size(); ++i) {
-    escaped += json[i];
-    if (json[i] != '\\' || i + 1 == json.size()) {
-      continue;
+    const std::size_t backslash = std::min(json.find('\\', i), json.size() - 1);
+    escaped += json.substr(i, backslash + 1 - i);
+    i = backslash + 1;
+    if (i == json.size()) {
+      break;
     }
-    const std::string_view escape = json.substr(++i);
+    const std::string_view escape = json.substr(i);
     if (std::string_view("bfnrt").find(escape.front()) != std::string_view::npos ||
         escape.starts_with("u000") || escape.starts_with("u001")) {
       escaped += '\\';
