@@ -673,6 +673,7 @@ groups:
       half: coordination|resources|apps Only events of `coordination`, `resources` or `apps`.
       before: integer The `next` of the previous page.
       limit: integer Events on a page.
+      instances: boolean `false` leaves `tasks` empty and `rollout` null.
       task_id: string A task's ID.
       framework_id: string The ID of the task's framework.
       cpus: number CPUs of a task.
@@ -684,7 +685,7 @@ groups:
     routes:
       GET /: {at: {master: none}, does: Get the web console, gives: {200: html}}
       GET /synod/v1/cluster: {at: {master: see}, does: 'Get servers, agents, frameworks, tasks and recent events'}
-      GET /synod/v1/services: {at: {scheduler: see}, does: Get the status of apps and their instances, query: [app]}
+      GET /synod/v1/services: {at: {scheduler: see}, does: Get the status of apps and their instances, query: [app, instances]}
       GET /synod/v1/jobs: {at: {scheduler: see}, does: Get the status and history of jobs, query: [job]}
       GET /synod/v1/task:
         {at: {master: see}, does: Get a task with its history and usage, query: [task_id!, framework_id]}

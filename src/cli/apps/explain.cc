@@ -101,7 +101,7 @@ AppsHealth apps_health(Session& session, const Target& target, const ClusterView
   if (!view.subscribed("synod-services")) {
     return {};
   }
-  const auto services = ask_services(session, target, "");
+  const auto services = ask_app_summaries(session, target);
   if (!services.ok()) {
     return services.error().code == ErrorCode::permission_denied
                ? AppsHealth()

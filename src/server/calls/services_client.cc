@@ -102,9 +102,9 @@ Result<http::Response> call_services(Session& session, const Target& target, htt
   return repetition.timeout().value_or(last);
 }
 
-Result<Json> ask_services(Session& session, const Target& target, const std::string& app) {
+static Result<Json> get_services(Session& session, const Target& target, const std::string& query) {
   http::Request request;
-  request.target = "/synod/v1/services" + (app.empty() ? "" : "?app=" + http::percent_encode(app));
+  request.target = "/synod/v1/services" + query;
   SYNOD_TRY_ASSIGN(const http::Response response,
                    call_services(session, target, std::move(request)));
   if (response.status != 200) {
@@ -113,6 +113,14 @@ Result<Json> ask_services(Session& session, const Target& target, const std::str
                                              response.body.substr(0, 200)};
   }
   return json::parse(response.body, {.size_bytes_max = 64 << 20, .values_max = SIZE_MAX});
+}
+
+Result<Json> ask_services(Session& session, const Target& target, const std::string& app) {
+  return get_services(session, target, app.empty() ? "" : "?app=" + http::percent_encode(app));
+}
+
+Result<Json> ask_app_summaries(Session& session, const Target& target) {
+  return get_services(session, target, "?instances=false");
 }
 
 Result<Json> find_app(Session& session, const Target& target, const std::string& name) {

@@ -10,6 +10,8 @@ namespace synod::cli {
 
 // GET /synod/v1/services of whoever leads; `app` empty: all.
 Result<json::Value> ask_services(Session& session, const Target& target, const std::string& app);
+// All apps, with empty `tasks` unless the scheduler is of 0.7.0.
+Result<json::Value> ask_app_summaries(Session& session, const Target& target);
 
 // One app's entry with `now_at_ms` added; not_found if it is not wanted (any more).
 Result<json::Value> find_app(Session& session, const Target& target, const std::string& app);

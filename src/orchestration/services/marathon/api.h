@@ -192,7 +192,7 @@ class Api {
   // `is_alone`: with what is too much for lists.
   json::Value app_head(const Entry& entry, bool is_alone) const;
   http::MoreText apps_in_detail(std::string head, const std::optional<std::string>& only,
-                                const access::Pass& pass);
+                                bool with_instances, const access::Pass& pass);
   void history(const http::Request& request, http::Responder responder);
   // Rows of apps are made later, a few at a time.
   void refresh_rows();

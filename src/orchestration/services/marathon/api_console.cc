@@ -121,8 +121,8 @@ Json Api::app_head(const Entry& entry, bool is_alone) const {
 }
 
 http::MoreText Api::apps_in_detail(std::string head, const std::optional<std::string>& only,
-                                   const access::Pass& pass) {
-  return [this, head = std::move(head), only, reach = Reach(pass), comma = "",
+                                   bool with_instances, const access::Pass& pass) {
+  return [this, head = std::move(head), only, with_instances, reach = Reach(pass), comma = "",
           last = std::optional<std::string>(),
           open = std::optional<AppDetails>()](Bytes& text) mutable {
     text += std::exchange(head, "");
@@ -142,7 +142,7 @@ http::MoreText Api::apps_in_detail(std::string head, const std::optional<std::st
       open.emplace(app_head(*entry, only.has_value()),
                    AppDetails::Shown{reach.reads(*entry), only.has_value()});
     }
-    if (open && !open->append(entry, around_, lane_.now(), text)) {
+    if (open && !open->append(with_instances ? entry : nullptr, around_, lane_.now(), text)) {
       open.reset();
     }
     around_.sees = nullptr;
@@ -156,7 +156,8 @@ void Api::services(const http::Request& request, http::Responder responder) {
       query == request.query.end() ? std::nullopt : std::optional(query->second);
   // Shared because std::function wants to be copied; there is one user.
   auto to = std::make_shared<http::Responder>(std::move(responder));
-  const auto tell = [this, only, to, pass = request.pass] {
+  const auto tell = [this, only, to, pass = request.pass,
+                     with_instances = flag(request, "instances", true)] {
     const LeaderStatus leader_status = leader_status_();
     std::string head =
         json::to_string(Json::object({{"leader", leader_status.leader},
@@ -166,7 +167,7 @@ void Api::services(const http::Request& request, http::Responder responder) {
     head.back() = ',';
     head += "\"apps\":[";
     http::answer_at_length(turns_, http::json_response(200, ""), std::move(*to),
-                           apps_in_detail(std::move(head), only, pass));
+                           apps_in_detail(std::move(head), only, with_instances, pass));
   };
   const Entry* alone = only ? find(*only) : nullptr;
   look_around(tell, alone != nullptr && !forecast::only_node_of(*alone).empty());

@@ -171,6 +171,13 @@ TEST_F(ReachTest, definitions_are_for_those_who_may_read) {
               StartsWith("200"));
 }
 
+TEST_F(ReachTest, a_summary_has_the_status_of_apps_but_no_instances) {
+  EXPECT_THAT(ask("ann", "GET", "/synod/v1/services"), HasSubstr(R"("tasks":[{)"));
+  EXPECT_THAT(
+      ask("ann", "GET", "/synod/v1/services?instances=false"),
+      AllOf(HasSubstr("shop/web"), HasSubstr(R"("status":{)"), Not(HasSubstr(R"("tasks":[{)"))));
+}
+
 TEST_F(ReachTest, pruning_leaves_the_apps_of_another_team_in_a_set_of_the_same_name) {
   const std::string in_set = R"(","cmd":"run","applySet":"ci"}])";
   for (const std::string app : {"shop/api", "pay/db"}) {
