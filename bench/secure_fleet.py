@@ -134,6 +134,13 @@ def time_status(fleet: Fleet, seen_from: int) -> None:
           *lines[:SCREEN_LINES], sep='\n', flush=True)
 
 
+def end_rebalancing(fleet: Fleet, simulation: Simulation, count: int) -> None:
+    """Its moves would count as restarts."""
+    fleet.ask(1, 'rebalance', '--auto', 'off').check_returncode()
+    fleet.await_health('Healthy')
+    wait_for('the last move', lambda: len(all_tasks(fleet, simulation)) == count, 120, 1)
+
+
 def fail_over(fleet: Fleet, simulation: Simulation, number: int) -> None:
     before, begin = set(all_tasks(fleet, simulation)), time.monotonic()
     os.kill(fleet.pid(number, 'master'), signal.SIGKILL)
@@ -198,6 +205,7 @@ def main() -> None:
                       f'{simulation.nodes.table_bytes / 1e6:.0f} MB of service tables so far')
             time_status(fleet, 1)
             if not options.no_faults:
+                end_rebalancing(fleet, simulation, options.tasks)
                 simulation.print_errors()
                 fail_over(fleet, simulation, number)
                 simulation.print_errors()

@@ -196,6 +196,10 @@ class Bench:
                     flush=True,
                 )
             self.rows[f'a leader {what}: until a new app runs, s'] = max(slowest.values())
+        # Or they would be lost with each agent, and count as degraded for minutes.
+        self.settled_leaders()
+        for number in range(1, self.probes + 1):
+            self.remove(f'probe{number}')
 
     def lose_agent(self, app: str, restarts: bool, loses_power: bool) -> float:
         self.settled_leaders()
