@@ -1,7 +1,9 @@
 """An idle secure cluster of six nodes makes almost no TLS handshakes, and its kept connections hide no fault."""
 import argparse
+import json
 import os
 import signal
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
@@ -38,6 +40,26 @@ def sees_a_blocked_port(fleet: Fleet) -> None:
     print(' a port that admits no new connection is reported', flush=True)
 
 
+def curl(fleet: Fleet, path: str, *options: str) -> str:
+    """The master's answer; empty if there is none."""
+    return subprocess.run([*fleet.switch.on(1), 'curl', '-skf', '--max-time', '15', '-H', 'X-Synod-Console: 1',
+                           '-H', f'Authorization: Bearer {fleet.token}', *options,
+                           f'https://{fleet.switch.address(1)}:5050{path}'],
+                          capture_output=True, text=True, check=False).stdout
+
+
+def relays_after_a_head_request(fleet: Fleet) -> None:
+    """The agent streams a large file, and waits for a reader who has asked for none of it."""
+    fleet.admin(1, 'run', '--name', 'large', '--', 'head -c 3000000 /dev/zero >part; mv part file; exec sleep 1000')
+    agent = '/synod/v1/agents/' + json.loads(curl(fleet, '/tasks'))['tasks'][0]['slave_id']
+    file = json.loads(curl(fleet, f'{agent}/state'))['frameworks'][0]['executors'][0]['directory'] + '/file'
+    wait_for('the file', lambda: os.path.exists(file))
+    demand(' 200 ' in curl(fleet, f'{agent}/files/download?path={file}', '--head'), 'HEAD of a file fails')
+    for _ in range(3):
+        demand(curl(fleet, f'{agent}/version') != '', 'the request after a HEAD gets no answer')
+    print(' a HEAD request holds up no other', flush=True)
+
+
 def follows_a_coordinator(fleet: Fleet) -> None:
     def serving() -> int:
         servers = fleet.document(1, 'status').get('coordinators', [])
@@ -63,6 +85,7 @@ def main() -> int:
         sees_a_blocked_port(fleet)  # first: the joins and first backups are over after it
         is_quiet(fleet)
         wait_for('the handshakes of a command to be counted', lambda: counts_a_command(fleet), 60)
+        relays_after_a_head_request(fleet)
         follows_a_coordinator(fleet)
     return 0
 

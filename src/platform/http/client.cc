@@ -103,9 +103,12 @@ class CallInProgress final : public Call, private WireUser {
   }
 
  private:
+  // A server that streams may still be busy with a HEAD long after its answer, and reads no
+  // request.
   bool shares_connection() const {
-    return kind_ == Kind::one_shot ||
-           (request_.headers.get("Connection") == "keep-alive" && !options_.body_follows);
+    return request_.method != "HEAD" &&
+           (kind_ == Kind::one_shot ||
+            (request_.headers.get("Connection") == "keep-alive" && !options_.body_follows));
   }
 
   // A stream may wait for ever. A machine that is lost must end it as soon as it would end a dial.

@@ -342,7 +342,8 @@ bool Http1Connection::begin_stream(std::uint64_t exchange, Response head, Stream
   streaming_ = true;
   tell_watcher(&head);
   chunked_ = !old_version_;
-  keep_alive_ = keep_alive_ && chunked_;
+  // For the client a HEAD ends with the head. Its next request would wait for this stream to end.
+  keep_alive_ = keep_alive_ && chunked_ && !head_only_;
   head_ = head_of(head, chunked_ ? "Transfer-Encoding: chunked\r\n" : "");
   if (leaves == StreamHead::at_once) {
     send_head(exchange);

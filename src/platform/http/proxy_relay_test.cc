@@ -42,9 +42,10 @@ class ProxyRelayTest : public testing::Test {
     return server;
   }
   // Returns when the head of the response is there.
-  void send(const Headers& headers = {}) {
+  void send(const Headers& headers = {}, const char* method = "GET") {
     real.on_lane([&] {
       Request request;
+      request.method = method;
       request.target = "/a?b=c";
       request.headers = headers;
       head.status = 0;
@@ -117,6 +118,14 @@ TEST_F(ProxyRelayTest, a_shared_connection_carries_the_next_request_after_a_whol
   EXPECT_EQ(port_of_a_request(true), first);
   EXPECT_EQ(port_of_a_request(false), first);
   EXPECT_NE(port_of_a_request(true), first);
+}
+
+TEST_F(ProxyRelayTest, a_head_request_for_a_stream_does_not_hold_up_the_next_request) {
+  upstream.headers = {{"Connection", "keep-alive"}};
+  send({}, "HEAD");
+  ASSERT_TRUE(real.eventually([this] { return is_whole == true; }));
+  send();
+  EXPECT_EQ(received.method, "GET");
 }
 
 TEST_F(ProxyRelayTest, a_request_to_a_frozen_server_fails_once_that_is_known_to_be_gone) {

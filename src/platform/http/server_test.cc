@@ -232,6 +232,13 @@ TEST_F(ServerTest, head_has_the_length_and_no_body) {
   EXPECT_THAT(answer, EndsWith("\r\n\r\n"));
 }
 
+TEST_F(ServerTest, head_of_a_stream_tells_the_client_to_send_no_further_request) {
+  serve([this](Request, Responder responder) { streams.push_back(responder.stream({})); });
+  say("HEAD / HTTP/1.1\r\n\r\n");
+  ASSERT_TRUE(real.eventually([&] { return raw.heard.ends_with("\r\n\r\n"); }));
+  EXPECT_THAT(raw.heard, HasSubstr("Connection: close\r\n"));
+}
+
 TEST_F(ServerTest, a_dropped_request_is_an_error_of_ours) {
   serve([](Request, Responder) {});
   say("GET / HTTP/1.1\r\nConnection: close\r\n\r\n");
