@@ -15,7 +15,7 @@ import sys
 
 from cluster import Cluster, wait_for, why_no_images
 from compose_daily import Day
-from compose_rig import Hub, busybox_files, expect, expect_in, image_of
+from compose_rig import Hub, busybox_files, expect, expect_in, fetch, image_of
 from conditions import kill_leader
 from image_space import room_for_images
 from images import SKIPPED, enter_network
@@ -159,6 +159,50 @@ def a_refresh_gives_no_room_away(day):
         expect('beside an app that fits nowhere', day.inside('kept/a', 'cat /src/x'), ['newer'])
     finally:
         day.synod('kill', 'batch')
+        compose('down')
+
+
+def limit_cpus(day, group, cpus):
+    def has_arrived():
+        answers = (fetch(f'{at}/synod/v1/quotas') for at in day.c.addresses('services'))
+        return any(quota['limits'].get('cpus') == cpus
+                   for answer in answers if answer.startswith('{') for quota in json.loads(answer)['quotas'])
+    day.synod('quota', group, f'cpus={cpus}')
+    wait_for('the quota', has_arrived, 30, 0.2)
+
+
+def refresh_is_rejected(day, compose, name, *why):
+    before = day.instances(f'{name}/a')
+    day.hub.write(name, {'src/x': 'rejected'})
+    said = compose('up', '-d', '--wait-timeout=10', code=1)
+    expect('the instances', day.instances(f'{name}/a'), before)
+    expect_in(said, 'could not start again', *why)
+
+
+def a_refresh_stops_nothing_above_its_quota(day):
+    compose = day.compose('lowered', with_cpus(0.2, 'volumes: ["./src:/src"],'))
+    compose('up', '-d', '--portable')
+    try:
+        limit_cpus(day, '/lowered', 0.2)
+        day.hub.write('lowered', {'src/x': 'at the limit'})
+        compose('up', '-d', '--wait-timeout=30')
+        limit_cpus(day, '/lowered', 0.1)
+        refresh_is_rejected(day, compose, 'lowered', '0.2 of its 0.1 cpus')
+        compose('up', '-d', '--overwrite', 'src', '--wait-timeout=30')
+        expect('the file', day.inside('lowered/a', 'cat /src/x'), ['rejected'])
+    finally:
+        compose('down')
+
+
+def a_refresh_gives_no_quota_to_a_job(day):
+    compose = day.compose('used', with_cpus(0.2, 'volumes: ["./src:/src"],'))
+    compose('up', '-d', '--portable')
+    try:
+        limit_cpus(day, '/used', 0.25)
+        day.synod('job', 'run', 'used.batch', '--cpus=0.1', '--detach', '--', 'sleep 999')
+        refresh_is_rejected(day, compose, 'used', '0.3 of its 0.25 cpus')
+    finally:
+        day.c.run('job', 'stop', 'used.batch', check=False)
         compose('down')
 
 
@@ -330,7 +374,8 @@ def main():
                        an_app_that_waits_does_not_take_the_room, a_restart_waits_for_a_deleted_secret,
                        an_overwrite_stops_nothing_on_a_cordoned_node, a_refresh_stops_nothing_that_would_not_fit,
                        an_app_that_is_not_tied_keeps_its_room, a_refresh_gives_no_room_away,
-                       a_failed_move_says_what_stays_down,
+                       a_failed_move_says_what_stays_down, a_refresh_stops_nothing_above_its_quota,
+                       a_refresh_gives_no_quota_to_a_job,
                        a_node_that_is_cordoned_during_a_stop_is_waited_for,
                        a_tag_is_pulled_first, an_image_with_a_login_is_pulled_first,
                        the_images_of_a_pod_are_pulled_first,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "orchestration/controllers/content/image_relay.h"
+#include "orchestration/services/core/quotas.h"
 #include "orchestration/services/core/requests.h"
 #include "platform/base/text/strings.h"
 #include "platform/http/members.h"
@@ -342,6 +343,39 @@ Status Keeper::check_nobody_waits_for(const std::set<std::string>& apps) const {
                                  fmt::join(apps, ", "), nodes_.at(agent).machine)};
       }
     }
+  }
+  return {};
+}
+
+Status Keeper::check_quotas_allow_restart(const std::set<std::string>& apps) const {
+  using services::core::folder_of;
+  services::core::Quotas quotas = core_.quotas();
+  std::map<std::string, services::core::Quotas::Amounts> stopped;
+  for (const std::string& app : apps) {
+    if (const auto found = core_.apps().find(app);
+        found != core_.apps().end() && !found->second.removed) {
+      auto& amounts = stopped[app] = quotas.amounts_of(found->second.app);
+      amounts[services::core::Quotas::apps_index] = 0;  // it remains an app
+      quotas.subtract(app, amounts);
+    }
+  }
+  // Runs of jobs that wait for the quota would begin meanwhile.
+  for (const auto& waiting : core_.queue().positions()) {
+    const auto& run = core_.apps().at(waiting.app);
+    if (const auto amounts = quotas.amounts_of(run.app);
+        !core_.waits_for_quota(run).empty() && !quotas.excess(folder_of(run.app), amounts)) {
+      quotas.add(folder_of(run.app), amounts);
+    }
+  }
+  for (const auto& [app, amounts] : stopped) {
+    if (const auto excess = quotas.excess(app, amounts)) {
+      return Error{ErrorCode::busy,
+                   fmt::format("{} could not start again after a stop, because /{} would need {}. "
+                               "Raise its quota, or pass --overwrite for each path that is to be "
+                               "refreshed",
+                               app, excess->folder, in_words(*excess))};
+    }
+    quotas.add(app, amounts);
   }
   return {};
 }

@@ -72,6 +72,8 @@ class Keeper {
   Status check_can_restart(const std::string& app) const;
   // Fails if these apps, once they are stopped, would lose their resources to one that waits.
   Status check_nobody_waits_for(const std::set<std::string>& apps) const;
+  // Fails if a quota would reject their start: stopped apps do not count against it.
+  Status check_quotas_allow_restart(const std::set<std::string>& apps) const;
   // Whether the task's agent has lately rejected an object that it needs.
   bool has_no_room_for(const std::string& task) const;
   // False if too many are under way.

@@ -184,6 +184,7 @@ class ContentRoutes {
     for (const std::string_view name : text::fields(stops, ",")) {
       SYNOD_TRY(keeper_.check_can_restart(*stopped.insert(prefix + std::string(name)).first));
     }
+    SYNOD_TRY(stopped.empty() ? Status() : keeper_.check_quotas_allow_restart(stopped));
     return keeper_.check_nobody_waits_for(stopped);
   }
 
