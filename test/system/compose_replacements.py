@@ -206,6 +206,23 @@ def a_refresh_gives_no_quota_to_a_job(day):
         compose('down')
 
 
+def a_refresh_stops_nothing_that_would_wait_for_a_dependency(day):
+    compose = day.compose('needs', """services:
+      db: {image: box, healthcheck: {test: "test ! -e /tmp/ill", interval: 300ms, retries: 1}}
+      a: {image: box, volumes: ["./src:/src"], depends_on: {db: {condition: service_healthy}}}""")
+    compose('up', '-d', '--portable')
+    try:
+        day.hub.write('needs', {'src/x': 'healthy'})
+        compose('up', '-d')
+        day.inside('needs/db', 'touch /tmp/ill')
+        wait_for('its check to fail', lambda: 'unhealthy' in compose('ps', 'db'), 30, 0.2)
+        refresh_is_rejected(day, compose, 'needs', 'db is not healthy')
+        compose('up', '-d', '--no-deps', 'a')
+        expect('the file', day.inside('needs/a', 'cat /src/x'), ['rejected'])
+    finally:
+        compose('down')
+
+
 def a_failed_move_says_what_stays_down(day):
     volume = {'key': 'volume', 'value': 'moved:/data'}
     before = running(day, {'id': 'moved', 'cpus': 0.1, 'cmd': 'exec sleep 999', 'taskKillGracePeriodSeconds': 0,
@@ -376,6 +393,7 @@ def main():
                        an_app_that_is_not_tied_keeps_its_room, a_refresh_gives_no_room_away,
                        a_failed_move_says_what_stays_down, a_refresh_stops_nothing_above_its_quota,
                        a_refresh_gives_no_quota_to_a_job,
+                       a_refresh_stops_nothing_that_would_wait_for_a_dependency,
                        a_node_that_is_cordoned_during_a_stop_is_waited_for,
                        a_tag_is_pulled_first, an_image_with_a_login_is_pulled_first,
                        the_images_of_a_pod_are_pulled_first,

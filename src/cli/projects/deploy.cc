@@ -200,6 +200,9 @@ class Deployer {
       SYNOD_TRY_ASSIGN(const Json planned, ask_for_plan(session_, target_, specs_for_plan(), true));
       SYNOD_TRY(check_room_to_restart(planned, survey_, writers));
     }
+    if (!choices_.no_dependencies) {
+      SYNOD_TRY(check_dependencies_are_healthy(translation_, survey_, writers, exited_.whole));
+    }
     Status ready = writers.empty() ? Status() : pause_and_scan_again(writers);
     ready = ready.ok() ? files_.overwrite([&] {
       return writers.empty() ? Status() : pause_.check_still_paused();

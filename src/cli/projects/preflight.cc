@@ -77,6 +77,19 @@ std::string holder_of(Session& session, const OpenProject& open, const Survey& s
   return "";
 }
 
+const json::Value& deployed_app(const Survey& survey, std::string_view id) {
+  static const json::Value none;
+  const auto found = std::ranges::find(
+      survey.apps, id, [](const json::Value& app) { return app["id"].as_string(); });
+  return found == survey.apps.end() ? none : *found;
+}
+
+bool is_ailing(const json::Value& app) {
+  const char* good = app["healthChecks"].items().empty() ? "tasksRunning" : "tasksHealthy";
+  return app["instances"].as_int() != 0 &&
+         (app[good].as_int() == 0 || app["tasksUnhealthy"].as_int() != 0);
+}
+
 }  // namespace
 
 Result<std::map<int, int>> moved_ports(const OpenProject& open, const Survey& survey) {
@@ -129,6 +142,29 @@ Status check_room_to_restart(const json::Value& planned, const Survey& survey,
                    fmt::format("{} is not stopped, because it could not start again: {}. Nothing "
                                "was changed",
                                name, app["where"]["text"].as_string())};
+    }
+  }
+  return {};
+}
+
+Status check_dependencies_are_healthy(const compose::Translation& translation, const Survey& survey,
+                                      const std::set<std::string>& ids,
+                                      const std::set<std::string>& rerun) {
+  for (const compose::ServiceApp& one : translation.apps) {
+    const std::string id(one.app["id"].as_string());
+    if (!ids.contains(id) || deployed_app(survey, id)["tasksRunning"].as_int() == 0) {
+      continue;
+    }
+    for (const json::Value& need : one.app["dependencies"].items()) {
+      const json::Value& other = deployed_app(survey, need["id"].as_string());
+      const std::string name(other["labels"][compose::service_label].as_string());
+      if (need["condition"].as_string() == "healthy" && is_ailing(other) && !rerun.contains(name)) {
+        return Error{ErrorCode::busy,
+                     fmt::format("{0} is not stopped, because it could not start again: {1} is not "
+                                 "healthy. Nothing was changed; repair {1} first, or run: synod "
+                                 "compose up -d --no-deps {0}",
+                                 one.service, name)};
+      }
     }
   }
   return {};
