@@ -152,6 +152,39 @@ def a_failed_conversion_starts_its_services_again(day: Day) -> None:
     compose('down')
 
 
+def a_broken_service_keeps_no_other_stopped(day: Day) -> None:
+    day.hub.write('broken', {'data/conf': 'one'})
+    service = {'image': 'box', 'volumes': ['./data:/data']}
+    compose = day.compose('broken', json.dumps({'services': {'b': service, 'a': {
+        **service, 'command': ['sh', '-c', 'mkdir /tmp/ran && exec serve'],
+        'healthcheck': {'test': 'true', 'interval': '1s'}}}}))
+    compose('up', '-d', '--portable')
+    day.hub.write('broken', {'data/conf': 'two', 'bin/tar': f'''#!/bin/sh
+        export SYNOD_DIR={day.c.directory}
+        ! {day.c.synod} inspect broken/b -o json | grep -q '"instances": *0' || exit 2
+        exec {shutil.which("tar")} "$@" '''})
+    os.chmod(f'{compose.directory}/bin/tar', 0o755)
+    compose.env['PATH'] = f'{compose.directory}/bin:{compose.env["PATH"]}'
+    compose('up', '-d', code=1)
+    wait_for('the other service', lambda: is_running(day, 'broken/b'))
+    compose('down')
+
+
+def a_pause_starts_what_an_earlier_one_has_stopped(day: Day) -> None:
+    compose = project(day, 'twice', {}, a=[])
+    compose('up', '-d')
+
+    def pause(**fields: object) -> None:
+        subprocess.run(['curl', '-sfo', '/dev/null', '--json',
+                        json.dumps({'group': '/twice', 'name': 'twice', 'stop': ['/twice/a'], **fields}),
+                        f'http://{day.c.addresses("services")[0]}/synod/v1/projects/operations'], check=True)
+    pause(start=['/twice/a'], pause_seconds=120)
+    wait_for('its stop', lambda: not is_running(day, 'twice/a'))
+    pause(pause_seconds=1)  # as by an `up` that finds it stopped
+    wait_for('its start', lambda: is_running(day, 'twice/a'))
+    compose('down')
+
+
 def a_global_writer_is_converted(day: Day) -> None:
     day.hub.write('all', {'data/log': ''})
     compose = day.compose('all', json.dumps({'services': {'a': {
@@ -374,7 +407,8 @@ def main() -> int:
                        a_start_during_a_copy_loses_no_write, a_conditional_import_spares_a_running_service,
                        a_global_writer_is_converted, a_conversion_leaves_no_detached_run_behind,
                        a_project_stays_with_an_agent_that_is_away, a_stop_during_a_pause_strands_no_other_service,
-                       another_checkout_deletes_no_file,
+                       another_checkout_deletes_no_file, a_broken_service_keeps_no_other_stopped,
+                       a_pause_starts_what_an_earlier_one_has_stopped,
                        a_conversion_includes_every_profile_with_data,
                        an_emptied_volume_stays_empty_elsewhere,
                        a_file_that_becomes_a_directory_follows_no_link,

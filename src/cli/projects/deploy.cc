@@ -352,9 +352,9 @@ class Deployer {
   const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
  private:
-  // Returns these apps to how they ran before this command.
+  // Returns these apps to how they ran before this command, as the end of a pause does.
   projects::Request start_of(const projects::Names& ids) const {
-    projects::Request asked{.project = open_.key(), .start = ids};
+    projects::Request asked{.project = open_.key(), .start = ids, .pause_seconds = 1};
     for (const Json& app : survey_.apps) {
       const std::string id(app["id"].as_string());
       if (ids.contains(id) && app["mode"].as_string() == "global") {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/compose/translate.h"
+#include "orchestration/controllers/projects/core/lifecycle.h"
 #include "orchestration/controllers/projects/core/moves.h"
 #include "orchestration/controllers/projects/core/operation_json.h"
 #include "orchestration/operations/local_call.h"
@@ -251,6 +252,9 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
         return Error{ErrorCode::busy,
                      "its services were started while their files were copied; repeat the command"};
       }
+    }
+    for (const auto& [other, entry] : operations_) {
+      inherit_starts(entry.operation, &request);
     }
     const Json::Array apps = apps_for(request, from.pass);
     Projects changed = in_group(projects_, key.group);

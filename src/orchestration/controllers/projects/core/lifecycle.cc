@@ -51,11 +51,12 @@ json::Value entry_in(const json::Value& listing, const std::string& name) {
   return {};
 }
 
-// One that cannot be stopped does not keep the others running.
+// One that cannot be stopped does not keep the others running, nor the reverse after a pause.
 void fail_step(const Step& step, const std::string& why, Operation* operation) {
   const std::string failure =
       (operation->failure.empty() ? "" : operation->failure + "; ") + app_of(step) + ": " + why;
-  if (step.kind != Step::Kind::stop_app && step.kind != Step::Kind::await_stop) {
+  if (step.kind != Step::Kind::stop_app && step.kind != Step::Kind::await_stop &&
+      operation->request.pause_seconds == 0) {
     return abort(operation, failure);
   }
   operation->failure = failure;
@@ -114,6 +115,13 @@ void choose_start(const std::string& name, const json::Value& app, Operation* op
   if (scales || (is_edited && (wanted != 0 || is_global))) {
     request.changes.set("/" + name, scales ? fields.set("instances", wanted) : fields);
     steps.insert(steps.end(), {{change_app, name}, {await_start, name}});
+  }
+  // After a pause, one that cannot run must not keep the others stopped. The scheduler still checks
+  // their conditions.
+  if (request.pause_seconds != 0) {
+    std::erase_if(steps, [](const Step& one) {
+      return one.kind == await_start || one.kind == await_instance;
+    });
   }
   if (steps.empty() && count != 0) {
     operation->notes.push_back(fmt::format("{} is not stopped: {} desired, {} running", name, count,
@@ -242,6 +250,21 @@ void add_lifecycle_steps(const json::Value::Array& apps, Operation* operation) {
   }
   if (!started.empty()) {
     abort(operation, started.begin()->substr(1) + ": it has been deleted");
+  }
+}
+
+void inherit_starts(const Operation& earlier, Request* later) {
+  if (later->pause_seconds == 0 || earlier.request.project != later->project ||
+      std::ranges::count(earlier.steps, Step::Kind::pause, &Step::kind) == 0) {
+    return;
+  }
+  for (const std::string& id : earlier.request.start) {
+    if (later->stop.contains(id)) {
+      later->start.insert(id);
+      if (const json::Value& fields = earlier.request.changes[id]; fields.is_object()) {
+        later->changes.set(id, fields);
+      }
+    }
   }
 }
 

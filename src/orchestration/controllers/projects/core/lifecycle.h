@@ -15,6 +15,8 @@ bool names_in_lifecycle(const Request& request, const std::string& id);
 std::map<std::string, std::string> query_of_change(const Request& request);
 
 void add_lifecycle_steps(const json::Value::Array& apps, Operation* operation);
+// A pause that takes over an earlier one has found its apps stopped, and must start them too.
+void inherit_starts(const Operation& earlier, Request* later);
 // As next_call() and advance().
 Call lifecycle_call(const Operation& operation);
 bool advance_lifecycle(Operation* operation, int status, const json::Value& body);
