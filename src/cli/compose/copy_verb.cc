@@ -88,7 +88,7 @@ class Copier {
     if (scratch_.path().empty()) {
       return machine::last_error("make a temporary directory");
     }
-    for (const char* tar : {containerizer::tar_command, "tar"}) {  // an agent of 0.6.0 lends none
+    for (const char* tar : {containerizer::tar_command, "tar"}) {  // the agent may have none
       for (const char* user : {"0:0", ""}) {
         tar_ = tar;
         user_ = user;

@@ -20,7 +20,7 @@ struct ImageOnAgent {
 };
 
 // The tag's digest, which is empty if the agent does not know it. unsupported: the agent could not
-// be asked, as one of release 0.5.0 cannot; not_found: the pull has failed.
+// be asked; not_found: the pull has failed.
 using PullOutcomes = std::map<ImageOnAgent, Result<std::string>>;
 
 // `group`: where the caller may change apps. Fails only by Ctrl-C or the time limit.

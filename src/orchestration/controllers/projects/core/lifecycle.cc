@@ -105,8 +105,7 @@ void choose_start(const std::string& name, const json::Value& app, Operation* op
   if (keeps_instances && (request.restart.contains("/" + name) || view::have_all_exited(app))) {
     steps = {{restart_app, name}, {await_start, name}};  // unlike a retry, it checks conditions
   } else if (const Names down = view::instances_down(app); keeps_instances && !down.empty()) {
-    const Names exited = view::exited_instances(app);
-    steps = {{.kind = retry_app, .object = name, .detail = exited.empty() ? "" : *exited.begin()}};
+    steps = {{retry_app, name}};
     for (const std::string& instance : down) {
       steps.push_back({await_instance, instance});
     }
@@ -185,9 +184,6 @@ void conclude(const Step& step, bool is_gone, const json::Value& body, Operation
         awaits != steps.end()) {
       awaits->detail = is_gone ? "none" : body["deploymentId"].as_string();
     }
-  } else if (step.kind == retry_app && is_gone && !step.detail.empty()) {
-    // A scheduler of 0.5.0 cannot retry single instances that have exited.
-    steps.insert(steps.begin(), {{restart_app, step.object}, {await_start, step.object}});
   } else if (step.kind == await_stop || step.kind == await_start || step.kind == await_instance) {
     const bool is_stopped =
         step.kind == await_stop || operation->request.changes[id]["instances"].as_int(-1) == 0;
