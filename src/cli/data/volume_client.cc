@@ -14,6 +14,7 @@ namespace {
 
 // An agent may flush, measure or delete a large volume before it answers.
 constexpr Duration volume_call_timeout = Duration::seconds(1800);
+constexpr Duration stall_time_max = Duration::seconds(280);  // the scheduler waits 20 s more
 constexpr char operations_route[] = "/synod/v1/volume-operations";
 constexpr char stored_volumes_route[] = "/synod/v1/stored-volumes";
 
@@ -142,8 +143,22 @@ Status VolumeOperation::await(const std::string& step) {
       session_.interrupted() ? "interrupted" : app + " has not stopped: " + waiting.how_it_ended()};
 }
 
+bool VolumeOperation::has_stalled() const {
+  const bool has_stopped_apps = (state_["stops"].as_bool() && state_["instances"].as_int() != 0) ||
+                                !state_["others"].items().empty();
+  return state_["step"].as_string() == "copying" && has_stopped_apps && pieces_ != 0 &&
+         session_.lane().now() - progressed_at_ > stall_time_max;
+}
+
+void VolumeOperation::note_progress() {
+  if (!has_stalled()) {
+    progressed_at_ = session_.lane().now();
+  }
+}
+
 void VolumeOperation::keep_alive() {
-  if (!state_.is_null() && session_.lane().now() - touched_at_ > Duration::seconds(3)) {
+  if (!state_.is_null() && !has_stalled() &&
+      session_.lane().now() - touched_at_ > Duration::seconds(3)) {
     static_cast<void>(
         call_volumes(session_, target_, "GET", route(), {}, Duration::seconds(5)).ok());
     touched_at_ = session_.lane().now();
@@ -151,8 +166,13 @@ void VolumeOperation::keep_alive() {
 }
 
 Result<Bytes> VolumeOperation::exchange(Bytes piece) {
-  return call_volumes(session_, target_, "POST", fmt::format("{}?piece={}", route(), pieces_++),
-                      std::move(piece));
+  const bool is_late = has_stalled();
+  Result<Bytes> answer = call_volumes(
+      session_, target_, "POST", fmt::format("{}?piece={}", route(), pieces_++), std::move(piece));
+  progressed_at_ = session_.lane().now();
+  return answer.ok() || !is_late
+             ? std::move(answer)
+             : Error{ErrorCode::io, "writing the backup has stalled, so the app was started again"};
 }
 
 // Of an app that was not stopped, only the changed instances are waited for.

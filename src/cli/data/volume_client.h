@@ -35,13 +35,17 @@ class VolumeOperation {
   Status await(const std::string& step);
   // The next piece of a backup, or the answer to the next piece of an upload.
   Result<Bytes> exchange(Bytes piece = {});
-  // For a client that is busy between two pieces. It may be called often.
+  // For a client that is busy between two pieces. It may be called often. A backup that has stopped
+  // an app and makes no progress is not kept alive, so that the app starts again.
   void keep_alive();
+  // The client has stored some of the pieces that it has.
+  void note_progress();
   // After a failure here it is cancelled. Waits until it is done, and its app runs.
   Status finish(const Status& outcome, const std::string& instance);
 
  private:
   Status refresh();
+  bool has_stalled() const;
   Status wait_until_running(const std::string& name, std::int64_t instances,
                             const std::string& instance);
   std::string route() const;
@@ -52,6 +56,7 @@ class VolumeOperation {
   json::Value state_;
   std::uint64_t pieces_ = 0;
   Instant touched_at_;
+  Instant progressed_at_;
   bool has_told_of_stop_ = false;
 };
 

@@ -86,7 +86,8 @@ CopyWriter::Share& CopyWriter::share_of(const json::Value& part) {
   return shares_.begin()->second;
 }
 
-Result<json::Value> CopyWriter::store(const PieceSource& source, Share& share) {
+Result<json::Value> CopyWriter::store(VolumeOperation& operation, const std::string& index,
+                                      Share& share) {
   const std::string name = fmt::format("{}.{}", id_, ++streams_);
   SYNOD_TRY_ASSIGN(const auto file, session_.machine().disk().open(repository_.path_of(name),
                                                                    ports::OpenMode::create_new));
@@ -94,7 +95,7 @@ Result<json::Value> CopyWriter::store(const PieceSource& source, Share& share) {
   std::uint32_t checksum = 0;
   bool has_ended = false;
   const auto next = [&]() -> Result<Bytes> {
-    SYNOD_TRY_ASSIGN(Bytes piece, source());
+    SYNOD_TRY_ASSIGN(Bytes piece, operation.exchange(index));
     size += piece.size();
     checksum = crc32c(checksum, piece);
     has_ended = piece.empty();
@@ -116,6 +117,7 @@ Result<json::Value> CopyWriter::store(const PieceSource& source, Share& share) {
     std::remove(repository_.path_of(name).c_str());
     const PieceSource staged = read_member(*file, {0, size}, checksum);
     SYNOD_TRY(repository_.save_stream(name, [&] {
+      operation.note_progress();
       Result<Bytes> piece = staged();
       return piece.ok() && piece->empty() ? next() : piece;
     }));
@@ -146,8 +148,7 @@ Status CopyWriter::read_volumes(VolumeOperation& operation, const json::Value& r
     if (is_first) {
       first.index = to_string(session_.lane().entropy().uuid());
     }
-    SYNOD_TRY_ASSIGN(const json::Value stream,
-                     store([&] { return operation.exchange(first.index); }, share_of(part)));
+    SYNOD_TRY_ASSIGN(const json::Value stream, store(operation, first.index, share_of(part)));
     volume->set("first", first.stream).set("stream", stream);
     first.stream = stream;
     return {};

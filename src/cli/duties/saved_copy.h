@@ -43,7 +43,7 @@ class CopyWriter {
   };
 
   Share& share_of(const json::Value& part);
-  Result<json::Value> store(const PieceSource& source, Share& share);
+  Result<json::Value> store(VolumeOperation& operation, const std::string& index, Share& share);
 
   Session& session_;
   Repository& repository_;
