@@ -476,6 +476,12 @@ class VolumeRestore {
       return {};
     }
     const bool is_whole = steps.size() == volumes.instances.size();
+    const auto has_neighbor = [&steps](const Due& one) {
+      return !one.agent.empty() && std::ranges::count(steps, one.agent, &Due::agent) > 1;
+    };
+    if (!is_whole && volumes.has_named && std::ranges::any_of(steps, has_neighbor)) {
+      return restore_group({name});
+    }
     if (is_whole && steps.back().snapshot->instance == "all") {
       steps = {{name, "", "", steps.back().snapshot}};
     }

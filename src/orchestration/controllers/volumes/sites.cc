@@ -97,7 +97,7 @@ Error does_not_fit(const std::string& name, const forecast::RelocationForecast& 
 }
 
 // The snapshot still counts an agent that has just gone silent as active. And a node has only one
-// volume of each name, which may be that of another namespace.
+// volume of each name, which may be that of another namespace, or of another replica.
 std::set<std::string> unusable_agents(const Situation& situation, const VolumeSet& set) {
   std::set<std::string> nodes;
   for (const AgentFacts& agent : situation.facts.agents) {
@@ -105,9 +105,17 @@ std::set<std::string> unusable_agents(const Situation& situation, const VolumeSe
       nodes.insert(agent.id);
     }
   }
+  std::set<std::string> with_replicas;
+  for (const auto& [number, other] : situation.target.sets) {
+    if (!set.agent_id.empty() && other.agent_id != set.agent_id) {
+      with_replicas.insert(other.agent_id);
+    }
+  }
   for (const AppVolume& volume : set.volumes) {
     for (const volumes::Volume* one : situation.core.volumes().named(volume.name)) {
-      if (one->kind == volumes::Kind::named && !volumes::is_visible(*one, situation.target.place)) {
+      if (one->kind == volumes::Kind::named &&
+          (!volumes::is_visible(*one, situation.target.place) ||
+           (one->is_live() && with_replicas.contains(one->node.id)))) {
         nodes.insert(one->node.id);
       }
     }
