@@ -20,8 +20,8 @@ void add_volume(const json::Value& row, const std::string& number, bool writes, 
     }
   }
   AppVolumes::Instance& instance = owner->instances[number];
-  instance.is_lost |=
-      row["state"].as_string() == "unavailable" || row["state"].as_string() == "missing";
+  instance.is_away |= row["state"].as_string() == "unavailable";
+  instance.is_lost |= instance.is_away || row["state"].as_string() == "missing";
   instance.agent = row["agent_id"].as_string();
   instance.is_in_use |= row["state"].as_string() == "in use";
 }

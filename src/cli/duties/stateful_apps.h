@@ -13,7 +13,8 @@ using VolumesOnAgents = std::set<std::pair<std::string, std::string>>;  // names
 
 struct AppVolumes {
   struct Instance {
-    bool is_lost = false;  // its node is not available
+    bool is_lost = false;  // its node is not available, or a volume is missing
+    bool is_away = false;  // the former
     bool is_in_use = false;
     std::string agent = {};  // its id; empty: it has no volumes yet
   };

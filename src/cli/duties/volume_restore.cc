@@ -192,7 +192,12 @@ class VolumeRestore {
       SYNOD_TRY_ASSIGN(const json::Value definition, app_definition(session_, target_, name));
       if (is_global(definition) && has_backup(name)) {  // nodes may have joined since
         std::erase_if(volumes.instances, [this, &app = name](const auto& one) {
-          return one.second.agent.empty() || snapshot_of(app, one.first) == nullptr;
+          if (one.second.is_away) {
+            say_(fmt::format("warning: {}.{} is not restored, because its node is not available",
+                             app, one.first));
+          }
+          return one.second.is_away || one.second.agent.empty() ||
+                 snapshot_of(app, one.first) == nullptr;
         });
       }
       const Status clear = replaces() && choice_.before.empty() && volumes.target.is_null()
