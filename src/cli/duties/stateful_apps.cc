@@ -110,8 +110,11 @@ StoredData stored_data_in(const json::Value& listing) {
             name.empty() ? std::string(row["owner"].as_string()) : "/" + name.substr(0, dot),
             row["name"].as_string());
       } else if (dot != std::string::npos) {
-        add_volume(row, name.substr(dot + 1),
-                   std::ranges::count(row["users"].items(), row["instance"]) != 0,
+        // The catalog has all instances of a global app as its number 0.
+        const auto is_it = [&](const json::Value& user) {
+          return user.as_string() == name || user.as_string() == name.substr(0, dot) + ".0";
+        };
+        add_volume(row, name.substr(dot + 1), std::ranges::any_of(row["users"].items(), is_it),
                    &data.owners[name.substr(0, dot)]);
       }
     }
