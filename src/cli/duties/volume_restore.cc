@@ -273,12 +273,28 @@ class VolumeRestore {
     return {};
   }
 
+  // Whether it has only other volumes by now. Its znodes and keys then belong with those.
+  bool has_left(const std::string& sharer, const std::string& name) const {
+    const auto name_of = &VolumesOnAgents::value_type::first;
+    return data_.owners.contains(sharer) && data_.owners.contains(name) &&
+           std::ranges::none_of(data_.owners.at(sharer).volumes, [&](const auto& one) {
+             return std::ranges::count(data_.owners.at(name).volumes, one.first, name_of) != 0;
+           });
+  }
+
   // A copy that was made live gets the marker of the app's restore command.
   Result<Restoration> open(const Snapshot& snapshot) {
     const std::string name = snapshot.app.substr(1);
     Restoration one;
     SYNOD_TRY_ASSIGN(one.copy, open_copy(session_, *source_.repository, snapshot));
     SYNOD_TRY(check_own_volumes(one.copy, snapshot.app));
+    json::Value sharers = json::Value::object();
+    for (const auto& [other, saved] : std::as_const(one.copy.manifest)["sharers"].members()) {
+      if (choice_.includes(other) || !has_left(other, name)) {
+        sharers.set(other, saved);
+      }
+    }
+    one.copy.manifest.set("sharers", sharers);
     for (const auto& [app, had_command] : dumps_in(one.copy.manifest, name)) {
       SYNOD_TRY(add_marker(app, had_command, &one));
     }
