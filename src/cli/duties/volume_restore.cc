@@ -335,7 +335,11 @@ class VolumeRestore {
     std::string newest_cycle;
     for (const Snapshot& one : snapshots_) {
       const std::string name = one.app.empty() ? "" : one.app.substr(1);
-      if (!seen.insert(name).second) {
+      // Replicas without a named volume have a snapshot each.
+      const bool is_of_replica = members.contains(name) &&
+                                 chosen_.at(name).instances.contains(one.instance) &&
+                                 snapshot_of(name, one.instance) == &one;
+      if (!seen.insert(name).second && !is_of_replica) {
         continue;
       }
       SYNOD_TRY_ASSIGN(const bool is_idle_service,
