@@ -249,10 +249,11 @@ class AppBackup {
     Status all = choose_replicas();
     for (const auto& [app, number] : instances_to_save()) {
       const bool is_lost = group_.at(app).instances.at(number).is_lost;
+      was_refused_ = false;
       const Status saved =
           visited_.contains({app, number}) ? Status() : save_copy(copy_around(app, number));
       // Any other failure may repeat itself with the next instance, after that was stopped too.
-      SYNOD_TRY(is_lost ? Status() : saved);
+      SYNOD_TRY(is_lost || was_refused_ ? Status() : saved);
       all = all.ok() ? saved : all;
     }
     return all;
@@ -686,6 +687,7 @@ class AppBackup {
     const Status copied =
         writer.read_volumes(last, request_for(part, copy, still, is_live), has_two_passes);
     if (!copied.ok()) {
+      was_refused_ = last.state().is_null();
       return last.finish(copied, part.instance);
     }
     // An app that did not run before is not waited for.
@@ -767,6 +769,7 @@ class AppBackup {
   json::Value state_;
   Duration timeout_;
   bool can_queue_ = false;
+  bool was_refused_ = false;  // the last pass of the current copy, so that nothing was stopped
   AppVolumes volumes_;
   // It, and the apps whose volumes are copied with its own, as they were at the start.
   std::map<std::string, AppVolumes> group_;
