@@ -145,9 +145,9 @@ class VolumeRestore {
       if (all.back().snapshot == nullptr) {
         return Error{
             ErrorCode::not_found,
-            fmt::format("the repository has no backup of {0}.{1}. To start it empty: synod "
+            fmt::format("the repository has no backup of {0}.{1}. To {2}start it empty: synod "
                         "volume rm {0}.{1} --yes",
-                        name, number)};
+                        name, number, instance.is_lost ? "" : "delete the data that it has and ")};
       }
     }
     std::ranges::stable_sort(all, {}, [](const Due& one) { return one.snapshot->time; });
