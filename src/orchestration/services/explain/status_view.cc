@@ -43,7 +43,9 @@ core::Health health_with_capacity(const core::Core::Entry& entry, const core::Ce
                       name_of(entry, *census.waiting) + " cannot be placed: " + why->text};
     }
   }
-  if (health.cause.reason == core::reasons::instance_failed && census.crashed != nullptr) {
+  const bool has_failed = health.cause.reason == core::reasons::instance_failed ||
+                          health.cause.reason == core::reasons::crash_loop;
+  if (has_failed && census.crashed != nullptr) {
     health.cause.message += obstacle_after_failure(entry, *census.crashed, around);
   }
   return health;
