@@ -52,6 +52,13 @@ def a_reader_resets_no_writer(rig):
     inside(rig, 'shop/db', 'test ! -e /v/orders/later')
 
 
+def a_direct_restore_of_a_reader_only_warns(rig):
+    """As release 0.7.0 has accepted it."""
+    access = f'{sftp_server.DIRECTORY} --password-file restic.pw'
+    printed = rig.synod(f'backups restore {access} shop/report --yes 2>&1', timeout=300)
+    demand('which shop/report only reads' in printed, printed)
+
+
 def a_former_sharer_keeps_its_znodes(rig, home):
     rig.apply(mounting('/wiki/b', home, 'index', labels={'backup.znodes': '/wiki/b'}))
     rig.synod('zk set /wiki/b later')
@@ -136,6 +143,7 @@ def test(rig, check):
     check('a cordoned node holds up no other', a_cordoned_node_holds_up_no_other, rig, first)
     await_backups(rig, '/shop/report', '/wiki/a', '/site/cache')
     check('a reader resets no writer', a_reader_resets_no_writer, rig)
+    check('a direct restore of a reader only warns', a_direct_restore_of_a_reader_only_warns, rig)
     check('a former sharer keeps its znodes', a_former_sharer_keeps_its_znodes, rig, home)
     check('all replicas of a project go back', all_replicas_of_a_project_go_back, rig)
     await_backups(rig, '/logs/app', '/pay/duo', '/news/trio')

@@ -171,7 +171,7 @@ Status CopyChecks::check_only_reads(const Snapshot& snapshot, const std::string&
   const std::string what =
       fmt::format("this also replaces the data of {}, which {} only reads",
                   is_hidden ? "an app of another namespace" : writer, snapshot.app.substr(1));
-  if (app["instances"].as_int() == 0) {
+  if (app["instances"].as_int() == 0 || !choice_.is_job) {  // 0.7.0 has only the direct restore
     say_("warning: " + what);
     return {};
   }
