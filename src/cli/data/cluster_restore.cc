@@ -38,7 +38,7 @@ struct RestoredStart {
 };
 
 // Only the operator can tell a node that is off from one that is destroyed. A script gets no
-// question, or goes on without an answer, because it may deploy new volumes right afterwards.
+// question, or continues without an answer, because it may deploy new volumes right afterwards.
 Result<bool> ask_whether_nodes_return(Session& session) {
   if (::tcgetpgrp(STDIN_FILENO) != ::getpgrp() || ::isatty(STDERR_FILENO) == 0) {
     return false;
