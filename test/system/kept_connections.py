@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from cluster import wait_for
 from dataplane_clients import demand
-from fleet import Fleet
+from fleet import CONTROL_PLANE, Fleet
 from joining import SKIPPED
 from namespaces import Unavailable, enter
 
@@ -40,11 +40,11 @@ def sees_a_blocked_port(fleet: Fleet) -> None:
     print(' a port that admits no new connection is reported', flush=True)
 
 
-def curl(fleet: Fleet, path: str, *options: str) -> str:
+def curl(fleet: Fleet, path: str, *options: str, master: int = 1) -> str:
     """The master's answer; empty if there is none."""
     return subprocess.run([*fleet.switch.on(1), 'curl', '-skf', '--max-time', '15', '-H', 'X-Synod-Console: 1',
                            '-H', f'Authorization: Bearer {fleet.token}', *options,
-                           f'https://{fleet.switch.address(1)}:5050{path}'],
+                           f'https://{fleet.switch.address(master)}:5050{path}'],
                           capture_output=True, text=True, check=False).stdout
 
 
@@ -58,6 +58,22 @@ def relays_after_a_head_request(fleet: Fleet) -> None:
     for _ in range(3):
         demand(curl(fleet, f'{agent}/version') != '', 'the request after a HEAD gets no answer')
     print(' a HEAD request holds up no other', flush=True)
+
+
+def relays_reads_on_kept_connections(fleet: Fleet) -> None:
+    """As for a console, whichever master has served it."""
+    reads = 0
+    with ThreadPoolExecutor(1) as pool:
+        counted = pool.submit(fleet.handshakes, 5)
+        while not counted.done():
+            for master in CONTROL_PLANE:
+                for path in '/v2/apps', '/tasks':
+                    demand(curl(fleet, path, master=master) != '', f'master {master} does not answer {path}')
+                reads += 1
+    # Node 1 also makes the handshakes of curl.
+    relayed = sum(count for (node, port), count in counted.result().items() if node != 1 and port in (5050, 8080))
+    print(f' {relayed} handshakes for {reads} pairs of relayed reads', flush=True)
+    demand(relayed <= 6 < reads, 'a relayed read makes a handshake')
 
 
 def follows_a_coordinator(fleet: Fleet) -> None:
@@ -86,6 +102,7 @@ def main() -> int:
         is_quiet(fleet)
         wait_for('the handshakes of a command to be counted', lambda: counts_a_command(fleet), 60)
         relays_after_a_head_request(fleet)
+        relays_reads_on_kept_connections(fleet)
         follows_a_coordinator(fleet)
     return 0
 

@@ -67,6 +67,16 @@ http::Relay::Upstream upstream_at(const ports::HostPort& to, const std::string& 
   return way;
 }
 
+// A console reads all the time. A write gets a new connection, so that a refusal proves that it had
+// no effect.
+void keep_connection_of_read(const http::Request& request, http::Relay::Upstream* way,
+                             std::function<bool()> is_gone) {
+  if (only_reads(request)) {
+    way->headers.set("Connection", "keep-alive");
+    way->is_gone = std::move(is_gone);
+  }
+}
+
 struct TaskOwner {
   core::FrameworkId framework;
   std::string place;
@@ -283,6 +293,7 @@ void ApiServer::pass_to_apps(const http::Request& request, http::Responder respo
   way.timeout = apps_patience;
   // Versions of apps say who made them; the scheduler sees this master in the caller's place.
   way.headers = {{"X-Synod-User", "the console at " + request.peer.address.host}};
+  keep_connection_of_read(request, &way, [this, to = way.to] { return apps_leader_ != to; });
   show_own_proof(request, &way);
   http::sign(&way.headers, doors_.voucher(), request.pass.who());
   relay_.forward(std::move(way), request, std::move(responder));
@@ -299,6 +310,9 @@ bool ApiServer::pass_to_leader(const http::Request& request, http::Responder& re
   auto way = upstream_at({leader_status_.leader->hostname, leader_status_.leader->port},
                          "The leading master", 503);
   way.headers = {{console_header, "1"}, {via_header, "1"}};
+  keep_connection_of_read(request, &way, [this, to = address_of(*leader_status_.leader)] {
+    return !leader_status_.leader || address_of(*leader_status_.leader) != to;
+  });
   show_own_proof(request, &way);
   http::sign(&way.headers, doors_.voucher(), request.pass.who());
   relay_.forward(std::move(way), request, std::move(responder));
