@@ -298,6 +298,7 @@ class OpenSslTransport final : public TlsTransport {
       return ended;
     }
     note_peer_certificate();
+    release_peer_chain();
     const auto& hosts = context_->peer_hosts();
     return hosts ? check_peer(peer, hosts()) : IoResult{};
   }
@@ -387,6 +388,15 @@ class OpenSslTransport final : public TlsTransport {
     peer_expires_s_ = unsigned_seconds(facts.expires);
     if (!context_->revocations_path().empty()) {
       listed_.emplace(socket_.get(), context_->revocations_path(), facts.name, facts.issued);
+    }
+  }
+
+  // Only the handshake reads it, and each parsed certificate takes 7 KiB for as long as the
+  // connection lasts. The peer's own certificate stays.
+  void release_peer_chain() {
+    STACK_OF(X509)* chain = SSL_get_peer_cert_chain(ssl_);
+    while (sk_X509_num(chain) > 0) {
+      X509_free(sk_X509_pop(chain));
     }
   }
 
