@@ -88,7 +88,8 @@ Status Supervisor::spawn(Child& child) {
 void Supervisor::ended(Child& child, const ports::ExitStatus& status) {
   lane_.log().warning("up", "{} pid={} exited: {}", child.plan->id, child.id.pid,
                       ports::to_string(status));
-  if (lane_.now() - child.started >= healthy_after) {
+  const bool was_healthy = lane_.now() - child.started >= healthy_after;
+  if (was_healthy) {
     child.backoff.reset();
   }
   child.id = {};
@@ -106,7 +107,11 @@ void Supervisor::ended(Child& child, const ports::ExitStatus& status) {
     lane_.log().info("up", "{} was marked gone, and is not restarted", child.plan->id);
     return;
   }
-  lane_.after(child.backoff.next(lane_.entropy().next()), scope_.wrap([this, &child] {
+  // The other servers have standbys, which should get the CPU first. Tasks wait for their agent.
+  const Duration delay = was_healthy && child.plan->role == "agent"
+                             ? Duration()
+                             : child.backoff.next(lane_.entropy().next());
+  lane_.after(delay, scope_.wrap([this, &child] {
     if (stopping_ || child.id.pid != 0) {
       return;
     }
