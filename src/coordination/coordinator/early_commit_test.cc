@@ -139,6 +139,19 @@ TEST_F(EarlyCommit, ByDefaultOtherServersHaveAnAcknowledgedWrite) {
   }
 }
 
+TEST_F(EarlyCommit, ASyncCountsAsPendingUntilItIsAnswered) {
+  start(false);
+  const auto pending = [this] { return ensemble().node(follower())->shared().view.pending_syncs; };
+  NearClient& reader = connect(follower());
+  EXPECT_EQ(pending(), 0U);
+  sim::SimNetwork& network = ensemble().world().network();
+  network.cut(ensemble().machine(follower()).name(), ensemble().machine(leader()).name());
+  reader.client().submit(zkwire::OpCode::sync, zkwire::PathRequest{"/"});
+  EXPECT_TRUE(await([&] { return pending() == 1; }));
+  network.heal_all();
+  EXPECT_TRUE(await([&] { return pending() == 0; }));
+}
+
 TEST_F(EarlyCommit, ItIsUsedWhileAVoterIsDown) {
   start();
   ensemble().machine(third()).power_off();
