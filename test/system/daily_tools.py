@@ -95,6 +95,27 @@ def runs_attached(rig: Any) -> None:
     eventually(lambda: demand('run-' not in (listed := ann(rig, 'synod get apps')), listed), 60)
 
 
+def runs_like_a_crashing_app(rig: Any) -> None:
+    ann(rig, 'echo hush | synod secret set /shop/key')
+    volume = {'key': 'volume', 'value': 'crash:/data'}
+    rig.laptop.write('/srv/crash.json', json.dumps({
+        'id': '/shop/crash', 'cmd': 'echo tried >/data/log; exit 3', 'cpus': 0.05, 'mem': 48,
+        'env': {'MODE': 'fast', 'KEY': {'secret': 'key'}}, 'secrets': {'key': {'source': '/shop/key'}},
+        'files': [{'path': '/etc/crash.conf', 'content': 'setting'}], 'labels': {'ingress': 'crash.test'},
+        'networks': [{'mode': 'container/bridge'}], 'healthChecks': [{'path': '/'}],
+        'container': {'type': 'DOCKER', 'docker': {'image': 'busybox', 'parameters': [volume]},
+                      'portMappings': [{'containerPort': 80}]}}))
+    ann(rig, 'synod apply /srv/crash.json', code=1)
+    shown = "'echo $MODE $KEY $MARATHON_APP_RESOURCE_MEM $(cat /data/log /etc/crash.conf)'"
+    ann(rig, f'echo {shown} | synod run -i --like shop/crash -- sh', 'fast hush 48.0 tried setting')
+    ann(rig, f'synod run --like shop/crash --env MODE=slow --mem 64 -- {shown}', 'slow hush 64.0 tried setting')
+    ann(rig, "synod run --like shop/web -- 'exit 9'", code=9)
+    ann(rig, 'synod run --like shop/crash', 'no command', 2)
+    denial = rig.laptop.attempt('synod run --like /shop/crash --name /pay/spy -- env', 'pia')
+    demand(denial.returncode != 0 and 'fast' not in denial.stdout + denial.stderr, 'another team has its environment')
+    ann(rig, 'synod delete shop/crash')
+
+
 def copies(rig: Any) -> None:
     ann(rig, 'mkdir -p tree/in; head -c 3000000 /dev/urandom >"tree/in/a b"')
     for place in 'box:/www/tree', 'web.1:tree':
@@ -171,7 +192,8 @@ def test(rig: Any, check: Any) -> None:
     check('`change` is not enough', denied, rig, 'ann', 'enter')
     rig.synod('acl grant ann enter /shop; synod acl grant pia enter /pay')
     check('another team is denied', denied, rig, 'pia', 'no task')
-    for part in contexts, ports, a_failover, watches, runs_attached, copies, debugs, routes, audited, revoked:
+    for part in (contexts, ports, a_failover, watches, runs_attached, runs_like_a_crashing_app, copies, debugs, routes,
+                 audited, revoked):
         check(part.__name__, part, rig)
 
 

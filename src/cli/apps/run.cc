@@ -3,12 +3,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cstdio>
 #include <filesystem>
 #include <set>
 
 #include "cli/apps/foreground.h"
+#include "cli/apps/run_like.h"
 #include "cli/client/json_summary.h"
 #include "cli/client/logs.h"
 #include "cli/client/named.h"
@@ -29,6 +31,7 @@ using Json = json::Value;
 
 struct RunOptions {
   std::string name;
+  std::string like;  // an app
   std::string cpus = "0.1";
   std::string mem = "128";
   std::string disk = "0";
@@ -466,6 +469,8 @@ void add_container_flags(Flags& flags, RunOptions& options) {
              "the container image: from a registry (alpine, host:5000/app:1.2) or ./FILE.tar");
   flags.list("volume=HOST:CONTAINER[:ro]", &options.volumes,
              "mount a host path into the container; may be repeated");
+  flags.text("like=APP", &options.like,
+             "take the image, environment, files and volumes of an app; implies --foreground");
   flags.toggle("interactive,-i", &options.conversation.interactive,
                "pass standard input to the container; implies --foreground");
   flags.toggle("tty,-t", &options.conversation.terminal,
@@ -476,7 +481,13 @@ Status check_run_options(const RunOptions& options) {
   if (options.instances < 0 || options.ports < 0) {
     return Error{ErrorCode::invalid_argument, "--instances and --ports cannot be negative"};
   }
-  if (options.is_attached() && (options.image.empty() || options.instances != 1)) {
+  if (!options.like.empty() && (options.command.empty() || options.ports > 0 ||
+                                !options.port.empty() || options.instances != 1)) {
+    return Error{ErrorCode::invalid_argument,
+                 "--like needs a command, and excludes --port, --ports and --instances"};
+  }
+  if (options.is_attached() &&
+      ((options.image.empty() && options.like.empty()) || options.instances != 1)) {
     return Error{ErrorCode::invalid_argument, "-i and -t need --image, and one instance"};
   }
   if (options.conversation.interactive && options.conversation.terminal &&
@@ -485,6 +496,38 @@ Status check_run_options(const RunOptions& options) {
                  "-t needs a terminal as standard input; leave it out"};
   }
   return {};
+}
+
+// The definition for --like. Of its resources, only those that were given replace the model's.
+Result<Json> app_like(Session& session, const Target& target, const Flags& flags,
+                      RunOptions options) {
+  SYNOD_TRY_ASSIGN(const Json model, read_model_app(session, target, options.like));
+  if (options.image.empty()) {
+    options.image = model["container"]["docker"]["image"].as_string();
+  }
+  if (options.image.empty() && options.is_attached()) {
+    return Error{ErrorCode::invalid_argument,
+                 "-i and -t need an image, and " + options.like + " has none"};
+  }
+  SYNOD_TRY_ASSIGN(Json app, app_of(options));
+  for (const char* resource : {"cpus", "mem", "disk"}) {
+    if (!flags.given().contains(resource)) {
+      app.set(resource, Json());
+    }
+  }
+  return run_like(model, std::move(app));
+}
+
+// A run that is like an app is beside it, where the same secrets and volumes may be used.
+Result<Target> resolve_names(Session& session, const TargetOptions& where, RunOptions& options) {
+  const bool is_beside = options.name.empty() && !options.like.empty();
+  std::array names{options.name.empty() ? fresh_name(session) : options.name, options.like};
+  auto target = find_target_of(session, where, names, options.like.empty() ? 1 : 2);
+  options.like = plain_name(names[1]);
+  options.name = is_beside
+                     ? options.like.substr(0, options.like.rfind('/') + 1) + fresh_name(session)
+                     : plain_name(names[0]);
+  return target;
 }
 
 }  // namespace
@@ -527,7 +570,7 @@ int run_main(const std::vector<std::string>& arguments) {
   if (const Status checked = check_run_options(options); !checked.ok()) {
     return fail("run", checked.error());
   }
-  options.foreground |= options.is_attached();
+  options.foreground |= options.is_attached() || !options.like.empty();
   if (!options.foreground) {
     summarize_as(target_options.output);
   }
@@ -537,13 +580,11 @@ int run_main(const std::vector<std::string>& arguments) {
     const int code = fail("run", error, advice);
     return options.foreground ? static_cast<int>(exit_not_run) : code;
   };
-  if (options.name.empty()) {
-    options.name = fresh_name(session);
-  }
-  const auto target = find_target_of(session, target_options, {&options.name, 1});
-  options.name = plain_name(options.name);
+  const auto target = resolve_names(session, target_options, options);
   add_to_summary("app", options.name);
-  auto app = app_of(options);
+  auto app = options.like.empty() ? app_of(options)
+             : target.ok()        ? app_like(session, *target, flags, options)
+                                  : target.error();
   if (!app.ok()) {
     return told(app.error(), "synod run --help");
   }

@@ -73,7 +73,9 @@ int debug_main(const std::vector<std::string>& arguments) {
   const auto task = target.ok() ? find_any_task(session, *target, words[0]) : target.error();
   if (const Status pulled = task.ok() ? pull_beside(session, *target, *task, image) : task.error();
       !pulled.ok()) {
-    fail("debug", pulled.error());
+    // An app in a crash loop has no task to enter.
+    fail("debug", pulled.error(),
+         target.ok() && !task.ok() ? "synod run -it --like APP -- sh" : "");
     return exit_not_run;
   }
   return exec_in(session, *target, std::string((*task)["id"].as_string()), conversation);
