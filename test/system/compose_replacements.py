@@ -10,6 +10,7 @@ import contextlib
 import json
 import os
 import resource
+import shutil
 import subprocess
 import sys
 
@@ -138,27 +139,54 @@ def a_refresh_stops_nothing_that_would_not_fit(day):
     compose('down')
 
 
+WITH_SOURCES = 'volumes: ["./src:/src", "./conf:/conf"],'
+
+
+def refresh(day, compose, name, text, *flags, code=0):
+    day.hub.write(name, {'src/x': text})
+    compose('up', '-d', f'--wait-timeout={5 if code else 30}', *flags, code=code)
+    wait_for(f'{name}/a to run', lambda: phases(day, f'{name}/a') == ['running'], 20, 0.2)
+    expect('the file', day.inside(f'{name}/a', 'cat /src/x'), [text])
+
+
+def new_type_is_rejected(day, compose, name, *why):
+    """./conf was deployed as an empty directory. The old version cannot run with a file, so it would be scaled to 0."""
+    before = day.instances(f'{name}/a')
+    day.hub.write(name, {'conf': ''})
+    said = compose('up', '-d', '--wait-timeout=10', code=1)
+    os.remove(f'{compose.directory}/conf')
+    expect('the instances', day.instances(f'{name}/a'), before)
+    expect_in(said, 'could not start again', *why)
+
+
+def in_the_pause(day, compose, name, script):
+    """The next `up` runs the script once, while the service a has no task."""
+    day.hub.write(name, {'bin/tar': f'''#!/bin/sh
+        export SYNOD_DIR={day.c.directory}
+        if ! {day.c.synod} ps {name}/a -o json | grep -q '"phase": *"running"' && rm "$0"; then ({script}) >&2; fi
+        exec {shutil.which("tar")} "$@" '''})
+    os.chmod(f'{compose.directory}/bin/tar', 0o755)
+    compose.env['PATH'] = f'{compose.directory}/bin:{os.environ["PATH"]}'
+
+
 def a_refresh_gives_no_room_away(day):
-    compose = day.compose('kept', with_cpus(most_cpus(day), 'volumes: ["./src:/src"],'))
+    compose = day.compose('kept', with_cpus(most_cpus(day), WITH_SOURCES))
     compose('up', '-d', '--portable')
-    before = day.instances('kept/a')
     app = json.loads(day.synod('inspect', 'kept/a', '--output=json'))
     batch = {'id': 'batch', 'cmd': 'sleep 999', 'cpus': app['cpus'], 'constraints': app['constraints']}
+    directory = day.hub.write('apps', {'batch.json': json.dumps(batch)})
     try:
-        submit(day, batch)
-        waits_and_says(day, 'batch', 'cpus')
-        day.hub.write('kept', {'src/x': 'new'})
-        said = compose('up', '-d', '--wait-timeout=10', code=1)
-        expect('the instances', day.instances('kept/a'), before)
-        expect_in(said, 'another app is waiting', '--overwrite')
-        compose('up', '-d', '--overwrite', 'src', '--wait-timeout=30')
-        expect('the file', day.inside('kept/a', 'cat /src/x'), ['new'])
+        in_the_pause(day, compose, 'kept', f'{day.c.synod} apply {directory}/batch.json --timeout=2s')
+        for text in 'arriving', 'waiting':
+            refresh(day, compose, 'kept', text)
+            waits_and_says(day, 'batch', 'cpus')
+        new_type_is_rejected(day, compose, 'kept', 'another app is waiting')
         submit(day, {**batch, 'cpus': 900})
-        day.hub.write('kept', {'src/x': 'newer'})
+        day.hub.write('kept', {'conf': 'new'})
         compose('up', '-d', '--wait-timeout=30')
-        expect('beside an app that fits nowhere', day.inside('kept/a', 'cat /src/x'), ['newer'])
+        expect('beside an app that fits nowhere', day.inside('kept/a', 'cat /conf'), ['new'])
     finally:
-        day.synod('kill', 'batch')
+        day.c.run('kill', 'batch', check=False)
         compose('down')
 
 
@@ -171,36 +199,25 @@ def limit_cpus(day, group, cpus):
     wait_for('the quota', has_arrived, 30, 0.2)
 
 
-def refresh_is_rejected(day, compose, name, *why):
-    before = day.instances(f'{name}/a')
-    day.hub.write(name, {'src/x': 'rejected'})
-    said = compose('up', '-d', '--wait-timeout=10', code=1)
-    expect('the instances', day.instances(f'{name}/a'), before)
-    expect_in(said, 'could not start again', *why)
-
-
-def a_refresh_stops_nothing_above_its_quota(day):
-    compose = day.compose('lowered', with_cpus(0.2, 'volumes: ["./src:/src"],'))
+def a_refresh_works_above_its_quota(day):
+    compose = day.compose('lowered', with_cpus(0.2, WITH_SOURCES))
     compose('up', '-d', '--portable')
     try:
-        limit_cpus(day, '/lowered', 0.2)
-        day.hub.write('lowered', {'src/x': 'at the limit'})
-        compose('up', '-d', '--wait-timeout=30')
         limit_cpus(day, '/lowered', 0.1)
-        refresh_is_rejected(day, compose, 'lowered', '0.2 of its 0.1 cpus')
-        compose('up', '-d', '--overwrite', 'src', '--wait-timeout=30')
-        expect('the file', day.inside('lowered/a', 'cat /src/x'), ['rejected'])
+        refresh(day, compose, 'lowered', 'new')
+        new_type_is_rejected(day, compose, 'lowered', '0.2 of its 0.1 cpus')
     finally:
         compose('down')
 
 
 def a_refresh_gives_no_quota_to_a_job(day):
-    compose = day.compose('used', with_cpus(0.2, 'volumes: ["./src:/src"],'))
+    compose = day.compose('used', with_cpus(0.2, WITH_SOURCES))
     compose('up', '-d', '--portable')
     try:
         limit_cpus(day, '/used', 0.25)
-        day.synod('job', 'run', 'used.batch', '--cpus=0.1', '--detach', '--', 'sleep 999')
-        refresh_is_rejected(day, compose, 'used', '0.3 of its 0.25 cpus')
+        in_the_pause(day, compose, 'used', f'{day.c.synod} job run used.batch --cpus=0.1 --detach -- "sleep 999"')
+        refresh(day, compose, 'used', 'new')
+        new_type_is_rejected(day, compose, 'used', '0.3 of its 0.25 cpus')
     finally:
         day.c.run('job', 'stop', 'used.batch', check=False)
         compose('down')
@@ -209,18 +226,76 @@ def a_refresh_gives_no_quota_to_a_job(day):
 def a_refresh_stops_nothing_that_would_wait_for_a_dependency(day):
     compose = day.compose('needs', """services:
       db: {image: box, healthcheck: {test: "test ! -e /tmp/ill", interval: 300ms, retries: 1}}
-      a: {image: box, volumes: ["./src:/src"], depends_on: {db: {condition: service_healthy}}}""")
+      a: {image: box, %s depends_on: {db: {condition: service_healthy}}}""" % WITH_SOURCES)
     compose('up', '-d', '--portable')
     try:
-        day.hub.write('needs', {'src/x': 'healthy'})
-        compose('up', '-d')
+        refresh(day, compose, 'needs', 'healthy')
         day.inside('needs/db', 'touch /tmp/ill')
         wait_for('its check to fail', lambda: 'unhealthy' in compose('ps', 'db'), 30, 0.2)
-        refresh_is_rejected(day, compose, 'needs', 'db is not healthy')
-        compose('up', '-d', '--no-deps', 'a')
-        expect('the file', day.inside('needs/a', 'cat /src/x'), ['rejected'])
+        before = day.instances('needs/a')
+        day.hub.write('needs', {'src/x': 'rejected'})
+        expect_in(compose('up', '-d', '--wait-timeout=10', code=1), 'could not start again', 'db is not healthy')
+        expect('the instances', day.instances('needs/a'), before)
+        refresh(day, compose, 'needs', 'alone', '--no-deps', 'a')
     finally:
         compose('down')
+
+
+def a_refresh_survives_a_failed_migration(day):
+    def version(word, code):
+        return day.compose('migrates', """services:
+          job: {image: box, command: [sh, -c, "exit %d"]}
+          a: {image: box, %s environment: {WORD: %s},
+              depends_on: {job: {condition: service_completed_successfully}}}""" % (code, WITH_SOURCES, word))
+    compose = version('one', 0)
+    compose('up', '-d', '--portable')
+    try:
+        for word, code, serving in ('two', 1, 'one'), ('three', 2, 'one'), ('four', 0, 'four'):
+            refresh(day, version(word, code), 'migrates', word, code=min(code, 1))
+            expect('the version', day.inside('migrates/a', 'echo $WORD'), [serving])
+    finally:
+        compose('down')
+
+
+def a_refresh_survives_a_failed_pull(day):
+    def version(tag):
+        compose = day.compose('pulls', 'services: {a: {%s image: "%s/library/own:%d"}}'
+                              % (WITH_SOURCES, registry.host, tag))
+        compose.env['DOCKER_CONFIG'] = day.hub.write('docker', {'config.json': json.dumps(
+            {'auths': {registry.host: {'auth': base64.b64encode(b'ann:word').decode()}}})})
+        return compose
+    registry = day.hub.registry
+    registry.private['library/own'] = 'ann:word'
+    day.hub.push('own:1', registry.images['library/box', 'latest'])
+    version(1)('up', '-d', '--portable', '--with-registry-auth')
+    try:
+        refresh(day, version(2), 'pulls', 'new', code=1)
+        is_held(day, 'pulls/a', day.instances('pulls/a'), 'own:2', 'no instance was replaced')
+    finally:
+        version(1)('down')
+
+
+def a_suspension_ends_with_its_pause(day):
+    """By its time limit, by a cancellation and by a change of leader, each without its client."""
+    def call(rest, *words):
+        leader = next(one['address'] for one in day.c.status()['schedulers'] if one['leader'])
+        return json.loads(subprocess.check_output(
+            ['curl', '-s', *words, f'http://{leader}/synod/v1/projects/operations{rest}']))
+    compose = day.compose('ends', with_cpus(0.1, WITH_SOURCES))
+    compose('up', '-d', '--portable')
+    for seconds, end in ((2, lambda _: None), (600, lambda at: call(at, '-X', 'DELETE')),
+                         (600, lambda _: kill_leader(day.c, 'schedulers'))):
+        before = day.instances('ends/a')
+        begun = call('', '--json', json.dumps(
+            {'group': '/ends', 'name': 'ends', 'stop': ['/ends/a'], 'suspends': True, 'pause_seconds': seconds}))
+        expect(str(begun), begun.get('state'), 'running')
+        at = f'/{begun["id"]}'
+        wait_for('its pause', lambda at=at: call(at)['step'] != 'suspend', 30, 0.1)
+        end(at)
+        wait_for('a leader', lambda: day.c.run('ps', 'ends/a', check=False).returncode == 0, 30, 0.2)
+        is_replaced(day, 'ends/a', before)
+        expect('its step', call(at)['step'], '')
+    compose('down')
 
 
 def a_failed_move_says_what_stays_down(day):
@@ -382,7 +457,7 @@ def main():
         with open(os.path.expanduser('~/.config/containers/registries.conf'), 'a', encoding='utf-8') as file:
             file.write(f'[[registry]]\nlocation = "{hub.registry.host}"\ninsecure = true\n')
         hub.push('box', image_of(busybox_files(hub.directory), Cmd=['serve']))
-        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=2) as cluster:
+        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=3) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):
                 print(f'skipped: {why_not}')
                 return SKIPPED
@@ -391,13 +466,16 @@ def main():
                        an_app_that_waits_does_not_take_the_room, a_restart_waits_for_a_deleted_secret,
                        an_overwrite_stops_nothing_on_a_cordoned_node, a_refresh_stops_nothing_that_would_not_fit,
                        an_app_that_is_not_tied_keeps_its_room, a_refresh_gives_no_room_away,
-                       a_failed_move_says_what_stays_down, a_refresh_stops_nothing_above_its_quota,
+                       a_failed_move_says_what_stays_down, a_refresh_works_above_its_quota,
                        a_refresh_gives_no_quota_to_a_job,
                        a_refresh_stops_nothing_that_would_wait_for_a_dependency,
+                       a_refresh_survives_a_failed_migration,
+                       a_refresh_survives_a_failed_pull,
                        a_node_that_is_cordoned_during_a_stop_is_waited_for,
                        a_tag_is_pulled_first, an_image_with_a_login_is_pulled_first,
                        the_images_of_a_pod_are_pulled_first,
-                       a_limit_of_open_files_is_at_most_the_agents, a_restart_waits_for_a_cordoned_node)
+                       a_limit_of_open_files_is_at_most_the_agents, a_restart_waits_for_a_cordoned_node,
+                       a_suspension_ends_with_its_pause)
     finally:
         hub.close()
     return 0

@@ -111,6 +111,7 @@ def a_new_mode_is_deployed(day: Day) -> None:
         os.chmod(f'{compose.directory}/bin/run', int(mode, 8))
         compose('up', '-d')
         expect('the mode', day.inside('mode/a', 'stat -c %a /data/run'), [mode])
+        expect_in(compose('up', '-d'), 'keeps its data')
         compose('down')
 
 
@@ -161,7 +162,7 @@ def a_broken_service_keeps_no_other_stopped(day: Day) -> None:
     compose('up', '-d', '--portable')
     day.hub.write('broken', {'data/conf': 'two', 'bin/tar': f'''#!/bin/sh
         export SYNOD_DIR={day.c.directory}
-        ! {day.c.synod} inspect broken/b -o json | grep -q '"instances": *0' || exit 2
+        {day.c.synod} ps broken/b -o json | grep -q '"phase": *"running"' || exit 2
         exec {shutil.which("tar")} "$@" '''})
     os.chmod(f'{compose.directory}/bin/tar', 0o755)
     compose.env['PATH'] = f'{compose.directory}/bin:{compose.env["PATH"]}'
@@ -213,7 +214,8 @@ def a_start_during_a_copy_loses_no_write(day: Day) -> None:
             {shutil.which("tar")} "$@" || exit
             exec >&2
             export SYNOD_DIR={day.c.directory}
-            {day.c.synod} inspect {name}/b -o json | grep -q '"instances": *0' && echo >>{here}/reads || exit 0
+            {day.c.synod} ps {name}/b -o json | grep -q '"phase": *"running"' && exit 0
+            echo >>{here}/reads
             [ $(wc -l <{here}/reads) = {reads} ] || exit 0
             {day.c.synod} scale {name}/a 1 && {day.c.synod} exec {name}/a -- sh -c 'echo row >/data/log' '''})
         os.chmod(f'{here}/bin/tar', 0o755)

@@ -173,6 +173,7 @@ groups:
       group: string The group of the apps that are to use it.
       stops: string The services that the caller is about to stop and start again, separated by commas.
       suspends: string Those that it is about to suspend, which keep their resources.
+      sum: string The fingerprint of a volume's files.
       digest: string The SHA-256 of an object's index.
       chunk: string The SHA-256 of a chunk.
       volume: string The name of a volume.
@@ -326,6 +327,9 @@ groups:
       GET /synod/v1/content/volumes/{volume}:
         {internal: true, at: {scheduler: read}, does: Compare a volume with the files that filled it, query: [group],
          gives: {200: {state!: string, sum!: string, files!: string, agents!: [string]}}}
+      PUT /synod/v1/content/volumes/{volume}:
+        {internal: true, at: {scheduler: change}, does: Record the fingerprint of the files that have replaced it,
+         query: [group, sum], gives: {200: {state!: string, sum!: string, files!: string, agents!: [string]}}}
       POST /synod/v1/projects/operations:
         internal: true
         at: {scheduler: change}

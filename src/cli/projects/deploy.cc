@@ -9,6 +9,7 @@
 #include "cli/projects/builder.h"
 #include "cli/projects/limits_advice.h"
 #include "cli/projects/operation.h"
+#include "cli/projects/pause.h"
 #include "cli/projects/portable_files.h"
 #include "cli/projects/preflight.h"
 #include "cli/projects/previous_release.h"
@@ -187,15 +188,16 @@ class Deployer {
       SYNOD_TRY(provide_image(*service));
     }
     SYNOD_TRY(files_.upload());
+    const projects::Names writers = files_.writers(survey_.apps);
+    const bool suspends = files_.can_resume_writers();
+    const projects::Names stopped = suspends ? projects::Names() : writers;
     if (open_.project.is_portable && !images_before_.empty()) {
       files_.describe(&site_);
       SYNOD_TRY(translate());
-      SYNOD_TRY(deliver_content(session_, target_, open_.group, translation_,
-                                files_.writers(survey_.apps), files_.suspended(survey_.apps),
-                                limit));
+      SYNOD_TRY(deliver_content(session_, target_, open_.group, translation_, stopped,
+                                files_.suspended(survey_.apps), limit));
     }
     SYNOD_TRY_ASSIGN(exited_, find_exited());
-    const projects::Names writers = files_.writers(survey_.apps);
     if (!writers.empty()) {
       SYNOD_TRY_ASSIGN(const Json planned, ask_for_plan(session_, target_, specs_for_plan(), true));
       SYNOD_TRY(check_room_to_restart(planned, survey_, writers));
@@ -203,16 +205,12 @@ class Deployer {
     if (!choices_.no_dependencies) {
       SYNOD_TRY(check_dependencies_are_healthy(translation_, survey_, writers, exited_.whole));
     }
-    Status ready = writers.empty() ? Status() : pause_and_scan_again(writers);
-    ready = ready.ok() ? files_.overwrite([&] {
-      return writers.empty() ? Status() : pause_.check_still_paused();
-    })
-                       : ready;
+    const Status ready = replace_files(writers, suspends, limit);
     auto deployment = ready.ok() ? begin_deployment(operation) : ready.error();
     // An unanswered request may yet be deployed. If it is not, the pause ends by itself.
-    if (!deployment.ok() && !writers.empty()) {
-      const bool restarts = (!ready.ok() || !operation.view()["rejection"].is_null()) &&
-                            pause_.submit(start_of(writers)).ok();
+    if (!ready.ok() ? !writers.empty() : !deployment.ok() && !stopped.empty()) {
+      const bool restarts =
+          (!ready.ok() || !operation.view()["rejection"].is_null()) && pause_.end().ok();
       fmt::print(stderr, " {}\n",
                  restarts ? "the stopped services are being started again"
                           : "warning: if services stay stopped, run: synod compose start");
@@ -220,14 +218,17 @@ class Deployer {
     return deployment;
   }
 
-  // Only what has changed since the first upload is sent now. If this process dies, the app
-  // scheduler starts the services again.
-  Status pause_and_scan_again(const projects::Names& writers) {
-    const Duration pause = pause_min + files_.time_spent() * 4;
-    projects::Request paused = start_of(writers);
-    paused.stop = writers;
-    paused.pause_seconds = pause.seconds();
-    SYNOD_TRY(pause_.run(paused));
+  Status replace_files(const projects::Names& writers, bool suspends, Duration limit) {
+    SYNOD_TRY(writers.empty() ? Status() : pause_and_scan_again(writers, suspends));
+    SYNOD_TRY(files_.overwrite(!writers.empty(), [this] { return pause_.check_lasts(); }));
+    SYNOD_TRY(suspends ? pause_.end() : Status());
+    return pause_.await_restart(limit, choices_.no_dependencies);
+  }
+
+  // Only what has changed since the first upload is sent now.
+  Status pause_and_scan_again(const projects::Names& writers, bool suspends) {
+    SYNOD_TRY(pause_.begin(open_.key(), survey_.apps, writers, suspends,
+                           pause_min + files_.time_spent() * 4));
     const std::vector<std::string> announced = files_.lines();
     SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
     for (const std::string& line : files_.lines()) {
@@ -235,7 +236,8 @@ class Deployer {
         say("  " + line);
       }
     }
-    if (!std::ranges::includes(writers, files_.writers(survey_.apps))) {
+    if (!std::ranges::includes(writers, files_.writers(survey_.apps)) ||
+        (suspends && !files_.can_resume_writers())) {
       return Error{ErrorCode::busy, "more files have changed meanwhile; repeat the command"};
     }
     return files_.upload();
@@ -266,7 +268,7 @@ class Deployer {
     SYNOD_TRY(translate());
     const Status begun =
         operation.run(request(), {{"directory", open_.project.directory},
-                                  {"paused", std::string(pause_.view()["id"].as_string())},
+                                  {"paused", pause_.id()},
                                   {"leaveData", open_.flags.leaves_data ? "true" : "false"}});
     if (const Json& rejection = operation.view()["rejection"]; !rejection.is_null()) {
       const auto response = http::json_response(static_cast<int>(rejection["status"].as_int()),
@@ -352,20 +354,6 @@ class Deployer {
   const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
  private:
-  // Returns these apps to how they ran before this command, as the end of a pause does.
-  projects::Request start_of(const projects::Names& ids) const {
-    projects::Request asked{.project = open_.key(), .start = ids, .pause_seconds = 1};
-    for (const Json& app : survey_.apps) {
-      const std::string id(app["id"].as_string());
-      if (ids.contains(id) && app["mode"].as_string() == "global") {
-        asked.changes.set(id, Json::object({{"constraints", app["constraints"].items()}}));
-      } else if (app["instances"].as_int() == 0) {
-        asked.start.erase(id);
-      }
-    }
-    return asked;
-  }
-
   Status check_conversion_is_whole() const {
     const bool converts =
         open_.project.is_portable && !open_.was_portable && !open_.flags.leaves_data;
@@ -651,7 +639,7 @@ class Deployer {
   const bool as_json_;
   const DeployChoices choices_;
   PortableFiles files_{session_, target_, open_};
-  ProjectOperation pause_{session_, target_, {}, as_json_};
+  Pause pause_{session_, target_, as_json_};
   compose::Site site_;
   Survey survey_;
   compose::Translation translation_;

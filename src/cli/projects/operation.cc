@@ -57,6 +57,11 @@ Status ProjectOperation::submit(const projects::Request& request) {
       call({"POST", "/synod/v1/projects/operations", {}, json::to_string(to_json(request))}));
 }
 
+Status ProjectOperation::cancel() {
+  return take(
+      call({"DELETE", "/synod/v1/projects/operations/" + std::string(view()["id"].as_string())}));
+}
+
 bool ProjectOperation::is_paused() const {
   return view()["step"].as_string() == "pause" && view()["failure"].as_string().empty();
 }
@@ -101,7 +106,7 @@ Status ProjectOperation::follow(bool past_deployment) {
             ErrorCode::timed_out,
             object + (stops ? " is still stopping: " : " is not ready: ") + waiting.how_it_ended()};
       }
-      const bool has_ended = local_ || take(call({"DELETE", route})).ok();
+      const bool has_ended = local_ || cancel().ok();
       return Error{ErrorCode::closed,
                    has_ended ? "interrupted" : "interrupted; the cluster carries on"};
     }

@@ -19,6 +19,7 @@ class ProjectOperation {
   Status follow(bool past_deployment);
   // Does not wait, so it also works after Ctrl-C.
   Status submit(const projects::Request& request);
+  Status cancel();
   Status check_still_paused();
   const json::Value& view() const { return view_; }
 

@@ -79,11 +79,17 @@ bool is_on_each_node(const OpenProject& open, const compose::PortablePath& path,
          });
 }
 
-// Its `state`, the `sum` of what it was filled from, and the `agents` that have a copy.
+// Its `state`, the `sum` of what it was filled from, and the `agents` that have a copy. If it has
+// the fingerprint `new_sum`, that is recorded first.
 Result<json::Value> compare_with_seed(Session& session, const Target& target,
-                                      const std::string& group, const std::string& volume) {
+                                      const std::string& group, const std::string& volume,
+                                      const std::string& new_sum = "") {
   http::Request request;
   request.target = "/synod/v1/content/volumes/" + volume + "?group=" + http::percent_encode(group);
+  if (!new_sum.empty()) {
+    request.method = "PUT";
+    request.target += "&sum=" + new_sum;
+  }
   SYNOD_TRY_ASSIGN(const http::Response answer,
                    call_services(session, target, request, Duration::seconds(120)));
   return answer.status == 200 ? json::parse(answer.body)
@@ -534,7 +540,7 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
       refreshed_.insert(one.volume);
     }
   }
-  // The deployed version could not start with the other type.
+  changes_type_ = changes_type_ || changes_type;
   if (changes_type || refreshed_.contains(one.volume)) {
     paused_.insert(one.volume);
   }
@@ -563,6 +569,7 @@ Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::s
   overwritten_.clear();
   refreshed_.clear();
   paused_.clear();
+  changes_type_ = false;
   const Instant began = session_.lane().now();
   for (const auto& [path, one] : open_.paths) {
     if (!services.empty() && std::ranges::none_of(one.services, [&](const auto& name) {
@@ -628,7 +635,7 @@ std::set<std::string> PortableFiles::suspended(const json::Value::Array& apps) c
   return ids;
 }
 
-Status PortableFiles::overwrite(const std::function<Status()>& confirm) {
+Status PortableFiles::overwrite(bool is_paused, const std::function<Status()>& confirm) {
   for (const std::string& path : overwritten_) {
     const std::string& volume = open_.paths.at(path).volume;
     SYNOD_TRY_ASSIGN(const json::Value found,
@@ -652,7 +659,12 @@ Status PortableFiles::overwrite(const std::function<Status()>& confirm) {
     Status done = operation.begin(request);
     done = done.ok() ? read_program(session_, archiver(path), send) : done;
     done = done.ok() ? confirm() : done;
-    SYNOD_TRY(operation.finish(done.ok() ? send({}) : done, ""));
+    done = done.ok() ? send({}) : done;
+    done = done.ok() && is_paused ? operation.await("done") : done;
+    SYNOD_TRY(done.ok() && is_paused ? done : operation.finish(done, ""));
+    // Otherwise it counts as changed until the new version starts, which it may never do.
+    static_cast<void>(
+        compare_with_seed(session_, target_, open_.group, volume, seeds_.at(volume).sum).ok());
   }
   return {};
 }

@@ -34,10 +34,14 @@ class PortableFiles {
   Status upload();
   // The IDs of the apps that must stop before the files are scanned for the last time.
   std::set<std::string> writers(const json::Value::Array& apps) const;
-  // Those that are suspended while a volume is overwritten.
+  // Whether their deployed versions can run again afterwards. They cannot after a conversion, since
+  // they would write to the bind mounts, nor after a file has become a directory or the reverse.
+  bool can_resume_writers() const { return open_.unconverted.empty() && !changes_type_; }
+  // Those that are suspended while a volume is refreshed or overwritten.
   std::set<std::string> suspended(const json::Value::Array& apps) const;
   // Replaces the volumes that are refreshed or overwritten, each only if `confirm` succeeds.
-  Status overwrite(const std::function<Status()>& confirm);
+  // `is_paused`: the apps that mount them may stay suspended, so their start is not awaited.
+  Status overwrite(bool is_paused, const std::function<Status()>& confirm);
   Duration time_spent() const { return time_spent_; }
   // Gives the translation the objects that were read last.
   void describe(compose::Site* site) const;
@@ -66,7 +70,8 @@ class PortableFiles {
   std::map<std::string, compose::Seed> seeds_;  // by volume
   std::set<std::string> overwritten_;           // paths
   std::set<std::string> refreshed_;             // volumes
-  std::set<std::string> paused_;                // volumes whose services stop until the deployment
+  std::set<std::string> paused_;                // volumes whose services stop for the last scan
+  bool changes_type_ = false;
   std::vector<std::string> lines_;
   Duration time_spent_;  // on scans and uploads
 };

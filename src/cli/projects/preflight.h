@@ -16,8 +16,8 @@ Status check_published_ports(Session& session, const OpenProject& open, const Su
 Status check_room_to_restart(const json::Value& planned, const Survey& survey,
                              const std::set<std::string>& ids);
 
-// None of those apps would wait for a dependency that is not healthy now. `rerun`: the services
-// that `up` starts again.
+// None of those apps would wait for a dependency that is not healthy now.
+// `rerun`: the services that `up` starts again.
 Status check_dependencies_are_healthy(const compose::Translation& translation, const Survey& survey,
                                       const std::set<std::string>& ids,
                                       const std::set<std::string>& rerun);

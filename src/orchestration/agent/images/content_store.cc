@@ -99,7 +99,7 @@ void ContentStore::handle(http::Request request, http::Responder responder) {
         to->respond(content_response(std::move(result)));
       });
   if (query.contains("volume")) {
-    return tell_of_seed(query["volume"], reply);
+    return tell_of_seed(query["volume"], writes ? query["sum"] : "", reply);
   }
   if (const auto object =
           request.method == "DELETE" ? content::parse_reference(query["object"]) : std::nullopt) {
@@ -124,12 +124,16 @@ void ContentStore::sweep_later() {
   }));
 }
 
-void ContentStore::tell_of_seed(const std::string& volume, const Reply& reply) {
+void ContentStore::tell_of_seed(const std::string& volume, const std::string& new_sum,
+                                const Reply& reply) {
   containerizer::Mount mount;
   mount.source = volume;
   mount.is_named = true;
   if (!containerizer::check_name(mount).ok()) {
     return reply(Error{ErrorCode::malformed, "the name of the volume is not valid"});
+  }
+  if (new_sum.find_first_not_of("0123456789abcdef-") != std::string::npos) {
+    return reply(Error{ErrorCode::malformed, "the fingerprint is not valid"});
   }
   if (checks_.size() >= seed_checks_max || !checks_.try_emplace(volume).second) {
     return reply(Error{ErrorCode::busy, "other volumes are being compared"});
@@ -142,7 +146,8 @@ void ContentStore::tell_of_seed(const std::string& volume, const Reply& reply) {
                containerizer::seed_state_script(),
                "seed",
                containerizer::volume_directory(options_.work_dir, volume),
-               containerizer::seed_record(options_.work_dir, volume)};
+               containerizer::seed_record(options_.work_dir, volume),
+               new_sum};
   spec.env = options_.environment;
   spec.directory = containerizer::program_directory(options_.work_dir, "seeds/" + volume);
   const auto ended = [this, volume, reply](const ProgramEnd& end) {

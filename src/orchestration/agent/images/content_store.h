@@ -54,7 +54,7 @@ class ContentStore {
   using Reply = std::function<void(Result<Bytes>)>;
 
   void look(const std::string& container);
-  void tell_of_seed(const std::string& volume, const Reply& reply);
+  void tell_of_seed(const std::string& volume, const std::string& new_sum, const Reply& reply);
   void sweep_later();
 
   LauncherPorts ports_;

@@ -64,7 +64,10 @@ std::string fingerprint_script() {
 }
 
 std::string seed_state_script() {
-  return std::string(content_sum_sh) + R"sh(read_seed "$1" "$2"
+  return std::string(content_sum_sh) + unpack_content_sh + R"sh(
+[ -z "$3" ] || (exec 8<"$1" && flock 8 && has_sum "$1" "$3" &&
+  record=$2 identity=$(identity_of "$1") && record_seed "$3") >/dev/null 2>&1
+read_seed "$1" "$2"
 if [ -L "$1" ] && [ ! -e "$1" ]; then state=unknown
 elif [ ! -e "$1" ] || is_unchanged "$1"; then state=unchanged; else state=changed; fi
 printf '%s\n' $state "$seeded_sum"

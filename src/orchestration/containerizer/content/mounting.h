@@ -25,7 +25,7 @@ std::string object_reader_script();
 // Prints the fingerprint of the directory $1, or of its entry $2.
 std::string fingerprint_script();
 // Prints "unchanged" or "changed" for the volume $1 with the record $2, and then the fingerprint
-// of what it was filled from.
+// of what it was filled from. If the volume has the fingerprint $3, that is recorded first.
 std::string seed_state_script();
 
 }  // namespace synod::containerizer

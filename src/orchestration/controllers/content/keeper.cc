@@ -338,8 +338,7 @@ Status Keeper::check_nobody_waits_for(const std::set<std::string>& apps) const {
           would_fit(core_.apps().at(waiting.app), agent, amounts)) {
         return Error{ErrorCode::busy,
                      fmt::format("{} could not start again after a stop, because another app is "
-                                 "waiting for the resources on {}. Add capacity, or pass "
-                                 "--overwrite for each path that is to be refreshed",
+                                 "waiting for the resources on {}. Add capacity first",
                                  fmt::join(apps, ", "), nodes_.at(agent).machine)};
       }
     }
@@ -371,8 +370,7 @@ Status Keeper::check_quotas_allow_restart(const std::set<std::string>& apps) con
     if (const auto excess = quotas.excess(app, amounts)) {
       return Error{ErrorCode::busy,
                    fmt::format("{} could not start again after a stop, because /{} would need {}. "
-                               "Raise its quota, or pass --overwrite for each path that is to be "
-                               "refreshed",
+                               "Raise its quota first",
                                app, excess->folder, in_words(*excess))};
     }
     quotas.add(app, amounts);

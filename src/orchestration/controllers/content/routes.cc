@@ -98,6 +98,7 @@ class ContentRoutes {
     chunk.empty() || homes_of(object, keeper_.nodes()).empty() ? keeper_.refresh(send) : send();
   }
 
+  // PUT first records `sum` as the seed of a volume that has just been replaced with those files.
   void tell_of_volume(const std::string& group, http::Request request, http::Responder responder) {
     volumes::Catalog::Found copies = catalog_.named(request.params["name"]);
     std::erase_if(copies, [&group](const volumes::Volume* one) {
@@ -113,9 +114,12 @@ class ContentRoutes {
     const auto answered = gather(
         copies.size(), [agents, to = std::make_shared<http::Responder>(std::move(responder))](
                            const Answers& all) { to->respond(seed_response(all, agents)); });
+    const bool records = request.method == "PUT";
+    const std::string sum = records ? "&sum=" + http::percent_encode(query_of(request, "sum")) : "";
     for (const volumes::Volume* one : copies) {
       if (catalog_.is_reachable(one->node.id)) {
-        keeper_.ask(one->node.id, "GET", "?volume=" + http::percent_encode(one->name), {}, answered,
+        keeper_.ask(one->node.id, records ? "PUT" : "GET",
+                    "?volume=" + http::percent_encode(one->name) + sum, {}, answered,
                     seed_check_timeout);
       } else {
         answered(Error{ErrorCode::unreachable, ""});
@@ -243,6 +247,7 @@ void serve_content(http::Router& router, const operations::FindLeader& find, Kee
   on("POST", deliveries, Right::change, &ContentRoutes::deliver);
   router.describe("POST", deliveries, http::read_only);  // it is polled
   on("GET", "/synod/v1/content/volumes/{name}", Right::read, &ContentRoutes::tell_of_volume);
+  on("PUT", "/synod/v1/content/volumes/{name}", Right::change, &ContentRoutes::tell_of_volume);
   router.add("GET", "/synod/v1/content/objects", {Right::own, access::Where::root},
              operations::leader_route(find, std::bind_front(&ContentRoutes::list, routes)));
   router.add("GET", "/synod/v1/content/objects/{digest}", {Right::own, access::Where::root},

@@ -22,6 +22,7 @@ using Json = json::Value;
 
 // For a client that follows it, or repeats its request.
 constexpr Duration kept_for = Duration::seconds(300);
+constexpr Duration poll_interval_min = Duration::millis(30);
 constexpr std::size_t definitions_size_max = 512 << 10;
 constexpr std::size_t record_size_max = 128 << 10;
 constexpr json::Limits unlimited{.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX};
@@ -153,7 +154,10 @@ void ProjectController::lead(operations::Store& store, const std::map<std::strin
   }
   runner_.lead(store, ids);
   for (const auto& [id, entry] : operations_) {
-    if (!entry.operation.steps.empty() && is_outdated(entry, core_, lane_.wall().millis)) {
+    // A new leader ends all suspensions that no volume operation has.
+    if (keeps_suspended(entry.operation)) {
+      cancel(id, "the app scheduler's leader has changed; repeat the command");
+    } else if (!entry.operation.steps.empty() && is_outdated(entry, core_, lane_.wall().millis)) {
       cancel(id, "the project may have changed under another leader; repeat the command");
     }
   }
@@ -370,6 +374,51 @@ operations::Action ProjectController::next_action(const std::string& id, Entry& 
           }};
 }
 
+bool ProjectController::set_suspended(const std::string& id, const Entry& entry, bool is_wanted) {
+  for (const std::string& app_id : entry.operation.request.stop) {
+    const auto app = core_.apps().find(app_id.substr(1));
+    if (app == core_.apps().end() || app->second.suspensions.contains(id) == is_wanted) {
+      continue;
+    }
+    if (core_.is_taking()) {  // that change may replace the app
+      return false;
+    }
+    services::core::Suspend event{lane_.now(), 0, app->first, id};
+    if (is_wanted) {
+      event.suspension = {.instances = {}, .reason = "refresh of its files by " + entry.author};
+    }
+    submit_(event);
+  }
+  return true;
+}
+
+// The time limit is for a task whose node has stopped answering.
+operations::Decision ProjectController::suspend(const std::string& id, Entry& entry, Duration age) {
+  Operation& operation = entry.operation;
+  bool has_ended = set_suspended(id, entry, true);
+  for (const std::string& app_id : operation.request.stop) {
+    const auto app = core_.apps().find(app_id.substr(1));
+    if (app == core_.apps().end() || app->second.tasks_on.empty()) {
+      continue;
+    }
+    if (age > Duration::seconds(operation.request.pause_seconds) + app->second.kill_grace()) {
+      abort(&operation, app->first + " has not stopped in time, and nothing was changed");
+      has_ended = true;
+      break;
+    }
+    has_ended = false;
+  }
+  if (!has_ended) {
+    return {.again = std::clamp(age / 10, poll_interval_min, Duration::millis(500))};
+  }
+  if (!operation.steps.empty()) {
+    operation.steps.pop_front();
+  }
+  entry.changed_ms = lane_.wall().millis;
+  save(operation.request.project, projects_);
+  return {.store = write_of(id, entry)};
+}
+
 operations::Decision ProjectController::decide(const std::string& id,
                                                const operations::Progress& progress) {
   if (!operations_.contains(id)) {
@@ -378,12 +427,19 @@ operations::Decision ProjectController::decide(const std::string& id,
   Entry& entry = operations_.at(id);
   Operation& operation = entry.operation;
   const Duration age = Duration::millis(lane_.wall().millis - entry.changed_ms);
+  if (operation.request.suspends && !keeps_suspended(operation) &&
+      !set_suspended(id, entry, false)) {
+    return {.again = poll_interval_min};
+  }
   if (operation.steps.empty() && age < kept_for) {
     return {.again = kept_for - age};
   }
   if (operation.steps.empty()) {
     operations_.erase(id);
     return {.store = operations::Write{znode_of(id), std::nullopt}};
+  }
+  if (operation.steps.front().kind == Step::Kind::suspend) {
+    return suspend(id, entry, age);
   }
   if (const Duration pause = Duration::seconds(operation.request.pause_seconds);
       is_paused(operation) && age < pause) {
@@ -398,7 +454,7 @@ operations::Decision ProjectController::decide(const std::string& id,
   Projects changed = in_group(projects_, operation.request.project.group);
   if (!advance(&operation, &changed, response.status,
                json::parse(response.body, unlimited).value_or({}))) {
-    return {.again = std::clamp(age / 10, Duration::millis(30), Duration::millis(500))};
+    return {.again = std::clamp(age / 10, poll_interval_min, Duration::millis(500))};
   }
   entry.changed_ms = lane_.wall().millis;
   const Request& asked = operation.request;

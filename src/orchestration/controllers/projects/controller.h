@@ -57,6 +57,9 @@ class ProjectController final : public operations::Controller {
   Status load(const std::string& znode, const Bytes& text);
   json::Value::Array apps_for(const Request& request, const access::Pass& pass) const;
   operations::Action next_action(const std::string& id, Entry& entry);
+  operations::Decision suspend(const std::string& id, Entry& entry, Duration age);
+  // False: it must be called again.
+  bool set_suspended(const std::string& id, const Entry& entry, bool is_wanted);
   void notice_starts(const services::core::Deploy& change);
   void give_up_directories(const Key& key);
   void save(const Key& key, const Projects& changed);

@@ -88,7 +88,11 @@ void find_started_users(const core::Core& core, const Operation& operation, View
     return std::ranges::count(operation.parts, claim.name, &Part::name) != 0;
   };
   for (const auto& [name, entry] : core.apps()) {
-    if (entry.app.instances != 0 && std::ranges::any_of(entry.app.claims, is_affected) &&
+    const bool is_paused = std::ranges::any_of(entry.suspensions, [](const auto& one) {
+      return one.second.instances.empty();  // as `compose up` does for a refresh
+    });
+    if (entry.app.instances != 0 && !is_paused &&
+        std::ranges::any_of(entry.app.claims, is_affected) &&
         access::top_of(mounter_of(core, entry, 1).place) == access::top_of(operation.place)) {
       view->new_user = core::shown_name(entry.app);
     }

@@ -225,7 +225,10 @@ std::map<std::string, std::string> query_of_change(const Request& request) {
 
 void add_lifecycle_steps(const json::Value::Array& apps, Operation* operation) {
   const Request& request = operation->request;
-  for (const std::vector<std::string>& names : dependents_first(apps, request.stop)) {
+  if (request.suspends && !request.stop.empty()) {
+    operation->steps.push_back({Step::Kind::suspend, request.stop.begin()->substr(1)});
+  }
+  for (const auto& names : dependents_first(apps, request.suspends ? Names() : request.stop)) {
     for (const Step::Kind kind : {Step::Kind::stop_app, Step::Kind::await_stop}) {
       for (const std::string& name : names) {
         operation->steps.push_back({kind, name});
@@ -250,7 +253,7 @@ void add_lifecycle_steps(const json::Value::Array& apps, Operation* operation) {
 }
 
 void inherit_starts(const Operation& earlier, Request* later) {
-  if (later->pause_seconds == 0 || earlier.request.project != later->project ||
+  if (later->pause_seconds == 0 || later->suspends || earlier.request.project != later->project ||
       std::ranges::count(earlier.steps, Step::Kind::pause, &Step::kind) == 0) {
     return;
   }

@@ -81,6 +81,27 @@ TEST_F(ProjectLifecycle, APauseLastsUntilOneOfItsAppsIsTakenOver) {
   EXPECT_EQ(paused.steps.front().object, "p/db");
 }
 
+TEST_F(ProjectLifecycle, ASuspensionChangesNoAppAndEndsWithItsPause) {
+  Projects projects;
+  const Request asked{.project = key_, .stop = all_, .pause_seconds = 9, .suspends = true};
+  Operation paused = *operation_from(to_json(*begin(asked, apps_, &projects)));
+  ASSERT_EQ(paused.steps.size(), 2U);
+  EXPECT_EQ(paused.steps.front().kind, Step::Kind::suspend);
+  EXPECT_TRUE(keeps_suspended(paused));
+  const Request stops_one{.project = key_, .stop = {"/p/web"}};
+  EXPECT_TRUE(is_superseded(paused, stops_one));
+  EXPECT_FALSE(strands_paused_service(paused, stops_one));
+  Operation cancelled = paused;
+  abort(&cancelled, "cancelled");
+  EXPECT_FALSE(keeps_suspended(cancelled));
+  EXPECT_TRUE(notice_start(&paused, apps_[2]));
+  EXPECT_TRUE(paused.steps.empty());
+
+  const Operation scaled =
+      *begin({.project = key_, .stop = all_, .start = all_, .pause_seconds = 9}, apps_, &projects);
+  EXPECT_TRUE(strands_paused_service(scaled, asked));
+}
+
 TEST_F(ProjectLifecycle, stop_takes_dependents_first_and_goes_on_after_a_failure) {
   rejected_ = "p/web";
   EXPECT_THAT(play({.project = key_, .stop = all_, .grace_seconds = 1}),

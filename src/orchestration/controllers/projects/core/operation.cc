@@ -346,6 +346,11 @@ bool is_paused(const Operation& operation) {
          operation.failure.empty();
 }
 
+bool keeps_suspended(const Operation& operation) {
+  return operation.request.suspends &&
+         std::ranges::count(operation.steps, Kind::pause, &Step::kind) != 0;
+}
+
 bool notice_start(Operation* operation, const Json& app) {
   const Request& request = operation->request;
   const std::string id = text_of(app, "id");
@@ -353,8 +358,9 @@ bool notice_start(Operation* operation, const Json& app) {
     return false;
   }
   if (request.stop.contains(id) || !app["labels"][compose::oneoff_label].is_null()) {
-    return std::erase_if(operation->steps,
-                         [](const Step& one) { return one.kind == Kind::pause; }) != 0;
+    return std::erase_if(operation->steps, [](const Step& one) {
+             return one.kind == Kind::suspend || one.kind == Kind::pause;
+           }) != 0;
   }
   const auto is_portable = [](const Json& one) {
     return !one["labels"][compose::portable_label].is_null();
@@ -397,7 +403,7 @@ bool is_superseded(const Operation& earlier, const Request& later) {
 bool strands_paused_service(const Operation& earlier, const Request& later) {
   const auto is_handled = [&](const std::string& id) {
     const bool is_global = earlier.request.changes[id]["constraints"].is_array();
-    return (later.stop.contains(id) && !is_global) || later.start.contains(id) ||
+    return (later.stop.contains(id) && !is_global && !later.suspends) || later.start.contains(id) ||
            later.remove.contains(id) || app_with_id(later.deploy, id) != nullptr;
   };
   return std::ranges::count(earlier.steps, Kind::pause, &Step::kind) != 0 &&

@@ -38,6 +38,7 @@ struct Request {
   json::Value volume_paths = {};  // of a portable project, as in its record; else null
   // Between `stop` and `start`, for a client that copies their files and then deploys them.
   std::int64_t pause_seconds = 0;
+  bool suspends = false;  // the pause suspends the apps of `stop`, and does not scale them to 0
 };
 
 struct Step {
@@ -59,6 +60,7 @@ struct Step {
     check_ended,
     stop_app,
     await_stop,
+    suspend,  // the controller takes it itself
     pause,
     start_app,
     change_app,
@@ -110,6 +112,8 @@ bool advance(Operation* operation, Projects* projects, int status, const json::V
 void abort(Operation* operation, std::string why);
 // Its apps are stopped, and have not run since.
 bool is_paused(const Operation& operation);
+// Once this is false, for whatever reason, the controller resumes its apps.
+bool keeps_suspended(const Operation& operation);
 // `app` is to run from now on, so a copy of its files may lack what it writes. That ends the pause
 // for the copy, or a conversion that is not deployed yet. True if the operation has changed.
 bool notice_start(Operation* operation, const json::Value& app);

@@ -10,13 +10,12 @@ namespace {
 
 using Json = json::Value;
 
-constexpr std::array<std::string_view, 22> step_names = {
-    "check_volumes", "check_volume",     "delete_app",    "await_deletion",
-    "deploy",        "await_deployment", "remove_secret", "list_volumes",
-    "remove_volume", "forget_volume",    "move_volumes",  "await_move",
-    "check_ended",   "stop_app",         "await_stop",    "pause",
-    "start_app",     "change_app",       "restart_app",   "await_start",
-    "retry_app",     "await_instance"};
+constexpr std::array<std::string_view, 23> step_names = {
+    "check_volumes",    "check_volume",  "delete_app",    "await_deletion", "deploy",
+    "await_deployment", "remove_secret", "list_volumes",  "remove_volume",  "forget_volume",
+    "move_volumes",     "await_move",    "check_ended",   "stop_app",       "await_stop",
+    "suspend",          "pause",         "start_app",     "change_app",     "restart_app",
+    "await_start",      "retry_app",     "await_instance"};
 
 std::string_view name_of(const Step& step) {
   return step_names.at(static_cast<std::size_t>(step.kind));
@@ -36,6 +35,9 @@ Status check_names(const Request& request) {
   }
   if (request.pause_seconds < 0 || request.pause_seconds > INT32_MAX) {
     return Error{ErrorCode::invalid_argument, "pause_seconds is out of range"};
+  }
+  if (request.suspends && request.pause_seconds == 0) {
+    return Error{ErrorCode::invalid_argument, "suspends needs pause_seconds"};
   }
   for (const Names* paths : {&request.remove, &request.secrets, &request.anonymous_of,
                              &request.stop, &request.start, &request.restart}) {
@@ -85,7 +87,7 @@ Json to_json(const Request& request) {
                             {"no_deps", request.no_dependencies}});
   // 0.7.0 rejects a field that it does not know.
   if (request.pause_seconds != 0) {
-    json.set("pause_seconds", request.pause_seconds);
+    json.set("pause_seconds", request.pause_seconds).set("suspends", request.suspends);
   }
   return request.volume_paths.is_null() ? json : json.set("volume_paths", request.volume_paths);
 }
@@ -109,7 +111,8 @@ Result<Request> request_from(const Json& json) {
                   json["moves"].is_object() ? json["moves"] : Json::object(),
                   json["no_deps"].as_bool(),
                   json["volume_paths"].is_object() ? json["volume_paths"] : Json(),
-                  json["pause_seconds"].as_int()};
+                  json["pause_seconds"].as_int(),
+                  json["suspends"].as_bool()};
   const Json read = to_json(request);
   for (const auto& [name, value] : json.members()) {
     if (!(value.is_array() && read[name].is_array()) && value != read[name]) {
