@@ -15,6 +15,7 @@
 #include "cli/client/named.h"
 #include "cli/client/waiting.h"
 #include "orchestration/services/apply/prune.h"
+#include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/typed.h"
 

@@ -250,12 +250,6 @@ int show_plan(const Json& planned, Json apps, const std::vector<std::string>& fi
     if (const Json* texts = app.find("files")) {
       app.set("files", without_secrets("files", *texts));
     }
-    if (app["started"].as_int() > 0 && app.find("where") == nullptr && !app["global"].as_bool()) {
-      app.set("where",
-              Json::object(
-                  {{"text", "capacity was not checked: the app scheduler runs an earlier release"},
-                   {"rooms", Json::array()}}));
-    }
     apps.push(std::move(app));
   }
   changes += std::ranges::count_if(planned["pruned"].items(), [](const Json& one) {

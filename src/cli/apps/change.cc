@@ -122,12 +122,6 @@ int submit_and_follow(Session& session, const Target& target, const ChangeOption
               "synod ps");
 }
 
-Error scheduler_is_too_old() {
-  return {ErrorCode::unsupported,
-          "this cluster's app scheduler is older than 0.7.0. Upgrade the cluster, or use a synod "
-          "of its own release"};
-}
-
 ErrorCode code_of_rejection(const http::Response& response) {
   return response.status / 100 == 4 ? ErrorCode::invalid_argument : ErrorCode::internal;
 }

@@ -60,7 +60,4 @@ int roll_back_app(Session& session, const Target& target, const ChangeOptions& o
 std::optional<int> follow_deployment(Session& session, const Target& target,
                                      const ChangeOptions& options, const std::string& id);
 
-// For a route that every supported release has.
-Error scheduler_is_too_old();
-
 }  // namespace synod::cli

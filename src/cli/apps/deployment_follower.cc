@@ -177,11 +177,9 @@ class DeploymentFollower {
 
   void show_progress(const Json& app) {
     const std::string name(app["name"].as_string());
-    // A new instance may yet fail to count, and a deployment succeeds once all have. A scheduler of
-    // 0.5.0 tells only how many are ready.
+    // A new instance may yet fail to count, and a deployment succeeds once all have.
     const bool has_succeeded = app["state"].as_string() == "succeeded";
-    const std::int64_t updated =
-        app[has_succeeded || app.find("counted") == nullptr ? "updated" : "counted"].as_int();
+    const std::int64_t updated = app[has_succeeded ? "updated" : "counted"].as_int();
     if (!has_succeeded && updated >= app["desired"].as_int() && app["old"].as_int() == 0) {
       return;
     }

@@ -54,7 +54,7 @@ std::string state_in_words(const Json& status) {
   return fmt::format("{} ({})", status["state"].as_string(), status["reason"].as_string());
 }
 
-// A scheduler of 0.4.0 has no status, only `why`.
+// A scheduler of 0.4.0 has no status, only `why`. A rolling upgrade from it needs `synod status`.
 std::string state_or_guess(const Json& app) {
   if (const Json* status = app.find("status")) {
     return std::string((*status)["state"].as_string());

@@ -320,21 +320,11 @@ Result<Json> changed(Session& session, const Target& target, const std::string& 
   return Json::object({{"role", role}, {"limits", limits}, {"guarantees", guarantees}});
 }
 
-// Masters up to 0.4.0 send no code, only these texts.
-std::string_view quota_error_code(const http::Response& answer, const std::string& text) {
-  const std::string_view code = answer.headers.get("synod-error-code");
-  if (!code.empty() || text.find("; 'force'") == std::string::npos) {
-    return code;
-  }
-  return text.find("together guarantee") == std::string::npos ? "LimitBelowUsage"
-                                                              : "GuaranteesExceedCapacity";
-}
-
 // A limit below what is wanted is always set: nothing ends for it. Guarantees that the agents
 // cannot keep would stop all other folders.
 Status send_quota(Session& session, const Target& target, const Json& quota,
                   const std::vector<Amount>& amounts, bool must_fit) {
-  // Somebody else may have changed the other amounts. Masters up to 0.5.0 replace them all.
+  // Somebody else may have changed the other amounts.
   std::string only;
   for (const Amount& amount : amounts) {
     only += (amount.is_guaranteed ? "guarantees." : "limits.") + amount.name + ",";
@@ -352,7 +342,7 @@ Status send_quota(Session& session, const Target& target, const Json& quota,
     return {};
   }
   const std::string why = sentence_of(answer);
-  const std::string_view code = quota_error_code(answer, why);
+  const std::string_view code = answer.headers.get("synod-error-code");
   if (code == "LimitBelowUsage") {
     return send_quota(session, target, quota, amounts, false);
   }

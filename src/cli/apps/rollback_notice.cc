@@ -18,9 +18,7 @@ std::string rollback_notice(const json::Value& current, const json::Value& targe
     }
   }
   const std::int64_t from = current["instances"].as_int();
-  // A scheduler of 0.5.0 or earlier restores the count too.
-  const json::Value* told = version.find("rollback_instances");
-  const std::int64_t to = (told != nullptr ? *told : target["instances"]).as_int();
+  const std::int64_t to = version["rollback_instances"].as_int();
   const std::string count = from != to  ? fmt::format("instances {} -> {}", from, to)
                             : from == 0 ? "it stays stopped"
                                         : fmt::format("instances stay at {}", from);

@@ -100,18 +100,20 @@ std::string mark_in_words(const Json& version) {
                                                : mark;
 }
 
-// By its time, or by the number that `apply` and `history` print. "": the scheduler's choice, or,
-// with a scheduler of 0.4.0, the version before the current one.
+// By its time, or by the number that `apply` and `history` print. "": the scheduler's choice.
 Result<std::string> version_of(const Json& app, const std::string& typed) {
   const auto& versions = app["versions"].items();
   const std::string name(app["name"].as_string());
+  if (!versions.empty() && versions[0].find("rollback_instances") == nullptr) {
+    return scheduler_is_too_old();  // it would restore the count too
+  }
   if (typed.empty() && versions.size() > 1 && versions[0]["by"].as_string() == "synod") {
     return Error{ErrorCode::invalid_argument,
                  fmt::format("{0} was already rolled back automatically, because version {1} "
                              "failed; give a version number to deploy one anyway",
                              name, versions[1]["number"].as_int())};
   }
-  if (typed.empty() && app.find("status") != nullptr) {
+  if (typed.empty()) {
     for (const Json& version : versions) {
       if (version["rollback_target"].as_bool()) {
         return std::string(version["version"].as_string());
@@ -120,11 +122,6 @@ Result<std::string> version_of(const Json& app, const std::string& typed) {
     return Error{ErrorCode::not_found, name +
                                            " has no earlier stable version that differs; give a "
                                            "version number to deploy one anyway"};
-  }
-  if (typed.empty()) {
-    return versions.size() < 2
-               ? Result<std::string>(Error{ErrorCode::not_found, name + " has no earlier version"})
-               : std::string(versions[1]["version"].as_string());
   }
   std::string numbers;
   for (const Json& version : versions) {

@@ -127,28 +127,16 @@ int set_secret(Session& session, const Target& target, const SecretFlags& flags)
 }
 
 // 0: unknown.
-std::int64_t version_of_secret(Session& session, const Target& target, const std::string& place) {
-  const Json all = ask_rights(session, target, "GET", secrets_path).value_or({});
-  for (const Json& secret : all["secrets"].items()) {
-    if (secret["secret"].as_string() == place) {
-      return secret["version"].as_int();
-    }
-  }
-  return 0;
-}
-
 int go_back(Session& session, const Target& target, const SecretFlags& flags) {
   const std::string place = access::place_of_app(flags.words[1]);
-  // Masters of 0.6.0 recognize no repetition, and a second rollback undoes the first.
+  // Older masters recognize no repetition, and a second rollback undoes the first.
   const auto release = ask_rights(session, target, "GET", "/synod/v1/release");
-  const bool is_old = !release.ok() && release.error().code == ErrorCode::not_found;
-  const std::int64_t before = is_old ? version_of_secret(session, target, place) : 0;
+  if (!release.ok() && release.error().code == ErrorCode::not_found) {
+    return fail("secret", master_is_too_old());
+  }
   const auto answer = ask_rights(session, target, "POST", secrets_path + place, Json::object());
   if (!answer.ok()) {
     return fail("secret", answer.error());
-  }
-  if (before != 0 && version_of_secret(session, target, place) == before) {
-    return fail("secret", Error{ErrorCode::busy, place + " still has the same value; try again"});
   }
   if (flags.target.output == "json") {
     print_json(Json::object({{"secret", place}}));

@@ -54,7 +54,7 @@ Status keep_namespace_users(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(const json::Value used,
                    read_from_scheduler(session, target, "/synod/v1/rights/beyond"));
   if (used["user"].as_string().empty()) {
-    return {};  // a scheduler of 0.6.0
+    return scheduler_is_too_old();
   }
   std::set<std::string> namespaces;
   for (const json::Value& one : used["namespaces"].items()) {
@@ -103,7 +103,7 @@ Status keep_users_of_idle_volumes(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(const json::Value used,
                    read_from_scheduler(session, target, "/synod/v1/rights/beyond"));
   if (used["user"].as_string().empty()) {
-    return {};  // a scheduler of 0.6.0
+    return scheduler_is_too_old();
   }
   SYNOD_TRY_ASSIGN(const json::Value stored,
                    read_from_scheduler(session, target, "/synod/v1/stored-volumes"));

@@ -5,6 +5,7 @@
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
 #include "server/calls/rights_client.h"
+#include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/session/cluster_view.h"
 
@@ -71,9 +72,10 @@ int delete_route(Session& session, const Target& target, const std::string& type
 
 Result<json::Value> list_routes(Session& session, const Target& target) {
   auto all = change_jobs(session, target, "GET", "/synod/v1/routes", {});
-  return all.ok()                                   ? (*all)["routes"]
-         : all.error().code == ErrorCode::not_found ? json::Value::array()
-                                                    : all;
+  if (!all.ok()) {
+    return all.error().code == ErrorCode::not_found ? scheduler_is_too_old() : all.error();
+  }
+  return (*all)["routes"];
 }
 
 std::string route_table(const json::Value& routes) {

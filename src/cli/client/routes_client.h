@@ -21,7 +21,6 @@ Result<json::Value> route_definition(Session& session, const Target& target,
 // Returns the exit code.
 int delete_route(Session& session, const Target& target, const std::string& typed);
 
-// Empty if the app scheduler is of 0.6.0 or earlier.
 Result<json::Value> list_routes(Session& session, const Target& target);
 std::string route_table(const json::Value& routes);
 

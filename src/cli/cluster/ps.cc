@@ -51,11 +51,8 @@ std::string health_of(const Json& instance) {
   if (instance["primary"].as_bool() && instance["state"].as_string() == "healthy") {
     return "primary";
   }
-  if (const Json* state = instance.find("health_state")) {
-    return std::string(state->as_string() == "none" ? "-" : state->as_string());
-  }
-  const Json& healthy = instance["healthy"];  // all that a scheduler of 0.4.0 reports
-  return healthy.is_null() ? "-" : healthy.as_bool() ? "healthy" : "unhealthy";
+  const std::string_view state = instance["health_state"].as_string();
+  return std::string(state.empty() || state == "none" ? "-" : state);
 }
 
 std::vector<std::string> row_of(const Json& instance, const Json& app, const ClusterView& view) {

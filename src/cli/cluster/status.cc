@@ -142,8 +142,7 @@ std::string schedulers_line(const ClusterView& view) {
                      away.empty() ? "" : " (" + away + ")");
 }
 
-// The app schedulers, and the servers that the master expects and does not see. A master of 0.4.0
-// reports neither.
+// The app schedulers, and the servers that the master expects and does not see.
 std::string servers_lines(const ClusterView& view) {
   std::string schedulers;
   for (const Json& one : view.json["schedulers"].items()) {

@@ -32,7 +32,6 @@ constexpr Duration master_restart_timeout = Duration::seconds(10);
 constexpr Duration role_timeout = Duration::seconds(120);
 constexpr Duration expired_renewal_timeout = Duration::seconds(30);
 constexpr Duration agent_probe_timeout = Duration::seconds(5);
-constexpr int certificate_requests_max = 10;
 
 class TokenJoin {
  public:
@@ -245,20 +244,16 @@ class TokenJoin {
     }
   }
 
-  // A master of 0.6.0 also issues one in the second in which it has revoked that name.
   Result<json::Value> ask_for_certificate(const json::Value& request) {
-    for (int asked = 1;; ++asked) {
-      SYNOD_TRY_ASSIGN(json::Value answer, ask_controller(session_, target_, "join", request));
-      const std::string pem(answer["certificates"].as_string());
-      const auto chain = machine::certificates_in(pem);
-      if (chain.empty() || !machine::is_revoked(machine::revocations_in(pem), chain.front())) {
-        return answer;
-      }
-      if (asked == certificate_requests_max || !session_.wait(Duration::seconds(1))) {
-        return Error{ErrorCode::refused,
-                     "the master issues only revoked certificates: check its clock"};
-      }
+    SYNOD_TRY_ASSIGN(json::Value answer, ask_controller(session_, target_, "join", request));
+    const std::string pem(answer["certificates"].as_string());
+    const auto chain = machine::certificates_in(pem);
+    if (!chain.empty() && machine::is_revoked(machine::revocations_in(pem), chain.front())) {
+      return Error{ErrorCode::refused,
+                   "the master has issued a revoked certificate. It is older than 0.7.0, or its "
+                   "clock is wrong; repeat the command"};
     }
+    return answer;
   }
 
   Status enroll() {

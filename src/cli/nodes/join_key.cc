@@ -53,7 +53,7 @@ Result<std::set<std::string>> key_ids_in_use(Session& session, const KeyRequest&
   return ids;
 }
 
-// Masters of release 0.4.0, and those whose registry has no password, transfer no key.
+// Masters whose registry has no password transfer no key.
 Status use_known_key(Session& session, const KeyRequest& wanted, const Error& why) {
   SYNOD_TRY_ASSIGN(std::set<std::string> missing, key_ids_in_use(session, wanted));
   const bool has_secrets = !missing.empty();

@@ -162,9 +162,17 @@ std::string message_of(const http::Response& response, const Json& sent) {
   return text.empty() ? sentence_of(response) : text;
 }
 
+static Error is_too_old(const std::string& server) {
+  return {ErrorCode::unsupported, "this cluster's " + server +
+                                      " is older than 0.7.0. Upgrade the cluster, or use a synod "
+                                      "of its own release"};
+}
+
+Error scheduler_is_too_old() { return is_too_old("app scheduler"); }
+Error master_is_too_old() { return is_too_old("master"); }
+
 namespace {
 
-// Of a route that release 0.5.0 does not have.
 Result<Json> ask_new_route(Session& session, const Target& target, const char* method,
                            const std::string& path, const Json& body) {
   http::Request request;
@@ -176,7 +184,7 @@ Result<Json> ask_new_route(Session& session, const Target& target, const char* m
   }
   SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
   if (answer.status == 404) {
-    return Error{ErrorCode::unsupported, "the app scheduler runs an earlier release: upgrade it"};
+    return scheduler_is_too_old();
   }
   if (answer.status != 200) {
     return Error{ErrorCode::io, message_of(answer)};

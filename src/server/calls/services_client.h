@@ -27,6 +27,10 @@ std::int64_t count_of_tasks(const json::Value& app);
 Result<http::Response> call_services(Session& session, const Target& target, http::Request request,
                                      Duration timeout = Duration::seconds(5));
 
+// For a route or a field that every supported release has.
+Error scheduler_is_too_old();
+Error master_is_too_old();
+
 // /synod/v1/plan/loss. `lost`: a node or zone; "": each node in turn. unsupported: the app
 // scheduler is of an earlier release.
 Result<json::Value> ask_about_loss(Session& session, const Target& target, const std::string& lost);
