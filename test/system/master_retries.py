@@ -52,16 +52,19 @@ def losing_first_answers(masters):
 
 
 @contextlib.contextmanager
-def lacking(route, address, renamed=(b'', b'')):
-    """The server at this address, as a release without the route."""
+def lacking(route, address, renamed=(b'', b''), statuses=None):
+    """The server at this address, as a release without the route. With `statuses`, the route answers those first."""
     class Proxy(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
+            is_it = re.match(route, self.path)
             upstream = http.client.HTTPConnection(address, timeout=30)
-            upstream.request(self.command, '/missing' if re.match(route, self.path) else self.path,
+            upstream.request(self.command, '/missing' if is_it and statuses is None else self.path,
                              self.rfile.read(int(self.headers.get('Content-Length', 0))), dict(self.headers))
             answer = upstream.getresponse()
-            body = answer.read().replace(*renamed)
-            self.send_response_only(answer.status)
+            status, body = answer.status, answer.read().replace(*renamed)
+            if is_it and statuses:
+                status, body = statuses.pop(), b'{"message": "no way"}'
+            self.send_response_only(status)
             self.send_header('Content-Length', len(body))
             self.end_headers()
             self.wfile.write(body)
@@ -77,13 +80,30 @@ def old_servers_are_named(synod):
         with open(app := f'{cluster.directory}/web.json', 'w', encoding='utf-8') as file:
             json.dump({'id': '/web', 'cmd': 'sleep 999'}, file)
         scheduler = cluster.addresses('services')[0]
-        for route, command in (('applies', f'apply {app}'), ('plan/', f'plan {app}'), ('(nodes|drains)', 'drain a1')):
-            with lacking(f'/synod/v1/{route}', scheduler) as old, \
+        cluster.run('run', '--name', 'back', '--', 'sleep 999')
+        for route, command in (('applies', f'apply {app}'), ('plan/', f'plan {app}'), ('(nodes|drains)', 'drain a1'),
+                               ('routes', 'ingress hosts'), ('release', 'secret back /shop/key'),
+                               ('none', 'rollback back')):
+            with lacking(f'/synod/v1/{route}', scheduler, (b'rollback_instances', b'unknown')) as old, \
                     lacking(f'/synod/v1/{route}', cluster.addresses('master')[0],
                             (scheduler.encode(), old.encode())) as master:
                 done = subprocess.run([synod, *command.split(), '--master', master], capture_output=True, text=True,
                                       timeout=120, check=False)
                 demand(f'`{command}` ({done.stderr.strip()}) names it', 'older than 0.7.0' in done.stderr, True)
+
+
+def only_0_7_0_has_its_projects_planned_by_the_client(synod):
+    with Cluster(synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
+        with open(file := f'{cluster.directory}/compose.yaml', 'w', encoding='utf-8') as out:
+            out.write('services: {a: {image: box}}')
+        scheduler = cluster.addresses('services')[0]
+        for statuses, is_planned in ([404], True), ([429, 429], True), ([413], False):
+            with lacking('/synod/v1/projects/placement', scheduler, statuses=statuses) as busy, \
+                    lacking('$^', cluster.addresses('master')[0], (scheduler.encode(), busy.encode())) as master:
+                done = subprocess.run([synod, 'plan', file, '--master', master], capture_output=True, text=True,
+                                      timeout=120, check=False)
+            demand(f'the answers that are left ({done.stderr.strip()})', statuses, [])
+            demand(f'it is planned ({done.stderr.strip()})', 'no way' not in done.stderr, is_planned)
 
 
 def secrets_change_once(run):
@@ -135,8 +155,9 @@ def main():
             except Failed as failure:
                 print(f'FAILED {check.__name__}: {failure}', flush=True)
                 failed = True
-    old_servers_are_named(synod)
-    print('ok old_servers_are_named')
+    for check in old_servers_are_named, only_0_7_0_has_its_projects_planned_by_the_client:
+        check(synod)
+        print(f'ok {check.__name__}', flush=True)
     return int(failed)
 
 

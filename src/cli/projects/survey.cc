@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "cli/apps/change.h"
+#include "cli/client/waiting.h"
 #include "cli/projects/portable_files.h"
 #include "cli/projects/previous_release.h"
 #include "orchestration/compose/deployed/identity.h"
@@ -54,15 +54,21 @@ Result<projects::Plan> ask_for_placement(Session& session, const Target& target,
   request.target = "/synod/v1/projects/placement";
   request.headers.set("Content-Type", "application/json");
   request.body = json::to_string(to_json(asked));
-  SYNOD_TRY_ASSIGN(const http::Response answer,
-                   call_services(session, target, std::move(request), Duration::seconds(120)));
+  constexpr Duration timeout = Duration::seconds(120);
+  http::Response answer;
+  for (Waiting waiting(session, timeout);;) {
+    SYNOD_TRY_ASSIGN(answer, call_services(session, target, request, timeout));
+    if (answer.status != 429 || !waiting.goes_on()) {
+      break;
+    }
+  }
   survey.is_of_previous_release = answer.status == 404;
   if (answer.status == 404 && open.project.is_portable) {
     return Error{ErrorCode::unsupported,
                  "a portable project needs a cluster of release 0.8.0 or later; upgrade it, or run "
                  "this command on a node"};
   }
-  if (answer.status == 404 || answer.status == 413 || answer.status == 429) {
+  if (answer.status == 404) {
     return plan_in_client(session, target, open, survey, asked);
   }
   if (answer.status != 200) {

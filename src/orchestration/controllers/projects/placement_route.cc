@@ -25,12 +25,17 @@ class PlacementRoute {
     constexpr std::size_t body_size_max = 256 << 10;
     constexpr std::size_t plans_of_namespace_max = 4;
     constexpr std::size_t plans_max = 32;
-    auto asked = request.body.size() > body_size_max
-                     ? Error{ErrorCode::too_large, "the project is too large"}
-                     : plan_request_from(json::parse(request.body).value_or({}));
+    // Whoever may change everything takes the planner's time from nobody else.
+    const bool is_bounded = !request.pass.may_everywhere(access::Right::change);
+    auto asked = is_bounded && request.body.size() > body_size_max
+                     ? Error{ErrorCode::too_large, "the project is too large to plan"}
+                     : plan_request_from(json::parse(request.body).value_or({}), is_bounded);
     if (!asked.ok()) {
-      return responder.respond(services::refusal(
-          asked.error().code == ErrorCode::too_large ? 413 : 422, asked.error().message));
+      const std::string& why = asked.error().message;
+      return responder.respond(
+          asked.error().code == ErrorCode::too_large
+              ? services::refusal(413, why + ". Split it, or have an administrator deploy it")
+              : services::refusal(422, why));
     }
     // It tells only of what the caller may read, so the deployment is what is denied.
     const bool may_read = request.pass.may(access::Right::read, asked->group);

@@ -62,7 +62,7 @@ Json placement_keys_of(const Node& service) {
                                                           {text::shared_paths_label})));
 }
 
-Status check_model(const Node& services) {
+Status check_model(const Node& services, bool is_bounded) {
   constexpr std::size_t services_max = 200;
   constexpr std::size_t mounts_max = 1000;
   std::size_t mounts = 0;
@@ -72,8 +72,10 @@ Status check_model(const Node& services) {
               service["deploy"]["placement"]["constraints"].children.size();
     copies += service["volumes_from"].children.size();
   }
-  if (services.children.size() > services_max || mounts * copies > mounts_max) {
-    return Error{ErrorCode::too_large, "the project has too many services and mounts"};
+  if (is_bounded && (services.children.size() > services_max || mounts * copies > mounts_max)) {
+    return Error{ErrorCode::too_large,
+                 "the project has more than 200 services, or more than 1,000 mounts and "
+                 "constraints, which each `volumes_from` counts again"};
   }
   constexpr std::string_view prefix = "service:";
   for (const Node& service : services.children) {
@@ -142,7 +144,7 @@ Json to_json(const PlanRequest& request) {
        {"addresses", list_of(request.addresses)}});
 }
 
-Result<PlanRequest> plan_request_from(const Json& json) {
+Result<PlanRequest> plan_request_from(const Json& json, bool is_bounded) {
   PlanRequest request{std::string(json["group"].as_string()),
                       {},
                       json["stack"].as_bool(),
@@ -160,7 +162,7 @@ Result<PlanRequest> plan_request_from(const Json& json) {
     return Error{ErrorCode::invalid_argument,
                  "a project needs a name, a group, a directory and a model"};
   }
-  SYNOD_TRY(check_model(file.model["services"]));
+  SYNOD_TRY(check_model(file.model["services"], is_bounded));
   return request;
 }
 

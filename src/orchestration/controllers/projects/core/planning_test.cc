@@ -35,6 +35,20 @@ TEST(ProjectPlanning, the_server_gets_what_decides_the_plan_and_no_password) {
   }
 }
 
+TEST(ProjectPlanning, OnlyABoundedCallerIsLimitedTo200Services) {
+  json::Value services = json::Value::object();
+  for (int i = 0; i <= 200; ++i) {
+    services.set("s" + std::to_string(i), json::Value::object());
+  }
+  const auto request =
+      json::Value::object({{"name", "p"},
+                           {"group", "/p"},
+                           {"directory", "/p"},
+                           {"model", json::Value::object().set("services", services)}});
+  EXPECT_EQ(plan_request_from(request).error().code, ErrorCode::too_large);
+  EXPECT_TRUE(plan_request_from(request, false).ok());
+}
+
 TEST(ProjectPlanning, a_cycle_of_shared_networks_is_rejected) {
   const auto request = plan_request_from(*json::parse(R"({"name": "p", "group": "/p",
       "directory": "/p", "model": {"services": {"a": {"network_mode": "service:a"}}}})"));
