@@ -69,6 +69,25 @@ def a_link_does_not_lead_out(rig, _):
     expect_in(project.compose('up -d', code=1), 'leads out of the project')
 
 
+def a_path_of_the_nodes_need_not_be_on_the_laptop(rig, _):
+    """Neither form creates a missing source."""
+    rig.synod('acl limit /shop host_paths+=/mnt/photos,/mnt/gone')
+    for node in rig.nodes:
+        node.shell('mkdir -p /mnt/photos; echo cat >/mnt/photos/name')
+
+    def describe(project, path):
+        project.describe({'a': {**SERVER, 'volumes': ['v:/v:ro', {'type': 'bind', 'source': path, 'target': '/b'}]}},
+                         volumes={'v': {'driver_opts': {'type': 'none', 'o': 'bind', 'device': path}}})
+    project = Project(rig, 'shop/photos')
+    describe(project, '/mnt/photos')
+    project.compose('up -d')
+    project.sees('a', 'cat /v/name /b/name', 'cat\ncat')
+    project.compose('down')
+    on_a_node = Project(rig, 'shop/gone', 'root', rig[1])
+    describe(on_a_node, '/mnt/gone')
+    expect_in(on_a_node.compose('up -d', code=1), 'does not exist')
+
+
 def an_image_file_belongs_to_its_namespace(rig, site):
     said = site.shell('skopeo copy -q docker://busybox docker-archive:../image.tar; '
                       'synod run --name shop/file --image ../image.tar -- sh -c "sleep 9999"')
@@ -179,6 +198,7 @@ def test(rig, check):
     rig.laptop.shell('install -d -o ann /srv/shop; install -d -o pia /srv/pay')
     run_checks(check, (files_travel, an_unchanged_up_uploads_and_restarts_nothing, only_unchanged_volumes_are_refreshed,
                        data_outlives_down_and_a_change_of_mounts, a_link_does_not_lead_out,
+                       a_path_of_the_nodes_need_not_be_on_the_laptop,
                        an_image_file_belongs_to_its_namespace, a_project_on_a_node_is_converted_with_its_data,
                        a_renamed_checkout_does_not_start_empty, one_of_several_copies_is_not_overwritten,
                        a_full_disk_stops_no_service, it_outlives_a_power_cut), rig, Project(rig, 'shop/site'))

@@ -29,7 +29,10 @@ void add_bind(const Node& mount, Draft* draft, Json* volumes) {
   }
   const bool is_here = (!draft->site.is_stack && !draft->project.is_portable) ||
                        is_within(draft->project.directory, source);
-  if (is_here && !is_true(mount["bind"]["create_host_path"]) && !draft->files.exists(source)) {
+  // Until the project is placed, another path may still turn out to be a node's.
+  const bool must_be_here = is_within(draft->project.directory, source) ||
+                            (is_here && draft->site.placement.agent_of(draft->service.key));
+  if (must_be_here && !is_true(mount["bind"]["create_host_path"]) && !draft->files.exists(source)) {
     draft->reject(mount, "volumes", "the source of the bind mount does not exist");
   }
   // A missing source is not created where only reading is allowed.
