@@ -92,12 +92,12 @@ def old_servers_are_named(synod):
                 demand(f'`{command}` ({done.stderr.strip()}) names it', 'older than 0.7.0' in done.stderr, True)
 
 
-def only_0_7_0_has_its_projects_planned_by_the_client(synod):
+def the_client_plans_what_the_scheduler_does_not(synod):
     with Cluster(synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
         with open(file := f'{cluster.directory}/compose.yaml', 'w', encoding='utf-8') as out:
             out.write('services: {a: {image: box}}')
         scheduler = cluster.addresses('services')[0]
-        for statuses, is_planned in ([404], True), ([429, 429], True), ([413], False):
+        for statuses, is_planned in ([404], True), ([429, 429], True), ([413], True), ([422], False):
             with lacking('/synod/v1/projects/placement', scheduler, statuses=statuses) as busy, \
                     lacking('$^', cluster.addresses('master')[0], (scheduler.encode(), busy.encode())) as master:
                 done = subprocess.run([synod, 'plan', file, '--master', master], capture_output=True, text=True,
@@ -155,7 +155,7 @@ def main():
             except Failed as failure:
                 print(f'FAILED {check.__name__}: {failure}', flush=True)
                 failed = True
-    for check in old_servers_are_named, only_0_7_0_has_its_projects_planned_by_the_client:
+    for check in old_servers_are_named, the_client_plans_what_the_scheduler_does_not:
         check(synod)
         print(f'ok {check.__name__}', flush=True)
     return int(failed)

@@ -68,7 +68,8 @@ Result<projects::Plan> ask_for_placement(Session& session, const Target& target,
                  "a portable project needs a cluster of release 0.8.0 or later; upgrade it, or run "
                  "this command on a node"};
   }
-  if (answer.status == 404) {
+  // The scheduler limits the time that a team's plan takes, but 0.7.0 deployed any size.
+  if (answer.status == 404 || answer.status == 413) {
     return plan_in_client(session, target, open, survey, asked);
   }
   if (answer.status != 200) {

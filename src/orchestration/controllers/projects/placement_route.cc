@@ -31,11 +31,8 @@ class PlacementRoute {
                      ? Error{ErrorCode::too_large, "the project is too large to plan"}
                      : plan_request_from(json::parse(request.body).value_or({}), is_bounded);
     if (!asked.ok()) {
-      const std::string& why = asked.error().message;
-      return responder.respond(
-          asked.error().code == ErrorCode::too_large
-              ? services::refusal(413, why + ". Split it, or have an administrator deploy it")
-              : services::refusal(422, why));
+      return responder.respond(services::refusal(
+          asked.error().code == ErrorCode::too_large ? 413 : 422, asked.error().message));
     }
     // It tells only of what the caller may read, so the deployment is what is denied.
     const bool may_read = request.pass.may(access::Right::read, asked->group);
