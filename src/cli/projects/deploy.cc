@@ -127,8 +127,10 @@ class Deployer {
   }
 
   Status pull(const ChangeOptions& options) {
-    SYNOD_TRY_ASSIGN(Digests digests, resolve_images(session_, target_, open_, survey_, site_,
-                                                     translation_, choices_.pulls, options));
+    const bool stops_first = !files_.can_resume_writers() && !files_.writers(survey_.apps).empty();
+    SYNOD_TRY_ASSIGN(Digests digests,
+                     resolve_images(session_, target_, open_, survey_, site_, translation_,
+                                    choices_.pulls, stops_first, options));
     for (const auto& [service, digest] : digests) {
       if (const auto before = site_.digests.find(service);
           before != site_.digests.end() && before->second != digest) {

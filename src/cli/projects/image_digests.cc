@@ -43,6 +43,7 @@ struct ServiceImage {
   bool is_deployed = false;  // with this `image`
   bool may_fail = false;     // the agents are a guess, which the service's constraints may exclude
   std::string login = {};
+  bool is_needed_now = false;  // on each of its agents
 };
 
 // Those that it is tied to or runs on; else any one, which resolves the tag for all.
@@ -72,7 +73,7 @@ void choose_agents(const Survey& survey, const compose::Site& site, const json::
 // What its agents have answered.
 struct Resolution {
   std::set<std::string> digests = {};
-  std::optional<Error> failure = {};  // only if no agent has the image
+  std::optional<Error> failure = {};  // only if no agent has the image, or all need it
 };
 
 Resolution resolution_of(const ServiceImage& one, const PullOutcomes& outcomes) {
@@ -87,7 +88,7 @@ Resolution resolution_of(const ServiceImage& one, const PullOutcomes& outcomes) 
       found.failure = outcome.error();
     }
   }
-  found.failure = has_image ? std::nullopt : found.failure;
+  found.failure = has_image && !one.is_needed_now ? std::nullopt : found.failure;
   return found;
 }
 
@@ -126,7 +127,8 @@ class ImageResolver {
         one.service + ": " +
         (was_asked ? failure.message
                    : "no agent could be asked to pull " + one.image + ": " + failure.message);
-    if (pulls_ == Pulls::always || (was_asked && !one.is_deployed && !one.may_fail)) {
+    if (pulls_ == Pulls::always || one.is_needed_now ||
+        (was_asked && !one.is_deployed && !one.may_fail)) {
       return Error{ErrorCode::io, why + "; nothing was changed"};
     }
     fmt::print(stderr, " warning: {}; {}\n", why,
@@ -159,7 +161,7 @@ Digests deployed_digests(const OpenProject& open, const Survey& survey) {
 Result<Digests> resolve_images(Session& session, const Target& target, const OpenProject& open,
                                const Survey& survey, const compose::Site& site,
                                const compose::Translation& translation, Pulls pulls,
-                               const ChangeOptions& options) {
+                               bool stops_first, const ChangeOptions& options) {
   SYNOD_TRY_ASSIGN(const json::Value all, ask_services(session, target, ""));
   std::map<std::string, json::Value> running;  // by app ID
   for (const json::Value& app : all["apps"].items()) {
@@ -181,14 +183,21 @@ Result<Digests> resolve_images(Session& session, const Target& target, const Ope
         compose::replicas_of(service) != 0 &&
         (!one.is_deployed || one.refreshes || pulls != Pulls::changed)) {
       choose_agents(survey, site, running[std::string(app.app["id"].as_string())], service, &one);
-      if (const auto login = site.logins.find(app.service); login != site.logins.end()) {
-        one.login = login->second.config;
-        // Only its tasks can read a stored login.
-        if (one.login.empty() && pulls != Pulls::always) {
-          continue;
-        }
+      const auto login = site.logins.find(app.service);
+      one.login = login == site.logins.end() ? "" : login->second.config;
+      // An agent pulls a deployed image again for another login.
+      one.is_needed_now = stops_first && (!one.is_deployed || !one.login.empty());
+      // Only its tasks can read a stored login.
+      const bool has_stored_login = login != site.logins.end() && one.login.empty();
+      if (has_stored_login && one.is_needed_now) {
+        return Error{ErrorCode::busy,
+                     fmt::format("{} must be pulled before the services stop, and that needs your "
+                                 "login. Nothing was changed; pass --with-registry-auth",
+                                 one.image)};
       }
-      images.push_back(std::move(one));
+      if (!has_stored_login || pulls == Pulls::always) {
+        images.push_back(std::move(one));
+      }
     }
   }
   ImageResolver resolver(pulls, site.digests);

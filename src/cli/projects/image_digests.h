@@ -23,9 +23,10 @@ Digests deployed_digests(const OpenProject& open, const Survey& survey);
 
 // Pulls the images of the services in `translation` where they will run. A stack and
 // `pull_policy: always` ask the registry. Returns `site.digests` with what has changed.
+// `stops_first`: services stop before the deployment, so no pull may be left to the scheduler.
 Result<Digests> resolve_images(Session& session, const Target& target, const OpenProject& open,
                                const Survey& survey, const compose::Site& site,
                                const compose::Translation& translation, Pulls pulls,
-                               const ChangeOptions& options);
+                               bool stops_first, const ChangeOptions& options);
 
 }  // namespace synod::cli
