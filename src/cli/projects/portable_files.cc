@@ -507,6 +507,19 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   const bool is_shared = is_mounted_by_others(open_, apps, services, one.volume);
   SYNOD_TRY(check_change(path, found, is_shared));
   const bool overwrites = is_overwritten(path);
+  // No container has started since the conversion, so the data is still in the deployed seed.
+  if (seed.sum.starts_with(converted_mark) && found["sum"].as_string().empty() && !overwrites &&
+      !is_being_converted(open_) && (state == "new" || state == "unchanged")) {
+    const std::string why = fmt::format(
+        "keeps its data, because it was a bind mount; `synod compose up --overwrite {}` replaces "
+        "it",
+        path);
+    if (one.is_file != open_.volume_paths.at(path)) {
+      return Error{ErrorCode::busy, fmt::format("{} is a {} here, and nothing was changed. It {}",
+                                                path, one.is_file ? "file" : "directory", why)};
+    }
+    return why;
+  }
   const bool changes_type = state != "new" && one.is_file != open_.volume_paths.at(path);
   const bool is_optional = state != "new" && !overwrites && !changes_type;
   // In a fresh checkout it is only a mount point.
