@@ -190,8 +190,11 @@ class Deployer {
       SYNOD_TRY(provide_image(*service));
     }
     SYNOD_TRY(files_.upload());
-    const projects::Names writers = files_.writers(survey_.apps);
+    projects::Names writers = files_.writers(survey_.apps);
     const bool suspends = files_.can_resume_writers();
+    if (open_.project.is_portable && suspends) {
+      SYNOD_TRY(pause_.take_over(open_.key(), survey_.apps, translation_, &writers));
+    }
     const projects::Names stopped = suspends ? projects::Names() : writers;
     if (open_.project.is_portable && !images_before_.empty()) {
       files_.describe(&site_);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/client/waiting.h"
+#include "cli/projects/survey.h"
 #include "server/calls/services_client.h"
 
 namespace synod::cli {
@@ -20,6 +21,35 @@ bool has_been_started(const json::Value& task) {
 
 }  // namespace
 
+Status Pause::take_over(const projects::Key& project, const json::Value::Array& apps,
+                        const compose::Translation& next, projects::Names* ids) {
+  std::map<std::string, std::int64_t> absent;
+  for (const json::Value& app : apps) {
+    const auto is_it = [&app](const compose::ServiceApp& one) {
+      return one.app["id"] == app["id"];
+    };
+    if (app["tasksRunning"].as_int() < app["instances"].as_int() &&
+        std::ranges::any_of(next.apps, is_it)) {
+      absent[std::string(app["id"].as_string())] = app["instances"].as_int();
+    }
+  }
+  if (absent.empty()) {
+    return {};
+  }
+  SYNOD_TRY_ASSIGN(const json::Value listed,
+                   ask_scheduler(session_, target_, "GET", "/synod/v1/operations"));
+  if (std::ranges::any_of(listed["operations"].items(), [&project](const json::Value& one) {
+        const std::string_view step = one["step"].as_string();
+        return one["path"].as_string() == project.group && (step == "suspend" || step == "pause");
+      })) {
+    for (const auto& [id, count] : absent) {
+      ids->insert(id);
+      running_before_[id.substr(1)] = count;
+    }
+  }
+  return {};
+}
+
 Status Pause::begin(const projects::Key& project, const json::Value::Array& apps,
                     const projects::Names& ids, bool suspends, Duration length) {
   request_ = {
@@ -30,7 +60,7 @@ Status Pause::begin(const projects::Key& project, const json::Value::Array& apps
       continue;
     }
     if (suspends) {
-      running_before_[id.substr(1)] = app["tasksRunning"].as_int();
+      running_before_.try_emplace(id.substr(1), app["tasksRunning"].as_int());
     } else if (app["mode"].as_string() == "global") {
       request_.start.insert(id);
       request_.changes.set(id, json::Value::object({{"constraints", app["constraints"].items()}}));

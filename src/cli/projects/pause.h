@@ -5,6 +5,7 @@
 #pragma once
 
 #include "cli/projects/operation.h"
+#include "orchestration/compose/translate.h"
 
 namespace synod::cli {
 
@@ -13,6 +14,10 @@ class Pause {
   Pause(Session& session, const Target& target, bool is_quiet)
       : session_(session), target_(target), operation_(session, target, {}, is_quiet) {}
 
+  // Adds to `ids` the apps of `next` that the pause of another command, perhaps a killed one, may
+  // keep from running. They too must run again before their update.
+  Status take_over(const projects::Key& project, const json::Value::Array& apps,
+                   const compose::Translation& next, projects::Names* ids);
   // `apps`: as they were before this command. `suspends`: they keep their definitions and their
   // resources. Otherwise they are scaled to 0, and the deployment that names id() starts them.
   Status begin(const projects::Key& project, const json::Value::Array& apps,
