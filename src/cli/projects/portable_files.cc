@@ -146,8 +146,8 @@ Status check_not_deployed(const OpenProject& open, const json::Value::Array& app
 }
 
 // Whether containers may have written the local files, through bind mounts.
-bool is_being_converted(const OpenProject& open) {
-  return !open.unconverted.empty() ||
+bool is_being_converted(const OpenProject& open, const std::string& path) {
+  return !open.unconverted.empty() || open.unfilled_paths.contains(path) ||
          (!open.was_portable && !open.flags.leaves_data && !open.directories.members().empty());
 }
 
@@ -187,6 +187,30 @@ std::set<std::string> find_unconverted(const json::Value::Array& apps, OpenProje
         (compose::writes_to_directories(app) || is_writing_one_off(app)) && !pin.empty()) {
       agents.insert(pin.substr(pin.find('=') + 1));
       open->unconverted.emplace(app["id"].as_string());
+    }
+  }
+  return agents;
+}
+
+// Their data is still only in the directories of their bind mounts. Returns the agents of those.
+Result<std::set<std::string>> find_unfilled(Session& session, const Target& target,
+                                            const json::Value::Array& apps,
+                                            const compose::VolumePaths& recorded,
+                                            OpenProject* open) {
+  std::set<std::string> agents;
+  for (const auto& [service, agent] : projects::by_service(open->project, open->directories)) {
+    for (const auto& [path, one] : open->paths) {
+      if (one.kind != PathKind::volume || !recorded.contains(path) ||
+          !one.services.contains(service) ||
+          !deployed_seed(*open, apps, one.volume).object.empty()) {
+        continue;
+      }
+      SYNOD_TRY_ASSIGN(const json::Value found,
+                       compare_with_seed(session, target, open->group, one.volume));
+      if (found["state"].as_string() == "new") {
+        open->unfilled_paths.insert(path);
+        agents.insert(agent);
+      }
     }
   }
   return agents;
@@ -290,6 +314,7 @@ Status choose_portability(Session& session, const Target& target, const json::Va
   SYNOD_TRY(release_unwritten_paths(session, target, apps, open));
   open->paths = compose::make_portable(&open->project, open->group, open->volume_paths, DiskFiles(),
                                        without_local_links);
+  const compose::VolumePaths recorded = open->volume_paths;
   for (const auto& [path, one] : open->paths) {
     if (one.kind == PathKind::volume) {
       open->volume_paths.try_emplace(path, one.is_file);
@@ -301,7 +326,9 @@ Status choose_portability(Session& session, const Target& target, const json::Va
   if (!open->was_portable && open->flags.name.empty()) {
     SYNOD_TRY(check_not_renamed(session, target, apps, *open));
   }
-  const std::set<std::string> agents = find_unconverted(apps, open);
+  SYNOD_TRY_ASSIGN(std::set<std::string> agents,
+                   find_unfilled(session, target, apps, recorded, open));
+  agents.merge(find_unconverted(apps, open));
   return agents.empty() ? Status() : check_data_is_here(session, target, agents);
 }
 
@@ -362,7 +389,7 @@ std::vector<std::string> PortableFiles::archiver(const std::string& path) const 
   }
   if (one.kind == PathKind::content) {
     words.emplace_back("--mtime=@0");
-  } else if (is_being_converted(open_)) {  // some programs keep their metadata in attributes
+  } else if (is_being_converted(open_, path)) {  // some programs keep their metadata in attributes
     std::ranges::replace(words, std::string("--format=gnu"), std::string("--format=posix"));
     words.insert(words.end(),
                  {"--xattrs", "--acls",
@@ -509,7 +536,7 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   const bool overwrites = is_overwritten(path);
   // No container has started since the conversion, so the data is still in the deployed seed.
   if (seed.sum.starts_with(converted_mark) && found["sum"].as_string().empty() && !overwrites &&
-      !is_being_converted(open_) && (state == "new" || state == "unchanged")) {
+      !is_being_converted(open_, path) && (state == "new" || state == "unchanged")) {
     const std::string why = fmt::format(
         "keeps its data, because it was a bind mount; `synod compose up --overwrite {}` replaces "
         "it",
@@ -542,7 +569,7 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
     return "keeps its data, because " + why;
   }
   const bool is_converted =
-      is_being_converted(open_) || (may_fill && seed.sum.starts_with(converted_mark));
+      is_being_converted(open_, path) || (may_fill && seed.sum.starts_with(converted_mark));
   seed.sum = (is_converted ? converted_mark : "") + sum;
   SYNOD_TRY(add_upload(path));
   // An agent fills only a volume that is empty.

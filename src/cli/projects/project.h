@@ -67,6 +67,9 @@ struct OpenProject {
   std::set<std::string> released_paths;  // that were volumes until this deployment
   compose::PortablePaths paths;          // if it is portable
   std::set<std::string> unconverted;     // its apps that still write to what is to become a volume
+  // Paths whose conversion was deployed, and taken down before a container had filled their
+  // volumes.
+  std::set<std::string> unfilled_paths = {};
 
   projects::Key key() const { return {group, project.name}; }
   compose::Site site() const { return {group, !why_a_stack.empty()}; }
