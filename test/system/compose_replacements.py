@@ -7,6 +7,7 @@ Needs root; 77 without, or where images cannot be run.
 """
 import base64
 import contextlib
+import glob
 import json
 import os
 import resource
@@ -159,11 +160,12 @@ def new_type_is_rejected(day, compose, name, *why):
     expect_in(said, 'could not start again', *why)
 
 
-def in_the_pause(day, compose, name, script):
-    """The next `up` runs the script once, while the service a has no task."""
-    day.hub.write(name, {'bin/tar': f'''#!/bin/sh
+def in_the_pause(day, compose, name, script, read=1):
+    """The next `up` runs the script once, while the service a has no task. Its second read is that of the import."""
+    day.hub.write(name, {'bin/reads': '', 'bin/tar': f'''#!/bin/sh
         export SYNOD_DIR={day.c.directory}
-        if ! {day.c.synod} ps {name}/a -o json | grep -q '"phase": *"running"' && rm "$0"; then ({script}) >&2; fi
+        if ! {day.c.synod} ps {name}/a -o json | grep -q '"phase": *"running"' && echo >>"${{0%/*}}/reads" &&
+          [ $(wc -l <"${{0%/*}}/reads") = {read} ] && rm "$0"; then ({script}) >&2; fi
         exec {shutil.which("tar")} "$@" '''})
     os.chmod(f'{compose.directory}/bin/tar', 0o755)
     compose.env['PATH'] = f'{compose.directory}/bin:{os.environ["PATH"]}'
@@ -241,38 +243,182 @@ def a_refresh_stops_nothing_that_would_wait_for_a_dependency(day):
         compose('down')
 
 
+def with_migration(day, name, word, code):
+    return day.compose(name, """services:
+      job: {image: box, command: [sh, -c, "exit %d"]}
+      a: {image: box, %s environment: {WORD: %s},
+          depends_on: {job: {condition: service_completed_successfully}}}""" % (code, WITH_SOURCES, word))
+
+
 def a_refresh_survives_a_failed_migration(day):
-    def version(word, code):
-        return day.compose('migrates', """services:
-          job: {image: box, command: [sh, -c, "exit %d"]}
-          a: {image: box, %s environment: {WORD: %s},
-              depends_on: {job: {condition: service_completed_successfully}}}""" % (code, WITH_SOURCES, word))
-    compose = version('one', 0)
+    compose = with_migration(day, 'migrates', 'one', 0)
     compose('up', '-d', '--portable')
     try:
         for word, code, serving in ('two', 1, 'one'), ('three', 2, 'one'), ('four', 0, 'four'):
-            refresh(day, version(word, code), 'migrates', word, code=min(code, 1))
+            refresh(day, with_migration(day, 'migrates', word, code), 'migrates', word, code=min(code, 1))
             expect('the version', day.inside('migrates/a', 'echo $WORD'), [serving])
     finally:
         compose('down')
 
 
-def a_refresh_survives_a_failed_pull(day):
-    def version(tag):
-        compose = day.compose('pulls', 'services: {a: {%s image: "%s/library/own:%d"}}'
-                              % (WITH_SOURCES, registry.host, tag))
-        compose.env['DOCKER_CONFIG'] = day.hub.write('docker', {'config.json': json.dumps(
-            {'auths': {registry.host: {'auth': base64.b64encode(b'ann:word').decode()}}})})
-        return compose
+def a_conversion_keeps_its_data_through_a_failed_migration(day):
+    compose = with_migration(day, 'retried', 'one', 0)
+    compose('up', '-d')
+    day.inside('retried/a', 'echo row >/conf/rows')
+    os.setxattr(f'{compose.directory}/conf/rows', 'user.id', b'kept')
+    try:
+        with_migration(day, 'retried', 'two', 1)('up', '-d', '--portable', '--wait-timeout=5', code=1)
+        with_migration(day, 'retried', 'two', 2)('up', '-d', '--wait-timeout=5', code=1)
+        os.rename(f'{compose.directory}/conf/rows', f'{compose.directory}/conf/sample')  # as in another checkout
+        with_migration(day, 'retried', 'three', 0)('up', '-d', '--wait-timeout=30')
+        expect('the data', day.inside('retried/a', 'echo $WORD; ls /conf; cat /conf/*'), ['three', 'rows', 'row'])
+        rows, = glob.glob(f'{day.c.directory}/*/volumes/retried.conf-*/rows')
+        expect('its attribute', os.getxattr(rows, 'user.id'), b'kept')
+    finally:
+        compose('down')
+
+
+def a_failed_conversion_is_completed_after_down(day):
+    compose = with_migration(day, 'resumed', 'one', 0)
+    compose('up', '-d')
+    day.inside('resumed/a', 'echo row >/conf/rows')
+    with_migration(day, 'resumed', 'two', 1)('up', '-d', '--portable', '--wait-timeout=5', code=1)
+    compose('down')
+    try:
+        with_migration(day, 'resumed', 'two', 0)('up', '-d')
+        day.hub.write('resumed', {'conf/rows': 'sample'})
+        compose('up', '-d')
+        expect('the data', day.inside('resumed/a', 'cat /conf/rows'), ['row'])
+    finally:
+        compose('down')
+
+
+def with_private_image(day, name, tag, password='word', more='}'):
     registry = day.hub.registry
     registry.private['library/own'] = 'ann:word'
     day.hub.push('own:1', registry.images['library/box', 'latest'])
-    version(1)('up', '-d', '--portable', '--with-registry-auth')
+    compose = day.compose(name, 'services: {a: {%s image: "%s/library/own:%s"%s}'
+                          % (WITH_SOURCES, registry.host, tag, more))
+    compose.env['DOCKER_CONFIG'] = day.hub.write('docker', {'config.json': json.dumps(
+        {'auths': {registry.host: {'auth': base64.b64encode(f'ann:{password}'.encode()).decode()}}})})
+    return compose
+
+
+def a_refresh_survives_a_failed_pull(day):
+    compose = with_private_image(day, 'pulls', 1)
+    compose('up', '-d', '--portable', '--with-registry-auth')
     try:
-        refresh(day, version(2), 'pulls', 'new', code=1)
+        refresh(day, with_private_image(day, 'pulls', 2), 'pulls', 'new', code=1)
         is_held(day, 'pulls/a', day.instances('pulls/a'), 'own:2', 'no instance was replaced')
     finally:
-        version(1)('down')
+        compose('down')
+
+
+def a_refresh_after_a_killed_one_survives_a_failed_pull(day):
+    """The repeated command may find the files as it wants them, and then has nothing to refresh."""
+    slow = """, depends_on: {db: {condition: service_healthy}}},
+      db: {image: box, %s command: [sh, -c, "rm -f /tmp/up; sleep 2; touch /tmp/up; exec serve"],
+           healthcheck: {test: test -e /tmp/up, interval: 300ms, retries: 99}}""" % WITH_SOURCES
+    for name, text in ('killed', 'new'), ('undone', ''):
+        compose = with_private_image(day, name, 1, more=slow)
+        compose('up', '-d', '--portable', '--with-registry-auth')
+        try:
+            in_the_pause(day, compose, name, f'kill -9 $(cat {compose.directory}/pid)')
+            compose.command[:0] = 'sh', '-c', 'echo $$ >pid; exec "$@"', 'sh'
+            day.hub.write(name, {'src/x': 'new'})
+            compose('up', '-d', code=-9)
+            with_private_image(day, name, 2, more=slow)
+            day.hub.write(name, {'src/x': text})
+            compose('up', '-d', '--wait-timeout=10', code=1)
+            wait_for(f'{name}/a to run', lambda name=name: phases(day, f'{name}/a') == ['running'], 20, 0.2)
+        finally:
+            compose('down')
+
+
+def a_conversion_or_a_new_type_pulls_first(day):
+    def stops_nothing_until_it_can_pull(*flags):
+        before = day.instances('first/a')
+        for tag, password, more in ('typo', 'word', []), ('typo', 'word', [login]), (1, 'wrong', [login]):
+            version = with_private_image(day, 'first', tag, password)
+            said = version('up', '-d', '--wait-timeout=5', *flags, *more, code=1)
+            expect(f'the instances after {tag} and {password}', day.instances('first/a'), before)
+            expect_in(said, 'othing was changed')
+        with_private_image(day, 'first', 1)('up', '-d', *flags)
+        is_replaced(day, 'first/a', before)
+    login = '--with-registry-auth'
+    compose = with_private_image(day, 'first', 1)
+    compose('up', '-d', login)
+    try:
+        stops_nothing_until_it_can_pull('--portable')
+        os.rmdir(f'{compose.directory}/conf')
+        day.hub.write('first', {'conf': 'new'})
+        stops_nothing_until_it_can_pull('--overwrite', 'conf')
+    finally:
+        compose('down')
+
+
+def meanwhile(day, name, script, read, code):
+    """A refresh, during which the script runs. Returns what the script has said, with its exit code."""
+    compose = day.compose(name, with_cpus(0.1, WITH_SOURCES))
+    compose('up', '-d', '--portable')
+    in_the_pause(day, compose, name, f'cd {compose.directory}; ({script}; echo "exit $?") >said 2>&1', read)
+    day.hub.write(name, {'src/x': 'new'})
+    compose('up', '-d', '--wait-timeout=30', code=code)
+    wait_for(f'{name}/a to run', lambda: day.c.run('ps', f'{name}/a', check=False).returncode == 0
+             and phases(day, f'{name}/a') == ['running'], 30, 0.2)
+    with open(f'{compose.directory}/said', encoding='utf-8') as said:
+        return compose, said.read()
+
+
+def a_second_refresh_takes_over(day):
+    compose, said = meanwhile(day, 'both', f'echo -n later >src/x; {day.c.synod} compose up -d', 1, 1)
+    expect_in(said, 'exit 0')
+    expect('the file', day.inside('both/a', 'cat /src/x'), ['later'])
+    compose('down')
+
+
+def a_backup_during_a_refresh_resumes_nothing(day):
+    compose, said = meanwhile(day, 'saved', f'{day.c.synod} volume backup saved all.tar --timeout=3s', 1, 0)
+    expect_in(said, 'is not running yet')
+    expect('the backup', os.path.getsize(f'{compose.directory}/all.tar') > 0, True)
+    expect('the file', day.inside('saved/a', 'cat /src/x'), ['new'])
+    compose('down')
+
+
+def a_refresh_spares_what_is_imported_meanwhile(day):
+    for read, code, answer, text in (1, 1, 'imported the volume', 'row'), (2, 0, 'is under way', 'new'):
+        name = f'filled{read}'
+        compose, said = meanwhile(day, name, f"""mkdir rows; echo row >rows/x; {day.c.synod} volume import --yes \\
+            $({day.c.synod} volume ls | grep -o '{name}.src-[0-9a-f]*') rows --for /{name} --timeout=3s""", read, code)
+        expect_in(said, answer)
+        expect('the file', day.inside(f'{name}/a', 'cat /src/x'), [text])
+        compose('down')
+
+
+def a_refresh_is_repeated_after_a_change_of_leader(day):
+    leader = next(one['address'] for one in day.c.status()['schedulers'] if one['leader'])
+    pid = next(one['pid'] for one in day.c.file()['processes'] if one['address'] == leader)
+    compose, _ = meanwhile(day, 'led', f'kill -9 {pid}', 2, 1)
+    refresh(day, compose, 'led', 'again')
+    compose('down')
+
+
+def a_refresh_keeps_what_the_old_version_then_writes(day):
+    def version(word):
+        return day.compose('writes', """services:
+          job: {image: box, command: [sh, -c, "echo %s >>/conf/runs"], %s}
+          a: {image: box, %s environment: {WORD: %s},
+              command: [sh, -c, "! grep new /src/x || echo $$WORD >>/src/log; exec serve"],
+              depends_on: {job: {condition: service_completed_successfully}}}""" % (
+            word, WITH_SOURCES, WITH_SOURCES, word))
+    version('one')('up', '-d', '--portable')
+    compose = version('two')
+    try:
+        refresh(day, compose, 'writes', 'new')
+        expect('what both have written', day.inside('writes/a', 'cat /src/log'), ['one', 'two'])
+        expect('the runs of the job', day.inside('writes/a', 'cat /conf/runs'), ['one', 'two'])
+    finally:
+        compose('down')
 
 
 def a_suspension_ends_with_its_pause(day):
@@ -470,12 +616,16 @@ def main():
                        a_refresh_gives_no_quota_to_a_job,
                        a_refresh_stops_nothing_that_would_wait_for_a_dependency,
                        a_refresh_survives_a_failed_migration,
-                       a_refresh_survives_a_failed_pull,
+                       a_refresh_survives_a_failed_pull, a_conversion_or_a_new_type_pulls_first,
+                       a_refresh_after_a_killed_one_survives_a_failed_pull,
+                       a_conversion_keeps_its_data_through_a_failed_migration, a_second_refresh_takes_over,
+                       a_backup_during_a_refresh_resumes_nothing, a_refresh_spares_what_is_imported_meanwhile,
+                       a_refresh_keeps_what_the_old_version_then_writes, a_failed_conversion_is_completed_after_down,
                        a_node_that_is_cordoned_during_a_stop_is_waited_for,
                        a_tag_is_pulled_first, an_image_with_a_login_is_pulled_first,
                        the_images_of_a_pod_are_pulled_first,
                        a_limit_of_open_files_is_at_most_the_agents, a_restart_waits_for_a_cordoned_node,
-                       a_suspension_ends_with_its_pause)
+                       a_suspension_ends_with_its_pause, a_refresh_is_repeated_after_a_change_of_leader)
     finally:
         hub.close()
     return 0

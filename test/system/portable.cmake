@@ -5,7 +5,7 @@ endforeach()
 synod_system_test(system_compose_uploads 400 ${system}
   "${CMAKE_CURRENT_LIST_DIR}/compose_uploads.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_compose_uploads PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_compose_replacements 400 ${system}
+synod_system_test(system_compose_replacements 700 ${system}
   "${CMAKE_CURRENT_LIST_DIR}/compose_replacements.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_compose_replacements PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_compose_large_upload 600 TIMED HUNT ${system}
