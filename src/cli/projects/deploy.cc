@@ -127,8 +127,10 @@ class Deployer {
   }
 
   Status pull(const ChangeOptions& options) {
-    SYNOD_TRY_ASSIGN(Digests digests, resolve_images(session_, target_, open_, survey_, site_,
-                                                     translation_, choices_.pulls, options));
+    const bool stops_first = !files_.can_resume_writers() && !files_.writers(survey_.apps).empty();
+    SYNOD_TRY_ASSIGN(Digests digests,
+                     resolve_images(session_, target_, open_, survey_, site_, translation_,
+                                    choices_.pulls, stops_first, options));
     for (const auto& [service, digest] : digests) {
       if (const auto before = site_.digests.find(service);
           before != site_.digests.end() && before->second != digest) {
@@ -188,8 +190,11 @@ class Deployer {
       SYNOD_TRY(provide_image(*service));
     }
     SYNOD_TRY(files_.upload());
-    const projects::Names writers = files_.writers(survey_.apps);
+    projects::Names writers = files_.writers(survey_.apps);
     const bool suspends = files_.can_resume_writers();
+    if (open_.project.is_portable && suspends) {
+      SYNOD_TRY(pause_.take_over(open_.key(), survey_.apps, translation_, &writers));
+    }
     const projects::Names stopped = suspends ? projects::Names() : writers;
     if (open_.project.is_portable && !images_before_.empty()) {
       files_.describe(&site_);
