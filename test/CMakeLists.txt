@@ -21,6 +21,8 @@ add_test(NAME ports_of_tests COMMAND /usr/bin/python3 -B
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ports_test.py")
 add_test(NAME purge_test COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/system/purge_test.py")
 synod_tests_of(test/system TESTS history_test ports_of_tests purge_test)
+add_test(NAME replicated_steps COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_steps.py")
+synod_tests_of(src/orchestration/agent/replicas TESTS replicated_steps)
 
 add_test(NAME docker_differences_test COMMAND /usr/bin/python3 -B -m sequences.differences_test
   WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/interop/docker")

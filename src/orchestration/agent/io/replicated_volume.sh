@@ -29,5 +29,8 @@ exchange_replicated() {
   cp -aT -- "$data" "$1"
   sync -f -- "$staged" "$1"
   "$3" exchange-paths "$staged" "$data"
+  sync -f -- "$data"
+  # A deposed primary closes its links before it lets a frozen flush return.
+  [ -e "$2" ] || { echo "the replicated volume has failed over to its other node" >&2 && exit 1; }
   rm -rf -- "$staged"
 }

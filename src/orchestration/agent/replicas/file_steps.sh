@@ -83,22 +83,36 @@ copy_and_verify() {
   [ "$(digest_of "$1")" = "$(digest_of "$2")" ] || fail "the copy of ${1##*/} differs from the original"
 }
 
-# The original stays, under a name that no task can mount.
+needs_import() { ! is_own_link "$1" && [ -d "volumes/$1" ]; }
+
+discard_unused_copies() {
+  for name in $IMPORTS; do
+    if needs_import "$name"; then rm -rf --one-file-system -- "$top/volumes/$name"; fi
+  done
+}
+
+# All are copied before the first is linked: after a failure, tasks restart on what the record calls
+# local volumes. The original stays, under a name that no task can mount.
 step_import_volumes() {
   is_mounted
+  trap discard_unused_copies EXIT
   for name in $IMPORTS; do
-    ! is_own_link "$name" || continue
-    aside=$name@set-aside-$ID
-    if [ -d "volumes/$name" ]; then
+    if needs_import "$name"; then
       rm -rf --one-file-system -- "$top/removed/$name"
       copy_and_verify "volumes/$name" "$top/volumes/$name"
+    else
+      is_own_link "$name" || [ -d "volumes/$name@set-aside-$ID" ] || fail "the volume $name is missing on this node"
+    fi
+  done
+  for name in $IMPORTS; do
+    aside=$name@set-aside-$ID
+    if needs_import "$name"; then
       [ ! -e "meta/volume_namespaces/$name" ] || cp -- "meta/volume_namespaces/$name" "meta/volume_namespaces/$aside"
       mv -T -- "volumes/$name" "volumes/$aside"
     fi
-    [ -d "volumes/$aside" ] || fail "the volume $name is missing on this node"
-    ln -sT -- "$run/live/$name" "volumes/$name"
-    sync volumes
+    is_own_link "$name" || ln -sT -- "$run/live/$name" "volumes/$name"
   done
+  sync volumes
 }
 
 needs_export() { [ -d "$top/volumes/$1" ] && { is_own_link "$1" || [ ! -e "volumes/$1" ]; }; }
@@ -146,7 +160,9 @@ print_usage() {
   total=1
   for name in $IMPORTS; do
     usage=$(du -sm -- "volumes/$name" 2>/dev/null | cut -f1)
-    total=$((total + ${usage:-0}))
+    count=$(du -s --inodes -- "volumes/$name" 2>/dev/null | cut -f1)
+    count=$((${count:-0} / 128)) # step_format makes 128 inodes for each MiB
+    total=$((total + (${usage:-0} > count ? ${usage:-0} : count)))
   done
   [ -z "$IMPORTS" ] || printf ',"import_mib":%s' "$total"
   [ -z "$(find "$top/verified" -mtime +30)" ] || printf ',"verify_due":true'
