@@ -117,8 +117,10 @@ void decide_copies(Resource& record, const Observation& seen, Bug bug) {
 
 void follow_files(Resource& record, const Files& files, const Observation& seen) {
   std::erase_if(record.volumes, [&](const auto& one) {
+    const bool stays_local = one.second == Content::to_import && record.stage == Stage::serving &&
+                             !files.volumes.contains(one.first);
     return !seen.used.contains(one.first) &&
-           (one.second == Content::to_create ||
+           (one.second == Content::to_create || stays_local ||
             (one.second == Content::ready && files.removed.contains(one.first)));
   });
   for (auto& [name, content] : record.volumes) {

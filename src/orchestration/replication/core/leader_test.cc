@@ -27,6 +27,25 @@ TEST(ReplicationLeader, AStandbyWithoutTheDataIsNotPromoted) {
   EXPECT_EQ(after_loss_of_primary(Stage::serving, {{"old", Content::to_import}}).primary.id, "a");
 }
 
+TEST(ReplicationLeader, AVolumeThatNoAppMountsAnyMoreIsNotImported) {
+  const Resource record{.stage = Stage::serving,
+                        .sync = Sync::current,
+                        .primary = {"a"},
+                        .standby = {"b"},
+                        .volumes = {{"db", Content::ready}, {"large", Content::to_import}},
+                        .size_mib = 64};
+  const Observation seen{
+      .primary = Copy{{Link::connected, Disk::up_to_date, Disk::up_to_date, true},
+                      {},
+                      {.is_mounted = true, .import_mib = 9000, .volumes = {"db"}}},
+      .standby = Copy{{Link::connected, Disk::up_to_date}},
+      .used = {"db"},
+      .wants_switch = true};
+  const Resource next = decide(decide(record, seen).next, seen).next;
+  EXPECT_EQ(next.names(), std::set<std::string>{"db"});
+  EXPECT_EQ(next.stage, Stage::releasing);
+}
+
 TEST(ReplicationLeader, AnInterruptedExportFailsOver) {
   const Resource next = after_loss_of_primary(Stage::exporting, {{"db", Content::ready}});
   EXPECT_EQ(next.primary.id, "b");
