@@ -122,7 +122,9 @@ Next promote(Controller& controller, const Tracked& one, const std::string& agen
                                : is_down && !record.names(replication::Content::ready).empty();
   if (agent == record.primary.id &&
       (!is_down || (record.sync == replication::Sync::stale && !one.is_in_doubt))) {
-    return std::optional<Resource>();
+    controller.switch_over(record.id, false);
+    return record.stage == Stage::releasing ? Next(Error{ErrorCode::busy, "it is switching over"})
+                                            : std::optional<Resource>();
   }
   if (!is_down && record.sync == replication::Sync::current && is_complete &&
       holds_names(controller.links(), record, agent)) {
@@ -191,20 +193,21 @@ http::Response failure_of(const Error& error) {
                               error.message);
 }
 
+}  // namespace
+
 void change_resources(Controller& controller, const access::Pass& pass, const json::Value& asked,
-                      const std::shared_ptr<http::Responder>& to) {
+                      const Respond& respond) {
   const Next next = next_change(controller, pass, asked);
   if (!next.ok()) {
-    return to->respond(failure_of(next.error()));
+    return respond(failure_of(next.error()));
   }
   if (const std::optional<Resource>& record = *next) {
-    return controller.store(
-        *record, [&controller, pass, asked, to] { change_resources(controller, pass, asked, to); });
+    return controller.store(*record, [&controller, pass, asked, respond] {
+      change_resources(controller, pass, asked, respond);
+    });
   }
-  to->respond(listing_of(controller, pass, std::string(asked["target"].as_string())));
+  respond(listing_of(controller, pass, std::string(asked["target"].as_string())));
 }
-
-}  // namespace
 
 void serve(http::Router& router, const operations::FindLeader& leader, Controller& controller) {
   router.add(
@@ -213,11 +216,13 @@ void serve(http::Router& router, const operations::FindLeader& leader, Controlle
         to.respond(listing_of(controller, request.pass, request.query["target"]));
       }));
   router.add("POST", replicated_route, {access::Right::change, access::Where::behind},
-             operations::leader_route(leader, [&controller](const http::Request& request,
-                                                            http::Responder to) {
-               change_resources(controller, request.pass, json::parse(request.body).value_or({}),
-                                std::make_shared<http::Responder>(std::move(to)));
-             }));
+             operations::leader_route(
+                 leader, [&controller](const http::Request& request, http::Responder to) {
+                   const auto kept = std::make_shared<http::Responder>(std::move(to));
+                   change_resources(
+                       controller, request.pass, json::parse(request.body).value_or({}),
+                       [kept](http::Response answer) { kept->respond(std::move(answer)); });
+                 }));
   router.add("POST", "/synod/v1/stored-volumes/replicated/removal",
              {access::Right::change, access::Where::root},
              operations::leader_route(

@@ -17,6 +17,9 @@ json::Value row_of(const Controller& controller, const Tracked& one);
 void write_metrics(const Controller& controller, http::MetricsWriter& out);
 
 // api.cc
+using Respond = std::function<void(http::Response)>;
+void change_resources(Controller& controller, const access::Pass& pass, const json::Value& asked,
+                      const Respond& respond);
 void serve(http::Router& router, const operations::FindLeader& leader, Controller& controller);
 
 }  // namespace synod::services::replicas

@@ -72,10 +72,13 @@ std::set<std::string> set_aside_since_backup(const core::Core& core, const core:
   return names;
 }
 
-std::int64_t room_to_grow(const NodeReport& report, const std::string& id) {
-  const auto copy = report.copies.find(id);
-  return copy != report.copies.end() && copy->second.setup.is_in_group ? report.free_mib
-                                                                       : report.files_free_mib;
+std::int64_t room_to_grow(const NodeReport* report, const std::string& id, std::int64_t promised) {
+  if (report == nullptr) {
+    return 0;
+  }
+  const bool is_in_group = report->copies.contains(id) && report->copies.at(id).setup.is_in_group;
+  return std::max<std::int64_t>(
+      (is_in_group ? report->free_mib : report->files_free_mib) - promised, 0);
 }
 
 void follow_addresses(const NodeLinks& links, Resource* record) {
@@ -326,8 +329,8 @@ void Controller::store(Resource record, const Done& done) {
   wake();
 }
 
-void Controller::switch_over(const std::string& id) {
-  all_.at(id).switches_until = now() + Duration::seconds(600);
+void Controller::switch_over(const std::string& id, bool is_wanted) {
+  all_.at(id).switches_until = is_wanted ? now() + Duration::seconds(600) : Instant();
 }
 
 void Controller::expect_to_leave(const std::string& agent) {
@@ -362,7 +365,7 @@ void Controller::round() {
   Planner quotas = planner();
   for (auto& [id, one] : all_) {
     compare_records(one);
-    observe(one, quotas.size_mib_allowed(one.record));
+    observe(one, quotas);
     if (!one.storing) {
       one.is_in_doubt ? resolve_doubt(one) : advance(one);
       if (one.storing) {
@@ -554,7 +557,7 @@ void Controller::compare_records(Tracked& one) {
   }
 }
 
-void Controller::observe(Tracked& one, std::int64_t quota_mib) {
+void Controller::observe(Tracked& one, const Planner& quotas) {
   const Resource& record = one.record;
   replication::Observation& seen = one.seen = {};
   std::int64_t free_mib = INT32_MAX;
@@ -562,7 +565,8 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
     const std::string& agent = (is_primary ? record.primary : record.standby).id;
     Instant& reported_at = one.reported_at.try_emplace(agent, now()).first->second;
     const NodeReport* report = links_.report(agent);
-    free_mib = std::min(free_mib, report == nullptr ? 0 : room_to_grow(*report, record.id));
+    free_mib =
+        std::min(free_mib, room_to_grow(report, record.id, quotas.promised_mib(record, agent)));
     if (report != nullptr && report->copies.contains(record.id)) {
       if (const replication::Copy& copy = report->copies.at(record.id);
           copy.setup.epoch == record.epoch) {
@@ -579,7 +583,9 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
                  links_.answering_for((is_primary ? record.standby : record.primary).id));
   }
   seen.unchanged = now() - one.changed_at;
-  one.useful_at = is_standby_useful(record, seen) ? now() : one.useful_at;
+  if (is_standby_useful(record, seen) && !are_both_leaving(record)) {
+    one.useful_at = now();
+  }
   seen.standby_useless = std::min(now() - one.useful_at, links_.answering_for(record.primary.id));
   if (seen.primary && seen.primary->setup.is_open && !seen.primary->device.is_frozen &&
       !seen.primary->device.is_hung &&
@@ -587,7 +593,7 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
     one.available_at = now();
   }
   seen.may_import = now() >= one.imports_at;
-  seen.size_mib_allowed = std::min(record.size_mib + free_mib, quota_mib);
+  seen.size_mib_allowed = std::min(record.size_mib + free_mib, quotas.size_mib_allowed(record));
   one.no_spare.clear();
   const bool has_just_returned = links_.report(record.standby.id) != nullptr &&
                                  links_.answering_for(record.standby.id) < Duration::seconds(60);
@@ -600,6 +606,15 @@ void Controller::observe(Tracked& one, std::int64_t quota_mib) {
   }
   switch_if_shut_out(one);
   observe_users(one);
+}
+
+// Then the drain needs a spare. A cordon alone is no reason to give up a current copy.
+bool Controller::are_both_leaving(const Resource& record) const {
+  return nodes_ != nullptr && leaving_until_.contains(record.primary.id) &&
+         std::ranges::count_if(nodes_->nodes, [&record](const placement::Node& node) {
+           return record.has_member(node.id) &&
+                  node.availability == placement::Availability::drained;
+         }) == 2;
 }
 
 const placement::Node* Controller::recent_node(const Tracked& one,
@@ -731,6 +746,8 @@ void Controller::advance(Tracked& one) {
     one.imports_at = now() + Duration::seconds(has_failed ? 3600 : 0);
   } else if (record.is_ending && !next.is_ending && one.seen.primary) {
     one.export_failure = one.seen.primary->error;
+  } else if (next.names(replication::Content::to_import).empty()) {
+    one.failure.clear();
   }
   if (next != record || needs_new_epoch(record, callbacks_.zxid_epoch())) {
     store(next);

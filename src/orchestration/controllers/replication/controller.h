@@ -70,7 +70,7 @@ class Controller {
   Result<replication::Resource> plan(const core::App& app, bool may_start_empty = false);
   // Precondition: it is not being stored. This ends any doubt about it.
   void store(replication::Resource record, const Done& done = nullptr);
-  void switch_over(const std::string& id);
+  void switch_over(const std::string& id, bool is_wanted = true);
   // For a minute: its primary copies switch over, if it is cordoned.
   void expect_to_leave(const std::string& agent);
   Status expect_no_more_nodes();
@@ -101,7 +101,8 @@ class Controller {
   void search(Polls* polls);
   void adopt_from(const std::string& agent, const NodeReport& report);
   void compare_records(Tracked& one);
-  void observe(Tracked& one, std::int64_t quota_mib);
+  void observe(Tracked& one, const Planner& quotas);
+  bool are_both_leaving(const replication::Resource& record) const;
   const placement::Node* recent_node(const Tracked& one, const replication::Member& member) const;
   void observe_users(Tracked& one);
   void switch_if_shut_out(Tracked& one);

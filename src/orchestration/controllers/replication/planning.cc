@@ -249,6 +249,18 @@ std::int64_t Planner::free_number(std::uint64_t offset) const {
   return 0;
 }
 
+std::int64_t Planner::promised_mib(const Resource& record, const std::string& node) const {
+  const NodeReport* report = links.report(node);
+  std::int64_t total = 0;
+  for (const Resource* other : records) {
+    if (other->stage != Stage::deleting && other->has_member(node) && other->id != record.id) {
+      const bool has_copy = report != nullptr && report->copies.contains(other->id);
+      total += other->size_mib - (has_copy ? report->copies.at(other->id).setup.size_mib : 0);
+    }
+  }
+  return total;
+}
+
 std::int64_t Planner::size_mib_allowed(const Resource& record) const {
   constexpr std::size_t disk_index = 2;
   const auto folder = core.quotas().folders().find(record.name_space.substr(1));
@@ -308,16 +320,7 @@ std::string Planner::why_unfit(const Resource& record, const placement::Node& no
       copy->second.device.disk > replication::Disk::failed) {
     return "its old copy is better than a new one";
   }
-  std::int64_t free_mib = report->free_mib;
-  for (const Resource* other : records) {  // that it has yet to allocate
-    const auto copy = report->copies.find(other->id);
-    if (other->stage != Stage::deleting && other->id != record.id &&
-        (other->primary.id == node.id || other->standby.id == node.id)) {
-      free_mib -=
-          other->size_mib - (copy == report->copies.end() ? 0 : copy->second.setup.size_mib);
-    }
-  }
-  if (free_mib < record.size_mib) {
+  if (report->free_mib - promised_mib(record, node.id) < record.size_mib) {
     return fmt::format("its disk has no {} MiB to spare", record.size_mib);
   }
   if (const std::string name = taken_name(record, node.id);

@@ -40,6 +40,8 @@ struct Planner {
                                           const std::string& only = "") const;
   // The first from this offset on, in a circle; 0 if there is none.
   std::int64_t free_number(std::uint64_t offset) const;
+  // What other resources have yet to allocate on that node.
+  std::int64_t promised_mib(const replication::Resource& record, const std::string& node) const;
   // By the namespace's quota.
   std::int64_t size_mib_allowed(const replication::Resource& record) const;
 

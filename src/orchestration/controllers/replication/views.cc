@@ -44,7 +44,9 @@ Summary redundancy_of(const Tracked& one) {
             true};
   }
   if (record.sync != Sync::current || one.seen.standby_useless > Duration::seconds(10)) {
-    const std::string why = why_not_connected(one);
+    const std::string why = is_useful && record.sync == Sync::current
+                                ? "both of its nodes are drained"
+                                : why_not_connected(one);
     return {"Degraded",
             (why.empty() ? copy_in_words(record.standby, standby) : why) +
                 (one.no_spare.empty() ? "" : "; " + one.no_spare),
