@@ -23,6 +23,25 @@ def later_app_waits(rig, later):
     waits(rig, later)
 
 
+def a_user_returns_to_the_copies(rig, lost, interim):
+    """The app has run on an empty volume, because nothing showed that it had one."""
+    def advice():
+        said = ' '.join(rig.synod('status').split())
+        found = re.search(r'notes on \S+ .*?`synod (volume promote [^`]*)`', said)
+        demand(found and 'Healthy' not in said and 'once' not in found[0], said)
+        return found[1]
+    command = eventually(advice)
+    interim.writes(rig[4])
+    rig.synod(command, timeout=200)
+    primary = lost.copies()[0]
+    eventually(lambda: demand(list(interim.acknowledged.values())[-1][1] == primary.address, 'it has not moved'), 90)
+    log = '/var/lib/synod/agent/volumes/notes/log'
+    eventually(lambda: rig[4].shell(f'test -s {log} && cp {log} seen && sleep 2 && cmp {log} seen'), 20)
+    rig.apply(lost.app(cpus=0.05, mem=64))
+    lost.writes(primary)
+    demand('set aside' in (said := rig.synod('volume ls').replace('_', ' ')), said)
+
+
 def new_app_needs_consent(rig):
     """It could be one whose data is on a node that has not joined again."""
     new = Ledger(rig, '/shop/new')
@@ -41,6 +60,7 @@ def unlabelled_app_waits_for_the_administrator(rig, later):
     rig.laptop.shell('! synod node set --all-returned', 'ann')
     rig.synod('node set --all-returned')
     later.writes()
+    rig.wait_until_healthy()
 
 
 def test(rig, check):
@@ -55,6 +75,9 @@ def test(rig, check):
     standby = db.copies()[1]
     rig.synod(f'volume promote shop/db {standby.address}', timeout=200)
     db.writes(standby)
+    lost, interim = Ledger(rig, '/shop/notes'), Ledger(rig, '/shop/notes')
+    rig.apply(lost.app(cpus=0.05, mem=64, labels=LABELS), user='ann')
+    lost.writes()
 
     new = rig.boot(4)
     rig[1].copy('/root/saved', new)
@@ -65,10 +88,13 @@ def test(rig, check):
     rig.note_tokens(said)
     later = Ledger(rig, '/shop/later')
     check('an app that is newer than the backup waits', later_app_waits, rig, later)
+    rig.apply(interim.app(cpus=0.05, mem=64, labels={'synod.storage.replicas': '1'}))
+    interim.writes(new)
     at_once(lambda guest: rig.join(guest, 'worker', through=4), guests)
     check('it is replicated again', db.copies)
     rig.synod('restart shop/db', timeout=200)
     check('its app has every record', db.writes, standby)
+    check('a user chooses between two volumes', a_user_returns_to_the_copies, rig, lost, interim)
     check('an empty volume needs consent', new_app_needs_consent, rig)
     check('so does an unknown local one', unlabelled_app_waits_for_the_administrator, rig, later)
 

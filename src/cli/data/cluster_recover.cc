@@ -183,9 +183,9 @@ void print_next_steps(bool is_secure, const std::string& host, const ClusterFlag
                      "reaching this one, they can form a second cluster.\n"
                      " Remove each, where you are logged in: synod node remove NAME")
                 .c_str());
-  if (flags.await_nodes) {
-    std::puts(as_typed(" Once all others are back: synod node set --all-returned").c_str());
-  }
+  std::puts(as_typed(std::string(flags.await_nodes ? " Once" : " With replicated volumes, once") +
+                     " all others are back: synod node set --all-returned")
+                .c_str());
 }
 
 Result<int> recover_here(Session& session, const ClusterFlags& flags) {

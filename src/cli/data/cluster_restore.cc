@@ -172,8 +172,8 @@ class ClusterRestore {
           " awaits   all nodes; no task starts on a local volume until you confirm, as below");
     } else if (!backup_.manifest["local"].as_bool()) {
       std::puts(
-          " warning  without --await-nodes, an app can start on an empty or stale volume while the "
-          "node with its data is away");
+          " warning  without --await-nodes or replicated volumes, an app can start on an empty or "
+          "stale volume while the node with its data is away");
     }
     return await_nodes(state, masters_path(), awaits_nodes_, survivors, session_.lane().wall());
   }

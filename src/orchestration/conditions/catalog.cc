@@ -24,6 +24,8 @@ constexpr Type types[] = {
     {"StateNotWritten", "cluster", critical, true, "Check the coordinators' disks and logs."},
     {"NoAgents", "cluster", critical, true, "Start an agent, or add a node: synod join"},
     {"AgentsDrained", "cluster", warning, true, "End a drain: synod drain --off NODE"},
+    {"NodesAwaited", "cluster", warning, true,
+     "Once all nodes that survived have joined again: synod node set --all-returned"},
     {"OverlayBroken", "cluster", critical, true, "Check the firewalls between the nodes."},
     {"PortBlocked", "cluster", critical, true, "Open it in the firewall."},
     {"ServiceTableStale", "cluster", warning, true,
@@ -92,7 +94,7 @@ Condition make(std::string_view code, std::string cause, std::string object, std
 bool needs_app_scheduler(const Condition& condition) {
   return condition.path.size() > 1 || condition.code == "ApplyFailed" ||
          condition.code == "CertificateProblem" || condition.code == "OverlayBroken" ||
-         condition.code == "PortBlocked";
+         condition.code == "PortBlocked" || condition.code == "NodesAwaited";
 }
 
 }  // namespace synod::conditions

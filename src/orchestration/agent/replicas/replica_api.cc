@@ -68,12 +68,28 @@ json::Value ReplicaApi::exchange(const json::Value& request) {
     json::Value copy = to_json(knows_devices_ ? replica.copy() : replication::Copy());
     copies.set(id, followed.contains(id) ? copy : copy.set("record", to_json(replica.record())));
   }
-  return json::Value::object({{"copies", std::move(copies)},
-                              {"address", address_()},
-                              {"inability", inability_ ? json::Value(*inability_) : json::Value()},
-                              {"free_mib", volume_group_.empty() ? free_mib() : group_free_mib_},
-                              {"files_free_mib", free_mib()},
-                              {"reaches", probe(replication::names_in(request["probe"]))}});
+  return json::Value::object(
+      {{"copies", std::move(copies)},
+       {"address", address_()},
+       {"inability", inability_ ? json::Value(*inability_) : json::Value()},
+       {"free_mib", volume_group_.empty() ? free_mib() : group_free_mib_},
+       {"files_free_mib", free_mib()},
+       {"has_volumes", has_volumes(replication::names_in(request["volumes"]))},
+       {"reaches", probe(replication::names_in(request["probe"]))}});
+}
+
+// By a listing, because following a link can block on a frozen device.
+json::Value ReplicaApi::has_volumes(const std::set<std::string>& names) const {
+  json::Value answers = json::Value::object();
+  if (names.empty()) {
+    return answers;
+  }
+  const auto listed = disk_.list(host_.work_dir + "/volumes");
+  for (const std::string& name : names) {
+    answers.set(name, listed.ok() ? std::ranges::count(*listed, name) != 0
+                                  : listed.error().code != ErrorCode::not_found);
+  }
+  return answers;
 }
 
 std::int64_t ReplicaApi::free_mib() const {

@@ -31,6 +31,7 @@ class ReplicaApi {
 
   json::Value exchange(const json::Value& request);
   json::Value probe(const std::set<std::string>& hosts);
+  json::Value has_volumes(const std::set<std::string>& names) const;
   std::int64_t free_mib() const;
   void load();
   void check_abilities();

@@ -71,8 +71,13 @@ Next replicate(Controller& controller, const access::Pass& pass, const std::stri
   return has_volumes ? Next(next) : rejected("no app in " + target + " has a named volume");
 }
 
-Next end_replication(const Controller& controller, const Tracked& one, bool loses_data) {
+Next end_replication(const Controller& controller, const Tracked& one, bool loses_data,
+                     bool is_named_by_id) {
   Resource record = one.record;
+  if (!one.rival.empty()) {
+    record.stage = Stage::deleting;
+    return loses_data && is_named_by_id ? Next(std::optional(record)) : rejected(choice_of(one));
+  }
   for (const core::Core::Entry* user : controller.users_of(record)) {
     if (!user->removed && core::asks_for_replicas(user->app)) {
       return rejected(
@@ -83,7 +88,7 @@ Next end_replication(const Controller& controller, const Tracked& one, bool lose
   const auto& primary = one.seen.primary;
   const NodeReport* node = controller.links().report(record.primary.id);
   if (controller.now() - one.available_at > Duration::seconds(20) &&
-      record.stage != Stage::creating) {
+      (record.stage != Stage::creating || one.is_in_doubt)) {
     for (const replication::Member& member : {record.primary, record.standby}) {
       const NodeReport* report = controller.links().report(member.id);
       if (report != nullptr && report->copies.contains(record.id) &&
@@ -114,6 +119,9 @@ Next promote(Controller& controller, const Tracked& one, const std::string& agen
   const Resource& record = record_for(agent, one.record, one.found);
   if (!record.has_member(agent)) {
     return rejected("the copies are on " + record.primary.name + " and " + record.standby.name);
+  }
+  if (one.is_confirmed && agent == one.record.primary.id) {
+    return std::optional(one.record);  // instead of its rival
   }
   const bool is_down =
       one.is_in_doubt || controller.now() - one.available_at > Duration::seconds(20);
@@ -166,9 +174,10 @@ Next next_change(Controller& controller, const access::Pass& pass, const json::V
     if (one->record.stage == Stage::deleting) {
       continue;
     }
-    Next next = one->storing    ? Error{ErrorCode::busy, "its replicated volumes are being changed"}
-                : agent.empty() ? end_replication(controller, *one, loses_data)
-                                : promote(controller, *one, agent, loses_data);
+    Next next = one->storing ? Error{ErrorCode::busy, "its replicated volumes are being changed"}
+                : agent.empty()
+                    ? end_replication(controller, *one, loses_data, target == one->record.id)
+                    : promote(controller, *one, agent, loses_data);
     if (!next.ok() || next->has_value()) {
       return next;
     }
@@ -193,10 +202,40 @@ http::Response failure_of(const Error& error) {
                               error.message);
 }
 
+// False if the request is about something else.
+bool change_superseded(Controller& controller, const access::Pass& pass, const json::Value& asked,
+                       const Respond& respond) {
+  const std::string target(asked["target"].as_string());
+  const auto found = std::ranges::find_if(controller.superseded(), [&](const auto& one) {
+    return target == one.first + std::string(superseded_suffix) &&
+           pass.may(access::Right::see, one.second.begin()->second.name_space);
+  });
+  if (found == controller.superseded().end()) {
+    return false;
+  }
+  const std::string id = found->first;
+  const auto done = [&controller, pass, target, respond] {
+    respond(listing_of(controller, pass, target));
+  };
+  if (const Status may = check_right(pass, found->second.begin()->second.name_space); !may.ok()) {
+    respond(failure_of(may.error()));
+  } else if (asked["replicate"] != json::Value(false) || !asked["lose_data"].as_bool()) {
+    respond(failure_of(
+        rejected("these copies are not in use. To delete them: `synod volume replicate " + target +
+                 " --off --lose-data`")));
+  } else if (!controller.delete_superseded(id, done)) {
+    respond(failure_of({ErrorCode::busy, "its replicated volumes are being changed"}));
+  }
+  return true;
+}
+
 }  // namespace
 
 void change_resources(Controller& controller, const access::Pass& pass, const json::Value& asked,
                       const Respond& respond) {
+  if (change_superseded(controller, pass, asked, respond)) {
+    return;
+  }
   const Next next = next_change(controller, pass, asked);
   if (!next.ok()) {
     return respond(failure_of(next.error()));

@@ -13,6 +13,8 @@ namespace synod::services::replicas {
 // views.cc
 conditions::Conditions conditions_of(const Controller& controller);  // of apps that wait for it
 std::vector<conditions::Object> objects_of(const Controller& controller);
+// Between a resource and its rival.
+std::string choice_of(const Tracked& one);
 json::Value row_of(const Controller& controller, const Tracked& one);
 void write_metrics(const Controller& controller, http::MetricsWriter& out);
 

@@ -28,13 +28,6 @@ bool needs_controller(const core::App& app) {
   return core::asks_for_replicas(app) || app.replaces_silent_after != Duration();
 }
 
-bool holds_any(const Resource& record, const std::string& name_space,
-               const std::set<std::string>& names) {
-  return record.stage != Stage::deleting && record.name_space == name_space &&
-         std::ranges::any_of(names,
-                             [&](const auto& name) { return record.volumes.contains(name); });
-}
-
 // As services/spec/storage/replicas.cc names them.
 std::string dropped_persistent_volume(const core::Core& core, const core::App& app) {
   const auto known = core.apps().find(app.name);
@@ -134,6 +127,12 @@ void Controller::lead(operations::Store& store, const std::vector<Bytes>& record
     }
   }
   search_.lead(store, callbacks_.zxid_epoch());
+  if (std::ranges::any_of(all_, [](const auto& one) { return one.second.is_in_doubt; }) ||
+      (!search_.is_complete() && std::ranges::any_of(core_.apps(), [](const auto& one) {
+        return core::asks_for_replicas(one.second.app);
+      }))) {
+    search_.await_all_nodes();
+  }
   Events events;
   publish(&events);  // before the first offer
   std::ranges::for_each(events, callbacks_.submit);
@@ -235,20 +234,8 @@ std::string Controller::why_not_pinned(const core::App& app) const {
   const auto known = core_.apps().find(app.name);
   return app.labels.contains(core::pin_label) &&
                  (known == core_.apps().end() || known->second.removed)
-             ? core::why_awaits(search_.absent_nodes(had_replicas_at_restore(), now()), core_, app)
+             ? core::why_awaits(search_.absent_nodes(now()), core_, app)
              : "";
-}
-
-// Then it is no cluster of 0.7.0, whose scripts deploy new volumes without `--all-returned`.
-bool Controller::had_replicas_at_restore() const {
-  return std::ranges::any_of(all_, [](const auto& one) {
-    return one.second.is_in_doubt || !one.second.record.lineage.empty();
-  });
-}
-
-Status Controller::expect_no_more_nodes() {
-  wake();
-  return search_.expect_no_more_nodes();
 }
 
 Users Controller::users_of(const Resource& record) const {
@@ -256,7 +243,8 @@ Users Controller::users_of(const Resource& record) const {
 }
 
 Planner Controller::planner() const {
-  Planner made{core_, index_, links_, is_surveyed_ ? nodes_.get() : nullptr, {}, failures_};
+  Planner made{core_, index_,    links_,     is_surveyed_ ? nodes_.get() : nullptr,
+               {},    failures_, superseded_};
   for (const auto& [id, one] : all_) {
     made.records.push_back(one.storing ? &*one.storing : &one.record);
   }
@@ -274,18 +262,25 @@ Result<Resource> Controller::plan(const core::App& app, bool may_start_empty) {
   Result<Resource> record = planner().resource_for(app);
   if (!record.ok()) {
     need_survey();
-  } else if (const auto known = all_.find(record->id); known != all_.end()) {
+    return record;
+  }
+  Resource added = *record;
+  if (const auto known = all_.find(record->id); known != all_.end()) {
     const Tracked& one = known->second;
     if (one.storing || one.is_in_doubt || one.record.is_ending) {
       return Error{ErrorCode::busy, "its replicated volumes are being changed"};
     }
-  } else if (!may_start_empty && !record->names(replication::Content::to_create).empty()) {
+    std::erase_if(added.volumes,
+                  [&one](const auto& volume) { return one.record.volumes.contains(volume.first); });
+  }
+  const bool creates = !added.names(replication::Content::to_create).empty();
+  if (!may_start_empty && (creates || (!added.volumes.empty() && awaits_all_nodes()))) {
     need_survey();  // it finds what a returning node has
     if (const std::string why = search_.why_incomplete(); !why.empty()) {
       return Error{ErrorCode::unreachable,
                    fmt::format("the cluster was restored, and a node may have its data: {}. To "
-                               "start with empty volumes: `synod volume replicate {} --lose-data`",
-                               why, app.name)};
+                               "start with {} volumes: `synod volume replicate {} --lose-data`",
+                               why, creates ? "empty" : "its present", app.name)};
     }
   }
   return record;
@@ -318,8 +313,9 @@ void Controller::store(Resource record, const Done& done) {
                 one.record = record;
                 one.changed_at = now();
                 one.storing.reset();
-                one.is_in_doubt = false;
-                one.found.clear();
+                if (one.is_in_doubt) {
+                  end_doubt(one);
+                }
                 one.seen = {};
                 scanned_revision_ = UINT64_MAX;
                 if (done) {
@@ -367,7 +363,7 @@ void Controller::round() {
     compare_records(one);
     observe(one, quotas);
     if (!one.storing) {
-      one.is_in_doubt ? resolve_doubt(one) : advance(one);
+      one.is_in_doubt ? resolve_doubt(one, &polls) : advance(one);
       if (one.storing) {
         quotas.records = planner().records;
       }
@@ -492,67 +488,6 @@ void Controller::survey(Polls* polls) {
     (*polls)[agent].at_least_every(is_awaited ? Duration::millis(500) : Duration::seconds(10));
     if (report != nullptr) {
       adopt_from(agent, *report);
-    }
-  }
-}
-
-void Controller::search(Polls* polls) {
-  for (const std::string& agent : search_.review(now(), polls)) {
-    adopt_from(agent, *links_.report(agent));
-  }
-  if (std::ranges::none_of(all_, [](const auto& one) { return one.second.is_in_doubt; })) {
-    search_.end_if_all_answered();
-  }
-  std::erase_if(superseded_, [&](const auto& one) {
-    const std::string& agent = one.second.primary.id;
-    (*polls)[agent].at_least_every(Duration::seconds(10));
-    return links_.report(agent) != nullptr && !links_.report(agent)->copies.contains(one.first);
-  });
-}
-
-void Controller::adopt_from(const std::string& agent, const NodeReport& report) {
-  for (const auto& [id, found] : report.records) {
-    const Resource& record = found;
-    if (!was_cluster_restored() || record.stage == Stage::deleting || !record.has_member(agent)) {
-      continue;
-    }
-    if (const auto known = all_.find(id); known != all_.end()) {
-      // Both of its former nodes may have been replaced.
-      if (known->second.is_in_doubt) {
-        known->second.found[agent] = record;
-      }
-      continue;
-    }
-    const auto has_its_volume = [&record](const auto& other) {
-      return holds_any(other.second.record, record.name_space, record.names());
-    };
-    if (std::ranges::any_of(all_, has_its_volume)) {
-      superseded_.emplace(id, record);
-    } else {
-      superseded_.erase(id);
-      all_.try_emplace(id, Tracked{record, now(), {}, true, {{agent, record}}});
-    }
-  }
-}
-
-void Controller::compare_records(Tracked& one) {
-  const Resource& record = one.record;
-  one.is_in_doubt |= may_be_restored(record, callbacks_.zxid_epoch());
-  for (const std::string& agent : record.nodes()) {
-    const NodeReport* report = links_.report(agent);
-    if (report == nullptr) {
-      continue;
-    }
-    if (const auto stored = report->records.find(record.id); stored != report->records.end()) {
-      one.is_in_doubt |= is_newer(stored->second, record);
-      if (overrules(record, stored->second)) {
-        one.rival_epoch = std::max(one.rival_epoch, stored->second.epoch);
-      }
-      if (one.is_in_doubt) {
-        one.found[agent] = stored->second;
-      }
-    } else if (one.is_in_doubt && !report->copies.contains(record.id)) {
-      one.found[agent] = Resource();
     }
   }
 }
@@ -766,12 +701,6 @@ void Controller::change_port(Tracked& one) {
   }
 }
 
-void Controller::resolve_doubt(Tracked& one) {
-  if (confirm(&one.record, one.found)) {
-    store(one.record);
-  }
-}
-
 void Controller::publish(Events* events) const {
   volumes::Replicated all;
   for (const auto& [id, one] : all_) {
@@ -787,12 +716,11 @@ void Controller::publish(Events* events) const {
       all[{record.name_space, name}] = {
           {record.primary.id, record.primary.name},
           can_take_over ? volumes::Node{record.standby.id, record.standby.name} : volumes::Node(),
-          !one.stops_users && is_available(record, one.seen, name)};
+          !one.stops_users && one.rival.empty() && is_available(record, one.seen, name)};
     }
   }
-  const bool is_strict = had_replicas_at_restore();
-  if (const core::AwaitedNodes nodes{search_.unlisted_nodes(is_strict, now()),
-                                     search_.possible_successors(is_strict, now())};
+  if (const core::AwaitedNodes nodes{search_.unlisted_nodes(now()),
+                                     search_.possible_successors(now())};
       nodes != core::awaited_nodes(core_)) {
     events->emplace_back(core::ChangeVolumes{now(), {core::await_nodes(nodes)}});
   }

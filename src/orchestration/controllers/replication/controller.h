@@ -20,7 +20,10 @@ struct Tracked {
   std::optional<replication::Resource> storing = {};  // no node gets an order meanwhile
   bool is_in_doubt = false;                           // likewise
   replication::StoredRecords found = {};              // on the nodes, while it is in doubt
-  std::int64_t rival_epoch = 0;                       // of a node's record that it overrules
+  bool is_confirmed = false;                          // by both of its nodes, while it is in doubt
+  // Another volume with one of its names, while it is in doubt. Only a user can choose then.
+  std::string rival = {};
+  std::int64_t rival_epoch = 0;  // of a node's record that it overrules
   bool stops_users = false;
   replication::Observation seen = {};
   std::map<std::string, Instant> reported_at = {};  // by node, with the epoch of that time
@@ -37,6 +40,9 @@ struct Tracked {
   std::string no_spare = {};      // why not
   std::string pull_failure = {};  // on the standby
 };
+
+// Follows the id of superseded copies, which a resource in use can have too.
+inline constexpr std::string_view superseded_suffix = "-unused";
 
 // Empty unless its copies try in vain.
 std::string why_not_connected(const Tracked& one);
@@ -70,6 +76,8 @@ class Controller {
   Result<replication::Resource> plan(const core::App& app, bool may_start_empty = false);
   // Precondition: it is not being stored. This ends any doubt about it.
   void store(replication::Resource record, const Done& done = nullptr);
+  // Precondition: it is in superseded(). False: ask again.
+  bool delete_superseded(const std::string& id, const Done& done);
   void switch_over(const std::string& id, bool is_wanted = true);
   // For a minute: its primary copies switch over, if it is cordoned.
   void expect_to_leave(const std::string& agent);
@@ -84,13 +92,14 @@ class Controller {
   Instant now() const { return lane_.now(); }
   const std::map<std::string, Tracked>& all() const { return all_; }
   const std::map<std::string, std::string>& unreplicated() const { return unreplicated_; }
-  // By id: found after a restore, when their volumes had been created again. They are left alone.
-  const std::map<std::string, replication::Resource>& superseded() const { return superseded_; }
+  const Superseded& superseded() const { return superseded_; }
+  // The resource that has one of these volumes; nullptr if there is none.
+  const Tracked* holder_of(const replication::Resource& volumes) const;
+  bool awaits_all_nodes() const { return search_.awaits_all_nodes(); }
   Users users_of(const replication::Resource& record) const;
 
  private:
   std::string why_not_pinned(const core::App& app) const;
-  bool had_replicas_at_restore() const;
   void wake();
   void round();
   void follow(const Tracked& one, Events* events) const;
@@ -98,9 +107,6 @@ class Controller {
   void scan_apps();
   void enlist_apps();
   void survey(Polls* polls);
-  void search(Polls* polls);
-  void adopt_from(const std::string& agent, const NodeReport& report);
-  void compare_records(Tracked& one);
   void observe(Tracked& one, const Planner& quotas);
   bool are_both_leaving(const replication::Resource& record) const;
   const placement::Node* recent_node(const Tracked& one, const replication::Member& member) const;
@@ -109,12 +115,19 @@ class Controller {
   void prefetch_images(Tracked& one);
   void advance(Tracked& one);
   void change_port(Tracked& one);
-  void resolve_doubt(Tracked& one);
   bool has_no_copy(const Tracked& one, const std::string& agent) const;
   void find_removed_nodes(const Polls& polls);
   void publish(Events* events) const;
   Planner planner() const;
   void need_survey();
+  // found_copies.cc
+  void search(Polls* polls);
+  void adopt_from(const std::string& agent, const NodeReport& report);
+  void adopt(const std::string& agent, const replication::Resource& record);
+  void compare_records(Tracked& one);
+  void resolve_doubt(Tracked& one, Polls* polls);
+  void end_doubt(Tracked& one);
+  std::string rival_of(const replication::Resource& record, Polls* polls) const;
 
   ports::Lane& lane_;
   const core::Core& core_;
@@ -124,7 +137,7 @@ class Controller {
   std::map<std::string, Tracked> all_;
   SilentNodes silent_{links_};
   RestoreSearch search_{links_, callbacks_.all_nodes, callbacks_.has_listed};
-  std::map<std::string, replication::Resource> superseded_;
+  Superseded superseded_;
   // As of the last scan.
   std::uint64_t scanned_revision_ = UINT64_MAX;
   UserIndex index_;

@@ -122,7 +122,7 @@ TEST_F(ReplicationController, ARecoveryUsesNoCopyWhileANodeMayStillAnswer) {
   EXPECT_EQ(known_volumes_waiting(), 0);
 }
 
-TEST_F(ReplicationController, OnlyARestoreWithReplicatedVolumesUsesNoCopyBeforeItsSurvivors) {
+TEST_F(ReplicationController, OnlyARestoreWithReplicatedVolumesUsesNoCopyUntilAllHaveReturned) {
   cluster().stored = {
       {"@replicated:search", R"({"searched_epoch":0,"survivors":{"5":"10.0.0.5"}})"}};
   lead_with_known_volumes(restored_epoch);
@@ -131,11 +131,9 @@ TEST_F(ReplicationController, OnlyARestoreWithReplicatedVolumesUsesNoCopyBeforeI
   on_nodes(resource("1", "2", 1));
   lead_with_known_volumes(restored_epoch + 1);
   EXPECT_EQ(known_volumes_waiting(), 2);
-  cluster().agents["5"] = {"10.0.0.5"};
-  core::Offers offers;
-  offers.offers.emplace_back().agent_id = "5";
-  std::optional<core::Event> narrowed;
-  run([&] { cluster().controller->hear(offers, &narrowed); });
+  rejoin({"5"}, resource("1", "2", 1));
+  EXPECT_EQ(known_volumes_waiting(), 2);
+  confirm_all_returned();
   EXPECT_EQ(known_volumes_waiting(), 0);
 }
 

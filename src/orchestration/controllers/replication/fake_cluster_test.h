@@ -74,7 +74,7 @@ class FakeCluster : public operations::Store {
     if (write.data) {
       stored[write.name] = *write.data;
     }
-    lane_.post([done] { done({}); });
+    lane_.after(write_time, [done] { done({}); });
   }
 
   void add_other_volume(const std::string& agent) {
@@ -103,6 +103,7 @@ class FakeCluster : public operations::Store {
   std::map<std::string, FakeAgent> agents;
   std::optional<Controller> controller;
   std::map<std::string, Bytes> stored;
+  Duration write_time;
 
  private:
   RestoreSearch::Names names() const {

@@ -25,6 +25,9 @@ NodeReport report_from(const json::Value& json, Instant asked_at) {
   for (const auto& [host, is_reached] : json["reaches"].members()) {
     report.reaches[host] = is_reached.as_bool();
   }
+  for (const auto& [name, has_it] : json["has_volumes"].members()) {
+    report.has_volumes[name] = has_it.as_bool();
+  }
   return report;
 }
 
@@ -61,6 +64,7 @@ void NodeLinks::poll(const Polls& polls) {
         json::to_string(json::Value::object({{"self", agent},
                                              {"records", std::move(records)},
                                              {"survey", poll.is_survey},
+                                             {"volumes", replication::list_of(poll.volumes)},
                                              {"probe", replication::list_of(poll.probes)}}));
     node.asked_at = now;
     node.call = client_.request(

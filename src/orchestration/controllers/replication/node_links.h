@@ -23,12 +23,14 @@ struct NodeReport {
   std::map<std::string, replication::Copy> copies = {};
   std::map<std::string, replication::Resource> records = {};  // that differ from those sent
   std::map<std::string, bool> reaches = {};
+  std::map<std::string, bool> has_volumes = {};  // a directory or a link of that name
 };
 
 struct Poll {
   Duration interval = Duration::seconds(3600);
   std::vector<const replication::Resource*> records;
   std::set<std::string> probes;
+  std::set<std::string> volumes;  // for has_volumes
   bool is_survey = false;
 
   void at_least_every(Duration wanted) { interval = std::min(interval, wanted); }

@@ -64,6 +64,13 @@ bool has_room(const placement::Node& node, const Users& users) {
 
 }  // namespace
 
+bool holds_any(const Resource& record, const std::string& name_space,
+               const std::set<std::string>& names) {
+  return record.stage != Stage::deleting && record.name_space == name_space &&
+         std::ranges::any_of(names,
+                             [&](const auto& name) { return record.volumes.contains(name); });
+}
+
 std::int64_t size_mib_of(const core::App& app) {
   const auto label = app.labels.find(core::replica_size_label);
   if (label == app.labels.end()) {
@@ -319,6 +326,12 @@ std::string Planner::why_unfit(const Resource& record, const placement::Node& no
       node.id == record.standby.id && copy != report->copies.end() &&
       copy->second.device.disk > replication::Disk::failed) {
     return "its old copy is better than a new one";
+  }
+  for (const auto& [id, by_node] : superseded) {
+    if (by_node.contains(node.id) &&
+        (id == record.id || holds_any(by_node.at(node.id), record.name_space, record.names()))) {
+      return "it has other data for these volumes; see `synod status`";
+    }
   }
   if (report->free_mib - promised_mib(record, node.id) < record.size_mib) {
     return fmt::format("its disk has no {} MiB to spare", record.size_mib);

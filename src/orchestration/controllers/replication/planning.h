@@ -5,9 +5,17 @@
 
 #include "orchestration/controllers/replication/node_links.h"
 #include "orchestration/controllers/replication/users.h"
+#include "orchestration/replication/core/leader.h"
 #include "orchestration/services/forecast/snapshot.h"
 
 namespace synod::services::replicas {
+
+// By id: copies that were found after a restore, when their volumes had other copies. Only a user
+// deletes them.
+using Superseded = std::map<std::string, replication::StoredRecords>;
+
+bool holds_any(const replication::Resource& record, const std::string& name_space,
+               const std::set<std::string>& names);
 
 // The label's value; 0 if there is none, and -1 if it is wrong.
 std::int64_t size_mib_of(const core::App& app);
@@ -31,6 +39,7 @@ struct Planner {
   const forecast::Snapshot* nodes;  // nullptr: they are not surveyed yet
   std::vector<const replication::Resource*> records;
   const std::map<std::string, int>& failures;  // by node: copies that did not work there
+  const Superseded& superseded;
 
   // The resource with the volumes of the app, and of all that share one with it. A new one has no
   // id. Error `busy`: it needs `nodes`.

@@ -61,6 +61,15 @@ json::Value removal_view(const Controller& controller, const std::string& agent)
       view.set("switching", fmt::format("the replicated volume {} is switching over", names));
     }
   }
+  for (const auto& [id, by_node] : controller.superseded()) {
+    if (by_node.contains(agent)) {
+      view.set(
+          "refusal",
+          fmt::format(
+              "it has data for {} from before the restore. See `synod status`, or pass --lose-data",
+              fmt::join(by_node.at(agent).names(), ", ")));
+    }
+  }
   return view.set("apps", replication::list_of(apps)).set("volumes", replication::list_of(volumes));
 }
 

@@ -34,13 +34,12 @@ void RestoreSearch::save() {
   for (const auto& [id, host] : survivors_) {
     survivors.set(id, host);
   }
-  store_->put(
-      {"@replicated:search",
-       json::to_string(json::Value::object({{"searched_epoch", searched_epoch_},
-                                            {"expects_nodes", expects_nodes_},
-                                            {"awaits_nodes", awaits_nodes_ && expects_nodes_},
-                                            {"survivors", std::move(survivors)}}))},
-      [](const Status&) {});
+  store_->put({"@replicated:search",
+               json::to_string(json::Value::object({{"searched_epoch", searched_epoch_},
+                                                    {"expects_nodes", expects_nodes_},
+                                                    {"awaits_nodes", awaits_all_nodes()},
+                                                    {"survivors", std::move(survivors)}}))},
+              [](const Status&) {});
 }
 
 void RestoreSearch::see_offer(const std::string& id, const std::string& name, Instant now) {
@@ -102,6 +101,12 @@ void RestoreSearch::end_if_all_answered() {
   }
 }
 
+void RestoreSearch::await_all_nodes() {
+  if (expects_nodes_ && !std::exchange(awaits_nodes_, true)) {
+    save();
+  }
+}
+
 Status RestoreSearch::expect_no_more_nodes() {
   if (std::exchange(expects_nodes_, false)) {  // one may have joined a moment ago
     is_complete_ = knows_nodes_ = false;
@@ -111,9 +116,9 @@ Status RestoreSearch::expect_no_more_nodes() {
   return is_complete_ ? Status() : Error{ErrorCode::busy, why_incomplete()};
 }
 
-std::set<std::string> RestoreSearch::absent_nodes(bool is_strict, Instant now) const {
+std::set<std::string> RestoreSearch::absent_nodes(Instant now) const {
   std::set<std::string> names;
-  if (expects_nodes_ && (is_strict || awaits_nodes_)) {
+  if (awaits_all_nodes()) {
     names.insert(core::any_absent_node);
   }
   const auto is_absent = [&](const std::string& id) {
@@ -125,30 +130,25 @@ std::set<std::string> RestoreSearch::absent_nodes(bool is_strict, Instant now) c
     }
   }
   for (const auto& [id, name] : awaited_) {
-    if (!is_complete_ && (is_strict || awaits_nodes_) && is_absent(id)) {
+    if (!is_complete_ && awaits_nodes_ && is_absent(id)) {
       names.insert(name);
     }
   }
   return names;
 }
 
-std::set<std::string> RestoreSearch::unlisted_nodes(bool is_strict, Instant now) const {
-  std::set<std::string> names = absent_nodes(is_strict, now);
+std::set<std::string> RestoreSearch::unlisted_nodes(Instant now) const {
+  std::set<std::string> names = absent_nodes(now);
   names.merge(nodes_about_to_answer(now));
   return names;
 }
 
 // Unless it was asked to, a cluster does not keep its databases down for a node that may be gone.
 // And a script for 0.7.0 may wait for the apps of one survivor before it joins the next.
-std::set<std::string> RestoreSearch::possible_successors(bool is_strict, Instant now) const {
-  if (awaits_nodes_) {
-    return unlisted_nodes(is_strict, now);
-  }
-  std::set<std::string> names = is_complete_ ? std::set<std::string>() : nodes_about_to_answer(now);
-  for (const auto& [id, host] : is_strict ? survivors_ : Names()) {
-    names.insert(host);
-  }
-  return names;
+std::set<std::string> RestoreSearch::possible_successors(Instant now) const {
+  return awaits_nodes_  ? unlisted_nodes(now)
+         : is_complete_ ? std::set<std::string>()
+                        : nodes_about_to_answer(now);
 }
 
 std::set<std::string> RestoreSearch::nodes_about_to_answer(Instant now) const {

@@ -32,20 +32,24 @@ class RestoreSearch {
   std::vector<std::string> review(Instant now, Polls* polls);
   // Precondition: all that was found is stored.
   void end_if_all_answered();
+  // As by `--await-nodes`. A cluster with replicated volumes is none of 0.7.0, whose scripts use
+  // volumes without `--all-returned`.
+  void await_all_nodes();
   // By an administrator's word. Error `busy` until the nodes have answered once more.
   Status expect_no_more_nodes();
 
+  bool is_complete() const { return is_complete_; }
+  bool awaits_all_nodes() const { return expects_nodes_ && awaits_nodes_; }
   bool is_active() const { return !is_complete_ || !awaited_.empty(); }
   // Why a node may have volumes that the cluster does not know; empty if none can.
   std::string why_incomplete() const;
-  // The names of the nodes that may have local volumes which the catalog lacks. `is_strict`: also
-  // those that nothing is known of, as after `cluster restore --await-nodes`.
-  std::set<std::string> unlisted_nodes(bool is_strict, Instant now) const;
+  // The names of the nodes that may have local volumes which the catalog lacks.
+  std::set<std::string> unlisted_nodes(Instant now) const;
   // Those that are not about to answer.
-  std::set<std::string> absent_nodes(bool is_strict, Instant now) const;
+  std::set<std::string> absent_nodes(Instant now) const;
   // Those that are also awaited for the volumes that the catalog knows. If a volume was restored
   // elsewhere while its node was away, only its new node can tell that the former copy is stale.
-  std::set<std::string> possible_successors(bool is_strict, Instant now) const;
+  std::set<std::string> possible_successors(Instant now) const;
 
  private:
   std::set<std::string> nodes_about_to_answer(Instant now) const;

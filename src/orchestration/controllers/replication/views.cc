@@ -82,6 +82,9 @@ Summary summary_of(const Tracked& one, Instant now) {
             "volume promote APP NODE --lose-data`",
             true};
   }
+  if (!one.rival.empty()) {
+    return {"Unavailable", choice_of(one), true};
+  }
   if (one.is_in_doubt) {
     return {"Unavailable",
             fmt::format("the cluster was restored, so both {} and {} must report",
@@ -105,7 +108,42 @@ std::string volume_names(const Resource& record) {
   return fmt::to_string(fmt::join(record.names(), ", "));
 }
 
+conditions::Object superseded_object(const Controller& controller,
+                                     const replication::StoredRecords& by_node) {
+  const auto& [agent, record] = *by_node.begin();
+  const std::string name = record.id + std::string(superseded_suffix);
+  const std::string text =
+      fmt::format("{} has other data for {}, from before the restore, in replicas/{}",
+                  (record.primary.id == agent ? record.primary : record.standby).name,
+                  volume_names(record), record.id);
+  conditions::Object object{name, record.name_space, "Superseded", text};
+  conditions::Condition& condition = object.conditions.emplace_back(
+      conditions::make("ReplicaDegraded", text, name, record.name_space));
+  condition.advice =
+      fmt::format("To delete it: `synod volume replicate {} --off --lose-data`", name);
+  if (const Tracked* holder = controller.holder_of(record);
+      holder != nullptr && !holder->is_in_doubt) {
+    condition.advice = fmt::format(
+        "To return to it, first make the present data local: `synod volume replicate {} --off`. {}",
+        holder->record.id, condition.advice);
+  }
+  return object;
+}
+
 }  // namespace
+
+std::string choice_of(const Tracked& one) {
+  const Resource& record = one.record;
+  return fmt::format(
+      "it is from before the restore, and the cluster also has {}. To use the replicated one{}: "
+      "`synod volume promote {} {}`. To delete it instead: `synod volume replicate {} --off "
+      "--lose-data`",
+      one.rival,
+      one.is_confirmed ? ""
+                       : fmt::format(", once {} and {} have reported it", record.primary.name,
+                                     record.standby.name),
+      record.id, record.primary.name, record.id);
+}
 
 std::vector<conditions::Object> objects_of(const Controller& controller) {
   std::vector<conditions::Object> all;
@@ -120,22 +158,25 @@ std::vector<conditions::Object> objects_of(const Controller& controller) {
           summary.state == "Unavailable" ? "ReplicaUnavailable" : "ReplicaDegraded",
           "the replicated volume " + volume_names(record) + ": " + summary.message, id,
           record.name_space));
+      if (!one.rival.empty()) {
+        object.conditions.back().advice = "Choose one; no task starts on either until then.";
+      }
     }
     all.push_back(std::move(object));
   }
-  for (const auto& [id, record] : controller.superseded()) {
-    const std::string text =
-        fmt::format("{} has other data for {}, from before the restore, in replicas/{}",
-                    record.primary.name, volume_names(record), id);
-    all.push_back({id, record.name_space, "Superseded", text});
-    all.back().conditions.push_back(
-        conditions::make("ReplicaDegraded", text, id, record.name_space));
+  for (const auto& [id, by_node] : controller.superseded()) {
+    all.push_back(superseded_object(controller, by_node));
   }
   return all;
 }
 
 conditions::Conditions conditions_of(const Controller& controller) {
   conditions::Conditions all;
+  if (controller.awaits_all_nodes()) {
+    all.push_back(conditions::make(
+        "NodesAwaited",
+        "the cluster was restored or recovered, so no task starts on a local volume"));
+  }
   for (const auto& [app, why] : controller.unreplicated()) {
     all.push_back(conditions::make(
         "VolumeNotReplicated", fmt::format("the volumes of {} are not replicated: {}", app, why),
