@@ -391,6 +391,17 @@ TEST_F(ReplicationDrain, OfBothNodesEndsOnASpare) {
   EXPECT_EQ(primary_after_drain("1"), "3");
 }
 
+TEST_F(ReplicationController, AFailoverToADrainedNodeEndsOnASpare) {
+  in_store(resource("1", "2", 1));
+  cluster().agents.at("1").is_on = false;
+  cluster().agents.at("2").is_cordoned = true;
+  core::Record record = app_with("db");
+  record.app.instances = 1;
+  lead_with(1, {record});
+  world_.run_for(Duration::seconds(100));
+  EXPECT_EQ(usable_on(), "3");
+}
+
 TEST_F(ReplicationController, TheLaterOfTwoPromotionsCounts) {
   in_store(resource("1", "2", 1));
   lead(1);
