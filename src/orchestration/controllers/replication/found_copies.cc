@@ -15,7 +15,7 @@ using replication::Stage;
 
 Status Controller::expect_no_more_nodes() {
   wake();
-  const Status ended = search_.expect_no_more_nodes();
+  Status ended = search_.expect_no_more_nodes();
   for (const auto& [id, one] : all_) {
     if (!ended.ok() && one.is_in_doubt) {
       return Error{ErrorCode::busy,
