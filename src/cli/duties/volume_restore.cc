@@ -105,6 +105,7 @@ class VolumeRestore {
       SYNOD_TRY(note(name, group.size() == 1 ? restore_app(name, volumes) : restore_group(group)));
       std::erase_if(chosen_, [&group](const auto& one) { return group.contains(one.first); });
     }
+    SYNOD_TRY(failures.empty() && !restored_.empty() ? report_blocked() : Status());
     // After the loss of the cluster, apps may also need what the operator restores next.
     for (const std::string& name :
          choice_.apps.empty() || !failures.empty() ? std::set<std::string>() : restored_) {
@@ -561,8 +562,47 @@ class VolumeRestore {
     return Error{ErrorCode::timed_out, name + " has not stopped"};
   }
 
+  // The app scheduler checks this too, but only for the instances that still run when an operation
+  // begins. Those that share a volume are suspended later, when a refusal would leave half the
+  // work.
+  Status check_can_restart(const std::set<std::string>& names) {
+    SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_, names));
+    for (const BlockedInstance& one : data.blocked) {
+      const auto stops_it = [&](const std::string& name) {
+        return name == one.app || std::ranges::any_of(one.volumes, [&](const auto& volume) {
+                 return data.owners[name].written.contains(volume);
+               });
+      };
+      if (one.is_running && std::ranges::any_of(names, stops_it)) {
+        return Error{ErrorCode::busy,
+                     fmt::format("{} is not stopped, because it could not start again: {}. To "
+                                 "accept that, stop it first",
+                                 one.app, one.why)};
+      }
+    }
+    return {};
+  }
+
+  // It is a failure if the instance ran before.
+  Status report_blocked() {
+    SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_, restored_));
+    for (const BlockedInstance& one : data.blocked) {
+      if (one.is_running || (!restored_.contains(one.app) && !stopped_.contains(one.app))) {
+        continue;
+      }
+      const std::string what = fmt::format("{}.{} cannot start: {}", one.app, one.number, one.why);
+      if (data_.owners[one.app].instances[one.number].is_in_use) {
+        return Error{ErrorCode::io, "the data is restored, but " + what};
+      }
+      say_("warning: " + what);
+    }
+    return {};
+  }
+
   // `counts` gets the instances that each had.
   Status stop_all(const std::set<std::string>& names, std::map<std::string, std::int64_t>* counts) {
+    SYNOD_TRY(names.empty() ? Status() : check_can_restart(names));
+    stopped_.insert(names.begin(), names.end());
     for (const std::string& name : names) {
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
       // A global app cannot be scaled. Each operation suspends the instance of its node.
@@ -721,6 +761,7 @@ class VolumeRestore {
   CopyChecks checks_{session_, target_, choice_, index_, data_, say_};
   std::map<std::string, AppVolumes> chosen_;  // and not restored yet
   std::set<std::string> restored_;
+  std::set<std::string> stopped_;
   bool has_changed_data_ = false;
 };
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/volumes/restarts.h"
 #include "orchestration/controllers/volumes/superseded.h"
 #include "orchestration/services/records/volume_json.h"
 #include "platform/access/limits.h"
@@ -133,6 +134,12 @@ void Actions::check_agents(const Operation& operation, const Agents::Answered& d
     gets_instance.try_emplace(part.from_agent, false);
     gets_instance[part.to_agent] |=
         part.to_agent != app.homes[part.instance] && part.to_agent != part.former_agent;
+  }
+  // A node may have been cordoned since the plan, as during a long upload.
+  for (const Restart& one : restarts_of(core_, operation)) {
+    if (const auto agent = gets_instance.find(one.to_agent); agent != gets_instance.end()) {
+      agent->second = true;
+    }
   }
   gets_instance.erase("");
   agents_.look([this, gets_instance, done](const Result<Facts>& facts) {

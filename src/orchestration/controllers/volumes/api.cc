@@ -6,6 +6,7 @@
 #include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/controllers/volumes/backup_targets.h"
 #include "orchestration/controllers/volumes/listing.h"
+#include "orchestration/controllers/volumes/restarts.h"
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/explain/idempotency.h"
@@ -193,6 +194,8 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
       json::Value document = volumes_document(situation, controller_.records());
       if (targets) {
         document.set("targets", backup_targets(situation)).set("jobs", job_volumes(situation));
+        situation.why_no_secrets = why_no_secrets_;
+        document.set("blocked", blocked_instances(situation));
       }
       to->respond(answer(200, document));
     });

@@ -6,12 +6,12 @@
 
 #include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/manifest.h"
+#include "orchestration/controllers/volumes/restarts.h"
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/controllers/volumes/superseded.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"
 #include "orchestration/services/spec/container.h"
-#include "orchestration/services/spec/walls.h"
 #include "platform/access/limits.h"
 
 namespace synod::services::volume_ops {
@@ -652,37 +652,7 @@ class Planner {
           target_.name + (target_.is_pod ? " is a pod: scale it to 0 first"
                                          : " is global, so its volumes stay on their nodes")};
     }
-    if (request_.kind == Kind::backup && !request_.is_live) {
-      SYNOD_TRY(operation_.stops ? check_can_restart(target_.app) : Status());
-      for (const Site& other : operation_.others) {
-        SYNOD_TRY(check_can_restart(other.app.empty() ? target_.app : other.app));
-      }
-    }
-    return {};
-  }
-
-  // Its tasks keep running after a limit of their namespace is lowered, a secret is deleted or
-  // their node is cordoned, but no new one starts.
-  Status check_can_restart(const std::string& name) const {
-    const auto entry = situation_.core.apps().find(name);
-    if (entry == situation_.core.apps().end() || entry->second.tasks_on.empty()) {
-      return {};
-    }
-    const auto limits = situation_.pass.walls_at("/" + name);
-    auto why = limits ? why_beyond(*limits, entry->second.app) : std::nullopt;
-    if (std::string lack = situation_.why_no_secrets(entry->second.app); !lack.empty()) {
-      why = std::move(lack);
-    }
-    for (const Part& part : operation_.parts) {
-      const AgentFacts& agent = *facts_.find(part.from_agent);
-      if (agent.state != "active" && entry->second.tasks_on.contains(agent.id)) {
-        why = fmt::format("{0} accepts no tasks. Stop the app, or: synod drain --off {0}",
-                          agent.name);
-      }
-    }
-    return why ? Error{ErrorCode::busy,
-                       name + " is not suspended, because it could not start again: " + *why}
-               : Status();
+    return check_restarts(situation_, operation_);
   }
 
   const Situation& situation_;

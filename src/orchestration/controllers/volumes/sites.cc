@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/volumes/restarts.h"
 #include "orchestration/services/forecast/volume_forecast.h"
 
 namespace synod::services::volume_ops {
@@ -170,6 +171,24 @@ Status place_sites(const Situation& situation, const forecast::Snapshot* snapsho
   return {};
 }
 
+// An instance that loses its volumes on a cordoned node needs another node.
+Status check_room_after_removal(const Situation& situation, const forecast::Snapshot* snapshot,
+                                std::vector<Site> sites) {
+  const AgentFacts* cordoned = nullptr;
+  std::erase_if(sites, [&](const Site& site) {
+    const VolumeSet own = situation.set_of(site.instance);
+    const AgentFacts* agent = situation.facts.find(own.agent_id);
+    const bool must_leave = own.has_task && situation.target.instances != 0 && agent != nullptr &&
+                            agent->is_reachable() && agent->state != "active";
+    cordoned = must_leave ? agent : cordoned;
+    return !must_leave;
+  });
+  return cordoned == nullptr || place_sites(situation, snapshot, &sites).ok()
+             ? Status()
+             : not_suspended(situation.target.app,
+                             "no other node can take it, and " + why_cordoned(*cordoned));
+}
+
 }  // namespace
 
 Error needs_consent(const std::string& what) {
@@ -216,6 +235,8 @@ Result<std::vector<Site>> choose_sites(const Situation& situation,
   const bool places =
       request.kind != Kind::remove && (request.kind != Kind::import || !target.app.empty());
   SYNOD_TRY(places ? place_sites(situation, snapshot, &sites) : Status());
+  SYNOD_TRY(request.kind == Kind::remove ? check_room_after_removal(situation, snapshot, sites)
+                                         : Status());
   return sites;
 }
 
