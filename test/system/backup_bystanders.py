@@ -46,17 +46,18 @@ def a_cordoned_node_holds_up_no_other(rig, cordoned):
 
 def a_reader_resets_no_writer(rig):
     inside(rig, 'shop/db', 'touch /v/orders/later')
-    is_refused(rig, 'shop/report', 'only reads', 'ann')
+    printed = rig.synod('backups restore shop/report --yes', user='ann', timeout=300)
+    demand('shop/report only reads' in printed, printed)
     inside(rig, 'shop/db', 'ls /v/orders/later')
     rig.synod('backups restore shop/report shop/db --yes', user='ann', timeout=300)
     inside(rig, 'shop/db', 'test ! -e /v/orders/later')
 
 
-def a_direct_restore_of_a_reader_only_warns(rig):
-    """As release 0.7.0 has accepted it."""
+def a_direct_restore_of_a_reader_resets_no_writer(rig):
     access = f'{sftp_server.DIRECTORY} --password-file restic.pw'
+    inside(rig, 'shop/db', 'touch /v/orders/later')
     printed = rig.synod(f'backups restore {access} shop/report --yes 2>&1', timeout=300)
-    demand('which shop/report only reads' in printed, printed)
+    demand('shop/report only reads' in printed and 'later' in inside(rig, 'shop/db', 'ls /v/orders'), printed)
 
 
 def a_former_sharer_keeps_its_znodes(rig, home):
@@ -143,7 +144,7 @@ def test(rig, check):
     check('a cordoned node holds up no other', a_cordoned_node_holds_up_no_other, rig, first)
     await_backups(rig, '/shop/report', '/wiki/a', '/site/cache')
     check('a reader resets no writer', a_reader_resets_no_writer, rig)
-    check('a direct restore of a reader only warns', a_direct_restore_of_a_reader_only_warns, rig)
+    check('a direct restore of a reader resets no writer', a_direct_restore_of_a_reader_resets_no_writer, rig)
     check('a former sharer keeps its znodes', a_former_sharer_keeps_its_znodes, rig, home)
     check('all replicas of a project go back', all_replicas_of_a_project_go_back, rig)
     await_backups(rig, '/logs/app', '/pay/duo', '/news/trio')

@@ -133,11 +133,13 @@ Status CopyChecks::check_other_writers(const Snapshot& snapshot, const json::Val
     if (index_.is_in_copy(saved_as, id) && together.contains(saved_as)) {
       continue;
     }
-    SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, other));
-    if (!writes_to(own, its) && !choice_.includes(other) && !choice_.includes(saved_as)) {
-      SYNOD_TRY(check_only_reads(snapshot, other, app));
-    }
     const AppVolumes used = part_on(its, agent);
+    // The app scheduler leaves a volume to its running writer if the app only reads it.
+    if (!writes_to(own, its) &&
+        std::ranges::any_of(used.instances, [](const auto& one) { return one.second.is_in_use; })) {
+      continue;
+    }
+    SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, other));
     const bool has_more = used.has_persistent || !std::ranges::includes(own.volumes, used.written);
     if (app.is_null() || app["labels"]["backup.mode"].as_string() == "off" ||
         (!has_more &&
@@ -159,26 +161,6 @@ Status CopyChecks::check_other_writers(const Snapshot& snapshot, const json::Val
     say_(other_writer_warning(shown, name, is_live));
   }
   return {};
-}
-
-// Whoever restores a reader does not expect to lose what its writer has written since.
-Status CopyChecks::check_only_reads(const Snapshot& snapshot, const std::string& writer,
-                                    const json::Value& app) {
-  if (!choice_.yes || choice_.only_lost) {
-    return {};
-  }
-  const bool is_hidden = hides("/" + writer, snapshot);
-  const std::string what =
-      fmt::format("this also replaces the data of {}, which {} only reads",
-                  is_hidden ? "an app of another namespace" : writer, snapshot.app.substr(1));
-  if (app["instances"].as_int() == 0 || !choice_.is_job) {  // 0.7.0 has only the direct restore
-    say_("warning: " + what);
-    return {};
-  }
-  return Error{ErrorCode::refused,
-               is_hidden ? what + ". An administrator can restore both"
-                         : fmt::format("{}. To accept that, name both, or first: synod {} {}", what,
-                                       is_global(app) ? "delete" : "stop", writer)};
 }
 
 // The command that stops the other writer follows it.

@@ -45,8 +45,6 @@ class CopyChecks {
  private:
   Status check_other_writers(const Snapshot& snapshot, const json::Value& manifest,
                              const std::set<std::string>& together, const std::string& agent);
-  Status check_only_reads(const Snapshot& snapshot, const std::string& writer,
-                          const json::Value& app);
   Result<std::string> left_with(const std::string& job, const std::string& agent,
                                 const std::set<std::string>& restored);
   Status check_job_is_paused(const std::string& job, const Snapshot& snapshot,

@@ -41,7 +41,9 @@ void find_sharers(const std::set<std::string>& targets, std::map<std::string, Ap
       }
     }
     for (const std::string& other : own.empty() ? foreign : own) {
-      if (!owners->at(other).is_read_only &&
+      // The restore of an app that only reads them may leave them as they are.
+      const bool writes_them = std::ranges::includes(owners->at(other).written, app.written);
+      if (!owners->at(other).is_read_only && (writes_them || app.saved_with.empty()) &&
           std::ranges::includes(owners->at(other).volumes, app.volumes)) {
         app.saved_with = other;
         app.project = owners->at(other).project;

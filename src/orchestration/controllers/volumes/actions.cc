@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/restarts.h"
 #include "orchestration/controllers/volumes/superseded.h"
 #include "orchestration/services/records/volume_json.h"
@@ -40,6 +41,10 @@ std::set<std::string> staying_with(const core::Core& core, const volumes::Volume
   std::set<std::string> users;
   if (former == nullptr || part.former_agent == part.to_agent) {
     return users;
+  }
+  if (part.kind == "named" && part.mounted_by.empty() &&
+      core.volumes().is_reachable(part.former_agent)) {
+    return former->users;  // only a reader has left
   }
   for (const std::string& user : former->users) {
     const auto entry = core.apps().find(volumes::app_of(user));
@@ -232,7 +237,7 @@ void Actions::commit(const Operation& operation, const Part& part, const Agents:
         part.mounted_by.empty() ? operation.app : volumes::app_of(part.mounted_by);
     query += "&owner=" + http::percent_encode(anonymous_owner(app));
   } else if (former != nullptr && former->owner.kind == volumes::Owner::Kind::project &&
-             part.to_agent != part.former_agent) {
+             (part.to_agent != part.former_agent || part.sets_aside)) {
     query += "&owner=" + http::percent_encode("/" + former->owner.name);
   }
   agents_.ask(part.to_agent, "PUT", query, {}, done);
@@ -278,6 +283,14 @@ void Actions::record(const Operation& operation) {
       continue;
     }
     const volumes::Volume* former = core_.volumes().find({part.former_agent, part.name});
+    // No listing has found that copy yet, and the way back names it.
+    if (const volumes::Volume* replaced = core_.volumes().find({part.to_agent, part.name});
+        replaced != nullptr && !part.kept_for.empty()) {
+      const volumes::Volume kept{
+          .name = kept_name(part), .name_space = replaced->name_space, .node = replaced->node};
+      changes.emplace_back(volumes::Expected{kept});
+      changes.emplace_back(volumes::Marked{kept.key(), State::set_aside});
+    }
     if (operation.kind != Kind::remove) {
       const bool was_moved = operation.kind == Kind::move && part.upload != no_upload;
       changes.emplace_back(volumes::Placed{result_of(core_, operation, part), part.former_agent,

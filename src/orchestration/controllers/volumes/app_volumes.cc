@@ -98,6 +98,11 @@ bool Mounter::mounts(const std::string& named) const {
   });
 }
 
+bool Mounter::writes_to(const AppVolume& volume) const {
+  return std::ranges::any_of(
+      volumes, [&volume](const AppVolume& one) { return one.writes && one.path == volume.path; });
+}
+
 bool is_stateful(const core::Core::Entry& entry) {
   return core::is_bound_to_home(entry.app) && !entry.removed &&
          !entry.app.name.starts_with(core::run_prefix);

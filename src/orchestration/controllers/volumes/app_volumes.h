@@ -42,6 +42,7 @@ struct Mounter {
 
   std::string name() const { return app + "." + std::to_string(instance); }
   bool mounts(const std::string& named) const;
+  bool writes_to(const AppVolume& volume) const;
 };
 
 // As its agent lists it.

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "orchestration/controllers/volumes/adoption.h"
+#include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/shares.h"
 #include "orchestration/services/records/record_nodes.h"
 #include "platform/access/limits.h"
@@ -243,6 +244,11 @@ operations::Write Controller::change(const Operation& next) {
   if (next.step == Step::done) {
     lock_volumes(next, {});
     runs_.erase(next.id);
+    for (const Part& part : next.parts) {
+      if (part.is_committed && !part.kept_for.empty()) {
+        operation.notes.push_back(way_back(core_.volumes(), part));
+      }
+    }
   }
   if (next.step == Step::done && next.kind == Kind::backup && !next.failure) {
     for (const Part& part : next.parts) {

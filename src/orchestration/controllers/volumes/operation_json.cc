@@ -11,7 +11,7 @@ constexpr std::array<const char*, 5> kind_names = {"backup", "restore", "import"
 constexpr std::array<const char*, 7> step_names = {"uploading", "stopping", "copying", "committing",
                                                    "cleaning",  "resuming", "done"};
 
-constexpr std::array<std::pair<const char*, std::string Part::*>, 14> part_texts = {
+constexpr std::array<std::pair<const char*, std::string Part::*>, 15> part_texts = {
     {{"kind", &Part::kind},
      {"name", &Part::name},
      {"file", &Part::file},
@@ -25,6 +25,7 @@ constexpr std::array<std::pair<const char*, std::string Part::*>, 14> part_texts
      {"mounted_by", &Part::mounted_by},
      {"former_agent", &Part::former_agent},
      {"within", &Part::within},
+     {"kept_for", &Part::kept_for},
      {"upload", &Part::upload}}};
 constexpr std::array<std::pair<const char*, bool Part::*>, 6> part_flags = {
     {{"keeps_other_users", &Part::keeps_other_users},
@@ -216,6 +217,7 @@ json::Value operation_document(const Operation& operation) {
                                     {"name", part.name},
                                     {"namespace", part.name_space},
                                     {"mounted_by", part.mounted_by},
+                                    {"kept_for", part.kept_for},
                                     {"file", part.file}}));
   }
   return json::Value::object(

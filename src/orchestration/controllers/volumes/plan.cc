@@ -6,6 +6,7 @@
 
 #include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/manifest.h"
+#include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/restarts.h"
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/controllers/volumes/superseded.h"
@@ -96,6 +97,9 @@ class Planner {
   }
 
   Error nothing_to_copy() const {
+    if (left_to_writer_) {
+      return *left_to_writer_;
+    }
     if (request_.kind == Kind::restore && !set_.volumes.empty()) {
       return {ErrorCode::not_found, "the backup has no volume of " + target_.name};
     }
@@ -136,7 +140,7 @@ class Planner {
           })) {
         continue;
       }
-      SYNOD_TRY_ASSIGN(const bool is_taken, takes(volume));
+      SYNOD_TRY_ASSIGN(const bool is_taken, leaves_to_writer(volume) ? false : takes(volume));
       if (is_taken) {
         SYNOD_TRY(add_users_of(volume));
         SYNOD_TRY(add_part(volume));
@@ -170,6 +174,23 @@ class Planner {
         set_.volumes.push_back(app_volume_of(*one));
       }
     }
+  }
+
+  // Whoever restores a reader does not mean to take its running writer back in time.
+  bool leaves_to_writer(const AppVolume& volume) {
+    if (request_.kind != Kind::restore || !volume.is(volumes::Kind::named) || volume.writes ||
+        relocates()) {
+      return false;
+    }
+    for (const Mounter* writer : writers_on(situation_, set_.agent_id, volume)) {
+      if (writer->has_task && !set_.agent_id.empty()) {
+        warn(fmt::format("{} is not restored, because {} only reads it, and {} writes to it",
+                         volume.name, target_.name, shown_name(*writer)));
+        left_to_writer_ = in_use(*writer, "the volume " + volume.name);
+        return true;
+      }
+    }
+    return false;
   }
 
   // Whether the operation copies or deletes it.
@@ -301,6 +322,10 @@ class Planner {
           other.volumes.empty() && situation_.may(access::Right::change, other.place);
       if (may_suspend(other) && !other.is_global) {
         suspend(other, site_);
+        if (request_.kind == Kind::restore && !other.volumes.empty() && !target_.app.empty() &&
+            !request_.with_instances.contains(other.name())) {
+          warn(other.name() + " moves too, and gets its volumes from this backup");
+        }
       } else if (!has_only_pin) {
         return in_use(other, "the volumes of " + name());
       }
@@ -418,10 +443,16 @@ class Planner {
     if (!volume.is(persistent) || is_home) {
       SYNOD_TRY_ASSIGN(there, find(site_.agent_id, volume));
     }
+    if (there && volume.is(volumes::Kind::named) && request_.kind != Kind::import &&
+        (!is_home || !volume.writes)) {
+      part->kept_for = names_of_writers(situation_, site_.agent_id, volume, set_);
+      part->sets_aside |= !part->kept_for.empty();
+    }
     if ((there || (has_current && request_.kind != Kind::move)) && !request_.has_consent &&
         !(volume.is(anonymous) && request_.kind == Kind::move)) {
-      return needs_consent(fmt::format("this replaces the data in the volume {} on {}", volume.name,
-                                       there ? site_.agent_name : set_.agent_name));
+      return needs_consent(fmt::format("this replaces the data {}in the volume {} on {}",
+                                       part->kept_for.empty() ? "" : "of " + part->kept_for + " ",
+                                       volume.name, there ? site_.agent_name : set_.agent_name));
     }
     part->to_path = there ? there->path : part->to_path;
     return {};
@@ -667,7 +698,8 @@ class Planner {
   Operation operation_;
   std::string removed_;
   std::set<std::string> considered_;
-  bool writes_ = false;  // the app may change what is copied
+  std::optional<Error> left_to_writer_;  // the failure, if no other volume is copied
+  bool writes_ = false;                  // the app may change what is copied
   bool moves_instances_ = false;
 };
 

@@ -107,15 +107,22 @@ Target job_target(const Situation& situation, const std::string& id) {
 Result<Target> volume_target(const Situation& situation) {
   const Request& request = situation.request;
   volumes::Catalog::Found found;
+  volumes::Catalog::Found set_aside;
   for (const auto& [key, volume] : situation.core.volumes().all()) {
     const bool is_meant = request.volume_id.empty()
                               ? volume.name == request.target || volume.id == request.target
                               : volume.id == request.volume_id;
-    if (is_meant && (volume.is_live() || volume.state == volumes::State::lost) &&
-        situation.pass.may(access::Right::read, place_of(volume))) {
+    if (!is_meant || !situation.pass.may(access::Right::read, place_of(volume))) {
+      continue;
+    }
+    if (volume.is_live() || volume.state == volumes::State::lost) {
       found.push_back(&volume);
+    } else if (volume.state == volumes::State::set_aside && volume.kind == volumes::Kind::named &&
+               request.kind == Kind::backup) {
+      set_aside.push_back(&volume);
     }
   }
+  found = found.empty() ? set_aside : found;
   if (found.size() > 1) {
     return Error{ErrorCode::invalid_argument,
                  "several agents have a volume named " + request.target +
@@ -124,7 +131,12 @@ Result<Target> volume_target(const Situation& situation) {
   if (found.empty()) {
     return Error{ErrorCode::not_found, "there is no app \"" + request.target + "\" with volumes"};
   }
-  return target_of(found.front()->name, place_of(*found.front()), found, {});
+  const volumes::Volume& volume = *found.front();
+  Target target;
+  target.name = volume.name;
+  target.place = place_of(volume);
+  target.sets[1] = {volume.node.id, volume.node.name, false, {app_volume_of(volume)}};
+  return target;
 }
 
 Target import_target(const Situation& situation) {
@@ -242,6 +254,13 @@ VolumeSet Situation::moving_with(std::uint32_t number) const {
   const auto is_covered = [&set](const AppVolume& one) {
     return std::ranges::count(set.volumes, one.path, &AppVolume::path) != 0;
   };
+  // A writer that still has its data does not follow a reader onto the data of a backup.
+  const auto keeps_its_data = [&](const Mounter& one) {
+    return request.kind == Kind::restore && facts.is_reachable(set.agent_id) &&
+           std::ranges::any_of(set.volumes, [&one](const AppVolume& volume) {
+             return volume.is(volumes::Kind::named) && !volume.writes && one.writes_to(volume);
+           });
+  };
   if (set.agent_id.empty()) {
     set.others = companions();
   }
@@ -258,7 +277,7 @@ VolumeSet Situation::moving_with(std::uint32_t number) const {
                 (volume.writes && core::group_of(one.app) == core::group_of(volume.mounted_by)));
       });
       if (set.pins.contains(one.pin) || request.with_instances.contains(one.name()) ||
-          (shares &&
+          (shares && !keeps_its_data(one) &&
            (takes_all || (one.pin.empty() && std::ranges::all_of(one.volumes, is_covered))))) {
         taken.insert(&one);
         set.others.push_back(one);

@@ -54,6 +54,7 @@ struct Part {
   std::string mounted_by = {};    // an instance that writes to it
   std::string former_agent = {};  // that had it before, even if that cannot be reached
   std::string within = {};        // of a directory: no link is followed below this
+  std::string kept_for = {};      // the other writers of the volume that it sets aside: "a, b"
   bool is_held = false;           // no run of a job may use it, although the backup is live
 
   bool can_be_shared() const { return kind == "named" || kind == "directory"; }

@@ -1,0 +1,62 @@
+#include "orchestration/controllers/volumes/other_writers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/containerizer/volume_seeds.h"
+#include "platform/access/limits.h"
+
+namespace synod::services::volume_ops {
+
+std::vector<const Mounter*> writers_on(const Situation& situation, const std::string& agent_id,
+                                       const AppVolume& volume) {
+  std::vector<const Mounter*> found;
+  for (const Mounter& one : situation.mounters) {
+    if (one.agent_id == agent_id && !one.ends_by_itself && one.writes_to(volume) &&
+        uses(one, volume, situation.target.place)) {
+      found.push_back(&one);
+    }
+  }
+  return found;
+}
+
+std::string names_of_writers(const Situation& situation, const std::string& agent_id,
+                             const AppVolume& volume, const VolumeSet& set) {
+  std::set<std::string> apps;
+  for (const Mounter* one : writers_on(situation, agent_id, volume)) {
+    apps.insert(one->app);
+  }
+  // The catalog also knows jobs and deleted apps.
+  if (const volumes::Volume* known = situation.core.volumes().find({agent_id, volume.name});
+      known != nullptr && known->is_live()) {
+    std::ranges::transform(known->users, std::inserter(apps, apps.end()), volumes::app_of);
+  }
+  std::set<std::string> shown;
+  for (const std::string& app : apps) {
+    if (app == situation.target.app || std::ranges::count(set.others, app, &Mounter::app) != 0) {
+      continue;
+    }
+    const std::string name = app.substr(app.find(':') + 1);
+    const std::string place =
+        app.starts_with(job_user_prefix) ? access::place_of_job(name) : "/" + name;
+    shown.insert(situation.may(access::Right::see, place) ? name : "an app of another namespace");
+  }
+  return fmt::format("{}", fmt::join(shown, ", "));
+}
+
+// As the agent names it: docs/formats/volumes.md.
+std::string kept_name(const Part& part) {
+  return fmt::format("{}{}{}", part.name, containerizer::set_aside_mark, part.upload.substr(0, 8));
+}
+
+// Several agents and apps may have the volume's name, but not its id.
+std::string way_back(const volumes::Catalog& catalog, const Part& part) {
+  const volumes::Volume* current = catalog.find({part.to_agent, part.name});
+  return fmt::format(
+      "warning: this has replaced the data of {0} in {1}, which is kept as {2}. To go back: synod "
+      "volume backup {2} {2}.tar && synod volume restore {3} {2}.tar --yes",
+      part.kept_for, part.name, kept_name(part), current == nullptr ? part.name : current->id);
+}
+
+}  // namespace synod::services::volume_ops

@@ -1,0 +1,24 @@
+// The apps that write to a named volume beside those that an operation is about, and the copy that
+// keeps their data when the operation replaces it.
+//
+// Purity  Functions of their arguments.
+#pragma once
+
+#include "orchestration/controllers/volumes/target.h"
+
+namespace synod::services::volume_ops {
+
+// The instances on that agent that write to it, but no runs of jobs.
+std::vector<const Mounter*> writers_on(const Situation& situation, const std::string& agent_id,
+                                       const AppVolume& volume);
+// The apps and jobs whose data its copy on that agent has, as the caller may see them: "a, b".
+// Without the target's app and the others of `set`.
+std::string names_of_writers(const Situation& situation, const std::string& agent_id,
+                             const AppVolume& volume, const VolumeSet& set);
+
+// Precondition of these two: the part has `kept_for`, and is committed.
+std::string kept_name(const Part& part);
+// Where the former data is, and the commands that bring it back.
+std::string way_back(const volumes::Catalog& catalog, const Part& part);
+
+}  // namespace synod::services::volume_ops
