@@ -47,7 +47,7 @@ def a_cordoned_node_holds_up_no_other(rig, cordoned):
 def a_reader_resets_no_writer(rig):
     inside(rig, 'shop/db', 'touch /v/orders/later')
     printed = rig.synod('backups restore shop/report --yes', user='ann', timeout=300)
-    demand('shop/report only reads' in printed, printed)
+    demand('shop/report does not write' in printed, printed)
     inside(rig, 'shop/db', 'ls /v/orders/later')
     rig.synod('backups restore shop/report shop/db --yes', user='ann', timeout=300)
     inside(rig, 'shop/db', 'test ! -e /v/orders/later')
@@ -57,7 +57,7 @@ def a_direct_restore_of_a_reader_resets_no_writer(rig):
     access = f'{sftp_server.DIRECTORY} --password-file restic.pw'
     inside(rig, 'shop/db', 'touch /v/orders/later')
     printed = rig.synod(f'backups restore {access} shop/report --yes 2>&1', timeout=300)
-    demand('shop/report only reads' in printed and 'later' in inside(rig, 'shop/db', 'ls /v/orders'), printed)
+    demand('shop/report does not write' in printed and 'later' in inside(rig, 'shop/db', 'ls /v/orders'), printed)
 
 
 def a_former_sharer_keeps_its_znodes(rig, home):

@@ -9,6 +9,7 @@ synod_machines_test(backup_jobs 1200 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup
 synod_machines_test(backup_teams 1200 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_teams.py")
 synod_machines_test(backup_outages 900 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_outages.py")
 synod_machines_test(backup_bystanders 1500 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_bystanders.py")
+synod_machines_test(backup_recoveries 1500 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_recoveries.py")
 synod_machines_test(backup_neighbors 1200 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_neighbors.py")
 synod_machines_test(backup_interrupts 900 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_interrupts.py")
 synod_machines_test(backup_downtime 1800 HUNT TIMED ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_downtime.py")

@@ -9,6 +9,7 @@
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/access/limits.h"
 #include "platform/access/rights.h"
+#include "platform/base/text/strings.h"
 #include "server/calls/services_client.h"
 
 namespace synod::cli {
@@ -18,6 +19,15 @@ bool needs_more_than_files(const json::Value& app, bool are_live) {
   const json::Value& labels = app["labels"];
   return !labels["backup.znodes"].is_null() || !labels["backup.keys"].is_null() ||
          (are_live && !labels[services::backup_command_label].is_null());
+}
+
+AppVolumes without_lost_nodes(AppVolumes app) {
+  for (const auto& [number, one] : app.instances) {
+    std::erase_if(app.written, [&instance = one](const auto& volume) {
+      return instance.is_away && volume.second == instance.agent;
+    });
+  }
+  return app;
 }
 
 Result<bool> is_scheduled(Session& session, const Target& target, const std::string& job) {
@@ -140,6 +150,9 @@ Status CopyChecks::check_other_writers(const Snapshot& snapshot, const json::Val
       continue;
     }
     SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, other));
+    if (is_global(app) && !writes_to(without_lost_nodes(used), own)) {
+      continue;  // it stays on its lost node
+    }
     const bool has_more = used.has_persistent || !std::ranges::includes(own.volumes, used.written);
     if (app.is_null() || app["labels"]["backup.mode"].as_string() == "off" ||
         (!has_more &&
@@ -159,6 +172,25 @@ Status CopyChecks::check_other_writers(const Snapshot& snapshot, const json::Val
                               (is_global(app) ? "synod delete " : "synod stop ") + other)};
     }
     say_(other_writer_warning(shown, name, is_live));
+  }
+  return {};
+}
+
+// Only the app scheduler knows which node the instances get.
+Status CopyChecks::check_plan(const json::Value& operation) {
+  for (const json::Value& part : operation["parts"].items()) {
+    const auto writers = text::fields(part["kept_for"].as_string(), ", ");
+    for (const json::Value& other : operation["others"].items()) {
+      const std::string name(other["app"].as_string());
+      if (!part["mounted_by"].as_string().empty() && std::ranges::count(writers, name) != 0 &&
+          !choice_.includes(name)) {
+        return Error{
+            ErrorCode::refused,
+            fmt::format("{0} has its own {1} on the new node. To replace that, and keep it "
+                        "as a copy that is set aside, name {0} too",
+                        name, part["name"].as_string())};
+      }
+    }
   }
   return {};
 }

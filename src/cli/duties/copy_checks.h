@@ -41,6 +41,9 @@ class CopyChecks {
   // `together`: the apps that this copy restores. `agent`: whose volumes it replaces; empty: any's.
   Status check(const Snapshot& snapshot, const json::Value& manifest,
                const std::set<std::string>& together, const std::string& agent);
+  // Of an operation that has only begun: it replaces the data of a global app only if that is
+  // named.
+  Status check_plan(const json::Value& operation);
 
  private:
   Status check_other_writers(const Snapshot& snapshot, const json::Value& manifest,

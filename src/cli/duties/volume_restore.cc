@@ -100,7 +100,11 @@ class VolumeRestore {
       std::erase_if(chosen_, [&members](const auto& one) { return members.contains(one.first); });
     }
     while (!chosen_.empty()) {
-      const auto& [name, volumes] = *chosen_.begin();
+      // A global app comes first, or it would replace what a sharer has just brought to its node.
+      const auto global = std::ranges::find_if(
+          global_, [this](const std::string& one) { return chosen_.contains(one); });
+      const auto& [name, volumes] =
+          global == global_.end() ? *chosen_.begin() : *chosen_.find(*global);
       const std::set<std::string> group = group_of(name);
       SYNOD_TRY(note(name, group.size() == 1 ? restore_app(name, volumes) : restore_group(group)));
       std::erase_if(chosen_, [&group](const auto& one) { return group.contains(one.first); });
@@ -192,6 +196,7 @@ class VolumeRestore {
     for (auto& [name, volumes] : chosen_) {
       SYNOD_TRY_ASSIGN(const json::Value definition, app_definition(session_, target_, name));
       if (is_global(definition) && has_backup(name)) {  // nodes may have joined since
+        global_.insert(name);
         std::erase_if(volumes.instances, [this, &app = name](const auto& one) {
           if (one.second.is_away) {
             say_(fmt::format("warning: {}.{} is not restored, because its node is not available",
@@ -474,13 +479,16 @@ class VolumeRestore {
     }
     Restoration states;
     std::vector<std::pair<json::Value, Restoration>> steps;
+    std::vector<std::pair<json::Value, Restoration>> relocations;  // after the nodes that they get
     for (const auto& [place, dues] : places) {
       SYNOD_TRY_ASSIGN(auto step,
                        merge_instances(dues, restored[{dues[0].copy(), dues[0].agent}], &states));
       if (!step.second.instances.empty()) {
-        steps.push_back(std::move(step));
+        const bool is_away = chosen_.at(dues[0].app).instances.at(dues[0].number).is_away;
+        (is_away ? relocations : steps).push_back(std::move(step));
       }
     }
+    steps.insert(steps.end(), relocations.begin(), relocations.end());
     std::set<std::string> stopped = states.apps_with_state();
     if (steps.size() > 1) {
       stopped.insert(group.begin(), group.end());
@@ -661,6 +669,7 @@ class VolumeRestore {
 
   // The znodes and keys are written once all data has been read, and before an instance can start.
   Status upload(VolumeOperation& operation, const Restoration& what) {
+    SYNOD_TRY(checks_.check_plan(operation.state()));
     SYNOD_TRY(check_still_lost(what));
     const json::Value::Array parts = operation.state()["parts"].items();
     for (const json::Value& part : parts) {
@@ -762,6 +771,7 @@ class VolumeRestore {
   std::map<std::string, AppVolumes> chosen_;  // and not restored yet
   std::set<std::string> restored_;
   std::set<std::string> stopped_;
+  std::set<std::string> global_;
   bool has_changed_data_ = false;
 };
 

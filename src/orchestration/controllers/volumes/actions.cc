@@ -52,7 +52,8 @@ std::set<std::string> staying_with(const core::Core& core, const volumes::Volume
       return one.second.home == part.former_agent &&
              core::user_of(entry->second.app, one.first).name == user;
     };
-    if (entry != core.apps().end() && std::ranges::any_of(entry->second.instances, stays)) {
+    if (entry != core.apps().end() &&
+        (entry->second.app.global || std::ranges::any_of(entry->second.instances, stays))) {
       users.insert(user);
     }
   }
@@ -292,12 +293,15 @@ void Actions::record(const Operation& operation) {
       changes.emplace_back(volumes::Marked{kept.key(), State::set_aside});
     }
     if (operation.kind != Kind::remove) {
-      const bool was_moved = operation.kind == Kind::move && part.upload != no_upload;
-      changes.emplace_back(volumes::Placed{result_of(core_, operation, part), part.former_agent,
-                                           was_moved ? State::deleting : State::set_aside,
-                                           operation.kind == Kind::move
-                                               ? std::set<std::string>()
-                                               : staying_with(core_, former, part)});
+      // A move that leaves the source to a global app is recorded like a restore.
+      const bool is_copy =
+          operation.kind != Kind::move ||
+          (part.kind == "named" && part.left_path.empty() && part.upload != no_upload);
+      const bool was_moved = !is_copy && part.upload != no_upload;
+      changes.emplace_back(
+          volumes::Placed{result_of(core_, operation, part), part.former_agent,
+                          was_moved ? State::deleting : State::set_aside,
+                          is_copy ? staying_with(core_, former, part) : std::set<std::string>()});
     } else if (former != nullptr && volumes::is_visible(*former, operation.place)) {
       changes.emplace_back(volumes::Marked{former->key(), State::set_aside});
     }

@@ -97,6 +97,7 @@ class BackupTargets {
     for (const Mounter& one : situation_.mounters) {
       if (!one.ends_by_itself && !one.agent_id.empty()) {
         ranked.emplace(backup_rank(situation_.core.apps().at(one.app).app), &one);
+        note_movable(one);
       }
     }
     for (const Use use : {Use::writes_own, Use::writes, Use::reads}) {
@@ -173,6 +174,21 @@ class BackupTargets {
     return covered_.insert({agent, volume.path}).second;
   }
 
+  // A global app is not restored on another node, so the backup of its sharer must have the volume.
+  void note_movable(const Mounter& one) {
+    const auto& labels = situation_.core.apps().at(one.app).app.labels;
+    if (const auto mode = labels.find("backup.mode");
+        one.is_global || !one.has_run || (mode != labels.end() && mode->second == "off")) {
+      return;
+    }
+    for (const AppVolume& volume : one.volumes) {
+      const volumes::Volume* known = situation_.core.volumes().find({one.agent_id, volume.name});
+      if (volume.writes && known != nullptr && volumes::is_visible(*known, one.place)) {
+        movable_.insert({one.agent_id, volume.path});
+      }
+    }
+  }
+
   // A project with data also needs its read-only files on another node.
   void add_of_app(const Mounter& one, Use use) {
     const bool writes = use != Use::reads;
@@ -185,7 +201,8 @@ class BackupTargets {
       const bool is_due = writes ? volume.writes && exists && (is_own || use == Use::writes)
                                  : !volume.writes && volume.is(volumes::Kind::directory) &&
                                        with_data_.contains(project);
-      if (is_due && is_new(one.agent_id, volume)) {
+      if (is_due && !(one.is_global && movable_.contains({one.agent_id, volume.path})) &&
+          is_new(one.agent_id, volume)) {
         add_use(
             rows_.try_emplace({one.app, "app", ""}, Row{one.app, one.place, project}).first->second,
             one, volume, writes);
@@ -227,6 +244,7 @@ class BackupTargets {
   const Situation& situation_;
   std::map<Key, Row> rows_;
   std::set<volumes::Key> covered_;
+  std::set<volumes::Key> movable_;
   std::set<std::string> with_data_;  // projects
 };
 

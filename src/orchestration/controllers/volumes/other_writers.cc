@@ -45,6 +45,37 @@ std::string names_of_writers(const Situation& situation, const std::string& agen
   return fmt::format("{}", fmt::join(shown, ", "));
 }
 
+const Mounter* global_keeper(const Situation& situation, const VolumeSet& set,
+                             const AppVolume& volume, const std::string& to_agent) {
+  const volumes::Volume* known = situation.core.volumes().find({set.agent_id, volume.name});
+  if (volume.writes && known != nullptr && std::ranges::any_of(known->users, [](const auto& user) {
+        return user.starts_with(job_user_prefix);
+      })) {
+    return nullptr;  // a job follows its volumes
+  }
+  const Mounter* global = nullptr;
+  bool is_read = false;
+  for (const Mounter& one : situation.mounters) {
+    if (one.agent_id != set.agent_id ||
+        std::ranges::count(one.volumes, volume.path, &AppVolume::path) == 0) {
+      continue;
+    }
+    const bool leaves = one.app == situation.target.app ||
+                        std::ranges::count(set.others, one.name(), &Mounter::name) != 0;
+    if (leaves && one.writes_to(volume)) {
+      return nullptr;
+    }
+    is_read |= leaves;
+    global = one.is_global && !leaves ? &one : global;
+  }
+  if (global != nullptr && !is_read) {
+    return global;
+  }
+  const std::vector<const Mounter*> there = writers_on(situation, to_agent, volume);
+  const auto writer = std::ranges::find_if(there, &Mounter::is_global);
+  return writer == there.end() ? nullptr : *writer;
+}
+
 // As the agent names it: docs/formats/volumes.md.
 std::string kept_name(const Part& part) {
   return fmt::format("{}{}{}", part.name, containerizer::set_aside_mark, part.upload.substr(0, 8));

@@ -16,6 +16,12 @@ std::vector<const Mounter*> writers_on(const Situation& situation, const std::st
 std::string names_of_writers(const Situation& situation, const std::string& agent_id,
                              const AppVolume& volume, const VolumeSet& set);
 
+// Of a volume whose users leave the agent of `set` for `to_agent`: the global app that keeps it,
+// because no other app mounts it, or because they only read what that writes on each node. nullptr
+// if it goes with them.
+const Mounter* global_keeper(const Situation& situation, const VolumeSet& set,
+                             const AppVolume& volume, const std::string& to_agent);
+
 // Precondition of these two: the part has `kept_for`, and is committed.
 std::string kept_name(const Part& part);
 // Where the former data is, and the commands that bring it back.

@@ -176,21 +176,25 @@ class Planner {
     }
   }
 
-  // Whoever restores a reader does not mean to take its running writer back in time.
+  // Whoever restores or moves a reader does not mean to replace the data of a running writer.
   bool leaves_to_writer(const AppVolume& volume) {
-    if (request_.kind != Kind::restore || !volume.is(volumes::Kind::named) || volume.writes ||
-        relocates()) {
-      return false;
+    const Mounter* keeper = nullptr;
+    if (relocates() && (request_.kind == Kind::restore || request_.kind == Kind::move)) {
+      keeper = volume.is(directory) || volume.is(persistent) || target_.is_global
+                   ? nullptr
+                   : global_keeper(situation_, set_, volume, site_.agent_id);
+    } else if (request_.kind == Kind::restore && volume.is(volumes::Kind::named) &&
+               !volume.writes && !set_.agent_id.empty()) {
+      const std::vector<const Mounter*> writers = writers_on(situation_, set_.agent_id, volume);
+      const auto running = std::ranges::find_if(writers, &Mounter::has_task);
+      keeper = running == writers.end() ? nullptr : *running;
     }
-    for (const Mounter* writer : writers_on(situation_, set_.agent_id, volume)) {
-      if (writer->has_task && !set_.agent_id.empty()) {
-        warn(fmt::format("{} is not restored, because {} only reads it, and {} writes to it",
-                         volume.name, target_.name, shown_name(*writer)));
-        left_to_writer_ = in_use(*writer, "the volume " + volume.name);
-        return true;
-      }
+    if (keeper != nullptr) {
+      warn(fmt::format("{} stays as it is for {}, because {} does not write to it", volume.name,
+                       shown_name(*keeper), target_.name));
+      left_to_writer_ = in_use(*keeper, "the volume " + volume.name);
     }
-    return false;
+    return keeper != nullptr;
   }
 
   // Whether the operation copies or deletes it.
@@ -374,6 +378,11 @@ class Planner {
                          other.agent_name));
       } else if (!takes_away && has_catalog_ && may_suspend(other)) {
         suspend(other, {});
+      } else if (request_.kind == Kind::move && other.is_global && !is_sibling &&
+                 volume.is(volumes::Kind::named) && may_suspend(other)) {
+        suspend(other, {});
+        keeps_source_.emplace(agent, volume.name);
+        warn(fmt::format("{} keeps its own {} on {}", other.name(), volume.name, other.agent_name));
       } else if (other.has_task || (takes_away && other.is_tied)) {
         return in_use(other, "the volume " + volume.name);
       }
@@ -414,16 +423,21 @@ class Planner {
     return all.empty() ? std::nullopt : std::optional(all.front());
   }
 
-  // --yes is no consent to replace the data of another app.
-  Status check_name_is_free(const AppVolume& volume) const {
+  // --yes is no consent to replace the data of another app. But a global app has the name on every
+  // node, so it is suspended, and its data is set aside.
+  Status check_name_is_free(const AppVolume& volume) {
     const volumes::Catalog& catalog = situation_.core.volumes();
     const volumes::Volume* source = catalog.find({set_.agent_id, volume.name});
     const bool is_new = source != nullptr && catalog.find({site_.agent_id, volume.name}) == nullptr;
     for (const Mounter& other : situation_.mounters) {
       const bool waits_for_it = is_new && source->users.contains(other.name());
-      if (!waits_for_it && other.app != target_.app && other.agent_id == site_.agent_id &&
-          (other.is_tied || volume.is(directory)) &&
-          (other.mounts(volume.name) || (volume.writes && uses(other, volume, target_.place)))) {
+      if (other.is_global && other.app != target_.app && other.agent_id == site_.agent_id &&
+          other.mounts(volume.name) && request_.kind != Kind::import && may_suspend(other)) {
+        suspend(other, {});
+      } else if (!waits_for_it && other.app != target_.app && other.agent_id == site_.agent_id &&
+                 (other.is_tied || volume.is(directory)) &&
+                 (other.mounts(volume.name) ||
+                  (volume.writes && uses(other, volume, target_.place)))) {
         return Error{ErrorCode::busy,
                      fmt::format("{} has a volume named {} on {}: choose another agent",
                                  shown_name(other), volume.name, site_.agent_name)};
@@ -433,7 +447,7 @@ class Planner {
   }
 
   // On another agent a persistent volume begins as a seed, whatever is there.
-  Status choose_destination(const AppVolume& volume, bool has_current, Part* part) const {
+  Status choose_destination(const AppVolume& volume, bool has_current, Part* part) {
     const bool is_home = site_.agent_id == set_.agent_id;
     part->to_agent = site_.agent_id;
     part->to_path = volume.path;
@@ -522,7 +536,9 @@ class Planner {
       part->from_path = there ? there->path : "";
       part->name_space = there ? there->name_space : "";
       // The scheduler destroys persistent volumes itself, with their reservation.
-      part->left_path = request_.kind == Kind::backup || volume.is(directory) ? "" : volume.path;
+      const bool stays = request_.kind == Kind::backup || volume.is(directory) ||
+                         keeps_source_.contains({set_.agent_id, volume.name});
+      part->left_path = stays ? "" : volume.path;
     }
     return {};
   }
@@ -699,7 +715,8 @@ class Planner {
   std::string removed_;
   std::set<std::string> considered_;
   std::optional<Error> left_to_writer_;  // the failure, if no other volume is copied
-  bool writes_ = false;                  // the app may change what is copied
+  std::set<std::pair<std::string, std::string>> keeps_source_;  // for a global app: agent, name
+  bool writes_ = false;                                         // the app may change what is copied
   bool moves_instances_ = false;
 };
 

@@ -124,6 +124,35 @@ std::set<std::string> unusable_agents(const Situation& situation, const VolumeSe
   return nodes;
 }
 
+// Those on which the set would replace what other apps have written.
+std::set<std::string> agents_with_other_data(const Situation& situation, const VolumeSet& set) {
+  std::set<std::string> nodes;
+  for (const AppVolume& volume : set.volumes) {
+    for (const volumes::Volume* one : situation.core.volumes().named(volume.name)) {
+      if (volume.writes && one->kind == volumes::Kind::named && one->is_live() &&
+          !one->users.empty() && !set.agent_id.empty()) {
+        nodes.insert(one->node.id);
+      }
+    }
+  }
+  return nodes;
+}
+
+// `avoided`: for each group, the agents that it gets only if the groups do not fit otherwise.
+std::vector<forecast::RelocationForecast> place_groups(
+    const Situation& situation, const forecast::Snapshot& snapshot,
+    const std::vector<forecast::GroupRelocation>& groups,
+    const std::map<std::size_t, std::set<std::string>>& avoided) {
+  std::vector<forecast::GroupRelocation> choosy = groups;
+  for (const auto& [group, agents] : avoided) {
+    choosy[group].excluded.insert(agents.begin(), agents.end());
+  }
+  auto placed = forecast::forecast_group_relocations(situation.core, snapshot, choosy);
+  return std::ranges::count(placed, "", &forecast::RelocationForecast::agent_id) == 0
+             ? placed
+             : forecast::forecast_group_relocations(situation.core, snapshot, groups);
+}
+
 // Instances that share a volume or a pin need one agent.
 Status place_sites(const Situation& situation, const forecast::Snapshot* snapshot,
                    std::vector<Site>* sites) {
@@ -131,6 +160,7 @@ Status place_sites(const Situation& situation, const forecast::Snapshot* snapsho
   std::vector<forecast::GroupRelocation> groups;
   std::map<std::string, std::size_t> by_origin;
   std::vector<std::pair<Site*, std::size_t>> moved;
+  std::map<std::size_t, std::set<std::string>> avoided;
   for (Site& site : *sites) {
     const VolumeSet set = situation.moving_with(site.instance);
     if (!site.agent_id.empty() && site.agent_id == set.agent_id) {
@@ -149,6 +179,7 @@ Status place_sites(const Situation& situation, const forecast::Snapshot* snapsho
       groups[at->second].instances.emplace(target.app, site.instance);
     }
     groups[at->second].excluded.merge(unusable_agents(situation, set));
+    avoided[at->second].merge(agents_with_other_data(situation, set));
     for (const Mounter& other : set.others) {
       groups[at->second].instances.emplace(other.app, other.instance);
     }
@@ -160,7 +191,7 @@ Status place_sites(const Situation& situation, const forecast::Snapshot* snapsho
   if (snapshot == nullptr) {
     return Error{ErrorCode::unreachable, "no master has answered"};
   }
-  const auto placed = forecast::forecast_group_relocations(situation.core, *snapshot, groups);
+  const auto placed = place_groups(situation, *snapshot, groups, avoided);
   for (const auto& [site, group] : moved) {
     if (!situation.facts.is_reachable(placed[group].agent_id)) {
       return does_not_fit(target.name, placed[group]);

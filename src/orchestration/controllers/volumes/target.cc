@@ -277,7 +277,7 @@ VolumeSet Situation::moving_with(std::uint32_t number) const {
                 (volume.writes && core::group_of(one.app) == core::group_of(volume.mounted_by)));
       });
       if (set.pins.contains(one.pin) || request.with_instances.contains(one.name()) ||
-          (shares && !keeps_its_data(one) &&
+          (shares && !one.is_global && !keeps_its_data(one) &&
            (takes_all || (one.pin.empty() && std::ranges::all_of(one.volumes, is_covered))))) {
         taken.insert(&one);
         set.others.push_back(one);

@@ -92,7 +92,7 @@ struct Situation {
   volumes::Catalog::Found idle_companions() const;
   // The target's own volumes.
   VolumeSet set_of(std::uint32_t number) const;
-  // The same, with all that must share their agent if they leave it.
+  // The same, with all that must share their agent if they leave it. A global app stays.
   VolumeSet moving_with(std::uint32_t number) const;
 };
 

@@ -1,0 +1,175 @@
+"""A restore leaves no app down and loses no data of another app, also on a cordoned node or beside a global app."""
+import contextlib
+import re
+import sys
+
+from backup_bystanders import await_backups, mounting, nodes_of
+from backup_moments import inside, is_refused
+from machines import sandbox, sftp_server
+from machines.checks import demand, eventually
+
+DIRECT = f'{sftp_server.DIRECTORY} --password-file restic.pw'
+
+
+def everywhere(path, *volumes):
+    return mounting(path, '', *volumes, mode='global', constraints=[])
+
+
+def instance_on(rig, app, node):
+    return next(name for name, its in nodes_of(rig, app).items() if its == node and name.startswith(app + '.'))
+
+
+def task_of(rig, app):
+    return inside(rig, app, 'echo $MESOS_TASK_ID')
+
+
+@contextlib.contextmanager
+def uncordoned_afterwards(rig):
+    try:
+        yield
+    finally:
+        rig.synod('drain --off h2')
+
+
+def keeps_running(rig, app, command, reason='could not start again'):
+    task = task_of(rig, app)
+    with uncordoned_afterwards(rig):
+        out = rig.laptop.attempt(f'cd; {command}', timeout=200)
+    demand(out.returncode == 1 and reason in out.stderr and task_of(rig, app) == task, out)
+
+
+def a_cordon_during_the_upload_stops_nothing(rig):
+    """The import runs tar once it has begun."""
+    rig.laptop.write('/srv/bin/tar', '#!/bin/sh -e\nsynod drain h2 --keep >&2\nexec /bin/tar "$@"\n')
+    keeps_running(rig, 'wiki/db', 'chmod +x /srv/bin/tar; PATH=/srv/bin:$PATH synod volume import pages /srv/bin '
+                                  '--yes --timeout 5s', 'accepts no tasks')
+
+
+def a_cordon_during_a_restore_is_reported(rig):
+    """The app has znodes, so the command itself has stopped it when the volume is read."""
+    rig.laptop.write('/srv/bin/restic', '#!/bin/sh -e\ncase "$*" in *dump*.[0-9]) synod drain h2 --keep >&2 ;; esac\n'
+                                        'exec /usr/bin/restic "$@"\n')
+    with uncordoned_afterwards(rig):
+        out = rig.laptop.attempt(f'cd; chmod +x /srv/bin/restic; rm /srv/bin/tar; PATH=/srv/bin:$PATH '
+                                 f'synod backups restore {DIRECT} wiki/db --yes', timeout=200)
+    demand(out.returncode == 1 and 'cannot start' in out.stderr and 'drain --off h2' in out.stderr, out)
+
+
+def a_stopped_app_is_restored_on_a_cordoned_node(rig):
+    inside(rig, 'wiki/db', 'touch /v/pages/later')
+    with uncordoned_afterwards(rig):
+        rig.synod('stop wiki/db; synod drain h2 --keep; synod backups restore wiki/db --yes', timeout=200)
+    rig.synod('start wiki/db')
+    inside(rig, 'wiki/db', 'test ! -e /v/pages/later')
+
+
+def a_reader_leaves_a_running_writer_alone(rig, command):
+    task = task_of(rig, 'shop/db')
+    inside(rig, 'shop/db', 'touch /v/orders/later')
+    inside(rig, 'shop/report', 'touch /v/charts/later')
+    printed = rig.synod(f'{command} --yes 2>&1', timeout=200)
+    demand('later' in inside(rig, 'shop/db', 'ls /v/orders') and task_of(rig, 'shop/db') == task, printed)
+    demand('shop/db' in printed and 'later' not in inside(rig, 'shop/report', 'ls /v/charts'), printed)
+
+
+def the_data_of_a_stopped_writer_comes_back(rig, command, user):
+    """Release 0.7.0 replaces it too."""
+    inside(rig, 'shop/db', 'touch /v/orders/later')
+    rig.synod('stop shop/db')
+    try:
+        printed = rig.synod(f'{command} --yes 2>&1', user=user, timeout=200)
+    finally:
+        rig.synod('start shop/db')
+    demand('later' not in inside(rig, 'shop/report', 'ls /v/orders'), 'it has not gone back')
+    way_back = re.search(r'shop/db.*\n?.*o go back: (.*)', printed)
+    demand(way_back, printed)
+    rig.laptop.shell(f'cd; {way_back[1]}', user, timeout=200)
+    demand('later' in inside(rig, 'shop/db', 'ls /v/orders'), 'its data is lost')
+
+
+def a_reader_takes_no_writer_to_another_node(rig):
+    inside(rig, 'shop/db', 'touch /v/orders/later')
+    rig.synod('volume restore shop/report report.tar --agent h1 --yes', timeout=200)
+    rig.synod('restart shop/db')
+    demand('later' in inside(rig, 'shop/db', 'ls /v/orders'), 'the writer has the data of the backup')
+
+
+def a_move_leaves_the_global_app_its_volume(rig):
+    print(rig.synod('volume move logs/app h3 --yes', timeout=200))
+    shipper = instance_on(rig, 'logs/shipper', 'h2')
+    found = [inside(rig, one, 'cat /v/spool/f') for one in ('logs/app', shipper)]
+    demand(found == ['app', 'app'] and nodes_of(rig, 'logs/app')['logs/app.1'] == 'h3', found)
+
+
+def leaves_with_its_data(rig, app, volume, words):
+    printed = rig.synod(f'{words} --yes 2>&1', timeout=200)
+    print(printed)
+    demand(inside(rig, app, f'cat /v/{volume}/f') == 'app', 'it has other data')
+    return printed
+
+
+def a_global_writer_loses_nothing(rig):
+    for node in 'h1', 'h2':
+        inside(rig, instance_on(rig, 'logs/shipper', node), 'echo shipper >/v/spool/f')
+    is_refused(rig, 'logs/app --lost', 'name logs/shipper too')
+    printed = leaves_with_its_data(rig, 'logs/app', 'spool', 'backups restore logs/app logs/shipper --lost')
+    rig.laptop.shell('cd; ' + re.search(r'o go back: (.*)', printed)[1], timeout=200)
+    for node in 'h1', 'h2':
+        demand(inside(rig, instance_on(rig, 'logs/shipper', node), 'cat /v/spool/f') == 'shipper', 'it is lost')
+
+
+def a_reader_joins_the_global_writer(rig):
+    for node in 'h1', 'h2':
+        inside(rig, instance_on(rig, 'feed/source', node), 'touch /v/feed/later')
+    leaves_with_its_data(rig, 'feed/view', 'view', 'volume restore feed/view view.tar')
+    demand('later' in inside(rig, 'feed/view', 'ls /v/feed'), 'the data of the global app was replaced')
+
+
+def deploy(rig):
+    rig.apply(everywhere('/logs/shipper', 'spool', 'positions'), everywhere('/audit/agent', 'books'),
+              everywhere('/feed/source', 'feed'), mounting('/shop/db', 'h2', 'orders'),
+              mounting('/wiki/db', 'h2', 'pages', labels={'backup.znodes': '/wiki/db'}))
+    writers = {'/logs/app': ('h2', 'spool', 'app'), '/audit/ledger': ('h3', 'books'), '/tail/app': ('h3', 'lines'),
+               '/feed/view': ('h3', 'view', 'feed:ro'), '/shop/report': ('h2', 'charts', 'orders:ro')}
+    rig.apply(*(mounting(path, *where) for path, where in writers.items()))
+    rig.apply(everywhere('/tail/shipper', 'lines:ro'), mounting('/shop/db', 'h.', 'orders'),
+              *(mounting(path, 'h.', *where[1:]) for path, where in writers.items()))
+    for path, where in writers.items():
+        inside(rig, path[1:], f'echo app >/v/{where[1]}/f')
+    rig.synod('zk set -c /wiki/db first; synod volume backup wiki/db wiki.tar; '
+              'synod volume backup shop/report report.tar; synod volume backup feed/view view.tar', timeout=200)
+
+
+def test(rig, check):
+    rig.up(control=1, workers=2)
+    deploy(rig)
+    check('a move leaves the global app its volume', a_move_leaves_the_global_app_its_volume, rig)
+    rig.synod(f'backups enable {sftp_server.serve(rig)}', timeout=400)
+    await_backups(rig, '/shop/report', '/wiki/db', '/logs/app', '/audit/ledger', '/tail/app')
+    for command in 'volume restore shop/report report.tar', f'backups restore {DIRECT} shop/report':
+        check(f'{command[:15]} of a reader leaves a running writer alone', a_reader_leaves_a_running_writer_alone,
+              rig, command)
+    for command, user in ('volume restore shop/report report.tar', 'root'), ('backups restore shop/report', 'ann'):
+        check(f'{command[:15]} keeps the data of a stopped writer', the_data_of_a_stopped_writer_comes_back, rig,
+              command, user)
+    check('a reader takes no writer to another node', a_reader_takes_no_writer_to_another_node, rig)
+    for app, words in (('shop/db', 'backups restore shop/db'), ('wiki/db', 'backups restore wiki/db'),
+                       ('wiki/db', 'volume restore wiki/db wiki.tar --timeout 5s'),
+                       ('wiki/db', 'volume rm wiki/db --timeout 5s')):
+        check(f'{words} stops nothing on a cordoned node', keeps_running, rig, app,
+              f'synod drain h2 --keep; synod {words} --yes')
+    check('a cordon during the upload stops nothing', a_cordon_during_the_upload_stops_nothing, rig)
+    check('a cordon during a restore is reported', a_cordon_during_a_restore_is_reported, rig)
+    check('a stopped app is restored on a cordoned node', a_stopped_app_is_restored_on_a_cordoned_node, rig)
+    rig[3].lose_power()
+    eventually(lambda: demand('unavailable' in rig.synod('volume ls tail/app'), 'h3 is still there'), 120)
+    check('an app leaves a global reader', leaves_with_its_data, rig, 'tail/app', 'lines',
+          'backups restore tail/app --lost')
+    check('an app leaves a global app with the same volumes', leaves_with_its_data, rig, 'audit/ledger', 'books',
+          'backups restore audit')
+    check('a global writer loses nothing', a_global_writer_loses_nothing, rig)
+    check('a reader joins the global writer', a_reader_joins_the_global_writer, rig)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
