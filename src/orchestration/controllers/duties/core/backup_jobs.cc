@@ -54,13 +54,18 @@ bool waits_for_part(const BackupJob& job, const BackupJob& other, WallTime now) 
          std::abs(now.millis - other.since.millis) < part_head_start_ms;
 }
 
+// A listing takes no lock, and reads none of the data that pruning rewrites.
+bool excludes_pruning(const BackupJob& job, const BackupJob& other) {
+  return other.kind == JobKind::prune && job.kind != JobKind::list;
+}
+
 bool may_start(const BackupJob& job, const RunningJobs& running, WallTime now) {
   int alike = 0;
   for (const BackupJob* other : running) {
     const bool is_alike =
         other->kind == job.kind && backup_namespace(other->path) == backup_namespace(job.path);
     alike += is_alike ? 1 : 0;
-    if (job.kind == JobKind::prune || other->kind == JobKind::prune ||
+    if (excludes_pruning(job, *other) || excludes_pruning(*other, job) ||
         is_restored_by(job, *other) || is_restored_by(*other, job) ||
         waits_for_part(job, *other, now) || have_common_app(job, *other) ||
         (is_alike && job.suspends && other->suspends)) {
@@ -216,19 +221,20 @@ void end_job(BackupSchedule& schedule, BackupJob& job, const BackupOutcome& outc
   job.since = now;
 }
 
-// Whoever restores does not wait for a backup, which may hang. That is repeated afterwards.
+// Whoever restores does not wait for a backup, which may hang, or for pruning, which may take
+// hours. That is repeated afterwards. restic's pruning can be interrupted at any point.
 void make_way_for_restores(BackupSchedule& schedule, const BackupView& view) {
   for (const auto& [id, restore] : schedule.jobs) {
     if (restore.kind != JobKind::restore || restore.state != JobState::queued) {
       continue;
     }
     for (auto& [other, job] : schedule.jobs) {
-      if (job.kind == JobKind::backup && job.state == JobState::running &&
-          is_restored_by(restore, job)) {
+      const bool is_backup = job.kind == JobKind::backup && is_restored_by(restore, job);
+      if (job.state == JobState::running && (is_backup || job.kind == JobKind::prune)) {
         abandon(schedule, job, view);
-        if (job.parts.empty()) {
+        if (is_backup && job.parts.empty()) {
           end_job(schedule, job, {"it has made way for a restore"}, view.now);
-        } else {  // a part could use the volumes of that restore
+        } else {  // as a whole: a part could use the volumes of that restore
           BackupJob again = job;
           again.state = JobState::queued;
           job.state = JobState::done;

@@ -1,6 +1,6 @@
 // The jobs of a backup schedule: each has its own node, deadline and result.
 //
-// Invariants  J1 Pruning runs alone.
+// Invariants  J1 Only listings run beside pruning. It makes way for a restore.
 //             J2 In a namespace one job at a time suspends instances, since separate apps may form
 //                a quorum. A restore has its namespaces to itself.
 //             J3 A job is started once. If its agent restarts or is lost, it has failed.

@@ -174,6 +174,41 @@ TEST_F(BackupJobs, AGroupMakesWayForARestoreInAnyOfItsNamespaces) {
   EXPECT_EQ(schedule.apps["/b/db"].problem, "it has made way for a restore");
 }
 
+struct RunningPrune : BackupJobs {
+  RunningPrune() {
+    planned = {};
+    pass(0);
+    saves_the_cluster();
+    EXPECT_TRUE(is_running(Kind::prune));
+  }
+  bool is_running(Kind kind) const {
+    const BackupJob* job = find_job(schedule, kind);
+    return job != nullptr && job->state == BackupJob::State::running;
+  }
+};
+
+TEST_F(RunningPrune, MakesWayForARestoreAndIsRepeatedAfterwards) {
+  const BackupJob prune = *find_job(schedule, Kind::prune);
+  view.nodes[prune.host].jobs = {running()["/"]};
+  add_job(schedule, {.kind = Kind::restore, .path = "/b", .request = "{}"}, view.now);
+  pass(1);
+  EXPECT_THAT(running(), testing::IsEmpty()) << "its node has not ended the pruning yet";
+  view.nodes[prune.host].jobs = {};
+  pass(1);
+  EXPECT_TRUE(is_running(Kind::restore) && !is_running(Kind::prune));
+  ends("/b");
+  EXPECT_TRUE(is_running(Kind::prune));
+  EXPECT_EQ(schedule.retention_problem, "");
+}
+
+TEST_F(RunningPrune, HoldsUpNoListing) {
+  const std::int64_t prune = running()["/"];
+  add_job(schedule, {.kind = Kind::list, .path = "/b", .request = "{}"}, view.now);
+  pass(1);
+  EXPECT_TRUE(is_running(Kind::list));
+  EXPECT_EQ(running()["/"], prune);
+}
+
 struct JointBackup : BackupJobs {
   JointBackup() {
     planned = {{.path = "/a/tool", .others = {"/b/db"}}};
