@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "platform/base/check.h"
+
 namespace synod::volumes {
 namespace {
 
@@ -33,19 +35,30 @@ State state_on_return(const Volume& lost) {
   return lost.users.empty() ? State::unverified : State::current;
 }
 
+// Synod never deletes a project's directory.
+bool is_forbidden_deletion(const Volume& volume) {
+  return volume.kind == Kind::directory && volume.state == State::deleting;
+}
+
 }  // namespace
 
 void Catalog::load(const Stored& stored, std::string token) {
   token_ = std::move(token);
   planted_ = stored.planted;
+  std::set<std::string> ids;
   for (Volume volume : stored.volumes) {
     const State before = volume.state;
     if (before == State::creating || (stored.is_outdated && before == State::current)) {
       volume.state = State::unverified;
-    } else if (stored.is_outdated && before == State::deleting) {
+    } else if ((stored.is_outdated && before == State::deleting) || is_forbidden_deletion(volume)) {
       volume.state = State::set_aside;  // it may have been used again
     }
     erase(volume.key());  // a leader may have fallen between two writes
+    if (ids.insert(volume.id).second) {
+      changes_[volume.id] = std::nullopt;  // so that `put` takes the id as free
+    } else {
+      volume.id.clear();  // a damaged record must not end every leader
+    }
     put(volume);
     if (volume.state == before) {
       changes_.erase(volume.id);
@@ -284,8 +297,8 @@ void Catalog::on(const Marked& marked) {
     return erase(marked.key);
   }
   Volume volume = *known;
-  const bool is_kept = volume.kind == Kind::directory && marked.state == State::deleting;
-  volume.state = is_kept ? State::set_aside : *marked.state;
+  volume.state = *marked.state;
+  volume.state = is_forbidden_deletion(volume) ? State::set_aside : volume.state;
   put(std::move(volume));
 }
 
@@ -335,6 +348,11 @@ void Catalog::put(Volume volume) {
   if (known != nullptr ? *known == volume : volume.id.empty() && is_full(volume.name_space)) {
     return;
   }
+  // The rules of `check`, for this record. Nothing has been stored or deleted for it yet.
+  const auto change = changes_.find(volume.id);
+  const bool is_id_free = volume.id.empty() || (change != changes_.end() && !change->second);
+  SYNOD_CHECK(known != nullptr ? known->id == volume.id : is_id_free);
+  SYNOD_CHECK(!is_forbidden_deletion(volume));
   if (volume.id.empty()) {
     volume.id = token_ + "-" + std::to_string(++created_);
   }
@@ -437,7 +455,7 @@ std::string Catalog::check() const {
     if (key != volume.key() || volume.id.empty() || !ids.insert(volume.id).second) {
       return "the volume " + key.name + " has no key and id of its own";
     }
-    if (volume.kind == Kind::directory && volume.state == State::deleting) {
+    if (is_forbidden_deletion(volume)) {
       return "the directory " + key.name + " is being deleted";
     }
   }

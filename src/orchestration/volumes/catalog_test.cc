@@ -128,6 +128,26 @@ TEST_F(VolumeCatalog, a_replica_keeps_its_volume_when_its_sibling_is_restored_el
   EXPECT_EQ(bound(), "S1");
 }
 
+TEST_F(VolumeCatalog, no_stored_record_breaks_its_rules) {
+  catalog_.load({.volumes = {{.id = "t-1",
+                              .kind = Kind::directory,
+                              .name = "/srv/db",
+                              .node = node_,
+                              .state = State::deleting},
+                             {.id = "t-1", .name = "twin", .node = node_, .state = State::current}},
+                 .is_outdated = false},
+                "u");
+  EXPECT_EQ(catalog_.find({"S1", "/srv/db"})->state, State::set_aside);
+  catalog_.use(user_, claims_, node_, State::current);
+  EXPECT_EQ(catalog_.check(), "");
+}
+
+TEST_F(VolumeCatalog, a_change_that_breaks_its_rules_is_never_stored) {
+  catalog_.use(user_, claims_, node_, State::current);
+  const Volume twin{.id = catalog_.find(key_)->id, .name = "other", .node = node_};
+  EXPECT_DEATH(catalog_.apply(Expected{twin}), "check failed");
+}
+
 TEST_F(VolumeCatalog, a_launch_that_fails_takes_no_volume_over) {
   list(node_, true);
   catalog_.use({"pay/db.1", "/pay/db", {}}, claims_, node_, State::creating);
