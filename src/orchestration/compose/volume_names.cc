@@ -6,6 +6,7 @@
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 #include "orchestration/compose/translate.h"
+#include "platform/base/text/mount_fields.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::compose {
@@ -56,7 +57,7 @@ std::set<std::string> volumes_of_app(const json::Value& app) {
     if (key == "volume" || key == "v") {
       names.emplace(value.substr(0, value.find(':')));
     } else if (key == "mount") {
-      for (const std::string_view part : text::split(value, ',')) {
+      for (const std::string& part : text::mount_fields(value)) {
         if (part.starts_with("source=") || part.starts_with("src=")) {
           names.emplace(part.substr(part.find('=') + 1));
         }

@@ -61,6 +61,13 @@ TEST(VolumeNames, the_agent_looks_for_the_former_name_if_the_caller_cannot) {
             "pay_site.p_v was p_v");
 }
 
+TEST(VolumeNames, a_mount_is_read_as_its_agent_reads_it) {
+  const json::Value app = json::parse(R"({"container":{"docker":{"parameters":[
+      {"key":"mount","value":"\"source=data\",\"target=/a,src=b\""}]}}})")
+                              .value();
+  EXPECT_THAT(volumes_of_app(app), testing::ElementsAre("data"));
+}
+
 TEST(VolumeNames, a_file_of_the_content_store_is_no_volume) {
   const json::Value app = json::parse(R"({"container":{"docker":{"parameters":[
       {"key":"mount","value":"type=content,source=store/shop@sha256:5f3a,target=/web.conf"},

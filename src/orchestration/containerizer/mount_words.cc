@@ -8,6 +8,7 @@
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/parameters.h"
+#include "platform/base/text/mount_fields.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::containerizer {
@@ -65,27 +66,6 @@ Result<bool> switch_of(const std::string& text, const std::string& value) {
     return wrong_parameter("mount", value, "true or false, not " + text);
   }
   return yes.contains(text);
-}
-
-// A line of CSV, as for docker: a field in double quotes may hold commas.
-std::vector<std::string> mount_fields(const std::string& value) {
-  std::vector<std::string> fields;
-  bool is_quoted = false;
-  for (std::string_view part : text::split(value, ',')) {
-    if (is_quoted) {
-      fields.back() += ',';
-    } else {
-      fields.emplace_back();
-      is_quoted = part.starts_with('"');
-      part.remove_prefix(is_quoted ? 1 : 0);
-    }
-    if (is_quoted && part.ends_with('"')) {
-      is_quoted = false;
-      part.remove_suffix(1);
-    }
-    fields.back() += part;
-  }
-  return fields;
 }
 
 Status add_share(const std::map<std::string, std::string>& driver_options, const Mount& mount,
@@ -170,7 +150,7 @@ Status read_mount(const std::string& value, Container& container) {
   MemoryMount memory;
   std::map<std::string, std::string> driver_options;
   std::map<std::string, std::string> content_fields;
-  for (const std::string& part : mount_fields(value)) {
+  for (const std::string& part : text::mount_fields(value)) {
     const std::size_t equals = std::min(part.find('='), part.size());
     const std::string name = part.substr(0, equals);
     const std::string said = part.substr(std::min(equals + 1, part.size()));
