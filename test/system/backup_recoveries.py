@@ -1,14 +1,16 @@
 """A restore leaves no app down and loses no data of another app, also on a cordoned node or beside a global app."""
 import contextlib
+import json
 import re
 import sys
 
-from backup_bystanders import await_backups, mounting, nodes_of
+from backup_bystanders import WAIT, await_backups, mounting, nodes_of
 from backup_moments import inside, is_refused
 from machines import sandbox, sftp_server
 from machines.checks import demand, eventually
 
 DIRECT = f'{sftp_server.DIRECTORY} --password-file restic.pw'
+PROJECTS = {'blog': 'ro', 'news': 'rw'}
 
 
 def everywhere(path, *volumes):
@@ -125,6 +127,28 @@ def a_reader_joins_the_global_writer(rig):
     demand('later' in inside(rig, 'feed/view', 'ls /v/feed'), 'the data of the global app was replaced')
 
 
+def a_project_leaves_its_global_service(rig, name):
+    """Its other services are pinned together, although they share no volume."""
+    leaves_with_its_data(rig, f'{name}/app', 'log', f'backups restore {name} --lost')
+    demand(inside(rig, f'{name}/db', 'cat /v/base/f') == 'db', 'it has other data')
+
+
+def deploy_projects(rig):
+    """On h3. Their global services read the volume that they share, or write to it."""
+    def service(*volumes, **more):
+        return {'image': 'busybox', 'command': ['sh', '-c', WAIT], 'volumes': volumes, **more}
+    for name, mode in PROJECTS.items():
+        services = {'app': service('log:/v/log', './up:/v/up'), 'db': service('./base:/v/base'),
+                    'shipper': service(f'log:/v/log:{mode}', deploy={'mode': 'global'})}
+        rig[3].write(f'/srv/{name}/compose.yaml', json.dumps({'services': services, 'volumes': {'log': {}}}))
+        rig.synod(f'acl limit /{name} root=yes host_paths=/srv')
+        rig[3].shell(f'cd /srv/{name}; SYNOD_TOKEN={rig.tokens["admin"]} synod compose up -d')
+        inside(rig, f'{name}/app', 'echo app >/v/log/f')
+        inside(rig, f'{name}/db', 'echo db >/v/base/f')
+    eventually(lambda: demand(all(rig.synod('volume ls').count(f'{name}_log') >= 3 for name in PROJECTS),
+                              'the global services have not started'))
+
+
 def deploy(rig):
     rig.apply(everywhere('/logs/shipper', 'spool', 'positions'), everywhere('/audit/agent', 'books'),
               everywhere('/feed/source', 'feed'), mounting('/shop/db', 'h2', 'orders'),
@@ -142,10 +166,11 @@ def deploy(rig):
 
 def test(rig, check):
     rig.up(control=1, workers=2)
+    deploy_projects(rig)
     deploy(rig)
     check('a move leaves the global app its volume', a_move_leaves_the_global_app_its_volume, rig)
     rig.synod(f'backups enable {sftp_server.serve(rig)}', timeout=400)
-    await_backups(rig, '/shop/report', '/wiki/db', '/logs/app', '/audit/ledger', '/tail/app')
+    await_backups(rig, '/shop/report', '/wiki/db', '/logs/app', '/audit/ledger', '/tail/app', '/blog/app', '/news/app')
     for command in 'volume restore shop/report report.tar', f'backups restore {DIRECT} shop/report':
         check(f'{command[:15]} of a reader leaves a running writer alone', a_reader_leaves_a_running_writer_alone,
               rig, command)
@@ -169,6 +194,8 @@ def test(rig, check):
           'backups restore audit')
     check('a global writer loses nothing', a_global_writer_loses_nothing, rig)
     check('a reader joins the global writer', a_reader_joins_the_global_writer, rig)
+    for name in PROJECTS:
+        check(f'the project {name} leaves its global service', a_project_leaves_its_global_service, rig, name)
 
 
 if __name__ == '__main__':

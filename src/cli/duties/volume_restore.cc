@@ -14,6 +14,7 @@
 #include "cli/duties/copy_checks.h"
 #include "cli/duties/restoration.h"
 #include "cli/duties/stateful_apps.h"
+#include "cli/duties/stopped_apps.h"
 #include "orchestration/services/core/deployment.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/spec/failover/restore_step.h"
@@ -206,6 +207,11 @@ class VolumeRestore {
                  snapshot_of(app, one.first) == nullptr;
         });
       }
+      if (const std::string_view pin = definition["labels"][services::core::pin_label].as_string();
+          !pin.empty() && std::ranges::any_of(volumes.instances,
+                                              [](const auto& one) { return one.second.is_away; })) {
+        lost_pins_[name] = fmt::format("{} {}", name.substr(0, name.rfind('/')), pin);
+      }
       const Status clear = replaces() && choice_.before.empty() && volumes.target.is_null()
                                ? check_one_life(session_, target_, name, snapshots_)
                                : Status();
@@ -382,7 +388,7 @@ class VolumeRestore {
     }
   }
 
-  // The chosen apps that have a copy in common with `name`, or with these.
+  // The chosen apps that have a copy or a lost pin in common with `name`, or with these.
   std::set<std::string> group_of(const std::string& name) const {
     const auto copies_of = [this](const std::string& app) {
       std::set<std::string> ids;
@@ -395,7 +401,14 @@ class VolumeRestore {
     std::set<std::string> group = {name};
     for (std::vector<std::string> open = {name}; !open.empty();) {
       const std::set<std::string> ids = copies_of(open.back());
+      const auto pin = lost_pins_.find(open.back());
       open.pop_back();
+      for (const auto& [other, its] : lost_pins_) {
+        if (pin != lost_pins_.end() && its == pin->second && chosen_.contains(other) &&
+            group.insert(other).second) {
+          open.push_back(other);
+        }
+      }
       for (const std::string& id : ids) {
         for (const std::string& other : index_.by_copy.at(id)) {
           if (chosen_.contains(other) && copies_of(other).contains(id) &&
@@ -471,7 +484,10 @@ class VolumeRestore {
     for (const std::string& name : group) {
       SYNOD_TRY_ASSIGN(const std::vector<Due> dues, due_instances(name));
       for (const Due& due : dues) {
-        places[{due.snapshot->time, due.copy(), due.agent.empty() ? due.number : due.agent}]
+        using Place = decltype(places)::key_type;
+        places[lost_pins_.contains(name) ? Place("", lost_pins_.at(name), due.agent)
+                                         : Place(due.snapshot->time, due.copy(),
+                                                 due.agent.empty() ? due.number : due.agent)]
             .push_back(due);
         restored[{due.copy(), due.agent}].insert(name);
         restored[{due.copy(), ""}].insert(name);
@@ -481,8 +497,11 @@ class VolumeRestore {
     std::vector<std::pair<json::Value, Restoration>> steps;
     std::vector<std::pair<json::Value, Restoration>> relocations;  // after the nodes that they get
     for (const auto& [place, dues] : places) {
-      SYNOD_TRY_ASSIGN(auto step,
-                       merge_instances(dues, restored[{dues[0].copy(), dues[0].agent}], &states));
+      std::set<std::string> together;
+      for (const Due& due : dues) {
+        together.merge(std::set(restored[{due.copy(), due.agent}]));
+      }
+      SYNOD_TRY_ASSIGN(auto step, merge_instances(dues, together, &states));
       if (!step.second.instances.empty()) {
         const bool is_away = chosen_.at(dues[0].app).instances.at(dues[0].number).is_away;
         (is_away ? relocations : steps).push_back(std::move(step));
@@ -547,50 +566,6 @@ class VolumeRestore {
     });
   }
 
-  Status scale(const std::string& name, std::int64_t count) {
-    http::Request request;
-    request.method = "PUT";
-    request.target = "/v2/apps/" + name + "?force=true";
-    request.headers.set("content-type", "application/json");
-    request.body = json::to_string(json::Value::object({{"instances", count}}));
-    SYNOD_TRY_ASSIGN(const http::Response answer,
-                     call_services(session_, target_, std::move(request)));
-    return answer.status == 200 ? Status() : Error{ErrorCode::io, message_of(answer)};
-  }
-
-  Status await_stopped(const std::string& name) {
-    Waiting waiting(session_, restored_wait_max);
-    do {
-      SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_, {name}));
-      if (std::ranges::none_of(data.owners[name].instances,
-                               [](const auto& one) { return one.second.is_in_use; })) {
-        return {};
-      }
-    } while (waiting.goes_on() && session_.wait(Duration::millis(250)));
-    return Error{ErrorCode::timed_out, name + " has not stopped"};
-  }
-
-  // The app scheduler checks this too, but only for the instances that still run when an operation
-  // begins. Those that share a volume are suspended later, when a refusal would leave half the
-  // work.
-  Status check_can_restart(const std::set<std::string>& names) {
-    SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_, names));
-    for (const BlockedInstance& one : data.blocked) {
-      const auto stops_it = [&](const std::string& name) {
-        return name == one.app || std::ranges::any_of(one.volumes, [&](const auto& volume) {
-                 return data.owners[name].written.contains(volume);
-               });
-      };
-      if (one.is_running && std::ranges::any_of(names, stops_it)) {
-        return Error{ErrorCode::busy,
-                     fmt::format("{} is not stopped, because it could not start again: {}. To "
-                                 "accept that, stop it first",
-                                 one.app, one.why)};
-      }
-    }
-    return {};
-  }
-
   // It is a failure if the instance ran before.
   Status report_blocked() {
     SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_, restored_));
@@ -609,7 +584,7 @@ class VolumeRestore {
 
   // `counts` gets the instances that each had.
   Status stop_all(const std::set<std::string>& names, std::map<std::string, std::int64_t>* counts) {
-    SYNOD_TRY(names.empty() ? Status() : check_can_restart(names));
+    SYNOD_TRY(names.empty() ? Status() : check_can_restart(session_, target_, names));
     stopped_.insert(names.begin(), names.end());
     for (const std::string& name : names) {
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
@@ -620,9 +595,9 @@ class VolumeRestore {
       if (app["instances"].as_int() != 0) {
         say_("stopping " + name);
         (*counts)[name] = app["instances"].as_int();
-        SYNOD_TRY(scale(name, 0));
+        SYNOD_TRY(scale_app(session_, target_, name, 0));
       }
-      SYNOD_TRY(await_stopped(name));
+      SYNOD_TRY(await_stopped(session_, target_, name));
     }
     return {};
   }
@@ -640,7 +615,7 @@ class VolumeRestore {
         say_(fmt::format(
             "{0} stays stopped. Repeat the restore with --time {1}Z, and then: synod start {0}",
             name, source_.snapshots.front().time));
-      } else if (const Status started = scale(name, count); !started.ok()) {
+      } else if (const Status started = scale_app(session_, target_, name, count); !started.ok()) {
         say_(fmt::format("{0} may still be stopped: synod start {0}", name));
         done = done.ok() ? with_context(name, started.error()) : done;
       }
@@ -772,6 +747,7 @@ class VolumeRestore {
   std::set<std::string> restored_;
   std::set<std::string> stopped_;
   std::set<std::string> global_;
+  std::map<std::string, std::string> lost_pins_;  // equal for services that must move together
   bool has_changed_data_ = false;
 };
 

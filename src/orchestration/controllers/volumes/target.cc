@@ -51,16 +51,27 @@ Target target_of(std::string name, std::string place, const volumes::Catalog::Fo
                  const std::vector<const Mounter*>& members) {
   std::map<std::string, VolumeSet> by_agent;
   std::set<std::string> apps;
-  for (const Mounter* one : members) {
-    apps.insert(one->app);
-    if (!one->agent_id.empty() && (!one->volumes.empty() || !one->pin.empty())) {
-      add_volumes_of(*one, &by_agent[one->agent_id]);
+  // A global service has an empty volume of that name wherever no other writes to it.
+  std::set<volumes::Key> only_read;
+  for (const Mounter* member : members) {
+    apps.insert(member->app);
+    Mounter one = *member;
+    std::erase_if(one.volumes, [&](const AppVolume& volume) {
+      const bool is_left_out = one.is_global && !volume.writes && volume.is(volumes::Kind::named);
+      if (is_left_out) {
+        only_read.insert({one.agent_id, volume.name});
+      }
+      return is_left_out;
+    });
+    if (!one.agent_id.empty() && (!one.volumes.empty() || !one.pin.empty())) {
+      add_volumes_of(one, &by_agent[one.agent_id]);
     }
   }
   for (const volumes::Volume* volume : recorded) {
     const AppVolume one = app_volume_of(*volume);
-    const bool is_left_behind =
-        !one.is(volumes::Kind::named) && apps.contains(volumes::app_of(one.mounted_by));
+    const bool is_left_behind = one.is(volumes::Kind::named)
+                                    ? !volume->is_written && only_read.contains(volume->key())
+                                    : apps.contains(volumes::app_of(one.mounted_by));
     if ((volume->is_live() || volume->state == volumes::State::lost) && !is_left_behind) {
       VolumeSet& set = by_agent[volume->node.id];
       set.agent_id = volume->node.id;
