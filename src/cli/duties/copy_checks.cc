@@ -9,6 +9,7 @@
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/access/limits.h"
 #include "platform/access/rights.h"
+#include "platform/base/text/strings.h"
 #include "server/calls/services_client.h"
 
 namespace synod::cli {
@@ -18,6 +19,15 @@ bool needs_more_than_files(const json::Value& app, bool are_live) {
   const json::Value& labels = app["labels"];
   return !labels["backup.znodes"].is_null() || !labels["backup.keys"].is_null() ||
          (are_live && !labels[services::backup_command_label].is_null());
+}
+
+AppVolumes without_lost_nodes(AppVolumes app) {
+  for (const auto& [number, one] : app.instances) {
+    std::erase_if(app.written, [&instance = one](const auto& volume) {
+      return instance.is_away && volume.second == instance.agent;
+    });
+  }
+  return app;
 }
 
 Result<bool> is_scheduled(Session& session, const Target& target, const std::string& job) {
@@ -133,11 +143,16 @@ Status CopyChecks::check_other_writers(const Snapshot& snapshot, const json::Val
     if (index_.is_in_copy(saved_as, id) && together.contains(saved_as)) {
       continue;
     }
-    SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, other));
-    if (!writes_to(own, its) && !choice_.includes(other) && !choice_.includes(saved_as)) {
-      SYNOD_TRY(check_only_reads(snapshot, other, app));
-    }
     const AppVolumes used = part_on(its, agent);
+    // The app scheduler leaves a volume to its running writer if the app only reads it.
+    if (!writes_to(own, its) &&
+        std::ranges::any_of(used.instances, [](const auto& one) { return one.second.is_in_use; })) {
+      continue;
+    }
+    SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, other));
+    if (is_global(app) && !writes_to(without_lost_nodes(used), own)) {
+      continue;  // it stays on its lost node
+    }
     const bool has_more = used.has_persistent || !std::ranges::includes(own.volumes, used.written);
     if (app.is_null() || app["labels"]["backup.mode"].as_string() == "off" ||
         (!has_more &&
@@ -161,24 +176,23 @@ Status CopyChecks::check_other_writers(const Snapshot& snapshot, const json::Val
   return {};
 }
 
-// Whoever restores a reader does not expect to lose what its writer has written since.
-Status CopyChecks::check_only_reads(const Snapshot& snapshot, const std::string& writer,
-                                    const json::Value& app) {
-  if (!choice_.yes || choice_.only_lost) {
-    return {};
+// Only the app scheduler knows which node the instances get.
+Status CopyChecks::check_plan(const json::Value& operation) {
+  for (const json::Value& part : operation["parts"].items()) {
+    const auto writers = text::fields(part["kept_for"].as_string(), ", ");
+    for (const json::Value& other : operation["others"].items()) {
+      const std::string name(other["app"].as_string());
+      if (!part["mounted_by"].as_string().empty() && std::ranges::count(writers, name) != 0 &&
+          !choice_.includes(name)) {
+        return Error{
+            ErrorCode::refused,
+            fmt::format("{0} has its own {1} on the new node. To replace that, and keep it "
+                        "as a copy that is set aside, name {0} too",
+                        name, part["name"].as_string())};
+      }
+    }
   }
-  const bool is_hidden = hides("/" + writer, snapshot);
-  const std::string what =
-      fmt::format("this also replaces the data of {}, which {} only reads",
-                  is_hidden ? "an app of another namespace" : writer, snapshot.app.substr(1));
-  if (app["instances"].as_int() == 0 || !choice_.is_job) {  // 0.7.0 has only the direct restore
-    say_("warning: " + what);
-    return {};
-  }
-  return Error{ErrorCode::refused,
-               is_hidden ? what + ". An administrator can restore both"
-                         : fmt::format("{}. To accept that, name both, or first: synod {} {}", what,
-                                       is_global(app) ? "delete" : "stop", writer)};
+  return {};
 }
 
 // The command that stops the other writer follows it.

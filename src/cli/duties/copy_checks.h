@@ -41,12 +41,13 @@ class CopyChecks {
   // `together`: the apps that this copy restores. `agent`: whose volumes it replaces; empty: any's.
   Status check(const Snapshot& snapshot, const json::Value& manifest,
                const std::set<std::string>& together, const std::string& agent);
+  // Of an operation that has only begun: it replaces the data of a global app only if that is
+  // named.
+  Status check_plan(const json::Value& operation);
 
  private:
   Status check_other_writers(const Snapshot& snapshot, const json::Value& manifest,
                              const std::set<std::string>& together, const std::string& agent);
-  Status check_only_reads(const Snapshot& snapshot, const std::string& writer,
-                          const json::Value& app);
   Result<std::string> left_with(const std::string& job, const std::string& agent,
                                 const std::set<std::string>& restored);
   Status check_job_is_paused(const std::string& job, const Snapshot& snapshot,

@@ -41,7 +41,9 @@ void find_sharers(const std::set<std::string>& targets, std::map<std::string, Ap
       }
     }
     for (const std::string& other : own.empty() ? foreign : own) {
-      if (!owners->at(other).is_read_only &&
+      // The restore of an app that only reads them may leave them as they are.
+      const bool writes_them = std::ranges::includes(owners->at(other).written, app.written);
+      if (!owners->at(other).is_read_only && (writes_them || app.saved_with.empty()) &&
           std::ranges::includes(owners->at(other).volumes, app.volumes)) {
         app.saved_with = other;
         app.project = owners->at(other).project;
@@ -125,6 +127,16 @@ StoredData stored_data_in(const json::Value& listing) {
   }
   find_sharers(targets, &data.owners);
   add_jobs(listing["jobs"], &data);
+  for (const json::Value& row : listing["blocked"].items()) {
+    BlockedInstance& one = data.blocked.emplace_back();
+    one.app = row["app"].as_string();
+    one.number = std::to_string(row["instance"].as_int());
+    one.is_running = row["running"].as_bool();
+    one.why = row["why"].as_string();
+    for (const json::Value& name : row["volumes"].items()) {
+      one.volumes.emplace(name.as_string(), row["agent_id"].as_string());
+    }
+  }
   data.can_queue = listing["targets"].is_array();
   return data;
 }

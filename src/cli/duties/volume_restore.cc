@@ -14,6 +14,7 @@
 #include "cli/duties/copy_checks.h"
 #include "cli/duties/restoration.h"
 #include "cli/duties/stateful_apps.h"
+#include "cli/duties/stopped_apps.h"
 #include "orchestration/services/core/deployment.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/spec/failover/restore_step.h"
@@ -100,11 +101,16 @@ class VolumeRestore {
       std::erase_if(chosen_, [&members](const auto& one) { return members.contains(one.first); });
     }
     while (!chosen_.empty()) {
-      const auto& [name, volumes] = *chosen_.begin();
+      // A global app comes first, or it would replace what a sharer has just brought to its node.
+      const auto global = std::ranges::find_if(
+          global_, [this](const std::string& one) { return chosen_.contains(one); });
+      const auto& [name, volumes] =
+          global == global_.end() ? *chosen_.begin() : *chosen_.find(*global);
       const std::set<std::string> group = group_of(name);
       SYNOD_TRY(note(name, group.size() == 1 ? restore_app(name, volumes) : restore_group(group)));
       std::erase_if(chosen_, [&group](const auto& one) { return group.contains(one.first); });
     }
+    SYNOD_TRY(failures.empty() && !restored_.empty() ? report_blocked() : Status());
     // After the loss of the cluster, apps may also need what the operator restores next.
     for (const std::string& name :
          choice_.apps.empty() || !failures.empty() ? std::set<std::string>() : restored_) {
@@ -191,6 +197,7 @@ class VolumeRestore {
     for (auto& [name, volumes] : chosen_) {
       SYNOD_TRY_ASSIGN(const json::Value definition, app_definition(session_, target_, name));
       if (is_global(definition) && has_backup(name)) {  // nodes may have joined since
+        global_.insert(name);
         std::erase_if(volumes.instances, [this, &app = name](const auto& one) {
           if (one.second.is_away) {
             say_(fmt::format("warning: {}.{} is not restored, because its node is not available",
@@ -199,6 +206,11 @@ class VolumeRestore {
           return one.second.is_away || one.second.agent.empty() ||
                  snapshot_of(app, one.first) == nullptr;
         });
+      }
+      if (const std::string_view pin = definition["labels"][services::core::pin_label].as_string();
+          !pin.empty() && std::ranges::any_of(volumes.instances,
+                                              [](const auto& one) { return one.second.is_away; })) {
+        lost_pins_[name] = fmt::format("{} {}", name.substr(0, name.rfind('/')), pin);
       }
       const Status clear = replaces() && choice_.before.empty() && volumes.target.is_null()
                                ? check_one_life(session_, target_, name, snapshots_)
@@ -376,7 +388,7 @@ class VolumeRestore {
     }
   }
 
-  // The chosen apps that have a copy in common with `name`, or with these.
+  // The chosen apps that have a copy or a lost pin in common with `name`, or with these.
   std::set<std::string> group_of(const std::string& name) const {
     const auto copies_of = [this](const std::string& app) {
       std::set<std::string> ids;
@@ -389,7 +401,14 @@ class VolumeRestore {
     std::set<std::string> group = {name};
     for (std::vector<std::string> open = {name}; !open.empty();) {
       const std::set<std::string> ids = copies_of(open.back());
+      const auto pin = lost_pins_.find(open.back());
       open.pop_back();
+      for (const auto& [other, its] : lost_pins_) {
+        if (pin != lost_pins_.end() && its == pin->second && chosen_.contains(other) &&
+            group.insert(other).second) {
+          open.push_back(other);
+        }
+      }
       for (const std::string& id : ids) {
         for (const std::string& other : index_.by_copy.at(id)) {
           if (chosen_.contains(other) && copies_of(other).contains(id) &&
@@ -465,7 +484,10 @@ class VolumeRestore {
     for (const std::string& name : group) {
       SYNOD_TRY_ASSIGN(const std::vector<Due> dues, due_instances(name));
       for (const Due& due : dues) {
-        places[{due.snapshot->time, due.copy(), due.agent.empty() ? due.number : due.agent}]
+        using Place = decltype(places)::key_type;
+        places[lost_pins_.contains(name) ? Place("", lost_pins_.at(name), due.agent)
+                                         : Place(due.snapshot->time, due.copy(),
+                                                 due.agent.empty() ? due.number : due.agent)]
             .push_back(due);
         restored[{due.copy(), due.agent}].insert(name);
         restored[{due.copy(), ""}].insert(name);
@@ -473,13 +495,19 @@ class VolumeRestore {
     }
     Restoration states;
     std::vector<std::pair<json::Value, Restoration>> steps;
+    std::vector<std::pair<json::Value, Restoration>> relocations;  // after the nodes that they get
     for (const auto& [place, dues] : places) {
-      SYNOD_TRY_ASSIGN(auto step,
-                       merge_instances(dues, restored[{dues[0].copy(), dues[0].agent}], &states));
+      std::set<std::string> together;
+      for (const Due& due : dues) {
+        together.merge(std::set(restored[{due.copy(), due.agent}]));
+      }
+      SYNOD_TRY_ASSIGN(auto step, merge_instances(dues, together, &states));
       if (!step.second.instances.empty()) {
-        steps.push_back(std::move(step));
+        const bool is_away = chosen_.at(dues[0].app).instances.at(dues[0].number).is_away;
+        (is_away ? relocations : steps).push_back(std::move(step));
       }
     }
+    steps.insert(steps.end(), relocations.begin(), relocations.end());
     std::set<std::string> stopped = states.apps_with_state();
     if (steps.size() > 1) {
       stopped.insert(group.begin(), group.end());
@@ -538,31 +566,26 @@ class VolumeRestore {
     });
   }
 
-  Status scale(const std::string& name, std::int64_t count) {
-    http::Request request;
-    request.method = "PUT";
-    request.target = "/v2/apps/" + name + "?force=true";
-    request.headers.set("content-type", "application/json");
-    request.body = json::to_string(json::Value::object({{"instances", count}}));
-    SYNOD_TRY_ASSIGN(const http::Response answer,
-                     call_services(session_, target_, std::move(request)));
-    return answer.status == 200 ? Status() : Error{ErrorCode::io, message_of(answer)};
-  }
-
-  Status await_stopped(const std::string& name) {
-    Waiting waiting(session_, restored_wait_max);
-    do {
-      SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_, {name}));
-      if (std::ranges::none_of(data.owners[name].instances,
-                               [](const auto& one) { return one.second.is_in_use; })) {
-        return {};
+  // It is a failure if the instance ran before.
+  Status report_blocked() {
+    SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session_, target_, restored_));
+    for (const BlockedInstance& one : data.blocked) {
+      if (one.is_running || (!restored_.contains(one.app) && !stopped_.contains(one.app))) {
+        continue;
       }
-    } while (waiting.goes_on() && session_.wait(Duration::millis(250)));
-    return Error{ErrorCode::timed_out, name + " has not stopped"};
+      const std::string what = fmt::format("{}.{} cannot start: {}", one.app, one.number, one.why);
+      if (data_.owners[one.app].instances[one.number].is_in_use) {
+        return Error{ErrorCode::io, "the data is restored, but " + what};
+      }
+      say_("warning: " + what);
+    }
+    return {};
   }
 
   // `counts` gets the instances that each had.
   Status stop_all(const std::set<std::string>& names, std::map<std::string, std::int64_t>* counts) {
+    SYNOD_TRY(names.empty() ? Status() : check_can_restart(session_, target_, names));
+    stopped_.insert(names.begin(), names.end());
     for (const std::string& name : names) {
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
       // A global app cannot be scaled. Each operation suspends the instance of its node.
@@ -572,9 +595,9 @@ class VolumeRestore {
       if (app["instances"].as_int() != 0) {
         say_("stopping " + name);
         (*counts)[name] = app["instances"].as_int();
-        SYNOD_TRY(scale(name, 0));
+        SYNOD_TRY(scale_app(session_, target_, name, 0));
       }
-      SYNOD_TRY(await_stopped(name));
+      SYNOD_TRY(await_stopped(session_, target_, name));
     }
     return {};
   }
@@ -592,7 +615,7 @@ class VolumeRestore {
         say_(fmt::format(
             "{0} stays stopped. Repeat the restore with --time {1}Z, and then: synod start {0}",
             name, source_.snapshots.front().time));
-      } else if (const Status started = scale(name, count); !started.ok()) {
+      } else if (const Status started = scale_app(session_, target_, name, count); !started.ok()) {
         say_(fmt::format("{0} may still be stopped: synod start {0}", name));
         done = done.ok() ? with_context(name, started.error()) : done;
       }
@@ -621,6 +644,7 @@ class VolumeRestore {
 
   // The znodes and keys are written once all data has been read, and before an instance can start.
   Status upload(VolumeOperation& operation, const Restoration& what) {
+    SYNOD_TRY(checks_.check_plan(operation.state()));
     SYNOD_TRY(check_still_lost(what));
     const json::Value::Array parts = operation.state()["parts"].items();
     for (const json::Value& part : parts) {
@@ -721,6 +745,9 @@ class VolumeRestore {
   CopyChecks checks_{session_, target_, choice_, index_, data_, say_};
   std::map<std::string, AppVolumes> chosen_;  // and not restored yet
   std::set<std::string> restored_;
+  std::set<std::string> stopped_;
+  std::set<std::string> global_;
+  std::map<std::string, std::string> lost_pins_;  // equal for services that must move together
   bool has_changed_data_ = false;
 };
 

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/volumes/other_writers.h"
+#include "orchestration/controllers/volumes/restarts.h"
 #include "orchestration/controllers/volumes/superseded.h"
 #include "orchestration/services/records/volume_json.h"
 #include "platform/access/limits.h"
@@ -40,13 +42,18 @@ std::set<std::string> staying_with(const core::Core& core, const volumes::Volume
   if (former == nullptr || part.former_agent == part.to_agent) {
     return users;
   }
+  if (part.kind == "named" && part.mounted_by.empty() &&
+      core.volumes().is_reachable(part.former_agent)) {
+    return former->users;  // only a reader has left
+  }
   for (const std::string& user : former->users) {
     const auto entry = core.apps().find(volumes::app_of(user));
     const auto stays = [&](const auto& one) {
       return one.second.home == part.former_agent &&
              core::user_of(entry->second.app, one.first).name == user;
     };
-    if (entry != core.apps().end() && std::ranges::any_of(entry->second.instances, stays)) {
+    if (entry != core.apps().end() &&
+        (entry->second.app.global || std::ranges::any_of(entry->second.instances, stays))) {
       users.insert(user);
     }
   }
@@ -133,6 +140,12 @@ void Actions::check_agents(const Operation& operation, const Agents::Answered& d
     gets_instance.try_emplace(part.from_agent, false);
     gets_instance[part.to_agent] |=
         part.to_agent != app.homes[part.instance] && part.to_agent != part.former_agent;
+  }
+  // A node may have been cordoned since the plan, as during a long upload.
+  for (const Restart& one : restarts_of(core_, operation)) {
+    if (const auto agent = gets_instance.find(one.to_agent); agent != gets_instance.end()) {
+      agent->second = true;
+    }
   }
   gets_instance.erase("");
   agents_.look([this, gets_instance, done](const Result<Facts>& facts) {
@@ -225,7 +238,7 @@ void Actions::commit(const Operation& operation, const Part& part, const Agents:
         part.mounted_by.empty() ? operation.app : volumes::app_of(part.mounted_by);
     query += "&owner=" + http::percent_encode(anonymous_owner(app));
   } else if (former != nullptr && former->owner.kind == volumes::Owner::Kind::project &&
-             part.to_agent != part.former_agent) {
+             (part.to_agent != part.former_agent || part.sets_aside)) {
     query += "&owner=" + http::percent_encode("/" + former->owner.name);
   }
   agents_.ask(part.to_agent, "PUT", query, {}, done);
@@ -271,13 +284,24 @@ void Actions::record(const Operation& operation) {
       continue;
     }
     const volumes::Volume* former = core_.volumes().find({part.former_agent, part.name});
+    // No listing has found that copy yet, and the way back names it.
+    if (const volumes::Volume* replaced = core_.volumes().find({part.to_agent, part.name});
+        replaced != nullptr && !part.kept_for.empty()) {
+      const volumes::Volume kept{
+          .name = kept_name(part), .name_space = replaced->name_space, .node = replaced->node};
+      changes.emplace_back(volumes::Expected{kept});
+      changes.emplace_back(volumes::Marked{kept.key(), State::set_aside});
+    }
     if (operation.kind != Kind::remove) {
-      const bool was_moved = operation.kind == Kind::move && part.upload != no_upload;
-      changes.emplace_back(volumes::Placed{result_of(core_, operation, part), part.former_agent,
-                                           was_moved ? State::deleting : State::set_aside,
-                                           operation.kind == Kind::move
-                                               ? std::set<std::string>()
-                                               : staying_with(core_, former, part)});
+      // A move that leaves the source to a global app is recorded like a restore.
+      const bool is_copy =
+          operation.kind != Kind::move ||
+          (part.kind == "named" && part.left_path.empty() && part.upload != no_upload);
+      const bool was_moved = !is_copy && part.upload != no_upload;
+      changes.emplace_back(
+          volumes::Placed{result_of(core_, operation, part), part.former_agent,
+                          was_moved ? State::deleting : State::set_aside,
+                          is_copy ? staying_with(core_, former, part) : std::set<std::string>()});
     } else if (former != nullptr && volumes::is_visible(*former, operation.place)) {
       changes.emplace_back(volumes::Marked{former->key(), State::set_aside});
     }

@@ -6,12 +6,13 @@
 
 #include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/manifest.h"
+#include "orchestration/controllers/volumes/other_writers.h"
+#include "orchestration/controllers/volumes/restarts.h"
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/controllers/volumes/superseded.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"
 #include "orchestration/services/spec/container.h"
-#include "orchestration/services/spec/walls.h"
 #include "platform/access/limits.h"
 
 namespace synod::services::volume_ops {
@@ -96,6 +97,9 @@ class Planner {
   }
 
   Error nothing_to_copy() const {
+    if (left_to_writer_) {
+      return *left_to_writer_;
+    }
     if (request_.kind == Kind::restore && !set_.volumes.empty()) {
       return {ErrorCode::not_found, "the backup has no volume of " + target_.name};
     }
@@ -136,7 +140,7 @@ class Planner {
           })) {
         continue;
       }
-      SYNOD_TRY_ASSIGN(const bool is_taken, takes(volume));
+      SYNOD_TRY_ASSIGN(const bool is_taken, leaves_to_writer(volume) ? false : takes(volume));
       if (is_taken) {
         SYNOD_TRY(add_users_of(volume));
         SYNOD_TRY(add_part(volume));
@@ -170,6 +174,27 @@ class Planner {
         set_.volumes.push_back(app_volume_of(*one));
       }
     }
+  }
+
+  // Whoever restores or moves a reader does not mean to replace the data of a running writer.
+  bool leaves_to_writer(const AppVolume& volume) {
+    const Mounter* keeper = nullptr;
+    if (relocates() && (request_.kind == Kind::restore || request_.kind == Kind::move)) {
+      keeper = volume.is(directory) || volume.is(persistent) || target_.is_global
+                   ? nullptr
+                   : global_keeper(situation_, set_, volume, site_.agent_id);
+    } else if (request_.kind == Kind::restore && volume.is(volumes::Kind::named) &&
+               !volume.writes && !set_.agent_id.empty()) {
+      const std::vector<const Mounter*> writers = writers_on(situation_, set_.agent_id, volume);
+      const auto running = std::ranges::find_if(writers, &Mounter::has_task);
+      keeper = running == writers.end() ? nullptr : *running;
+    }
+    if (keeper != nullptr) {
+      warn(fmt::format("{} stays as it is for {}, because {} does not write to it", volume.name,
+                       shown_name(*keeper), target_.name));
+      left_to_writer_ = in_use(*keeper, "the volume " + volume.name);
+    }
+    return keeper != nullptr;
   }
 
   // Whether the operation copies or deletes it.
@@ -301,6 +326,10 @@ class Planner {
           other.volumes.empty() && situation_.may(access::Right::change, other.place);
       if (may_suspend(other) && !other.is_global) {
         suspend(other, site_);
+        if (request_.kind == Kind::restore && !other.volumes.empty() && !target_.app.empty() &&
+            !request_.with_instances.contains(other.name())) {
+          warn(other.name() + " moves too, and gets its volumes from this backup");
+        }
       } else if (!has_only_pin) {
         return in_use(other, "the volumes of " + name());
       }
@@ -349,6 +378,11 @@ class Planner {
                          other.agent_name));
       } else if (!takes_away && has_catalog_ && may_suspend(other)) {
         suspend(other, {});
+      } else if (request_.kind == Kind::move && other.is_global && !is_sibling &&
+                 volume.is(volumes::Kind::named) && may_suspend(other)) {
+        suspend(other, {});
+        keeps_source_.emplace(agent, volume.name);
+        warn(fmt::format("{} keeps its own {} on {}", other.name(), volume.name, other.agent_name));
       } else if (other.has_task || (takes_away && other.is_tied)) {
         return in_use(other, "the volume " + volume.name);
       }
@@ -389,16 +423,21 @@ class Planner {
     return all.empty() ? std::nullopt : std::optional(all.front());
   }
 
-  // --yes is no consent to replace the data of another app.
-  Status check_name_is_free(const AppVolume& volume) const {
+  // --yes is no consent to replace the data of another app. But a global app has the name on every
+  // node, so it is suspended, and its data is set aside.
+  Status check_name_is_free(const AppVolume& volume) {
     const volumes::Catalog& catalog = situation_.core.volumes();
     const volumes::Volume* source = catalog.find({set_.agent_id, volume.name});
     const bool is_new = source != nullptr && catalog.find({site_.agent_id, volume.name}) == nullptr;
     for (const Mounter& other : situation_.mounters) {
       const bool waits_for_it = is_new && source->users.contains(other.name());
-      if (!waits_for_it && other.app != target_.app && other.agent_id == site_.agent_id &&
-          (other.is_tied || volume.is(directory)) &&
-          (other.mounts(volume.name) || (volume.writes && uses(other, volume, target_.place)))) {
+      if (other.is_global && other.app != target_.app && other.agent_id == site_.agent_id &&
+          other.mounts(volume.name) && request_.kind != Kind::import && may_suspend(other)) {
+        suspend(other, {});
+      } else if (!waits_for_it && other.app != target_.app && other.agent_id == site_.agent_id &&
+                 (other.is_tied || volume.is(directory)) &&
+                 (other.mounts(volume.name) ||
+                  (volume.writes && uses(other, volume, target_.place)))) {
         return Error{ErrorCode::busy,
                      fmt::format("{} has a volume named {} on {}: choose another agent",
                                  shown_name(other), volume.name, site_.agent_name)};
@@ -408,7 +447,7 @@ class Planner {
   }
 
   // On another agent a persistent volume begins as a seed, whatever is there.
-  Status choose_destination(const AppVolume& volume, bool has_current, Part* part) const {
+  Status choose_destination(const AppVolume& volume, bool has_current, Part* part) {
     const bool is_home = site_.agent_id == set_.agent_id;
     part->to_agent = site_.agent_id;
     part->to_path = volume.path;
@@ -418,10 +457,16 @@ class Planner {
     if (!volume.is(persistent) || is_home) {
       SYNOD_TRY_ASSIGN(there, find(site_.agent_id, volume));
     }
+    if (there && volume.is(volumes::Kind::named) && request_.kind != Kind::import &&
+        (!is_home || !volume.writes)) {
+      part->kept_for = names_of_writers(situation_, site_.agent_id, volume, set_);
+      part->sets_aside |= !part->kept_for.empty();
+    }
     if ((there || (has_current && request_.kind != Kind::move)) && !request_.has_consent &&
         !(volume.is(anonymous) && request_.kind == Kind::move)) {
-      return needs_consent(fmt::format("this replaces the data in the volume {} on {}", volume.name,
-                                       there ? site_.agent_name : set_.agent_name));
+      return needs_consent(fmt::format("this replaces the data {}in the volume {} on {}",
+                                       part->kept_for.empty() ? "" : "of " + part->kept_for + " ",
+                                       volume.name, there ? site_.agent_name : set_.agent_name));
     }
     part->to_path = there ? there->path : part->to_path;
     return {};
@@ -491,7 +536,9 @@ class Planner {
       part->from_path = there ? there->path : "";
       part->name_space = there ? there->name_space : "";
       // The scheduler destroys persistent volumes itself, with their reservation.
-      part->left_path = request_.kind == Kind::backup || volume.is(directory) ? "" : volume.path;
+      const bool stays = request_.kind == Kind::backup || volume.is(directory) ||
+                         keeps_source_.contains({set_.agent_id, volume.name});
+      part->left_path = stays ? "" : volume.path;
     }
     return {};
   }
@@ -652,37 +699,7 @@ class Planner {
           target_.name + (target_.is_pod ? " is a pod: scale it to 0 first"
                                          : " is global, so its volumes stay on their nodes")};
     }
-    if (request_.kind == Kind::backup && !request_.is_live) {
-      SYNOD_TRY(operation_.stops ? check_can_restart(target_.app) : Status());
-      for (const Site& other : operation_.others) {
-        SYNOD_TRY(check_can_restart(other.app.empty() ? target_.app : other.app));
-      }
-    }
-    return {};
-  }
-
-  // Its tasks keep running after a limit of their namespace is lowered, a secret is deleted or
-  // their node is cordoned, but no new one starts.
-  Status check_can_restart(const std::string& name) const {
-    const auto entry = situation_.core.apps().find(name);
-    if (entry == situation_.core.apps().end() || entry->second.tasks_on.empty()) {
-      return {};
-    }
-    const auto limits = situation_.pass.walls_at("/" + name);
-    auto why = limits ? why_beyond(*limits, entry->second.app) : std::nullopt;
-    if (std::string lack = situation_.why_no_secrets(entry->second.app); !lack.empty()) {
-      why = std::move(lack);
-    }
-    for (const Part& part : operation_.parts) {
-      const AgentFacts& agent = *facts_.find(part.from_agent);
-      if (agent.state != "active" && entry->second.tasks_on.contains(agent.id)) {
-        why = fmt::format("{0} accepts no tasks. Stop the app, or: synod drain --off {0}",
-                          agent.name);
-      }
-    }
-    return why ? Error{ErrorCode::busy,
-                       name + " is not suspended, because it could not start again: " + *why}
-               : Status();
+    return check_restarts(situation_, operation_);
   }
 
   const Situation& situation_;
@@ -697,7 +714,9 @@ class Planner {
   Operation operation_;
   std::string removed_;
   std::set<std::string> considered_;
-  bool writes_ = false;  // the app may change what is copied
+  std::optional<Error> left_to_writer_;  // the failure, if no other volume is copied
+  std::set<std::pair<std::string, std::string>> keeps_source_;  // for a global app: agent, name
+  bool writes_ = false;                                         // the app may change what is copied
   bool moves_instances_ = false;
 };
 
