@@ -88,6 +88,16 @@ def a_path_of_the_nodes_need_not_be_on_the_laptop(rig, _):
     expect_in(on_a_node.compose('up -d', code=1), 'does not exist')
 
 
+def the_advice_makes_a_new_host_path_writable(rig, _):
+    project = Project(rig, 'shop/disk')
+    project.describe({'a': {**SERVER, 'volumes': ['/var/disk:/disk']}})
+    expect_in(said := project.compose('up -d', code=1), 'Append :own')
+    rig.laptop.shell(re.findall(r'synod acl limit .*', said)[-1] + ':own')
+    project.compose('up -d')
+    project.sees('a', 'echo written >/disk/f; cat /disk/f', 'written')
+    project.compose('down')
+
+
 def an_image_file_belongs_to_its_namespace(rig, site):
     said = site.shell('skopeo copy -q docker://busybox docker-archive:../image.tar; '
                       'synod run --name shop/file --image ../image.tar -- sh -c "sleep 9999"')
@@ -198,7 +208,7 @@ def test(rig, check):
     rig.laptop.shell('install -d -o ann /srv/shop; install -d -o pia /srv/pay')
     run_checks(check, (files_travel, an_unchanged_up_uploads_and_restarts_nothing, only_unchanged_volumes_are_refreshed,
                        data_outlives_down_and_a_change_of_mounts, a_link_does_not_lead_out,
-                       a_path_of_the_nodes_need_not_be_on_the_laptop,
+                       a_path_of_the_nodes_need_not_be_on_the_laptop, the_advice_makes_a_new_host_path_writable,
                        an_image_file_belongs_to_its_namespace, a_project_on_a_node_is_converted_with_its_data,
                        a_renamed_checkout_does_not_start_empty, one_of_several_copies_is_not_overwritten,
                        a_full_disk_stops_no_service, it_outlives_a_power_cut), rig, Project(rig, 'shop/site'))

@@ -11,6 +11,7 @@
 #include "orchestration/containerizer/shell_word.h"
 #include "platform/access/limits.h"
 #include "platform/access/owned_paths.h"
+#include "platform/base/text/data_paths.h"
 #include "server/calls/rights_client.h"
 #include "server/config/port_ranges.h"
 
@@ -38,7 +39,8 @@ struct MissingLimits {
   std::vector<std::pair<std::string, std::vector<std::string>>> lists = {};
   bool gives_root = false;
   bool hands_over = false;
-  bool needs_review = false;  // so --set-limits does not set them
+  bool writes_elsewhere = false;  // outside the project, where only an administrator can judge
+  bool needs_review = false;      // so --set-limits does not set them
 
   void add(const char* name, std::vector<std::string> values) {
     if (!values.empty()) {
@@ -137,6 +139,8 @@ MissingLimits missing_limits(const access::Walls& limits, const compose::Privile
     } else if (!access::covers(limits.host_paths, access::path_in(path), path.ends_with(":ro")) &&
                !path.ends_with(access::owned_mark)) {  // a name must not pass for the mark
       paths.push_back(path);
+      missing.writes_elsewhere |=
+          !gets_root && !limits.root && !path.ends_with(":ro") && text::may_hold_data(path);
     }
   }
   missing.add("host_paths", std::move(paths));
@@ -162,7 +166,11 @@ std::string limits_advice(Session& session, const Target& target, const std::str
   const MissingLimits missing = missing_limits(*limits, needed);
   return missing.words().empty()
              ? ""
-             : fmt::format("an administrator can {}allow all that the project asks for{}",
+             : fmt::format("{}an administrator can {}allow all that the project asks for{}",
+                           missing.writes_elsewhere
+                               ? "containers cannot write to a host path of root, also if it is "
+                                 "new. Append :own to each path that nothing else uses.\n "
+                               : "",
                            missing.needs_review ? "" : "pass --set-limits, or ",
                            command_to_allow(*limits, missing));
 }
