@@ -552,6 +552,14 @@ bool Controller::are_both_leaving(const Resource& record) const {
          }) == 2;
 }
 
+placement::Availability Controller::availability_of(const replication::Member& member) const {
+  if (nodes_ == nullptr) {
+    return placement::Availability::active;
+  }
+  const auto found = std::ranges::find(nodes_->nodes, member.id, &placement::Node::id);
+  return found == nodes_->nodes.end() ? placement::Availability::disconnected : found->availability;
+}
+
 const placement::Node* Controller::recent_node(const Tracked& one,
                                                const replication::Member& member) const {
   if (nodes_ == nullptr || nodes_->asked_at <= one.changed_at ||

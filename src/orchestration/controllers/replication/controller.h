@@ -97,6 +97,8 @@ class Controller {
   const Tracked* holder_of(const replication::Resource& volumes) const;
   bool awaits_all_nodes() const { return search_.awaits_all_nodes(); }
   Users users_of(const replication::Resource& record) const;
+  // As of the last snapshot, which is taken at least every 20 s.
+  placement::Availability availability_of(const replication::Member& member) const;
 
  private:
   std::string why_not_pinned(const core::App& app) const;

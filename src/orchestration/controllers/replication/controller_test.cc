@@ -391,6 +391,24 @@ TEST_F(ReplicationDrain, OfBothNodesEndsOnASpare) {
   EXPECT_EQ(primary_after_drain("1"), "3");
 }
 
+TEST_F(ReplicationController, AVolumeIsDegradedWhileItsStandbyTakesNoTasks) {
+  in_store(resource("1", "2", 1));
+  lead(1);
+  const Resource before = all().at("old").record;
+  for (const auto& [flag, words] : {std::pair(&FakeAgent::is_cordoned, "2 is drained or cordoned"),
+                                    {&FakeAgent::is_full, "2 is out of disk space"}}) {
+    cluster().agents.at("2").*flag = true;
+    world_.run_for(Duration::seconds(21));
+    EXPECT_EQ(row_of(*cluster().controller, all().at("old"))["state"].as_string(), "Degraded");
+    EXPECT_NE(problems().find(words), std::string::npos) << problems();
+    world_.run_for(Duration::seconds(200));
+    cluster().agents.at("2").*flag = false;
+    world_.run_for(Duration::seconds(21));
+    EXPECT_EQ(problems(), "");
+  }
+  EXPECT_EQ(all().at("old").record, before);  // a rebuild would delete a current copy
+}
+
 TEST_F(ReplicationController, AFailoverToADrainedNodeEndsOnASpare) {
   in_store(resource("1", "2", 1));
   cluster().agents.at("1").is_on = false;

@@ -32,6 +32,7 @@ struct FakeAgent {
   std::set<std::string> directories = {};  // its local volumes
   bool is_cordoned = false;
   bool is_starting = false;  // it does not know its devices yet
+  bool is_full = false;
 };
 
 class FakeCluster : public operations::Store {
@@ -120,8 +121,9 @@ class FakeCluster : public operations::Store {
       if (agent.is_on) {
         placement::Node& node = made.nodes.emplace_back();
         node.id = node.name = id;
-        node.availability =
-            agent.is_cordoned ? placement::Availability::drained : placement::Availability::active;
+        node.availability = agent.is_cordoned ? placement::Availability::drained
+                            : agent.is_full   ? placement::Availability::full
+                                              : placement::Availability::active;
         node.attributes = std::make_shared<placement::Attributes>();
         node.unreserved.scalars.add("cpus", agent.free_cpus_milli);
         node.unreserved.scalars.add("mem", 4'000'000);

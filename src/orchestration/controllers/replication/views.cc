@@ -34,7 +34,21 @@ std::string copy_in_words(const replication::Member& member,
              : fmt::format("the disk on {} is {}", member.name, to_string(copy->device.disk));
 }
 
-Summary redundancy_of(const Tracked& one) {
+// The master offers nothing of such a node, so the apps would wait after a failover.
+std::string why_no_failover(const Controller& controller, const replication::Member& standby) {
+  switch (controller.availability_of(standby)) {
+    case placement::Availability::drained:
+      return fmt::format(
+          "{0} is drained or cordoned, so no app could fail over to its copy. Run `synod drain {0} "
+          "--off`, or remove that node",
+          standby.name);
+    case placement::Availability::full:
+      return standby.name + " is out of disk space, so no app could fail over to its copy";
+    default: return "";
+  }
+}
+
+Summary redundancy_of(const Controller& controller, const Tracked& one) {
   const Resource& record = one.record;
   const auto& [primary, standby] = std::tie(one.seen.primary, one.seen.standby);
   const bool is_useful = is_standby_useful(record, one.seen);
@@ -59,6 +73,9 @@ Summary redundancy_of(const Tracked& one) {
                      std::max(one.seen.size_mib_allowed, record.size_mib) * 9) {
     return {"Full", "the disk quota or the free space of a node keeps it from growing", true};
   }
+  if (const std::string why = why_no_failover(controller, record.standby); !why.empty()) {
+    return {"Degraded", why, true};
+  }
   return {record.names(replication::Content::ready) == record.names() ? "Healthy" : "Converting",
           one.pull_failure.empty()
               ? ""
@@ -66,7 +83,7 @@ Summary redundancy_of(const Tracked& one) {
                     " must pull an image before it can take over: " + one.pull_failure};
 }
 
-Summary summary_of(const Tracked& one, Instant now) {
+Summary summary_of(const Controller& controller, const Tracked& one) {
   const Resource& record = one.record;
   const std::string copies = copy_in_words(record.primary, one.seen.primary) + ", and " +
                              copy_in_words(record.standby, one.seen.standby);
@@ -95,13 +112,13 @@ Summary summary_of(const Tracked& one, Instant now) {
       (one.available_at < one.changed_at && record.names(replication::Content::ready).empty())) {
     return {"Creating"};
   }
-  if (now - one.available_at > Duration::seconds(20)) {
+  if (controller.now() - one.available_at > Duration::seconds(20)) {
     return {"Unavailable", copies, true};
   }
   if (record.stage == Stage::releasing || record.survivor != replication::Survivor::none) {
     return {"Switching"};
   }
-  return redundancy_of(one);
+  return redundancy_of(controller, one);
 }
 
 std::string volume_names(const Resource& record) {
@@ -149,7 +166,7 @@ std::vector<conditions::Object> objects_of(const Controller& controller) {
   std::vector<conditions::Object> all;
   for (const auto& [id, one] : controller.all()) {
     const Resource& record = one.record;
-    const Summary summary = summary_of(one, controller.now());
+    const Summary summary = summary_of(controller, one);
     conditions::Object object{id, record.name_space, summary.state,
                               fmt::format("{} on {} and {}", volume_names(record),
                                           record.primary.name, record.standby.name)};
@@ -197,7 +214,7 @@ void write_metrics(const Controller& controller, http::MetricsWriter& out) {
 
 json::Value row_of(const Controller& controller, const Tracked& one) {
   const Resource& record = one.record;
-  const Summary summary = summary_of(one, controller.now());
+  const Summary summary = summary_of(controller, one);
   std::set<std::string> apps;
   for (const core::Core::Entry* entry : controller.users_of(record)) {
     apps.insert(entry->app.name);

@@ -49,6 +49,25 @@ TEST_F(Forecasts, a_change_goes_by_priority_and_preempts_only_what_it_needs) {
   EXPECT_TRUE(text_of({ranked(batch, 50), service("web", 1)}, "web").starts_with("insufficient"));
 }
 
+TEST_F(Forecasts, an_app_cannot_fail_over_to_a_cordoned_standby) {
+  join_three();
+  App db = with_named_volume(service("shop/db", 1));
+  db.claims = {{volumes::Kind::named, "db", true}};
+  const volumes::Replicated copies = {{{"/shop", "db"}, {{"a1", "a1"}, {"a2", "a2"}, true}}};
+  step(core::ChangeVolumes{{}, {copies}});
+  deploy({db});
+  EXPECT_EQ(loss_of("a1").apps.at("shop/db").instances.at(0).to, "a2");
+
+  const auto cordoned = std::make_shared<Snapshot>(*snapshot());
+  cordoned->nodes.at(1).availability = placement::Availability::drained;
+  LossForecast run(core_, cordoned, {{"a1"}});
+  while (run.step()) {
+  }
+  const AppLoss& loss = run.losses().front().apps.at("shop/db");
+  EXPECT_TRUE(loss.stays_down());
+  EXPECT_EQ(loss.instances.at(0).reason, "a2 is drained or cordoned");
+}
+
 // A full cluster: instances of `search`, its minimumHealthCapacity, and the new command of `web`.
 class Surges : public Forecasts,
                public testing::WithParamInterface<std::tuple<int, int, std::string>> {};
