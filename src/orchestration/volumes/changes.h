@@ -52,6 +52,7 @@ struct Replication {
   Node primary;
   Node standby;  // empty unless it can take over
   bool is_available = false;
+  std::int64_t disk_mib = 0;  // of both copies; of volumes that share them, only one has it
 
   friend bool operator==(const Replication&, const Replication&) = default;
 };

@@ -720,11 +720,13 @@ void Controller::publish(Events* events) const {
         record.sync == replication::Sync::current && !one.is_in_doubt &&
         record.names(replication::Content::to_import).empty() &&
         (!one.seen.standby || holds_names(links_, record, record.standby.id));
+    std::int64_t disk_mib = 2 * (one.storing ? *one.storing : record).size_mib;
     for (const std::string& name : record.names()) {
       all[{record.name_space, name}] = {
           {record.primary.id, record.primary.name},
           can_take_over ? volumes::Node{record.standby.id, record.standby.name} : volumes::Node(),
-          !one.stops_users && one.rival.empty() && is_available(record, one.seen, name)};
+          !one.stops_users && one.rival.empty() && is_available(record, one.seen, name),
+          std::exchange(disk_mib, 0)};
     }
   }
   if (const core::AwaitedNodes nodes{search_.unlisted_nodes(now()),

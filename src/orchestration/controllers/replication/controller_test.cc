@@ -361,6 +361,55 @@ TEST_F(ReplicationController, TwoVolumesDoNotGrowIntoTheSameFreeSpace) {
   EXPECT_EQ(all().at("old").record.size_mib + all().at("other").record.size_mib, 9000);
 }
 
+class ReplicationQuota : public ReplicationController {
+ protected:
+  static constexpr std::size_t disk = 2;
+
+  void set_quota(std::int64_t mib, std::int64_t mib_of_frameworks = 0) {
+    core::SetQuotas event;
+    event.limits["shop"]["disk"] = mib * 1000;
+    event.of_frameworks["shop"][disk] = mib_of_frameworks * 1000;
+    run([&] { cluster().submit(event); });
+  }
+
+  const core::Core& scheduler() { return cluster().controller->core(); }
+  std::int64_t wanted_mib() {
+    return scheduler().quotas().folders().at("shop").wanted[disk] / 1000;
+  }
+
+  std::string refusal_of_app_with(std::int64_t mib) {
+    const auto excess = scheduler().quotas().excess("shop/later", {0, 0, mib * 1000});
+    return excess ? core::excess_in_words(scheduler(), *excess) : "";
+  }
+};
+
+TEST_F(ReplicationQuota, CountsBothCopiesOnceUntilTheyAreDeleted) {
+  Resource record = resource("1", "2", 1);
+  record.volumes["logs"] = replication::Content::ready;
+  in_store(record);
+  lead_with(1, {});  // the volumes outlive their app
+  set_quota(200);
+  EXPECT_EQ(wanted_mib(), 128);
+  EXPECT_EQ(refusal_of_app_with(72), "");
+  EXPECT_EQ(
+      refusal_of_app_with(73),
+      "/shop would need 201 of its 200 MB of disk; 128 are taken by replicated volumes (128)");
+  EXPECT_EQ(change("old", "replicate", false), 200);
+  EXPECT_EQ(wanted_mib(), 0);
+}
+
+TEST_F(ReplicationQuota, LetsAVolumeGrowIntoAllThatIsLeft) {
+  in_store(resource("1", "2", 1));
+  cluster().agents.at("1").mounts = false;  // so it cannot grow yet
+  lead_with(1, {app_with("db", {{core::replica_size_label, "8000"}})});
+  set_quota(1000, 200);
+  cluster().agents.at("1").mounts = true;
+  world_.run_for(Duration::seconds(30));
+  EXPECT_EQ(all().at("old").record.size_mib, 400);
+  EXPECT_EQ(wanted_mib(), 800);
+  EXPECT_NE(refusal_of_app_with(1), "");
+}
+
 class ReplicationDrain : public ReplicationController {
  protected:
   // The node controller repeats its request until the primary copy has left.

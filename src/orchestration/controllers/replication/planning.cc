@@ -269,12 +269,15 @@ std::int64_t Planner::promised_mib(const Resource& record, const std::string& no
 }
 
 std::int64_t Planner::size_mib_allowed(const Resource& record) const {
-  constexpr std::size_t disk_index = 2;
+  constexpr std::size_t disk = core::Quotas::disk_index;
   const auto folder = core.quotas().folders().find(record.name_space.substr(1));
   if (folder == core.quotas().folders().end() || !folder->second.limits.contains("disk")) {
     return replication::size_mib_max;
   }
-  std::int64_t left = (folder->second.limits.at("disk") - folder->second.wanted[disk_index]) / 1000;
+  // The records are more recent than the core's count of their copies.
+  const std::int64_t taken = folder->second.wanted[disk] + folder->second.of_frameworks[disk] -
+                             core::disk_of_replicas(core, folder->first);
+  std::int64_t left = (folder->second.limits.at("disk") - taken) / 1000;
   for (const Resource* other : records) {
     const bool counts = other->name_space == record.name_space && other->id != record.id &&
                         other->stage != Stage::deleting;

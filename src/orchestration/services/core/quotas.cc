@@ -6,6 +6,7 @@
 #include "orchestration/resources/value.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/replicated.h"
 
 namespace synod::services::core {
 namespace {
@@ -242,6 +243,7 @@ Quotas counted(const Core& core) {
       anew.add(folder_of(entry.app), anew.amounts_of(entry.app));
     }
   }
+  count_replicas(core.volumes().replicated(), 1, &anew);
   return anew;
 }
 
@@ -275,6 +277,10 @@ std::string excess_in_words(const Core& core, const Quotas::Excess& excess) {
   }
   if (of_jobs != 0) {
     taken.emplace_back(of_jobs, "runs of jobs");
+  }
+  if (const std::int64_t disk = disk_of_replicas(core, excess.folder);
+      disk != 0 && excess.which == Quotas::disk_index) {
+    taken.emplace_back(disk, "replicated volumes");
   }
   if (const auto used = core.quotas().folders().at(excess.folder).of_frameworks[excess.which]) {
     taken.emplace_back(used, "frameworks");

@@ -1,6 +1,7 @@
-// What folders may want at most, and what is wanted there: instances times their size, and the runs
-// of jobs that have begun. What runs does not count, so that a change may be rolled out where
-// everything is wanted that may be. What frameworks use in the role of the same name counts too.
+// What folders may want at most, and what is wanted there: instances times their size, the runs of
+// jobs that have begun, and the copies of replicated volumes. What runs does not count, so that a
+// change may be rolled out where everything is wanted that may be. What frameworks use in the role
+// of the same name counts too.
 //
 // Invariant  Equal to what all apps would make anew (Core::check).
 // Purity     Same calls, same answers.
@@ -23,6 +24,7 @@ class Quotas {
   // In thousandths, by the names that quotas of roles use.
   static constexpr std::array<const char*, 6> names = {"cpus",      "mem",  "disk",
                                                        "instances", "apps", "limits.mem"};
+  static constexpr std::size_t disk_index = 2;
   static constexpr std::size_t apps_index = 4;
   using Amounts = std::array<std::int64_t, names.size()>;
   using Limits = std::map<std::string, std::int64_t>;

@@ -18,6 +18,14 @@ constexpr Duration release_patience = Duration::seconds(600);
 // Of one instance. Wiped volumes that are forgotten before their agent returns are set aside.
 constexpr std::size_t wiped_max = 8;
 
+void apply_and_count(const volumes::Change& change, volumes::Catalog* catalog, Quotas* quotas) {
+  if (const auto* all = std::get_if<volumes::Replicated>(&change)) {
+    count_replicas(catalog->replicated(), -1, quotas);
+    count_replicas(*all, 1, quotas);
+  }
+  catalog->apply(change);
+}
+
 struct Reservation {
   std::string app;
   std::uint32_t index = 0;
@@ -108,7 +116,7 @@ bool has_volumes(const Core::Entry& entry, const Instance& instance) {
 
 void Core::on(const ChangeVolumes& event, Effects& /*effects*/) {
   for (const volumes::Change& change : event.changes) {
-    volumes_.apply(change);
+    apply_and_count(change, &volumes_, &quotas_);
   }
   offers_.want_again(!queue_.empty());
 }

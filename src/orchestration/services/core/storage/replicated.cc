@@ -74,4 +74,23 @@ bool awaits_replicas(const Core& core, const App& app) {
   });
 }
 
+void count_replicas(const volumes::Replicated& all, int factor, Quotas* quotas) {
+  for (const auto& [key, copies] : all) {
+    Quotas::Amounts amounts = {};
+    amounts[Quotas::disk_index] = factor * copies.disk_mib * 1000;
+    quotas->add(key.first.substr(1), amounts);
+  }
+}
+
+std::int64_t disk_of_replicas(const Core& core, const std::string& folder) {
+  const volumes::Replicated& all = core.volumes().replicated();
+  const std::string name_space = "/" + folder;
+  std::int64_t total = 0;
+  for (auto it = all.lower_bound({name_space, ""});
+       it != all.end() && it->first.first == name_space; ++it) {
+    total += it->second.disk_mib * 1000;
+  }
+  return total;
+}
+
 }  // namespace synod::services::core

@@ -23,4 +23,9 @@ const volumes::Replication* replication_of(const Core& core, const App& app);
 // Its volumes are not ready for a task.
 bool awaits_replicas(const Core& core, const App& app);
 
+// Adds their copies to what their namespaces want; with the factor -1, it subtracts them.
+void count_replicas(const volumes::Replicated& all, int factor, Quotas* quotas);
+// What that adds to the folder's disk, in thousandths.
+std::int64_t disk_of_replicas(const Core& core, const std::string& folder);
+
 }  // namespace synod::services::core
