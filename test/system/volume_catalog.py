@@ -216,4 +216,5 @@ def test(rig, check):
         check(part.__name__.replace('_', ' '), part, rig)
 
 
-sys.exit(sandbox.main(test))
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
