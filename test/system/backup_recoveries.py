@@ -10,7 +10,7 @@ from machines import sandbox, sftp_server
 from machines.checks import demand, eventually
 
 DIRECT = f'{sftp_server.DIRECTORY} --password-file restic.pw'
-PROJECTS = {'blog': 'ro', 'news': 'rw'}
+PROJECTS = {'blog': 'ro', 'news': 'rw', 'mail': 'rw'}
 
 
 def everywhere(path, *volumes):
@@ -133,6 +133,26 @@ def a_project_leaves_its_global_service(rig, name):
     demand(inside(rig, f'{name}/db', 'cat /v/base/f') == 'db', 'it has other data')
 
 
+def a_project_with_a_global_writer_is_restored_from_a_file(rig):
+    """The second time, the project's nodes are no longer in the order of the file."""
+    for _ in range(2):
+        leaves_with_its_data(rig, 'mail/app', 'log', 'volume restore mail mail.tar')
+        demand(inside(rig, 'mail/db', 'cat /v/base/f') == 'db', 'it has other data')
+        other = ({'h1', 'h2'} - {nodes_of(rig, 'mail/app')['mail/app.1']}).pop()
+        demand(inside(rig, instance_on(rig, 'mail/shipper', other), 'cat /v/log/node') == other, 'it has other data')
+        inside(rig, 'mail/app', 'echo later >/v/log/f')
+
+
+def a_project_with_a_global_writer_moves(rig):
+    for node in 'h2', 'h3':
+        print(rig.synod(f'volume move mail {node} --yes 2>&1', timeout=200))
+        demand(nodes_of(rig, 'mail/app')['mail/app.1'] == node and inside(rig, 'mail/app', 'cat /v/log/f') == 'app',
+               'it is not there with its data')
+    for node in 'h1', 'h2':
+        inside(rig, instance_on(rig, 'mail/shipper', node), f'echo {node} >/v/log/node; rm -f /v/log/f')
+    rig.synod('volume backup mail mail.tar', timeout=200)
+
+
 def deploy_projects(rig):
     """On h3. Their global services read the volume that they share, or write to it."""
     def service(*volumes, **more):
@@ -169,6 +189,7 @@ def test(rig, check):
     deploy_projects(rig)
     deploy(rig)
     check('a move leaves the global app its volume', a_move_leaves_the_global_app_its_volume, rig)
+    check('a project with a global writer moves', a_project_with_a_global_writer_moves, rig)
     rig.synod(f'backups enable {sftp_server.serve(rig)}', timeout=400)
     await_backups(rig, '/shop/report', '/wiki/db', '/logs/app', '/audit/ledger', '/tail/app', '/blog/app', '/news/app')
     for command in 'volume restore shop/report report.tar', f'backups restore {DIRECT} shop/report':
@@ -194,8 +215,10 @@ def test(rig, check):
           'backups restore audit')
     check('a global writer loses nothing', a_global_writer_loses_nothing, rig)
     check('a reader joins the global writer', a_reader_joins_the_global_writer, rig)
-    for name in PROJECTS:
+    for name in 'blog', 'news':
         check(f'the project {name} leaves its global service', a_project_leaves_its_global_service, rig, name)
+    check('a project with a global writer is restored from a file',
+          a_project_with_a_global_writer_is_restored_from_a_file, rig)
 
 
 if __name__ == '__main__':

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/controllers/volumes/adoption.h"
+#include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"
@@ -13,6 +14,7 @@ const json::Value* saved_volume(const Situation& situation, std::uint32_t number
                                 const VolumeSet& set, const AppVolume& volume) {
   std::vector<const json::Value*> of_name;
   std::vector<const json::Value*> of_kind;
+  const json::Value* of_set = nullptr;
   for (const json::Value& saved : situation.request.manifest["instances"].items()) {
     const bool is_own = restored_as(situation.request, saved) == number;
     for (const json::Value& one : saved["volumes"].items()) {
@@ -23,16 +25,26 @@ const json::Value* saved_volume(const Situation& situation, std::uint32_t number
         continue;
       }
       of_kind.push_back(&one);
-      if (one["name"].as_string() == volume.name && is_own) {
-        return &one;
-      }
       if (one["name"].as_string() == volume.name) {
         of_name.push_back(&one);
+        of_set = is_own && of_set == nullptr ? &one : of_set;
       }
     }
   }
-  if (of_name.size() == 1) {
-    return of_name.front();
+  // The numbers of a project's sets change when its services move, or nodes come and go.
+  if (of_name.size() > 1 && situation.target.app.empty()) {
+    for (const json::Value* one : of_name) {
+      if ((*one)["writer"].as_string() == volume.mounted_by && !volume.mounted_by.empty()) {
+        return one;
+      }
+    }
+    if ((*of_name.front())["writer"].is_string() &&
+        is_only_of_global(situation, set.agent_id, volume)) {
+      return nullptr;
+    }
+  }
+  if (of_set != nullptr || of_name.size() == 1) {
+    return of_set != nullptr ? of_set : of_name.front();
   }
   // The only one of its kind may have had another name, unless the backup is of a part of a
   // project.

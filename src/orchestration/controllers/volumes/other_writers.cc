@@ -76,6 +76,43 @@ const Mounter* global_keeper(const Situation& situation, const VolumeSet& set,
   return writer == there.end() ? nullptr : *writer;
 }
 
+bool is_only_of_global(const Situation& situation, const std::string& agent_id,
+                       const AppVolume& volume) {
+  if (!situation.target.app.empty() || volume.is(volumes::Kind::directory)) {
+    return false;
+  }
+  bool is_mounted = false;
+  for (const Mounter& one : situation.mounters) {
+    if (one.agent_id == agent_id &&
+        std::ranges::count(one.volumes, volume.path, &AppVolume::path) != 0) {
+      if (!one.is_global) {
+        return false;
+      }
+      is_mounted = true;
+    }
+  }
+  return is_mounted;
+}
+
+bool is_only_of_global(const Situation& situation, const VolumeSet& set) {
+  return set.pins.empty() && !set.volumes.empty() &&
+         std::ranges::all_of(set.volumes, [&](const AppVolume& one) {
+           return is_only_of_global(situation, set.agent_id, one);
+         });
+}
+
+bool is_brought_to(const Situation& situation, const std::vector<Site>& sites,
+                   const std::string& agent_id, const AppVolume& volume) {
+  return std::ranges::any_of(sites, [&](const Site& site) {
+    if (site.agent_id != agent_id || situation.set_of(site.instance).agent_id == agent_id) {
+      return false;
+    }
+    const VolumeSet set = situation.moving_with(site.instance);
+    const auto own = std::ranges::find(set.volumes, volume.path, &AppVolume::path);
+    return own != set.volumes.end() && global_keeper(situation, set, *own, agent_id) == nullptr;
+  });
+}
+
 // As the agent names it: docs/formats/volumes.md.
 std::string kept_name(const Part& part) {
   return fmt::format("{}{}{}", part.name, containerizer::set_aside_mark, part.upload.substr(0, 8));

@@ -22,6 +22,15 @@ std::string names_of_writers(const Situation& situation, const std::string& agen
 const Mounter* global_keeper(const Situation& situation, const VolumeSet& set,
                              const AppVolume& volume, const std::string& to_agent);
 
+// Whether only global apps mount that volume there, and the request is not about one of them.
+// Every node has such a volume, so it stays on its node and yields its name to one that moves in.
+bool is_only_of_global(const Situation& situation, const std::string& agent_id,
+                       const AppVolume& volume);
+bool is_only_of_global(const Situation& situation, const VolumeSet& set);
+// Whether one of these sites takes a volume of that name from another agent to this one.
+bool is_brought_to(const Situation& situation, const std::vector<Site>& sites,
+                   const std::string& agent_id, const AppVolume& volume);
+
 // Precondition of these two: the part has `kept_for`, and is committed.
 std::string kept_name(const Part& part);
 // Where the former data is, and the commands that bring it back.

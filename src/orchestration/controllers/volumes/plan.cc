@@ -113,6 +113,9 @@ class Planner {
   Status add_set() {
     const Kind kind = request_.kind;
     set_ = situation_.set_of(site_.instance);
+    if (kind == Kind::restore && !relocates() && !leave_out_global_volumes()) {
+      return {};
+    }
     for (const Mounter& one : situation_.companions()) {
       if (!one.agent_id.empty() && one.agent_id != set_.agent_id) {
         return Error{ErrorCode::busy, name() + " and " + one.name() + " are not on one node"};
@@ -150,6 +153,24 @@ class Planner {
     }
     add_note();
     return {};
+  }
+
+  // Of a project's global service: those on a lost node, and those whose name another service
+  // brings to the node. False if the set has no others.
+  bool leave_out_global_volumes() {
+    const bool is_reachable = facts_.is_reachable(set_.agent_id);
+    const std::size_t count = std::erase_if(set_.volumes, [&](const AppVolume& volume) {
+      if (!is_only_of_global(situation_, set_.agent_id, volume) ||
+          (is_reachable && !is_brought_to(situation_, sites_, set_.agent_id, volume))) {
+        return false;
+      }
+      considered_.insert(volume.name);
+      warn(fmt::format("the {} of {} is not restored, because {}", volume.name, volume.mounted_by,
+                       is_reachable ? "another service brings its own to " + set_.agent_name
+                                    : set_.agent_name + " is not available"));
+      return true;
+    });
+    return count == 0 || !set_.volumes.empty();
   }
 
   // A rollback needs the named volumes of earlier versions. One that would make the move fail, or
@@ -657,7 +678,7 @@ class Planner {
         notes.push_back(
             fmt::format("its former data on {0} is set aside, and listed while {0} is "
                         "reachable: synod volume ls {1}",
-                        set_.agent_name, target_.app));
+                        set_.agent_name, target_.app.empty() ? target_.name : target_.app));
       }
     }
     for (const AppVolume& volume : set_.volumes) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/restarts.h"
 #include "orchestration/services/forecast/volume_forecast.h"
 
@@ -113,10 +114,12 @@ std::set<std::string> unusable_agents(const Situation& situation, const VolumeSe
     }
   }
   for (const AppVolume& volume : set.volumes) {
+    const bool stays = is_only_of_global(situation, set.agent_id, volume);
     for (const volumes::Volume* one : situation.core.volumes().named(volume.name)) {
       if (one->kind == volumes::Kind::named &&
           (!volumes::is_visible(*one, situation.target.place) ||
-           (one->is_live() && with_replicas.contains(one->node.id)))) {
+           (one->is_live() && with_replicas.contains(one->node.id) && !stays &&
+            !is_only_of_global(situation, one->node.id, volume)))) {
         nodes.insert(one->node.id);
       }
     }
@@ -239,12 +242,22 @@ Result<std::vector<Site>> choose_sites(const Situation& situation,
   SYNOD_TRY_ASSIGN(const AgentFacts* named, requested_agent(situation));
   SYNOD_TRY_ASSIGN(const std::set<std::uint32_t> numbers, chosen_sets(request, target));
   const bool writes = request.kind == Kind::restore || request.kind == Kind::import;
+  const bool has_movable = std::ranges::any_of(numbers, [&](std::uint32_t number) {
+    return !is_only_of_global(situation, situation.set_of(number));
+  });
   std::vector<Site> sites;
   for (const std::uint32_t number : numbers) {
     const VolumeSet own = situation.set_of(number);
     const bool is_reachable = situation.facts.is_reachable(own.agent_id);
     if (!target.is_tied && !is_reachable && request.kind == Kind::move) {
       continue;  // it would not wait for that agent either
+    }
+    if ((request.kind == Kind::move ? has_movable : numbers.size() > 1) &&
+        is_only_of_global(situation, own)) {
+      if (request.kind != Kind::move) {
+        sites.push_back({number, own.agent_id, own.agent_name});
+      }
+      continue;
     }
     SYNOD_TRY(writes ? check_consent_to_leave(situation, own, number) : Status());
     if (named != nullptr && named->id != own.agent_id) {

@@ -100,6 +100,8 @@ Target project_target(const Situation& situation, const std::string& group) {
       members.push_back(&one);
     }
   }
+  // A shared volume is known by the service that takes it along.
+  std::ranges::stable_partition(members, [](const Mounter* one) { return !one->is_global; });
   return target_of(group, "/" + group,
                    situation.core.volumes().owned_by({volumes::Owner::Kind::project, group}),
                    members);
