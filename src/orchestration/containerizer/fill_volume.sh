@@ -25,9 +25,16 @@ move_in() {
     flush -- "$1" "$ready"
 }
 
+is_staged() {
+  for stage in "$1"/../.new-*; do [ ! -e "$stage" ] || return 0; done
+  return 1
+}
+
 # $1 `kept` or `temporary`, $2 the volume, $3 the path in the image, $4 who gets the files, if not
 # as in the image. $5 is set in a user namespace, whose users keep their files.
 fill() {
+  # Most starts have nothing to fill, and need no lock: a stage outlasts the move of its files.
+  if [ ! -d "rootfs$3" ] || [ -n "$(ls -A "$2")" ]; then is_staged "$2" || return 0; fi
   # A replicated volume is a link to another file system.
   [ ! -L "$2" ] || set -- "$1" "$(realpath -m -- "$2")" "$3" "$4" "$5"
   exec 8<"$2" && flock 8

@@ -25,13 +25,14 @@ constexpr char claim_script[] = R"sh(
 claim() {
   name=${1##*/}
   [ -e "$1" ] || [ ! -L "$1" ] || refuse "the name $name is taken by a replicated volume here"
-  mkdir -p -- "${1%/*}" "${2%/*}" && exec 8>>"$2" && flock 8 ||
-    refuse "the namespace of the volume $name cannot be recorded"
+  { [ -d "${1%/*}" ] && [ -d "${2%/*}" ] || mkdir -p -- "${1%/*}" "${2%/*}"; } &&
+    exec 8>>"$2" && flock 8 || refuse "the namespace of the volume $name cannot be recorded"
   if [ ! -e "$1" ]; then
     printf '%s\n' "$3" >"$2" && mkdir -m 755 -- "$1" && sync -- "$2" "${2%/*}" "${1%/*}" ||
       refuse "the volume $name cannot be made"
   fi
-  holder=$(cat "$2") user=$(stat -L -c %u "$1")
+  read -r holder <"$2" || :
+  user=$(stat -L -c %u "$1")
   if [ -z "$4" ]; then :
   elif [ -n "$holder" ] && [ "$holder" != "$3" ]; then
     refuse "the volume $name belongs to another namespace on this agent: choose another name"

@@ -196,8 +196,7 @@ std::string mounts_of_host_root(const Container& container, const std::string& i
              "mount -t sysfs -o X-mount.mkdir,nosuid,nodev,noexec sysfs sys\n"
              "must mount -o remount,bind,ro,nosuid,nodev,noexec sys\n";
   }
-  return lines + "must mkdir -p " + reachable_root + "\nmust mount --bind rootfs " +
-         reachable_root + "\n";
+  return lines + "must mount --bind -o X-mount.mkdir rootfs " + reachable_root + "\n";
 }
 
 // The paths of the settings of its own network, as shell words.
