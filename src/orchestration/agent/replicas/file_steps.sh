@@ -46,8 +46,9 @@ step_format() {
 
 # By _netdev, a shutdown flushes it while the network is still up.
 step_mount() {
-  mkdir -p -- "$top"
-  is_mounted || mount -t ext4 -o noatime,nodev,noinit_itable,errors=remount-ro,_netdev "$device" "$top"
+  if [ ! -d "$top" ] || ! is_mounted; then
+    mount -t ext4 -o noatime,nodev,noinit_itable,errors=remount-ro,_netdev,X-mount.mkdir=0711 "$device" "$top"
+  fi
   if [ ! -e "$top/verified" ]; then
     mkdir -p -- "$top/volumes" "$top/removed"
     echo "$SIZE" >"$top/size"
@@ -154,7 +155,8 @@ step_verify() {
 # Empty files use up the inodes first, which only growth adds to.
 print_usage() {
   read -r size <"$top/size" || return
-  blocks=$(stat -f -c "$size-%a*%S/1048576" -- "$top") inodes=$(stat -f -c "$size*(%c-%d)/%c" -- "$top")
+  both=$(stat -f -c "$size-%a*%S/1048576 $size*(%c-%d)/%c" -- "$top") || return
+  blocks=${both% *} inodes=${both#* }
   # shellcheck disable=SC2004 # expressions
   printf ',"size_mib":%s,"used_mib":%s' "$size" $(($blocks > $inodes ? $blocks : $inodes))
   total=1
@@ -165,7 +167,7 @@ print_usage() {
     total=$((total + (${usage:-0} > count ? ${usage:-0} : count)))
   done
   [ -z "$IMPORTS" ] || printf ',"import_mib":%s' "$total"
-  [ -z "$(find "$top/verified" -mtime +30)" ] || printf ',"verify_due":true'
+  [ "$step" = mount ] || [ -z "$(find "$top/verified" -mtime +30)" ] || printf ',"verify_due":true'
 }
 
 print_files() {
@@ -189,8 +191,10 @@ flock 9
 minor=-1
 [ ! -e "$run/minor" ] || read -r minor <"$run/minor"
 device=/dev/drbd$minor
-"step_$1" >&2
-if is_mounted; then
+step=$1
+"step_$step" >&2
+# This runs for every volume every few seconds, and in a failover, so it starts few processes.
+if [ -d "$top/volumes" ] || is_mounted; then
   set_attributes >&2 || true
   print_files
 else
