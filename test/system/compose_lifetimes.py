@@ -192,6 +192,20 @@ def no_service_starts_without_its_absent_volume(d):
             os.kill(supervisor, signal.SIGCONT)
 
 
+def up_succeeds_only_if_a_crash_loop_ends(d):
+    """Side by side, because each takes over a minute."""
+    ups = []
+    try:
+        for name, script in ('late', 'echo >>/runs; test $$(wc -l </runs) -gt 3 && exec sleep 999'), ('never', 'false'):
+            compose = project(d, name, {'a': running(script, restart='always', stop_grace_period='0s')})
+            ups.append(subprocess.Popen([*compose.command, 'up', '-d'], cwd=compose.directory, env=compose.env,
+                                        stdout=subprocess.DEVNULL))
+        expect('the exit codes', [up.wait(timeout=150) for up in ups], [0, 1])
+    finally:
+        for up in ups:
+            up.kill()
+
+
 def main():
     options = parse_options()
     enter_network()
@@ -210,7 +224,7 @@ def main():
                        a_container_keeps_its_files_and_logs, renewed_volumes_stay_the_current_ones,
                        kill_reaches_the_one_offs_of_a_service, a_replaced_dependency_gets_new_volumes_too,
                        copies_keep_owners_and_reach_stopped_services, up_exits_as_the_tests_do,
-                       a_timeout_holds_for_one_stop, addresses_are_the_real_ones,
+                       a_timeout_holds_for_one_stop, addresses_are_the_real_ones, up_succeeds_only_if_a_crash_loop_ends,
                        no_service_starts_without_its_absent_volume)
     finally:
         hub.close()

@@ -110,7 +110,9 @@ class DeploymentFollower {
     if (is_new) {
       show_failure(app);
     }
-    return waiting_.elapsed() - first->second < options_.failures_tolerated;
+    // After a crash loop the scheduler watches ready instances for longer than that.
+    return app["updated"].as_int() >= app["desired"].as_int() ||
+           waiting_.elapsed() - first->second < options_.failures_tolerated;
   }
 
   int show_succeeded(const Json& deployment) {
