@@ -20,6 +20,8 @@ SCALED = app('/shop/web', **{**WEB, 'instances': 1, 'taskKillGracePeriodSeconds'
                              'autoscale': {'max': 12, 'requestsPerSecond': 4, 'scaleDownAfterSeconds': 15}})
 # Uses a fixed share of a CPU while the file exists.
 BURNER = "exec perl -e 'while (1) { $end = times + 0.03; 1 while -e q(FILE) && times < $end; select $a, $a, $a, .3 }'"
+# Holds 150 MB while the file exists.
+HOLDER = "exec perl -e 'while (1) { if (-e q(FILE)) { vec($held, 15e7, 8) = 1 } else { undef $held } sleep 1 }'"
 # Each request costs 8 ms of CPU time.
 WORKER = '''exec perl -MSocket -MTime::HiRes=clock -e '$SIG{PIPE} = "IGNORE"; socket S, PF_INET, SOCK_STREAM, 0;
 bind S, sockaddr_in($ENV{PORT0}, INADDR_ANY) or die; listen S, 64; while (accept C, S) { sysread C, $_, 9999;
@@ -110,6 +112,19 @@ def by_cpu(cluster: Cluster) -> None:
     wait_for('its end', lambda: 'autoscale' not in state(cluster, 'pay/work'))
 
 
+def by_memory(cluster: Cluster) -> None:
+    full = f'{cluster.directory}-full'
+    apply(cluster, app('/cache', cmd=HOLDER.replace('FILE', full), cpus=0.1, mem=400,
+                       autoscale={'max': 2, 'memoryPercent': 30, 'scaleDownAfterSeconds': 10}))
+    demand(decides(cluster, 'Steady', 'cache') == 1, 'it grows without need')
+    os.mkdir(full)
+    try:
+        demand(decides(cluster, 'AtMaximum', 'cache') == 2, 'it passes its maximum')
+    finally:
+        os.rmdir(full)
+    wait_for('the minimum', lambda: state(cluster, 'cache')['instances'] == 1, 90, 1)
+
+
 def by_tenfold_cpu(cluster: Cluster) -> None:
     """The load needs 0.024 CPUs and then 0.24, and an instance is meant to use 0.03."""
     apply(cluster, {**SCALED, 'cmd': WORKER, 'cpus': 0.1, 'autoscale': {'max': 12, 'cpuPercent': 30}})
@@ -162,7 +177,8 @@ def main() -> int:
     parser.add_argument('--timed', action='store_true', help='only the check that demands a time')
     options = parser.parse_args()
     with Cluster(options.synod, coordinators=1, masters=2, agents=2, services=2) as cluster:
-        untimed = [by_requests, by_cpu, with_a_lost_node, with_an_unplaced_instance, with_a_waiting_first_member]
+        untimed = [by_requests, by_cpu, by_memory, with_a_lost_node, with_an_unplaced_instance,
+                   with_a_waiting_first_member]
         for check in [by_tenfold_cpu] if options.timed else untimed:
             check(cluster)
             print(f' right: {check.__name__}', flush=True)

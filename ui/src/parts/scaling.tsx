@@ -6,6 +6,7 @@ interface Autoscale {
   min: number;
   max: number;
   cpuPercent?: number;
+  memoryPercent?: number;
   requestsPerSecond?: number;
 }
 
@@ -14,6 +15,7 @@ export function Scaling({ definition }: { definition: Record<string, unknown> | 
   const auto = definition?.autoscale as Autoscale | undefined;
   const targets = [
     auto?.cpuPercent && `${auto.cpuPercent} % CPU`,
+    auto?.memoryPercent && `${auto.memoryPercent} % memory`,
     auto?.requestsPerSecond && `${auto.requestsPerSecond} requests a second`,
   ];
   return (

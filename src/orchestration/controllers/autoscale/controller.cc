@@ -76,7 +76,8 @@ Decision Controller::decide(const core::Core::Entry& entry, Scaled& scaled) cons
                    .cpus_limit_milli = app.cpus_max_milli,
                    .is_rolling_out = entry.former.has_value(),
                    .are_nodes_heard = are_nodes_heard_,
-                   .requests = scaled.requests};
+                   .requests = scaled.requests,
+                   .mem_milli = app.mem_milli};
   for (const auto& [index, instance] : entry.instances) {
     if (instance.phase == core::Phase::running) {
       // Such an app keeps its lowest numbers, so shrinking would stop this one for those that wait.
@@ -124,8 +125,9 @@ void Controller::take_usage(const json::Value& usage) {
   const std::string framework = callbacks_.framework_id();  // others may use the same task IDs
   for (const json::Value& task : usage["tasks"].items()) {
     if (task["framework_id"].as_string() == framework) {
-      samples_.emplace(task["id"].as_string(),
-                       CpuSample{task["at_ms"].as_int(), task["cpu_ms"].as_int()});
+      samples_.emplace(
+          task["id"].as_string(),
+          Sample{task["at_ms"].as_int(), task["cpu_ms"].as_int(), task["mem_milli"].as_int()});
     }
   }
 }

@@ -56,7 +56,7 @@ class Controller {
   const services::core::Core& core_;
   const Callbacks callbacks_;
   std::map<std::string, Scaled> apps_;
-  std::map<std::string, CpuSample> samples_;  // by task
+  std::map<std::string, Sample> samples_;  // by task
   bool are_nodes_heard_ = false;
   bool is_asking_ = false;
   std::unique_ptr<http::Call> call_;

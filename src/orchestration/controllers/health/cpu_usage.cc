@@ -32,6 +32,7 @@ std::string cpu_usage_of(const master::Moment& moment, const std::string& wanted
             .field("framework_id", key.first.value)
             .field("at_ms", static_cast<std::int64_t>(used.at_seconds * 1000))
             .field("cpu_ms", static_cast<std::int64_t>(used.cpu_seconds * 1000))
+            .field("mem_milli", static_cast<std::int64_t>(used.mem_mib * 1000))
             .end_object();
       }
     }

@@ -1,4 +1,4 @@
-// GET /synod/v1/cpu-usage: the CPU time of tasks as their agents last reported it, for autoscaling.
+// GET /synod/v1/cpu-usage: the CPU time and memory of tasks as last reported, for autoscaling.
 #pragma once
 
 #include "orchestration/master/model/extension.h"

@@ -110,6 +110,7 @@ struct Autoscale {
   std::uint32_t cpu_percent = 0;          // of an instance's `cpus`; 0: not a target
   std::uint32_t requests_per_second = 0;  // for each instance; 0: not a target
   std::uint32_t scale_down_after_s = 300;
+  std::uint32_t memory_percent = 0;  // of an instance's `mem`; 0: not a target
 
   friend bool operator==(const Autoscale&, const Autoscale&) = default;
 };

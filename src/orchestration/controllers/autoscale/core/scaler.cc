@@ -46,13 +46,13 @@ Decision grow(const Observation& seen, std::uint32_t wanted, const std::string& 
 void Scaler::read_meters(const Observation& seen) {
   auto before = std::exchange(meters_, {});
   for (const Task& task : seen.tasks) {
-    if (!task.is_warm || !task.cpu) {
+    if (!task.is_warm || !task.usage) {
       continue;
     }
-    const CpuSample& sample = *task.cpu;
+    const Sample& sample = *task.usage;
     Meter meter{sample, seen.now};
     if (const auto known = before.find(task.id); known != before.end()) {
-      const CpuSample& last = known->second.last;
+      const Sample& last = known->second.last;
       if (sample.at_ms == last.at_ms) {
         meter = known->second;
       } else if (sample.at_ms > last.at_ms && sample.used_ms >= last.used_ms) {
@@ -90,6 +90,26 @@ Scaler::Load Scaler::cpu_load(const Observation& seen) const {
               std::to_string(seen.policy.cpu_percent) + "%"};
 }
 
+Scaler::Load Scaler::memory_load(const Observation& seen) const {
+  std::int64_t measured = 0;
+  std::int64_t sum = 0;
+  for (const auto& [id, meter] : meters_) {
+    if (seen.now - meter.heard_at <= stale_after) {
+      ++measured;
+      sum += meter.last.mem_milli;
+    }
+  }
+  if (measured == 0 || seen.mem_milli <= 0) {
+    return {0, false, "no instance has reported its memory use"};
+  }
+  const std::int64_t permille = sum * 1000 / measured / seen.mem_milli;
+  return {permille * 100 / seen.policy.memory_percent *
+              std::min<std::int64_t>(measured, seen.instances),
+          measured == std::ssize(seen.tasks),
+          "memory use is " + std::to_string(permille / 10) + "%, and the target is " +
+              std::to_string(seen.policy.memory_percent) + "%"};
+}
+
 Scaler::Load Scaler::request_load(const Observation& seen) {
   requests_.emplace_back(seen.now, static_cast<std::int64_t>(seen.requests));
   const bool is_whole = trim_to(requests_, seen.now - request_span);
@@ -108,10 +128,11 @@ Scaler::Load Scaler::lasting_load(const Observation& seen) {
   const Load none{-1, true};
   const Load cpu = seen.policy.cpu_percent == 0 ? none : cpu_load(seen);
   const Load requests = seen.policy.requests_per_second == 0 ? none : request_load(seen);
-  Load load = cpu.demand > requests.demand ? cpu : requests;
+  const Load memory = seen.policy.memory_percent == 0 ? none : memory_load(seen);
+  Load load = std::ranges::max({requests, cpu, memory}, {}, &Load::demand);
   recent_.emplace_back(seen.now, load.demand);
   const bool has_lasted = trim_to(recent_, seen.now - must_last);
-  load.is_complete = cpu.is_complete && requests.is_complete && has_lasted;
+  load.is_complete = cpu.is_complete && memory.is_complete && requests.is_complete && has_lasted;
   const std::uint32_t unplaced = seen.are_nodes_heard ? std::min(seen.unplaced, seen.instances) : 0;
   expected_ =
       std::min<std::size_t>(std::max(expected_, seen.tasks.size()), seen.instances - unplaced);

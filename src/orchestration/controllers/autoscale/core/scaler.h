@@ -21,15 +21,16 @@
 
 namespace synod::autoscale {
 
-struct CpuSample {
-  std::int64_t at_ms = 0;  // by its agent's clock
-  std::int64_t used_ms = 0;
+struct Sample {
+  std::int64_t at_ms = 0;      // by its agent's clock
+  std::int64_t used_ms = 0;    // of CPU time
+  std::int64_t mem_milli = 0;  // thousandths of a MiB
 };
 
 struct Task {
   std::string id;
   bool is_warm = false;  // ready, and past its start
-  std::optional<CpuSample> cpu = {};
+  std::optional<Sample> usage = {};
 };
 
 // About one a second.
@@ -45,6 +46,7 @@ struct Observation {
   std::uint64_t requests = 0;    // so far
   std::vector<Task> tasks = {};  // that run
   std::uint32_t unplaced = 0;    // instances that wait for a node, and are not known to have run
+  std::int64_t mem_milli = 0;
 };
 
 struct Decision {
@@ -64,7 +66,7 @@ class Scaler {
     std::string text = {};
   };
   struct Meter {
-    CpuSample last;
+    Sample last;
     Instant heard_at;
     std::optional<std::int64_t> cpus_milli = {};
   };
@@ -72,6 +74,7 @@ class Scaler {
 
   void read_meters(const Observation& seen);
   Load cpu_load(const Observation& seen) const;
+  Load memory_load(const Observation& seen) const;
   Load request_load(const Observation& seen);
   Load lasting_load(const Observation& seen);
 

@@ -65,7 +65,7 @@ class World {
       process.used_ms += std::min<std::int64_t>(task.is_warm ? share : 1000,
                                                 is_throttled_ ? seen.cpus_milli : INT64_MAX);
       if (seen.are_nodes_heard && (second_ + static_cast<std::int64_t>(i)) % 2 == 0) {
-        task.cpu = CpuSample{second_ * 1000, process.used_ms};
+        task.usage = Sample{second_ * 1000, process.used_ms};
       }
     }
     unreported_ = seen.are_nodes_heard ? unreported_ + static_cast<std::uint64_t>(now / 10) : 0;
@@ -145,7 +145,7 @@ std::uint32_t count_when_idle(Scaler& scaler, Observation& seen, int running) {
     seen.now = seen.now + Duration::seconds(1);
     seen.tasks.clear();
     for (int i = 0; i < running; ++i) {
-      seen.tasks.push_back({std::to_string(i), true, CpuSample{second, 0}});
+      seen.tasks.push_back({std::to_string(i), true, Sample{second, 0}});
     }
     seen.instances = scaler.decide(seen).instances;
   }
@@ -173,14 +173,42 @@ TEST(Scaler, a_new_leader_misses_unplaced_instances_only_while_a_node_is_silent)
   EXPECT_EQ(count_when_idle(scaler, seen, 2), 1U);
 }
 
+TEST(Scaler, follows_memory_and_does_not_shrink_on_stale_samples) {
+  Scaler scaler;
+  Observation seen{.policy = {.max = 10, .scale_down_after_s = 20, .memory_percent = 50},
+                   .instances = 1,
+                   .allowed = 10,
+                   .are_nodes_heard = true,
+                   .mem_milli = 100'000};
+  std::int64_t at_ms = 0;
+  // Each instance needs 10 MiB, and they share the rest.
+  const auto count_with = [&](std::int64_t shared_milli, std::int64_t step_ms) {
+    for (int second = 0; second < 120; ++second) {
+      seen.now = seen.now + Duration::seconds(1);
+      at_ms += step_ms;
+      seen.tasks.clear();
+      for (std::uint32_t i = 0; i < seen.instances; ++i) {
+        seen.tasks.push_back(
+            {std::to_string(i), true, Sample{at_ms, 0, 10'000 + shared_milli / seen.instances}});
+      }
+      seen.instances = scaler.decide(seen).instances;
+    }
+    return seen.instances;
+  };
+  EXPECT_EQ(count_with(40'000, 1000), 1U);
+  EXPECT_EQ(count_with(160'000, 1000), 4U);
+  EXPECT_EQ(count_with(0, 0), 4U);
+  EXPECT_EQ(count_with(0, 1000), 1U);
+}
+
 TEST(Scaler, a_surge_and_starting_instances_are_no_load) {
   Scaler scaler;
   Observation seen{{}, {1, 10, 50}, 1, 10, 1000, 1000, true, true};
   for (std::int64_t ms = 0; ms < 60'000; ms += 1000) {
     seen.now = seen.now + Duration::seconds(1);
-    seen.tasks = {{"old", true, CpuSample{ms, ms / 2}},
-                  {"new", true, CpuSample{ms, ms / 2}},
-                  {"starting", false, CpuSample{ms, ms * 4}}};
+    seen.tasks = {{"old", true, Sample{ms, ms / 2}},
+                  {"new", true, Sample{ms, ms / 2}},
+                  {"starting", false, Sample{ms, ms * 4}}};
     EXPECT_EQ(scaler.decide(seen).instances, 1U);
   }
 }

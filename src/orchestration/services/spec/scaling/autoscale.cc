@@ -19,6 +19,7 @@ constexpr AutoscaleMember autoscale_members[] = {
     {"min", &core::Autoscale::min, 1, 10'000},
     {"max", &core::Autoscale::max, 1, 10'000},
     {"cpuPercent", &core::Autoscale::cpu_percent, 1, 1000},
+    {"memoryPercent", &core::Autoscale::memory_percent, 1, 1000},
     {"requestsPerSecond", &core::Autoscale::requests_per_second, 1, 1'000'000},
     {"scaleDownAfterSeconds", &core::Autoscale::scale_down_after_s, 10, 3600},
 };
@@ -33,9 +34,10 @@ void read_autoscale(const json::Value* value, core::App* app, Faults* faults) {
   if (value->members().empty() && says_nothing(*value)) {
     return;
   }
-  reject_unknown_fields(*value, "/autoscale",
-                        {"min", "max", "cpuPercent", "requestsPerSecond", "scaleDownAfterSeconds"},
-                        faults);
+  reject_unknown_fields(
+      *value, "/autoscale",
+      {"min", "max", "cpuPercent", "memoryPercent", "requestsPerSecond", "scaleDownAfterSeconds"},
+      faults);
   core::Autoscale policy;
   for (const auto& [name, field, least, most] : autoscale_members) {
     const std::int64_t number = (*value)[name].as_int(-1);
@@ -49,8 +51,9 @@ void read_autoscale(const json::Value* value, core::App* app, Faults* faults) {
   }
   if (policy.max < policy.min) {
     faults->push_back({"/autoscale/max", "must not be less than min"});
-  } else if (policy.cpu_percent == 0 && policy.requests_per_second == 0) {
-    faults->push_back({"/autoscale", "needs cpuPercent or requestsPerSecond"});
+  } else if (policy.cpu_percent == 0 && policy.memory_percent == 0 &&
+             policy.requests_per_second == 0) {
+    faults->push_back({"/autoscale", "needs cpuPercent, memoryPercent or requestsPerSecond"});
   } else {
     app->autoscale = policy;
   }
@@ -70,6 +73,8 @@ void check_autoscale(const core::App& app, Faults* faults) {
     faults->push_back({"/autoscale/min", "must not be less than minAvailable"});
   } else if (app.autoscale->cpu_percent != 0 && app.cpus_milli == 0) {
     faults->push_back({"/autoscale/cpuPercent", "needs cpus above 0"});
+  } else if (app.autoscale->memory_percent != 0 && app.mem_milli == 0) {
+    faults->push_back({"/autoscale/memoryPercent", "needs mem above 0"});
   }
 }
 
