@@ -6,10 +6,12 @@
 Needs root; 77 without, or where images cannot be run.
 """
 import base64
+import concurrent.futures
 import contextlib
 import glob
 import json
 import os
+import re
 import resource
 import shutil
 import subprocess
@@ -395,6 +397,31 @@ def a_refresh_spares_what_is_imported_meanwhile(day):
         compose('down')
 
 
+def a_refresh_spares_what_is_imported_after_its_own_comparisons(day):
+    """The agent runs base64 once it has found a volume unchanged. The third time is the last before the import."""
+    compose = day.compose('late-rows', with_cpus(0.1, 'volumes: ["./src:/src"],'))
+    day.hub.write('late-rows', {'src/x': 'old', 'rows/x': 'row'})
+    compose('up', '-d', '--portable')
+    volume = re.search(r'late-rows\.src-\w+', day.synod('volume', 'ls'))[0]
+    day.hub.write('late-rows', {'src/x': 'new'})
+    programs = day.hub.write('programs', {'calls': '', 'base64': f'''#!/bin/sh
+        cd "${{0%/*}}" && echo >>calls
+        [ $(wc -l <calls) != 3 ] || {{ mv base64 waiting; while [ -e waiting ]; do sleep 0.1; done; }}
+        exec {shutil.which("base64")} "$@" '''})
+    os.chmod(f'{programs}/base64', 0o755)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        up = pool.submit(compose, 'up', '-d', '--wait-timeout=30', code=1)
+        wait_for('the comparison', lambda: os.path.exists(f'{programs}/waiting'), 60, 0.1)
+        imported = day.c.run('volume', 'import', '--yes', volume, f'{compose.directory}/rows', '--for', '/late-rows',
+                             '--timeout=3s', check=False)  # it waits in vain for the suspended service
+        os.remove(f'{programs}/waiting')
+    expect_in(imported.stdout, 'imported the volume')
+    wait_for('the service', lambda: phases(day, 'late-rows/a') == ['running'], 30, 0.2)
+    expect('the file', day.inside('late-rows/a', 'cat /src/x'), ['row'])
+    expect_in(up.result(), 'so it keeps its data')
+    compose('down')
+
+
 def a_refresh_is_repeated_after_a_change_of_leader(day):
     leader = next(one['address'] for one in day.c.status()['schedulers'] if one['leader'])
     pid = next(one['pid'] for one in day.c.file()['processes'] if one['address'] == leader)
@@ -602,6 +629,7 @@ def main():
     try:
         with open(os.path.expanduser('~/.config/containers/registries.conf'), 'a', encoding='utf-8') as file:
             file.write(f'[[registry]]\nlocation = "{hub.registry.host}"\ninsecure = true\n')
+        os.environ['PATH'] = f'{hub.directory}/programs:{os.environ["PATH"]}'  # for the agents
         hub.push('box', image_of(busybox_files(hub.directory), Cmd=['serve']))
         with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=3) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):
@@ -620,6 +648,7 @@ def main():
                        a_refresh_after_a_killed_one_survives_a_failed_pull,
                        a_conversion_keeps_its_data_through_a_failed_migration, a_second_refresh_takes_over,
                        a_backup_during_a_refresh_resumes_nothing, a_refresh_spares_what_is_imported_meanwhile,
+                       a_refresh_spares_what_is_imported_after_its_own_comparisons,
                        a_refresh_keeps_what_the_old_version_then_writes, a_failed_conversion_is_completed_after_down,
                        a_node_that_is_cordoned_during_a_stop_is_waited_for,
                        a_tag_is_pulled_first, an_image_with_a_login_is_pulled_first,

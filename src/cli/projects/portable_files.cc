@@ -680,11 +680,9 @@ Status PortableFiles::overwrite(bool is_paused, const std::function<Status()>& c
     const std::string& volume = open_.paths.at(path).volume;
     SYNOD_TRY_ASSIGN(const json::Value found,
                      compare_with_seed(session_, target_, open_.group, volume));
-    if (refreshed_.contains(volume) && found["state"].as_string() != "unchanged") {
-      return Error{ErrorCode::busy, volume + " may have changed meanwhile; repeat the command"};
-    }
     json::Value request = json::Value::object(
         {{"kind", "import"}, {"yes", true}, {"volume", volume}, {"path", open_.group}});
+    // The app scheduler then compares the volume again, while nothing else can change it.
     request.set("if_stopped", refreshed_.contains(volume));
     // Without it, the import would go to another node if this one is lost.
     if (found["agents"].items().size() != 1) {

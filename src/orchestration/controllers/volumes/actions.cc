@@ -96,6 +96,7 @@ void Actions::run(const Action& action, const Operation& operation, Transfers& t
     case Do::copy:
       transfers.abort();  // of the last attempt
       return transfers.copy(operation.parts[action.number], done);
+    case Do::compare: return compare(operation.parts[action.number], done);
     case Do::commit: return commit(operation, operation.parts[action.number], done);
     case Do::clean: return clean(operation.parts[action.number], done);
     case Do::place:
@@ -225,6 +226,21 @@ void Actions::scale(const Operation& operation, std::uint32_t instances,
   change.apps.front().instances = instances;
   change.by = reason_of(operation);
   submit_(change);
+}
+
+void Actions::compare(const Part& part, const Agents::Answered& done) {
+  const Error changed{ErrorCode::busy,
+                      fmt::format("the volume {} has changed or moved meanwhile, so it keeps its "
+                                  "data. Repeat the command",
+                                  part.name)};
+  // A restore may have brought its data to another node.
+  if (const volumes::Volume* known = core_.volumes().find({part.to_agent, part.name});
+      known == nullptr || !known->is_live()) {
+    return done(changed);
+  }
+  agents_.compare_with_seed(part.to_agent, part.name, [changed, done](const Result<bool>& is_same) {
+    done(!is_same.ok() ? is_same.error() : *is_same ? Result<Bytes>(Bytes()) : changed);
+  });
 }
 
 void Actions::commit(const Operation& operation, const Part& part, const Agents::Answered& done) {

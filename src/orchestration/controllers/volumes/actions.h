@@ -38,6 +38,7 @@ class Actions {
   void suspend(const Operation& operation, const std::string& app, const Agents::Answered& done);
   void note_images(const std::string& app, const Instances& instances);
   void scale(const Operation& operation, std::uint32_t instances, const Agents::Answered& done);
+  void compare(const Part& part, const Agents::Answered& done);
   void commit(const Operation& operation, const Part& part, const Agents::Answered& done);
   void place(const Operation& operation, const Site& site, const Agents::Answered& done);
   void pin(const Operation& operation, const Agents::Answered& done);

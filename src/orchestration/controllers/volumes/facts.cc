@@ -169,6 +169,16 @@ void Agents::ask(const std::string& agent, const char* method, const std::string
              agent, std::move(answered));
 }
 
+void Agents::compare_with_seed(const std::string& agent, const std::string& volume,
+                               const std::function<void(Result<bool>)>& done) {
+  ask_master(
+      "GET",
+      "/synod/v1/agents/" + agent + "/synod/v1/content?volume=" + http::percent_encode(volume), {},
+      agent, [done](const Result<Bytes>& answer) {
+        done(answer.ok() ? Result<bool>(answer->starts_with("unchanged\n")) : answer.error());
+      });
+}
+
 void Agents::look(const std::function<void(Result<Facts>)>& done) {
   ask_master("GET", "/synod/v1/cluster", {}, "", [done](const Result<Bytes>& answer) {
     if (!answer.ok()) {

@@ -64,6 +64,9 @@ class Agents {
   // `rest` follows /synod/v1/volumes.
   void ask(const std::string& agent, const char* method, const std::string& rest, Bytes body,
            Answered answered);
+  // Whether the named volume has only the files that it was filled from, or none.
+  void compare_with_seed(const std::string& agent, const std::string& volume,
+                         const std::function<void(Result<bool>)>& done);
   // Without their volumes.
   void look(const std::function<void(Result<Facts>)>& done);
   // Adds the volumes of those among `ids` that are reachable.

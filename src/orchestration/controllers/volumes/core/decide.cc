@@ -146,7 +146,17 @@ class Decider {
           instances.empty() || (ensure(other.suspended.has_value(), {Do::suspend, 0, name}) &&
                                 !has_task(other, instances));
     }
-    return have_stopped;
+    return have_stopped && (!operation_.if_stopped || are_unchanged());
+  }
+
+  // From now until the commit, neither a task nor another operation can change the volumes.
+  bool are_unchanged() {
+    for (std::size_t i = 0; i < operation_.parts.size(); ++i) {
+      if (!run({Do::compare, i})) {
+        return false;
+      }
+    }
+    return true;
   }
 
   bool suspend_own() {

@@ -52,6 +52,7 @@ struct Action {
     discard,  // what was uploaded and not committed
     pin,      // all its Compose services
     record,   // the result, in the catalog
+    compare,  // the part's volume with its seed; it fails if they differ
   };
   Kind kind = Kind::check_agents;
   std::size_t number = 0;

@@ -135,5 +135,16 @@ TEST_F(VolumeSteps, a_user_that_the_plan_lacks_ends_it_before_anything_stops) {
   EXPECT_TRUE(operation_.failure);
 }
 
+TEST_F(VolumeSteps, a_conditional_import_compares_once_its_tasks_have_ended) {
+  operation_.kind = Kind::import;
+  operation_.if_stopped = true;
+  operation_.parts = {{.instance = 2, .to_agent = "a2", .upload = "id"}};
+  app_.with_task = {2};
+  EXPECT_EQ(run(), (std::vector{Do::check_agents, Do::suspend}));
+  app_.with_task.clear();
+  EXPECT_EQ(run(Do::compare), (std::vector{Do::compare, Do::discard, Do::resume}));
+  EXPECT_TRUE(operation_.failure && !operation_.is_half_done);
+}
+
 }  // namespace
 }  // namespace synod::services::volume_ops

@@ -82,7 +82,7 @@ struct Operation {
   bool stops = false;           // its instances must have no task
   bool suspends = false;        // else it scales the app to 0, which schedulers of 0.6.0 understand
   bool force = false;           // the app may go below its minAvailable
-  bool if_stopped = false;      // it fails once an app with its volumes is to run
+  bool if_stopped = false;      // it fails if its volume has changed, or an app with it is to run
   std::uint32_t instances = 0;  // that run afterwards
   std::int64_t stopped_ms = 0;  // names the version that was scaled to 0
   std::vector<Part> parts;
