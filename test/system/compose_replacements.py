@@ -152,14 +152,19 @@ def refresh(day, compose, name, text, *flags, code=0):
     expect('the file', day.inside(f'{name}/a', 'cat /src/x'), [text])
 
 
-def new_type_is_rejected(day, compose, name, *why):
-    """./conf was deployed as an empty directory. The old version cannot run with a file, so it would be scaled to 0."""
+def conversion_is_rejected(day, compose, name, *why):
+    """Its old version must not resume, so it would be scaled to 0."""
     before = day.instances(f'{name}/a')
-    day.hub.write(name, {'conf': ''})
-    said = compose('up', '-d', '--wait-timeout=10', code=1)
-    os.remove(f'{compose.directory}/conf')
+    said = compose('up', '-d', '--portable', '--wait-timeout=10', code=1)
     expect('the instances', day.instances(f'{name}/a'), before)
     expect_in(said, 'could not start again', *why)
+
+
+def gets_a_new_type(day, compose, name):
+    """./conf was deployed as an empty directory."""
+    day.hub.write(name, {'conf': 'new'})
+    compose('up', '-d', '--wait-timeout=30')
+    expect('the file', day.inside(f'{name}/a', 'cat /conf'), ['new'])
 
 
 def in_the_pause(day, compose, name, script, read=1):
@@ -184,11 +189,7 @@ def a_refresh_gives_no_room_away(day):
         for text in 'arriving', 'waiting':
             refresh(day, compose, 'kept', text)
             waits_and_says(day, 'batch', 'cpus')
-        new_type_is_rejected(day, compose, 'kept', 'another app is waiting')
-        submit(day, {**batch, 'cpus': 900})
-        day.hub.write('kept', {'conf': 'new'})
-        compose('up', '-d', '--wait-timeout=30')
-        expect('beside an app that fits nowhere', day.inside('kept/a', 'cat /conf'), ['new'])
+        gets_a_new_type(day, compose, 'kept')
     finally:
         day.c.run('kill', 'batch', check=False)
         compose('down')
@@ -209,7 +210,6 @@ def a_refresh_works_above_its_quota(day):
     try:
         limit_cpus(day, '/lowered', 0.1)
         refresh(day, compose, 'lowered', 'new')
-        new_type_is_rejected(day, compose, 'lowered', '0.2 of its 0.1 cpus')
     finally:
         compose('down')
 
@@ -221,10 +221,52 @@ def a_refresh_gives_no_quota_to_a_job(day):
         limit_cpus(day, '/used', 0.25)
         in_the_pause(day, compose, 'used', f'{day.c.synod} job run used.batch --cpus=0.1 --detach -- "sleep 999"')
         refresh(day, compose, 'used', 'new')
-        new_type_is_rejected(day, compose, 'used', '0.3 of its 0.25 cpus')
     finally:
         day.c.run('job', 'stop', 'used.batch', check=False)
         compose('down')
+
+
+def a_conversion_gives_no_room_or_quota_away(day):
+    compose = day.compose('yields', with_cpus(most_cpus(day), WITH_SOURCES))
+    compose('up', '-d')
+    app = json.loads(day.synod('inspect', 'yields/a', '--output=json'))
+    batch = {'id': 'batch', 'cmd': 'sleep 999', 'cpus': app['cpus'], 'constraints': app['constraints']}
+    try:
+        submit(day, batch)
+        waits_and_says(day, 'batch', 'cpus')
+        conversion_is_rejected(day, compose, 'yields', 'another app is waiting')
+        submit(day, {**batch, 'cpus': 900})
+        compose('up', '-d', '--portable', '--wait-timeout=30')
+    finally:
+        day.c.run('kill', 'batch', check=False)
+        compose('down')
+    compose = day.compose('above', with_cpus(0.2, WITH_SOURCES))
+    compose('up', '-d')
+    try:
+        day.synod('job', 'run', 'above.batch', '--cpus=0.1', '--detach', '--', 'sleep 999')
+        limit_cpus(day, '/above', 0.25)
+        conversion_is_rejected(day, compose, 'above', '0.3 of its 0.25 cpus')
+    finally:
+        day.c.run('job', 'stop', 'above.batch', check=False)
+        compose('down')
+
+
+def a_new_type_leaves_the_old_version_its_files(day):
+    """It may start again at any time: after a killed `up`, a failed deployment or, as here, a rollback."""
+    for name, old, new in ('to-file', 'conf/x', 'conf'), ('to-directory', 'conf', 'conf/x'):
+        compose = day.compose(name, with_cpus(0.1, 'volumes: ["./conf:/conf"],'))
+        day.hub.write(name, {old: 'old'})
+        compose('up', '-d', '--portable')
+        subprocess.run(['rm', '-r', f'{compose.directory}/conf'], check=True)
+        day.hub.write(name, {new: 'new'})
+        try:
+            compose('up', '-d', '--overwrite', 'conf')
+            expect('the new version', day.inside(f'{name}/a', f'cat /{new}'), ['new'])
+            day.c.run('rollback', f'{name}/a')
+            expect('the old version', day.inside(f'{name}/a', f'cat /{old}; echo row >/{old}'), ['old'])
+            expect_in(compose('up', '-d', code=1), 'a container has changed it')
+        finally:
+            compose('down')
 
 
 def a_refresh_stops_nothing_that_would_wait_for_a_dependency(day):
@@ -338,20 +380,21 @@ def a_refresh_after_a_killed_one_survives_a_failed_pull(day):
 
 
 def a_conversion_or_a_new_type_pulls_first(day):
-    def stops_nothing_until_it_can_pull(*flags):
+    def stops_nothing_until_it_can_pull(*flags, converts=False):
         before = day.instances('first/a')
         for tag, password, more in ('typo', 'word', []), ('typo', 'word', [login]), (1, 'wrong', [login]):
             version = with_private_image(day, 'first', tag, password)
             said = version('up', '-d', '--wait-timeout=5', *flags, *more, code=1)
             expect(f'the instances after {tag} and {password}', day.instances('first/a'), before)
-            expect_in(said, 'othing was changed')
+            is_held_update = not converts and 'no instance was replaced' in said
+            expect(said, is_held_update or 'othing was changed' in said, True)
         with_private_image(day, 'first', 1)('up', '-d', *flags)
         is_replaced(day, 'first/a', before)
     login = '--with-registry-auth'
     compose = with_private_image(day, 'first', 1)
     compose('up', '-d', login)
     try:
-        stops_nothing_until_it_can_pull('--portable')
+        stops_nothing_until_it_can_pull('--portable', converts=True)
         os.rmdir(f'{compose.directory}/conf')
         day.hub.write('first', {'conf': 'new'})
         stops_nothing_until_it_can_pull('--overwrite', 'conf')
@@ -641,7 +684,8 @@ def main():
                        an_overwrite_stops_nothing_on_a_cordoned_node, a_refresh_stops_nothing_that_would_not_fit,
                        an_app_that_is_not_tied_keeps_its_room, a_refresh_gives_no_room_away,
                        a_failed_move_says_what_stays_down, a_refresh_works_above_its_quota,
-                       a_refresh_gives_no_quota_to_a_job,
+                       a_refresh_gives_no_quota_to_a_job, a_conversion_gives_no_room_or_quota_away,
+                       a_new_type_leaves_the_old_version_its_files,
                        a_refresh_stops_nothing_that_would_wait_for_a_dependency,
                        a_refresh_survives_a_failed_migration,
                        a_refresh_survives_a_failed_pull, a_conversion_or_a_new_type_pulls_first,

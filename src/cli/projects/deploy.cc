@@ -241,8 +241,7 @@ class Deployer {
         say("  " + line);
       }
     }
-    if (!std::ranges::includes(writers, files_.writers(survey_.apps)) ||
-        (suspends && !files_.can_resume_writers())) {
+    if (!std::ranges::includes(writers, files_.writers(survey_.apps))) {
       return Error{ErrorCode::busy, "more files have changed meanwhile; repeat the command"};
     }
     return files_.upload();

@@ -34,6 +34,10 @@ std::string as_glob(std::string_view literal) {
 // Before a fingerprint, so that no files equal it and their volume counts as changed.
 constexpr char converted_mark[] = "0-";
 
+Error rejection(const std::string& what, const std::string& advice) {
+  return {ErrorCode::busy, what + ". Nothing was changed; " + advice};
+}
+
 // What the `mount` parameters of the project's apps say.
 containerizer::Container deployed_mounts(const OpenProject& open, const json::Value::Array& apps) {
   containerizer::Container container;
@@ -50,6 +54,11 @@ containerizer::Container deployed_mounts(const OpenProject& open, const json::Va
 
 bool mounts_volume(const json::Value& app, const std::string& volume) {
   return std::ranges::count(compose::volumes_of_app(app), volume) != 0;
+}
+
+// That of the type which the path was last deployed with.
+std::string recorded_volume(const OpenProject& open, const std::string& path) {
+  return compose::volume_of_path(open.group, open.project.name, path, open.volume_paths.at(path));
 }
 
 // By an app that the deployment of `services` leaves alone; empty: of all.
@@ -202,11 +211,11 @@ Result<std::set<std::string>> find_unfilled(Session& session, const Target& targ
     for (const auto& [path, one] : open->paths) {
       if (one.kind != PathKind::volume || !recorded.contains(path) ||
           !one.services.contains(service) ||
-          !deployed_seed(*open, apps, one.volume).object.empty()) {
+          !deployed_seed(*open, apps, recorded_volume(*open, path)).object.empty()) {
         continue;
       }
-      SYNOD_TRY_ASSIGN(const json::Value found,
-                       compare_with_seed(session, target, open->group, one.volume));
+      SYNOD_TRY_ASSIGN(const json::Value found, compare_with_seed(session, target, open->group,
+                                                                  recorded_volume(*open, path)));
       if (found["state"].as_string() == "new") {
         open->unfilled_paths.insert(path);
         agents.insert(agent);
@@ -245,11 +254,12 @@ Status release_unwritten_paths(Session& session, const Target& target,
     const std::string here = compose::absolute_in(open->project.directory, path);
     if (one.kind != PathKind::volume || !fresh.contains(path) || !fresh.at(path).inner.empty() ||
         fresh.at(path).kind != PathKind::content || !DiskFiles().exists(here) ||
-        is_empty_local_directory(here) || is_mounted_by_others(*open, apps, {}, one.volume)) {
+        is_empty_local_directory(here) || !open->volume_paths.contains(path) ||
+        is_mounted_by_others(*open, apps, {}, recorded_volume(*open, path))) {
       continue;
     }
     SYNOD_TRY_ASSIGN(const json::Value found,
-                     compare_with_seed(session, target, open->group, one.volume));
+                     compare_with_seed(session, target, open->group, recorded_volume(*open, path)));
     if ((found["state"].as_string() == "unchanged" &&
          why_files_would_go(found, here, open->volume_paths.at(path)).empty()) ||
         found["state"].as_string() == "new") {
@@ -276,7 +286,7 @@ Status check_not_renamed(Session& session, const Target& target, const json::Val
       if (!open.volume_paths.contains(path)) {
         continue;
       }
-      const std::string volume = compose::volume_of_path(key.group, key.name, path);
+      const std::string volume = compose::volume_of_path(key.group, key.name, path, is_file);
       SYNOD_TRY_ASSIGN(const json::Value found,
                        compare_with_seed(session, target, key.group, volume));
       if (found["state"].as_string() != "new") {
@@ -464,7 +474,7 @@ bool PortableFiles::is_overwritten(const std::string& path) const {
 
 // Empty if `up` may fill the volume from here by itself.
 std::string PortableFiles::why_kept(const std::string& path, const json::Value& found,
-                                    bool is_shared) const {
+                                    const compose::Seed& seed, bool is_file, bool is_shared) const {
   const compose::PortablePath& one = open_.paths.at(path);
   const std::string_view state = found["state"].as_string();
   if (state == "new") {
@@ -476,10 +486,10 @@ std::string PortableFiles::why_kept(const std::string& path, const json::Value& 
   if (is_on_each_node(open_, one, found)) {
     return "each node has its own; add :ro to update them";
   }
-  std::string why = why_files_would_go(found, local_path(path), open_.volume_paths.at(path));
+  std::string why = why_files_would_go(found, local_path(path), is_file);
   if (state != "unchanged") {
-    why = seeds_.at(one.volume).sum.starts_with(converted_mark) ? "it was a bind mount"
-                                                                : "a container has changed it";
+    why =
+        seed.sum.starts_with(converted_mark) ? "it was a bind mount" : "a container has changed it";
   } else if (why.empty() && is_shared) {
     why = "only some of its services are being deployed";
   }
@@ -487,36 +497,61 @@ std::string PortableFiles::why_kept(const std::string& path, const json::Value& 
                      : fmt::format("{}; `synod compose up --overwrite {}` replaces it", why, path);
 }
 
-// Whether what the command asks of the volume can be done in full, and hides no data.
-Status PortableFiles::check_change(const std::string& path, const json::Value& found,
-                                   bool is_shared) const {
+// Whether --overwrite, if it is given, can replace the volume in full. `why`: it would be kept.
+Status PortableFiles::check_overwrite(const std::string& path, const json::Value& found,
+                                      const std::string& why) const {
   const compose::PortablePath& one = open_.paths.at(path);
-  const std::string why = why_kept(path, found, is_shared);
-  const bool overwrites = is_overwritten(path);
-  const auto rejection = [](const std::string& what, const std::string& advice) {
-    return Error{ErrorCode::busy, what + ". Nothing was changed; " + advice};
-  };
-  if (overwrites && found["state"].as_string() == "unknown") {
+  if (!is_overwritten(path) || why.empty()) {
+    return {};
+  }
+  if (found["state"].as_string() == "unknown") {
     return rejection(path + " cannot be overwritten, because " + why,
                      "wait for it, or see `synod volume ls`");
   }
-  if (overwrites && !why.empty() && is_on_each_node(open_, one, found)) {
+  if (is_on_each_node(open_, one, found)) {
     return rejection(path + " cannot be overwritten, because each node has its own",
                      "mount it with :ro, or take the project down and delete each copy: synod "
                      "volume rm " +
                          one.volume + " --agent AGENT --yes");
   }
-  if (one.is_file == open_.volume_paths.at(path)) {
-    return {};
+  return {};
+}
+
+// A path that changes between file and directory gets another volume, which must hide no data.
+// Returns what to say of the former one.
+Result<std::string> PortableFiles::check_new_type(const std::string& path,
+                                                  const json::Value::Array& apps,
+                                                  const std::set<std::string>& services) const {
+  const bool was_file = !open_.paths.at(path).is_file;
+  const std::string former =
+      compose::volume_of_path(open_.group, open_.project.name, path, was_file);
+  // After a rollback, only the apps tell that it is in use.
+  const auto mounts_it = [&former](const json::Value& app) { return mounts_volume(app, former); };
+  if (former != recorded_volume(open_, path) && std::ranges::none_of(apps, mounts_it)) {
+    return std::string();
   }
-  const std::string what =
-      fmt::format("{} is a {} here, but a {} in the cluster", path,
-                  one.is_file ? "file" : "directory", one.is_file ? "directory" : "file");
-  if (is_shared) {
+  const char* type = was_file ? "file" : "directory";
+  const std::string what = fmt::format("{} is {} here, but a {} in the cluster", path,
+                                       !DiskFiles().exists(local_path(path)) ? "missing"
+                                       : was_file                            ? "a directory"
+                                                                             : "a file",
+                                       type);
+  if (is_mounted_by_others(open_, apps, services, former)) {
     return rejection(what, "deploy all services that mount it at once");
   }
-  return why.empty() || overwrites ? Status()
-                                   : rejection(what, "it keeps its data, because " + why);
+  SYNOD_TRY_ASSIGN(json::Value found, compare_with_seed(session_, target_, open_.group, former));
+  const bool exists = found["state"].as_string() != "new";
+  const compose::Seed seed = deployed_seed(open_, apps, former);
+  if (seed.sum.starts_with(converted_mark) && found["state"].as_string() != "unknown" &&
+      (exists || !is_being_converted(open_, path))) {
+    found.set("state", "changed");  // its data may still be only in the seed
+  }
+  const std::string why = why_kept(path, found, seed, was_file, false);
+  SYNOD_TRY(check_overwrite(path, found, why));
+  if (!why.empty() && !is_overwritten(path)) {
+    return rejection(what, "it keeps its data, because " + why);
+  }
+  return exists ? fmt::format("; the former {} stays in the volume {}", type, former) : "";
 }
 
 // Returns what happens to it.
@@ -532,28 +567,22 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
     return std::string(state == "new" && seed.object.empty() ? "starts empty" : "keeps its data");
   }
   const bool is_shared = is_mounted_by_others(open_, apps, services, one.volume);
-  SYNOD_TRY(check_change(path, found, is_shared));
+  const std::string why = why_kept(path, found, seed, one.is_file, is_shared);
+  SYNOD_TRY(check_overwrite(path, found, why));
   const bool overwrites = is_overwritten(path);
   // No container has started since the conversion, so the data is still in the deployed seed.
   if (seed.sum.starts_with(converted_mark) && found["sum"].as_string().empty() && !overwrites &&
       !is_being_converted(open_, path) && (state == "new" || state == "unchanged")) {
-    const std::string why = fmt::format(
+    return fmt::format(
         "keeps its data, because it was a bind mount; `synod compose up --overwrite {}` replaces "
         "it",
         path);
-    if (one.is_file != open_.volume_paths.at(path)) {
-      return Error{ErrorCode::busy, fmt::format("{} is a {} here, and nothing was changed. It {}",
-                                                path, one.is_file ? "file" : "directory", why)};
-    }
-    return why;
   }
-  const bool changes_type = state != "new" && one.is_file != open_.volume_paths.at(path);
-  const bool is_optional = state != "new" && !overwrites && !changes_type;
+  const bool is_optional = state != "new" && !overwrites;
   // In a fresh checkout it is only a mount point.
   if (is_optional && is_empty_local_directory(local_path(path))) {
     return std::string("keeps its data");
   }
-  const std::string why = why_kept(path, found, is_shared);
   const bool may_fill = why.empty();
   if (!may_fill && !overwrites && !open_.unconverted.empty() && seed.object.empty()) {
     return Error{ErrorCode::busy,
@@ -574,15 +603,11 @@ Result<std::string> PortableFiles::scan_volume(const std::string& path,
   SYNOD_TRY(add_upload(path));
   // An agent fills only a volume that is empty.
   const std::string_view before = found["sum"].as_string();
-  if (!may_fill || changes_type || (!before.empty() && before != sum)) {
+  if (!may_fill || (!before.empty() && before != sum)) {
     overwritten_.insert(path);
     if (!overwrites) {
       refreshed_.insert(one.volume);
     }
-  }
-  changes_type_ = changes_type_ || changes_type;
-  if (changes_type || refreshed_.contains(one.volume)) {
-    paused_.insert(one.volume);
   }
   return std::string(state == "new" ? "is filled from here"
                      : overwrites   ? "is overwritten from here"
@@ -608,8 +633,6 @@ Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::s
   lines_.clear();
   overwritten_.clear();
   refreshed_.clear();
-  paused_.clear();
-  changes_type_ = false;
   const Instant began = session_.lane().now();
   for (const auto& [path, one] : open_.paths) {
     if (!services.empty() && std::ranges::none_of(one.services, [&](const auto& name) {
@@ -627,11 +650,12 @@ Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::s
                  ? "read-only, replicated in the content store"
                  : "an empty directory, because it does not exist here";
     } else if (one.kind == PathKind::volume) {
+      SYNOD_TRY_ASSIGN(const std::string former, check_new_type(path, apps, services));
       SYNOD_TRY_ASSIGN(const std::string fate, scan_volume(path, apps, services));
-      line = fmt::format("the volume {} ({}) {}", one.volume,
+      line = fmt::format("the volume {} ({}) {}{}", one.volume,
                          open_.project.is_replicated ? "two copies; their traffic is not encrypted"
                                                      : "one node; back it up",
-                         fate);
+                         fate, former);
     } else if (one.kind == PathKind::of_one_node) {
       line = fmt::format("a host path, not replicated; it ties {} to one node",
                          fmt::join(one.services, ", "));
@@ -656,7 +680,7 @@ std::set<std::string> PortableFiles::writers(const json::Value::Array& apps) con
   for (const json::Value& app : apps) {
     const std::string id(app["id"].as_string());
     if (open_.unconverted.contains(id) ||
-        std::ranges::any_of(paused_, std::bind_front(mounts_volume, std::cref(app)))) {
+        std::ranges::any_of(refreshed_, std::bind_front(mounts_volume, std::cref(app)))) {
       ids.insert(id);
     }
   }

@@ -35,8 +35,8 @@ class PortableFiles {
   // The IDs of the apps that must stop before the files are scanned for the last time.
   std::set<std::string> writers(const json::Value::Array& apps) const;
   // Whether their deployed versions can run again afterwards. They cannot after a conversion, since
-  // they would write to the bind mounts, nor after a file has become a directory or the reverse.
-  bool can_resume_writers() const { return open_.unconverted.empty() && !changes_type_; }
+  // they would write to the bind mounts.
+  bool can_resume_writers() const { return open_.unconverted.empty(); }
   // Those that are suspended while a volume is refreshed or overwritten.
   std::set<std::string> suspended(const json::Value::Array& apps) const;
   // Replaces the volumes that are refreshed or overwritten, each only if `confirm` succeeds.
@@ -56,8 +56,12 @@ class PortableFiles {
   Result<std::string> fingerprint(const std::string& path) const;
   bool is_overwritten(const std::string& path) const;
   // `is_shared`: an app that is not being deployed mounts its volume.
-  std::string why_kept(const std::string& path, const json::Value& found, bool is_shared) const;
-  Status check_change(const std::string& path, const json::Value& found, bool is_shared) const;
+  std::string why_kept(const std::string& path, const json::Value& found, const compose::Seed& seed,
+                       bool is_file, bool is_shared) const;
+  Status check_overwrite(const std::string& path, const json::Value& found,
+                         const std::string& why) const;
+  Result<std::string> check_new_type(const std::string& path, const json::Value::Array& apps,
+                                     const std::set<std::string>& services) const;
   Result<std::string> scan_volume(const std::string& path, const json::Value::Array& apps,
                                   const std::set<std::string>& services);
   Status add_upload(const std::string& path);
@@ -70,8 +74,6 @@ class PortableFiles {
   std::map<std::string, compose::Seed> seeds_;  // by volume
   std::set<std::string> overwritten_;           // paths
   std::set<std::string> refreshed_;             // volumes
-  std::set<std::string> paused_;                // volumes whose services stop for the last scan
-  bool changes_type_ = false;
   std::vector<std::string> lines_;
   Duration time_spent_;  // on scans and uploads
 };

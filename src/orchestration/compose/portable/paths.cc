@@ -134,7 +134,7 @@ class MountRewriter {
     }
     if (!volume.empty()) {
       made.kind = PortablePath::Kind::volume;
-      made.volume = volume_of_path(group_, project_.name, volume);
+      made.volume = volume_of_path(group_, project_.name, volume, made.is_file);
       by_volume_[made.volume] = volume;
       project_.model.member("volumes").member(made.volume).set("name", made.volume);
       mount.set("source", made.volume);
@@ -210,13 +210,13 @@ bool needs_its_machine(const Project& project, bool is_stack) {
 }
 
 std::string volume_of_path(const std::string& group, const std::string& project,
-                           const std::string& path) {
+                           const std::string& path, bool is_file) {
   constexpr std::size_t hint_size_max = 40;
   std::string prefix = group.substr(1);
   std::ranges::replace(prefix, '/', '_');
   return fmt::format("{}.{}-{:08x}", prefix,
                      path == "." ? "project" : id_of(path.substr(0, hint_size_max)),
-                     crc32c(0, project + " " + path));
+                     crc32c(0, project + (is_file ? " file " : " ") + path));
 }
 
 PortablePaths make_portable(Project* project, const std::string& group, const VolumePaths& known,

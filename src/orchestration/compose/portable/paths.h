@@ -33,9 +33,10 @@ using PortablePaths = std::map<std::string, PortablePath>;
 // Whether a project that is not portable could run only on the machine that has its files.
 bool needs_its_machine(const Project& project, bool is_stack);
 
-// Of the volume that `path` of that project becomes.
+// Of the volume that `path` of that project becomes. A file and a directory have different ones, so
+// that no version of a service ever mounts the other type.
 std::string volume_of_path(const std::string& group, const std::string& project,
-                           const std::string& path);
+                           const std::string& path, bool is_file);
 
 // An absolute path with its symbolic links resolved.
 using RealPath = std::function<std::string(const std::string&)>;
