@@ -6,10 +6,12 @@
 Needs root; 77 without, or where images cannot be run.
 """
 import base64
+import concurrent.futures
 import contextlib
 import glob
 import json
 import os
+import re
 import resource
 import shutil
 import subprocess
@@ -150,14 +152,19 @@ def refresh(day, compose, name, text, *flags, code=0):
     expect('the file', day.inside(f'{name}/a', 'cat /src/x'), [text])
 
 
-def new_type_is_rejected(day, compose, name, *why):
-    """./conf was deployed as an empty directory. The old version cannot run with a file, so it would be scaled to 0."""
+def conversion_is_rejected(day, compose, name, *why):
+    """Its old version must not resume, so it would be scaled to 0."""
     before = day.instances(f'{name}/a')
-    day.hub.write(name, {'conf': ''})
-    said = compose('up', '-d', '--wait-timeout=10', code=1)
-    os.remove(f'{compose.directory}/conf')
+    said = compose('up', '-d', '--portable', '--wait-timeout=10', code=1)
     expect('the instances', day.instances(f'{name}/a'), before)
     expect_in(said, 'could not start again', *why)
+
+
+def gets_a_new_type(day, compose, name):
+    """./conf was deployed as an empty directory."""
+    day.hub.write(name, {'conf': 'new'})
+    compose('up', '-d', '--wait-timeout=30')
+    expect('the file', day.inside(f'{name}/a', 'cat /conf'), ['new'])
 
 
 def in_the_pause(day, compose, name, script, read=1):
@@ -182,11 +189,7 @@ def a_refresh_gives_no_room_away(day):
         for text in 'arriving', 'waiting':
             refresh(day, compose, 'kept', text)
             waits_and_says(day, 'batch', 'cpus')
-        new_type_is_rejected(day, compose, 'kept', 'another app is waiting')
-        submit(day, {**batch, 'cpus': 900})
-        day.hub.write('kept', {'conf': 'new'})
-        compose('up', '-d', '--wait-timeout=30')
-        expect('beside an app that fits nowhere', day.inside('kept/a', 'cat /conf'), ['new'])
+        gets_a_new_type(day, compose, 'kept')
     finally:
         day.c.run('kill', 'batch', check=False)
         compose('down')
@@ -207,7 +210,6 @@ def a_refresh_works_above_its_quota(day):
     try:
         limit_cpus(day, '/lowered', 0.1)
         refresh(day, compose, 'lowered', 'new')
-        new_type_is_rejected(day, compose, 'lowered', '0.2 of its 0.1 cpus')
     finally:
         compose('down')
 
@@ -219,10 +221,52 @@ def a_refresh_gives_no_quota_to_a_job(day):
         limit_cpus(day, '/used', 0.25)
         in_the_pause(day, compose, 'used', f'{day.c.synod} job run used.batch --cpus=0.1 --detach -- "sleep 999"')
         refresh(day, compose, 'used', 'new')
-        new_type_is_rejected(day, compose, 'used', '0.3 of its 0.25 cpus')
     finally:
         day.c.run('job', 'stop', 'used.batch', check=False)
         compose('down')
+
+
+def a_conversion_gives_no_room_or_quota_away(day):
+    compose = day.compose('yields', with_cpus(most_cpus(day), WITH_SOURCES))
+    compose('up', '-d')
+    app = json.loads(day.synod('inspect', 'yields/a', '--output=json'))
+    batch = {'id': 'batch', 'cmd': 'sleep 999', 'cpus': app['cpus'], 'constraints': app['constraints']}
+    try:
+        submit(day, batch)
+        waits_and_says(day, 'batch', 'cpus')
+        conversion_is_rejected(day, compose, 'yields', 'another app is waiting')
+        submit(day, {**batch, 'cpus': 900})
+        compose('up', '-d', '--portable', '--wait-timeout=30')
+    finally:
+        day.c.run('kill', 'batch', check=False)
+        compose('down')
+    compose = day.compose('above', with_cpus(0.2, WITH_SOURCES))
+    compose('up', '-d')
+    try:
+        day.synod('job', 'run', 'above.batch', '--cpus=0.1', '--detach', '--', 'sleep 999')
+        limit_cpus(day, '/above', 0.25)
+        conversion_is_rejected(day, compose, 'above', '0.3 of its 0.25 cpus')
+    finally:
+        day.c.run('job', 'stop', 'above.batch', check=False)
+        compose('down')
+
+
+def a_new_type_leaves_the_old_version_its_files(day):
+    """It may start again at any time: after a killed `up`, a failed deployment or, as here, a rollback."""
+    for name, old, new in ('to-file', 'conf/x', 'conf'), ('to-directory', 'conf', 'conf/x'):
+        compose = day.compose(name, with_cpus(0.1, 'volumes: ["./conf:/conf"],'))
+        day.hub.write(name, {old: 'old'})
+        compose('up', '-d', '--portable')
+        subprocess.run(['rm', '-r', f'{compose.directory}/conf'], check=True)
+        day.hub.write(name, {new: 'new'})
+        try:
+            compose('up', '-d', '--overwrite', 'conf')
+            expect('the new version', day.inside(f'{name}/a', f'cat /{new}'), ['new'])
+            day.c.run('rollback', f'{name}/a')
+            expect('the old version', day.inside(f'{name}/a', f'cat /{old}; echo row >/{old}'), ['old'])
+            expect_in(compose('up', '-d', code=1), 'a container has changed it')
+        finally:
+            compose('down')
 
 
 def a_refresh_stops_nothing_that_would_wait_for_a_dependency(day):
@@ -336,20 +380,21 @@ def a_refresh_after_a_killed_one_survives_a_failed_pull(day):
 
 
 def a_conversion_or_a_new_type_pulls_first(day):
-    def stops_nothing_until_it_can_pull(*flags):
+    def stops_nothing_until_it_can_pull(*flags, converts=False):
         before = day.instances('first/a')
         for tag, password, more in ('typo', 'word', []), ('typo', 'word', [login]), (1, 'wrong', [login]):
             version = with_private_image(day, 'first', tag, password)
             said = version('up', '-d', '--wait-timeout=5', *flags, *more, code=1)
             expect(f'the instances after {tag} and {password}', day.instances('first/a'), before)
-            expect_in(said, 'othing was changed')
+            is_held_update = not converts and 'no instance was replaced' in said
+            expect(said, is_held_update or 'othing was changed' in said, True)
         with_private_image(day, 'first', 1)('up', '-d', *flags)
         is_replaced(day, 'first/a', before)
     login = '--with-registry-auth'
     compose = with_private_image(day, 'first', 1)
     compose('up', '-d', login)
     try:
-        stops_nothing_until_it_can_pull('--portable')
+        stops_nothing_until_it_can_pull('--portable', converts=True)
         os.rmdir(f'{compose.directory}/conf')
         day.hub.write('first', {'conf': 'new'})
         stops_nothing_until_it_can_pull('--overwrite', 'conf')
@@ -393,6 +438,31 @@ def a_refresh_spares_what_is_imported_meanwhile(day):
         expect_in(said, answer)
         expect('the file', day.inside(f'{name}/a', 'cat /src/x'), [text])
         compose('down')
+
+
+def a_refresh_spares_what_is_imported_after_its_own_comparisons(day):
+    """The agent runs base64 once it has found a volume unchanged. The third time is the last before the import."""
+    compose = day.compose('late-rows', with_cpus(0.1, 'volumes: ["./src:/src"],'))
+    day.hub.write('late-rows', {'src/x': 'old', 'rows/x': 'row'})
+    compose('up', '-d', '--portable')
+    volume = re.search(r'late-rows\.src-\w+', day.synod('volume', 'ls'))[0]
+    day.hub.write('late-rows', {'src/x': 'new'})
+    programs = day.hub.write('programs', {'calls': '', 'base64': f'''#!/bin/sh
+        cd "${{0%/*}}" && echo >>calls
+        [ $(wc -l <calls) != 3 ] || {{ mv base64 waiting; while [ -e waiting ]; do sleep 0.1; done; }}
+        exec {shutil.which("base64")} "$@" '''})
+    os.chmod(f'{programs}/base64', 0o755)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        up = pool.submit(compose, 'up', '-d', '--wait-timeout=30', code=1)
+        wait_for('the comparison', lambda: os.path.exists(f'{programs}/waiting'), 60, 0.1)
+        imported = day.c.run('volume', 'import', '--yes', volume, f'{compose.directory}/rows', '--for', '/late-rows',
+                             '--timeout=3s', check=False)  # it waits in vain for the suspended service
+        os.remove(f'{programs}/waiting')
+    expect_in(imported.stdout, 'imported the volume')
+    wait_for('the service', lambda: phases(day, 'late-rows/a') == ['running'], 30, 0.2)
+    expect('the file', day.inside('late-rows/a', 'cat /src/x'), ['row'])
+    expect_in(up.result(), 'so it keeps its data')
+    compose('down')
 
 
 def a_refresh_is_repeated_after_a_change_of_leader(day):
@@ -602,6 +672,7 @@ def main():
     try:
         with open(os.path.expanduser('~/.config/containers/registries.conf'), 'a', encoding='utf-8') as file:
             file.write(f'[[registry]]\nlocation = "{hub.registry.host}"\ninsecure = true\n')
+        os.environ['PATH'] = f'{hub.directory}/programs:{os.environ["PATH"]}'  # for the agents
         hub.push('box', image_of(busybox_files(hub.directory), Cmd=['serve']))
         with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=2, services=3) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):
@@ -613,13 +684,15 @@ def main():
                        an_overwrite_stops_nothing_on_a_cordoned_node, a_refresh_stops_nothing_that_would_not_fit,
                        an_app_that_is_not_tied_keeps_its_room, a_refresh_gives_no_room_away,
                        a_failed_move_says_what_stays_down, a_refresh_works_above_its_quota,
-                       a_refresh_gives_no_quota_to_a_job,
+                       a_refresh_gives_no_quota_to_a_job, a_conversion_gives_no_room_or_quota_away,
+                       a_new_type_leaves_the_old_version_its_files,
                        a_refresh_stops_nothing_that_would_wait_for_a_dependency,
                        a_refresh_survives_a_failed_migration,
                        a_refresh_survives_a_failed_pull, a_conversion_or_a_new_type_pulls_first,
                        a_refresh_after_a_killed_one_survives_a_failed_pull,
                        a_conversion_keeps_its_data_through_a_failed_migration, a_second_refresh_takes_over,
                        a_backup_during_a_refresh_resumes_nothing, a_refresh_spares_what_is_imported_meanwhile,
+                       a_refresh_spares_what_is_imported_after_its_own_comparisons,
                        a_refresh_keeps_what_the_old_version_then_writes, a_failed_conversion_is_completed_after_down,
                        a_node_that_is_cordoned_during_a_stop_is_waited_for,
                        a_tag_is_pulled_first, an_image_with_a_login_is_pulled_first,
