@@ -139,7 +139,7 @@ TEST_F(FoundCopies, AUserDeletesSupersededOnes) {
   EXPECT_EQ(problems(), "");
 }
 
-// Both of the backup's copies were given up, and the volume was restored on other nodes.
+// Both of the backup's copies were discarded, and the volume was restored on other nodes.
 TEST_F(FoundCopies, ARecordIsNotConfirmedBesideLaterCopiesOfItsVolume) {
   Resource later = resource("5", "6", 2);
   later.id = "later";
