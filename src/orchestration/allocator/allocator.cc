@@ -334,6 +334,7 @@ void Allocator::on(const RemoveAgent& event) {
 void Allocator::on(const SetAgentActive& event) {
   Agent& known = agent(event.agent);
   known.active = event.active;
+  known.only_for = event.only_for;
   free_changed(event.agent, known);
   if (options_.mode == Mode::incremental) {
     queue(event.agent, known);

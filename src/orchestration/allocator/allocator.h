@@ -146,6 +146,7 @@ class Allocator {
     bool has_gpus = false;
     Resources room;  // kept for `room_owner`
     FrameworkKey room_owner;
+    std::optional<FrameworkKey> only_for;
   };
 
   // allocator.cc: events

@@ -83,6 +83,7 @@ struct RemoveAgent {
 struct SetAgentActive {
   AgentKey agent;
   bool active = true;
+  std::optional<FrameworkKey> only_for = std::nullopt;
 };
 
 // The framework turned out to hold more there than was given to it (found after a failover).

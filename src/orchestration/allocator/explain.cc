@@ -141,7 +141,7 @@ Explanation Allocator::explain(FrameworkKey framework, const std::string& role, 
   const Client* asking = tree_.find(role, framework);
   for (const auto& [key, agent] : agents_) {
     const bool is_wanted = asking == nullptr || wants(agent, *asking);
-    if (!agent.active || !is_wanted) {
+    if (!agent.active || agent.only_for || !is_wanted) {
       note_closed(
           answer, key, agent.name,
           asking && is_wanted ? part_for(agent, *asking, agent.free) : agent.free.unreserved());

@@ -34,6 +34,9 @@ struct PrintEvent {
   void operator()(const RemoveAgent& e) { out << "remove_agent a" << e.agent; }
   void operator()(const SetAgentActive& e) {
     out << (e.active ? "activate" : "deactivate") << " a" << e.agent;
+    if (e.only_for) {
+      out << " for f" << *e.only_for;
+    }
   }
   void operator()(const Found& e) {
     out << "found f" << e.held.framework << " a" << e.agent << " " << e.held.amount;

@@ -134,7 +134,7 @@ bool Allocator::wants(const Agent& agent, const Client& client) {
 
 bool Allocator::may_have_any(const Agent& agent, const Client& client) const {
   return (!options_.filter_gpu_resources || !agent.has_gpus || client.info->gpu_resources) &&
-         wants(agent, client);
+         agent.only_for.value_or(client.framework) == client.framework && wants(agent, client);
 }
 
 bool Allocator::may_take_all(const Agent& agent, const Client& client) const {

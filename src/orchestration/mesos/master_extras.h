@@ -10,6 +10,9 @@ inline constexpr char agent_restarted_label[] = "synod.agent_restarted";
 // what its suspended instances need on that agent.
 inline constexpr char room_label[] = "synod.room";
 
+// Likewise: the ID of a cordoned or drained agent that is to be offered to the app scheduler.
+inline constexpr char cordon_exception_label[] = "synod.cordon_exception";
+
 // Of an agent in GET_AGENTS, as protobuf: it accepts no tasks. Other clients skip the field.
 inline constexpr int accepts_no_tasks_field = 1000;
 

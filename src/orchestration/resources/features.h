@@ -18,4 +18,7 @@ inline const char* missing_feature_text(std::string_view attribute) {
   return attribute == missing_images ? "cannot run images" : "cannot run bridged containers";
 }
 
+// The master adds this attribute to the offers of a cordoned agent.
+inline constexpr char cordoned_attribute[] = "synod.cordoned";
+
 }  // namespace synod::resources

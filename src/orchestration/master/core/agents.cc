@@ -308,12 +308,23 @@ void Core::disconnect(Agent& agent, const std::string& why) {
   watch_silence(agent);
 }
 
+bool Core::update_active(const Agent& agent) {
+  const bool works = agent.state == AgentState::connected && !agent.silent && agent.accepts_tasks &&
+                     !agent.removal;
+  const auto drain = drains_.find(agent.id);
+  allocator::SetAgentActive event{agent.key, works && drain == drains_.end()};
+  if (works && drain != drains_.end() && !drain->second.ends_tasks) {
+    if (const Framework* excepted = excepted_from_cordon(agent.id)) {
+      event = {agent.key, true, excepted->key};
+    }
+  }
+  allocate(event);
+  return event.active && !event.only_for;
+}
+
 // Offers of an agent that is not to be offered are taken back.
 void Core::update_offerable(Agent& agent) {
-  const bool offerable = agent.state == AgentState::connected && !agent.silent &&
-                         agent.accepts_tasks && !agent.removal && !drains_.contains(agent.id);
-  allocate(allocator::SetAgentActive{agent.key, offerable});
-  if (!offerable) {
+  if (!update_active(agent)) {
     const std::set<OfferKey> old = agent.offers;
     for (const OfferKey offer : old) {
       rescind(offer);

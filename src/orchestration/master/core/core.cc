@@ -24,7 +24,7 @@ void Core::step(const Event& event, Effects& effects) {
 }
 
 void Core::finish_step() {
-  mark_emptied_gone();
+  follow_emptied();
   take_back_for_charges();
   const Instant wake = timers_.empty() ? Instant::max() : std::get<0>(*timers_.begin());
   if (wake != wake_asked_) {

@@ -327,6 +327,8 @@ class Core {
   void forget_agent(Agent& agent, TaskState aware, TaskState unaware, std::int32_t why,
                     std::optional<WallTime> unreachable_since, const std::string& message);
   void update_offerable(Agent& agent);
+  // Whether all frameworks may have it.
+  bool update_active(const Agent& agent);
   AgentRecord record_of(const AgentId& id, const AgentInfo& info) const;
   std::shared_ptr<const allocator::Place> place_of(const AgentInfo& info) const;
   void tell(const Agent& agent, decltype(ToAgent::body) body);
@@ -361,7 +363,8 @@ class Core {
   bool is_known(const AgentId& id) const;
   void drain_changed(const Pending& done);
   void end_drained_tasks(Agent& agent);
-  void mark_emptied_gone();
+  void follow_emptied();
+  const Framework* excepted_from_cordon(const AgentId& id) const;
   bool ended_by_drain(const Agent& agent, const TaskStatus& status) const;
 
   // offers.cc

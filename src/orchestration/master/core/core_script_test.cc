@@ -340,6 +340,9 @@ class World : public script::Handler {
     FrameworkInfo info;
     info.name = command.text("name", command.word(0));
     info.user = command.text("user", "nobody");
+    for (const std::string& id : split(command.text("except"), ',')) {
+      info.cordon_exceptions.insert({id});
+    }
     info.principal = command.text("principal");
     if (command.has("role")) {
       info.role = command.text("role");

@@ -1,5 +1,7 @@
 // Agents that their operator empties, or keeps new tasks from. The registry hears of it first, so
 // that the next master goes on with it.
+#include <algorithm>
+
 #include "orchestration/master/core/core.h"
 
 namespace synod::master::core {
@@ -116,15 +118,38 @@ void Core::end_drained_tasks(Agent& agent) {
   }
 }
 
-void Core::mark_emptied_gone() {
+void Core::follow_emptied() {
   for (const AgentId& id : std::exchange(emptied_, {})) {
     const Agent* agent = find(id);
     const auto drain = drains_.find(id);
-    if (agent != nullptr && agent->tasks.empty() && !agent->removal && drain != drains_.end() &&
-        drain->second.mark_gone) {
+    if (agent == nullptr || !agent->tasks.empty() || agent->removal || drain == drains_.end()) {
+      continue;
+    }
+    const auto changes_it = [&id](const auto& one) {
+      return one.second.kind == Pending::Kind::drain && one.second.agent == id;
+    };
+    if (drain->second.mark_gone) {
       remove_later(id, Pending::Kind::gone);
+    } else if (drain->second.ends_tasks && excepted_from_cordon(id) != nullptr &&
+               std::ranges::none_of(pending_, changes_it)) {
+      // It becomes a cordon, or the new tasks would be killed whenever the agent registers.
+      Pending pending;
+      pending.kind = Pending::Kind::drain;
+      pending.agent = id;
+      pending.drain = Drain{.since = wall_};
+      ask_registry(PutDrain{id, pending.drain}, pending);
     }
   }
+}
+
+const Core::Framework* Core::excepted_from_cordon(const AgentId& id) const {
+  for (const auto& [key, framework] : frameworks_) {
+    if (framework.info.cordon_exceptions.contains(id) && starts_apps(framework.info) &&
+        framework.state == FrameworkView::State::connected) {
+      return &framework;
+    }
+  }
+  return nullptr;
 }
 
 bool Core::ended_by_drain(const Agent& agent, const TaskStatus& status) const {

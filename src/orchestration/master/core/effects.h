@@ -31,6 +31,7 @@ struct Offer {
   // immutable, and goes into every offer of it.
   std::shared_ptr<const AgentInfo> agent_info;
   std::optional<Window> unavailability = std::nullopt;  // its machines say nothing here
+  bool is_cordoned = false;
 };
 struct Offers {
   std::vector<Offer> offers;

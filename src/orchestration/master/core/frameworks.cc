@@ -96,8 +96,8 @@ Core::Framework& Core::add_framework(const FrameworkId& id, const FrameworkInfo&
   Framework& framework = frameworks_[key];
   framework.key = key;
   framework.id = id;
-  set_info(framework, info);
   framework.state = State::recovered;
+  set_info(framework, info);
   framework.registered_at = wall_;
   SYNOD_CHECK(framework_keys_.emplace(id, key).second);
   allocate(for_allocator(framework, false));
@@ -206,10 +206,10 @@ void Core::connect(Framework& framework, const Subscribe& event, const Framework
   for (const OfferKey offer : old) {
     give_back(offer, std::nullopt);
   }
-  set_info(framework, info);
   framework.suppressed = event.suppressed_roles;
   framework.stream = event.stream;
   framework.state = State::connected;
+  set_info(framework, info);
   framework_streams_[event.stream] = framework.key;
   set_timer(framework.failover_end, Instant::max(), TimerKind::failover, framework.key.value());
   allocate(allocator::SetFrameworkActive{framework.key, false});
@@ -293,9 +293,17 @@ void Core::on(const ChangeFramework& event) {
 }
 
 void Core::set_info(Framework& framework, const FrameworkInfo& info) {
-  auto rooms = std::exchange(framework.info, info).rooms;
-  rooms.insert(info.rooms.begin(), info.rooms.end());
-  for (const auto& [id, amount] : rooms) {
+  FrameworkInfo both = std::exchange(framework.info, info);
+  both.cordon_exceptions.insert(info.cordon_exceptions.begin(), info.cordon_exceptions.end());
+  // Offers that it has stay valid, because it may be about to accept them.
+  for (const AgentId& id : both.cordon_exceptions) {
+    if (const Agent* agent = find(id); agent != nullptr && ledger_.find(agent->key) != nullptr) {
+      update_active(*agent);
+      emptied_.insert(id);
+    }
+  }
+  both.rooms.insert(info.rooms.begin(), info.rooms.end());
+  for (const auto& [id, amount] : both.rooms) {
     if (const Agent* agent = find(id); agent != nullptr && ledger_.find(agent->key) != nullptr) {
       allocate(allocator::KeepRoom{agent->key, {}, {}});
       keep_room(*agent);
@@ -394,9 +402,10 @@ void Core::remove_framework(FrameworkKey key, const std::string& why) {
     tell(agent, Shutdown{framework.id, {}, why});
   }
   set_timer(framework.failover_end, Instant::max(), TimerKind::failover, key.value());
-  FrameworkInfo without_rooms = framework.info;
-  without_rooms.rooms.clear();
-  set_info(framework, without_rooms);
+  FrameworkInfo without_agents = framework.info;
+  without_agents.rooms.clear();
+  without_agents.cordon_exceptions.clear();
+  set_info(framework, without_agents);
   allocate(allocator::RemoveFramework{key});
   if (framework.state == State::connected) {
     effects_->push_back(CloseStream{framework.stream, why});

@@ -55,6 +55,7 @@ void Core::make_offers(std::vector<allocator::Allocation> allocations) {
     changed(framework);
     changed(agent);
     Offer sent{offer.id, agent.id, offer.role, std::move(allocation.amount), {}, agent.info};
+    sent.is_cordoned = drains_.contains(agent.id);
     if (const Window* window = window_of(*agent.info)) {
       sent.unavailability = Window{{}, window->start_ns, window->duration};
     }

@@ -157,7 +157,7 @@ struct PrintToFramework {
     for (const Offer& offer : e.offers) {
       out << " " << offer.id << "=" << offer.agent
           << (offer.role == resources::default_role ? "" : "(" + offer.role + ")") << "["
-          << offer.resources << "]";
+          << offer.resources << "]" << (offer.is_cordoned ? " cordoned" : "");
       if (!offer.executors.empty()) {
         out << " executors=" << join(offer.executors);
       }

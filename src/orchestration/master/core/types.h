@@ -151,6 +151,8 @@ struct FrameworkInfo {
   Bytes bytes;            // FrameworkInfo without id
   // From its labels: what no other framework may be offered. Counts only if it starts_apps().
   std::map<AgentId, Resources> rooms = {};
+  // Likewise: agents that it is offered although they are cordoned.
+  std::set<AgentId> cordon_exceptions = {};
 
   // What it subscribes to: `multi_roles` with MULTI_ROLE, else `role` or "*".
   std::vector<std::string> roles() const;
@@ -300,9 +302,9 @@ struct LostAgentRecord {  // unreachable or gone
 
 // An agent that gets no new tasks, by its operator's wish.
 struct Drain {
-  bool ends_tasks = false;            // those that run there, too
-  std::optional<Duration> grace_max;  // of each task, whatever its kill policy says
-  bool mark_gone = false;             // once nothing runs there
+  bool ends_tasks = false;                 // those that run there, too
+  std::optional<Duration> grace_max = {};  // of each task, whatever its kill policy says
+  bool mark_gone = false;                  // once nothing runs there
   WallTime since;
 
   friend bool operator==(const Drain&, const Drain&) = default;

@@ -2,11 +2,11 @@
 
 #include "orchestration/mesos/internal.h"
 #include "orchestration/mesos/lease.h"
-#include "orchestration/mesos/master_extras.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/splice.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
+#include "orchestration/resources/features.h"
 #include "orchestration/translate/resources.h"
 #include "orchestration/translate/task_state.h"
 
@@ -61,6 +61,12 @@ void fill_offer(const core::Offer& offer, const core::Capabilities& capabilities
   if (offer.unavailability) {
     set_window(offer.unavailability->start_ns, offer.unavailability->duration,
                *out.mutable_unavailability());
+  }
+  if (offer.is_cordoned) {
+    mesos::v1::Attribute& mark = *out.add_attributes();
+    mark.set_name(resources::cordoned_attribute);
+    mark.set_type(mesos::v1::Value::TEXT);
+    mark.mutable_text()->set_value("true");
   }
   for (const auto& executor : offer.executors) {
     out.add_executor_ids()->set_value(executor.value);

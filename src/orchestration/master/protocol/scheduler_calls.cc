@@ -303,6 +303,8 @@ core::FrameworkInfo framework_info_of(const mesos::v1::FrameworkInfo& info) {
         label.key() == mesos::room_label && space != std::string::npos) {
       out.rooms[{label.value().substr(0, space)}] =
           translate::parse_resources_flag(label.value().substr(space + 1)).value_or({});
+    } else if (label.key() == mesos::cordon_exception_label) {
+      out.cordon_exceptions.insert({label.value()});
     }
   }
   mesos::v1::FrameworkInfo without_id = info;
