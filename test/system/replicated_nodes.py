@@ -91,6 +91,94 @@ def taken_name(rig, db):
     rig.synod(f'node remove {standby.address} --lose-data', timeout=200)
 
 
+def node_state(rig, node):
+    return next(row['state'] for row in rig.ask('nodes')['agents'] if row['hostname'] in (str(node), node.address))
+
+
+def cordoned_standby(rig, db, flags='--keep', state='Healthy'):
+    """Only the app whose data is there starts on it."""
+    primary, standby = db.copies()
+    rig.synod(f'drain {flags} {standby.address}', timeout=200)
+    db.copies(state)
+    rig.synod('volume replicate shop/db --timeout 30s', user='ann')
+    rig.apply({'id': '/pay/web', 'cmd': 'sleep 9000', 'cpus': 0.05, 'mem': 32,
+               'container': {'type': 'DOCKER', 'docker': {'image': 'busybox'}},
+               'unreachableStrategy': {'replaceAfterSeconds': 5}}, user='pia')
+    primary.lose_power()
+    print(f'            no write for {db.writes(standby, 60):.1f} s')
+    starts = db.starts
+    standby.shell('systemctl restart synod-agent')
+    eventually(lambda: demand('cordoned' in (said := rig.laptop.attempt('synod explain pay/web').stdout), said))
+    demand(node_state(rig, standby) == 'deactivated', 'the cordon has ended')
+    primary.power_on()
+    demand(db.copies(within=180)[0] is standby and db.starts == starts, 'the task was replaced')
+    rig.synod(f'delete pay/web; synod drain {standby.address}', timeout=200)
+    db.writes(primary)
+    rig.synod(f'drain --off {standby.address}')
+
+
+def drained_standby(rig, db):
+    cordoned_standby(rig, db, '', 'Degraded')
+
+
+def forced_drain(rig, db):
+    """It stops even an app that has no other copy."""
+    primary, standby = db.copies()
+    standby.lose_power()
+    db.copies('Degraded')
+    rig.synod(f'drain --force {primary.address}', timeout=200)
+    starts = db.starts
+    standby.power_on()
+    db.writes(standby, 180)
+    demand(db.starts == starts + 1, 'it ran on the drained node')
+    rig.synod(f'drain --off {primary.address}')
+
+
+def cordoned_conversion(rig, _):
+    other = Ledger(rig, '/pay/books')
+    rig.apply(other.app(cpus=0.05, mem=32), user='pia')
+    other.writes()
+    guests = sorted(rig.nodes[1:], key=lambda one: one.address != other.acknowledged['0'][1])
+    rig.synod(f'drain --keep {guests[0].address}')
+    demand('cordoned' in (said := rig.synod('volume replicate pay/books', user='pia', code=1)), said)
+    other.writes(guests[0])
+    demand(other.starts == 1, 'it was stopped')
+    rig.synod(f'drain --off {guests[0].address}')
+    eventually(lambda: rig.laptop.attempt('synod volume replicate pay/books --timeout 1s', 'pia') and demand(
+        rig.ask('volume ls pay/books')['replicated'], 'the conversion has not begun'))
+    rig.synod(f'drain --keep {guests[0].address}; synod drain --keep {guests[1].address}')
+    rig.synod('volume replicate pay/books', user='pia', timeout=300)
+    other.writes(guests[0])
+    rig.synod(f'drain --off {guests[0].address}; synod drain --off {guests[1].address}')
+    rig.synod(f'delete pay/books; synod volume rm books --agent {guests[0].address} --yes', timeout=200)
+    eventually(lambda: demand(len(rig.ask('volume ls')['replicated']) == 1, 'its record stays'), 120)
+
+
+def pending_import(rig, db):
+    """The app also mounts a local volume, which cannot be copied yet when its node fails."""
+    primary, standby = db.copies()
+    other = Ledger(rig, '/shop/extra')
+    rig.apply(other.app(cpus=0.05, mem=32, constraints=[['hostname', 'LIKE', f'{primary}|{primary.address}']]),
+              user='ann')
+    other.writes(primary)
+    rig.synod('delete shop/extra', timeout=200)
+    primary.shell('sync; ln -s /bin/false /usr/local/bin/cp')
+    both = db.app(labels=LABELS)
+    both['container']['docker']['parameters'].append({'key': 'volume', 'value': 'extra:/extra'})
+    rig.apply(both, user='ann')
+    db.copies('Failed')
+    db.writes(primary)
+    primary.shell('rm /usr/local/bin/cp; sync')
+    primary.lose_power()
+    eventually(lambda: demand(db.copies('Degraded')[0] is standby, 'it has not failed over'))
+    primary.power_on()
+    db.writes(primary, 240)
+    db.copies(within=180)
+    rig.synod(f'volume promote shop/db {standby.address}', timeout=200)
+    db.writes(standby)
+    standby.shell('test -s /var/lib/synod/agent/volumes/extra/log')
+
+
 def rejoined_node(rig, db):
     """The primary switches over as it is removed. It returns as a new agent, without a reboot."""
     removed, other = db.copies()
@@ -139,8 +227,9 @@ def removed_primary(rig, db):
     db.writes(standby)
 
 
-CHECKS = (foreign_device, creation, empty_files, taken_port, taken_name, rejoined_node, leaving_primary,
-          new_addresses, removed_primary)
+CHECKS = (foreign_device, creation, empty_files, taken_port, cordoned_standby, drained_standby, forced_drain,
+          cordoned_conversion, taken_name, rejoined_node, leaving_primary, pending_import, new_addresses,
+          removed_primary)
 
 
 def test(rig, check):

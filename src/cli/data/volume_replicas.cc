@@ -48,11 +48,11 @@ std::string state_in_words(const json::Value& row) {
 }
 
 bool has_taken_effect(const json::Value& request, const json::Value& row) {
-  const std::string_view state = row["state"].as_string();
   if (request["promote"].is_string()) {
     return row["primary_id"] == request["promote"] && row["mounted"].as_bool();
   }
-  return state == (request["replicate"].as_bool() ? "Healthy" : "Deleting");
+  return request["replicate"].as_bool() ? row["redundant"].as_bool()
+                                        : row["state"].as_string() == "Deleting";
 }
 
 }  // namespace
@@ -118,6 +118,9 @@ Status change_replication(Session& session, const Target& target, const json::Va
       fmt::print(" {}\n", http::printable(fmt::format(
                               "{}: the primary copy is on {}, and the standby on {}", name,
                               row["primary"].as_string(), row["standby"].as_string())));
+      if (row["redundant"].as_bool() && !row["message"].as_string().empty()) {
+        fmt::print(" {}\n", state_in_words(row));
+      }
     }
   }
   return {};

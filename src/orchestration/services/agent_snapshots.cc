@@ -61,6 +61,7 @@ placement::Node node_from(const ListedAgent& agent) {
     }
   }
   node.may_reserve = true;
+  node.is_emptied = agent.has_drain_info();
   node.availability = agent.deactivated() ? placement::Availability::drained
                       : agent.active()    ? placement::Availability::active
                                           : placement::Availability::disconnected;

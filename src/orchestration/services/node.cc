@@ -12,6 +12,7 @@
 #include "orchestration/operations/listing.h"
 #include "orchestration/services/beyond.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/replicated.h"
 #include "orchestration/services/known_secrets.h"
 #include "orchestration/services/marathon/author.h"
 #include "orchestration/services/metronome/job_json.h"
@@ -669,6 +670,9 @@ void Node::submit(const core::Event& event) {
   }
   if (link_ != nullptr) {
     link_->keep_rooms(room_keeper_.after(core_, event));
+    if (std::holds_alternative<core::ChangeVolumes>(event)) {
+      link_->set_cordon_exceptions(core::cordon_exceptions(core_));
+    }
   }
   store_->gather([&] {
     for (const core::Effect& effect : effects) {

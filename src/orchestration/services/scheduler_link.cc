@@ -142,6 +142,11 @@ void SchedulerLink::describe(Message* message) const {
     label->set_key(mesos::room_label);
     label->set_value(agent + " " + to_string(room));
   }
+  for (const std::string& agent : cordon_exceptions_) {
+    v1::Label* label = info->mutable_labels()->add_labels();
+    label->set_key(mesos::cordon_exception_label);
+    label->set_value(agent);
+  }
   info->set_hostname(options_.hostname);
   if (!options_.web_url.empty()) {
     info->set_webui_url(options_.web_url);
@@ -162,7 +167,7 @@ void SchedulerLink::subscribe() {
   Call call;
   call.set_type(Call::SUBSCRIBE);
   describe(call.mutable_subscribe());
-  told_rooms_ = rooms_;
+  are_labels_told_ = true;
   if (!framework_id_.empty()) {
     call.mutable_framework_id()->set_value(framework_id_);
   }
@@ -367,7 +372,7 @@ void SchedulerLink::perform(const core::Effect& effect) {
   if (!subscribed()) {
     return;
   }
-  tell_rooms();
+  tell_labels();
   if (const auto* revive = std::get_if<core::Revive>(&effect)) {
     is_suppressed_ = false;
     wanted_folders_ = revive->folders;
@@ -427,16 +432,23 @@ void SchedulerLink::revive_roles() {
 }
 
 void SchedulerLink::keep_rooms(core::Rooms rooms) {
+  are_labels_told_ &= rooms == rooms_;
   rooms_ = std::move(rooms);
-  tell_rooms();
+  tell_labels();
 }
 
-void SchedulerLink::tell_rooms() {
-  if (rooms_ == told_rooms_ || !subscribed()) {
+void SchedulerLink::set_cordon_exceptions(std::set<std::string> agents) {
+  are_labels_told_ &= agents == cordon_exceptions_;
+  cordon_exceptions_ = std::move(agents);
+  tell_labels();
+}
+
+void SchedulerLink::tell_labels() {
+  if (are_labels_told_ || !subscribed()) {
     return;
   }
-  told_rooms_ = rooms_;
-  ++room_changes_;
+  are_labels_told_ = true;
+  ++label_changes_;
   Call call;
   call.set_type(Call::UPDATE_FRAMEWORK);
   call.mutable_framework_id()->set_value(framework_id_);
@@ -459,8 +471,8 @@ void SchedulerLink::join_role(const std::string& folder) {
   folders_.insert(folder);
   describe(call.mutable_update_framework());
   folders_.erase(folder);
-  const auto posted = [this, folder, changes = room_changes_](mesosclient::Outcome outcome,
-                                                              const std::string& why) {
+  const auto posted = [this, folder, changes = label_changes_](mesosclient::Outcome outcome,
+                                                               const std::string& why) {
     if (outcome == mesosclient::Outcome::refused) {
       lane_.log().warning("services", "the quota guarantee of /{} does not apply to its apps: {}",
                           folder, why);
@@ -471,9 +483,10 @@ void SchedulerLink::join_role(const std::string& folder) {
       return;
     }
     joining_ = false;
-    if (changes != room_changes_ || !rooms_.empty()) {  // the two updates may have crossed
-      told_rooms_.reset();
-      tell_rooms();
+    // The two updates may have crossed.
+    if (changes != label_changes_ || !rooms_.empty() || !cordon_exceptions_.empty()) {
+      are_labels_told_ = false;
+      tell_labels();
     }
     // The update has replaced what was suppressed.
     wanted_folders_ ? revive_roles() : perform(core::Suppress{});

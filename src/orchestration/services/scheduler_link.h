@@ -72,6 +72,7 @@ class SchedulerLink {
   void set_role(const std::string& role);
   // The master hears of a change before any later call.
   void keep_rooms(core::Rooms rooms);
+  void set_cordon_exceptions(std::set<std::string> agents);
   bool subscribed() const { return !subscription_.stream_id().empty(); }
 
   // Accept, Decline, Suppress, Revive, Kill, Acknowledge, Reconcile; others are ignored. Dropped
@@ -95,7 +96,7 @@ class SchedulerLink {
   void retry();
   const ports::HostPort& leader() const { return redirected_ ? *redirected_ : *master_; }
   void revive_roles();
-  void tell_rooms();
+  void tell_labels();
   void join_role(const std::string& folder);
   void post(Bytes call, mesosclient::PostOptions options = {});
 
@@ -116,8 +117,9 @@ class SchedulerLink {
   bool joining_ = false;
   bool is_suppressed_ = false;
   core::Rooms rooms_;
-  std::optional<core::Rooms> told_rooms_;
-  std::uint64_t room_changes_ = 0;
+  std::set<std::string> cordon_exceptions_;
+  bool are_labels_told_ = false;  // these two
+  std::uint64_t label_changes_ = 0;
   bool has_heard_ = false;  // an event of this subscription
   mesosclient::Subscription subscription_;
   std::unique_ptr<http::Call> looking_;  // for our framework of before

@@ -52,7 +52,8 @@ struct Replication {
   Node primary;
   Node standby;  // empty unless it can take over
   bool is_available = false;
-  std::int64_t disk_mib = 0;  // of both copies; of volumes that share them, only one has it
+  std::int64_t disk_mib = 0;      // of both copies; of volumes that share them, only one has it
+  bool overrides_cordon = false;  // of the primary's node, for its apps
 
   friend bool operator==(const Replication&, const Replication&) = default;
 };

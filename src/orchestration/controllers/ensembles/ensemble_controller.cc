@@ -5,6 +5,7 @@
 #include "orchestration/controllers/ensembles/core/claims.h"
 #include "orchestration/controllers/ensembles/ensemble_json.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/requests.h"
 #include "orchestration/services/records/record_nodes.h"
 #include "platform/ports/entropy.h"
 
@@ -436,7 +437,9 @@ void EnsembleController::hear(const core::Event& event) {
     for (const core::Offer& offer : offers->offers) {
       const auto zone = offer.traits.find("@zone");
       agents_[offer.agent_id] = {offer.address, zone == offer.traits.end() ? "" : zone->second};
-      note_agent(offer.agent_id, false);  // one that is cordoned offers nothing
+      if (!core::is_cordoned(offer)) {
+        note_agent(offer.agent_id, false);
+      }
     }
   } else if (const auto* leave = std::get_if<core::Leave>(&event)) {
     note_agent(leave->agent_id, true);

@@ -19,7 +19,6 @@ using replication::Resource;
 using replication::Stage;
 
 constexpr Duration round_interval = Duration::millis(200);
-constexpr Duration shut_out_patience = Duration::seconds(30);  // a preemption may make room
 constexpr Duration absent_node_patience = Duration::seconds(86'400);
 
 std::string znode_of(const Resource& record) { return "@replicated:" + record.id; }
@@ -63,15 +62,6 @@ std::set<std::string> set_aside_since_backup(const core::Core& core, const core:
     }
   }
   return names;
-}
-
-std::int64_t room_to_grow(const NodeReport* report, const std::string& id, std::int64_t promised) {
-  if (report == nullptr) {
-    return 0;
-  }
-  const bool is_in_group = report->copies.contains(id) && report->copies.at(id).setup.is_in_group;
-  return std::max<std::int64_t>(
-      (is_in_group ? report->free_mib : report->files_free_mib) - promised, 0);
 }
 
 void follow_addresses(const NodeLinks& links, Resource* record) {
@@ -170,6 +160,9 @@ void Controller::hear(const core::Event& event, std::optional<core::Event>* narr
   }
   if (const auto* leave = std::get_if<core::Leave>(&event)) {
     expect_to_leave(leave->agent_id);
+  } else if (const auto* update = std::get_if<core::Update>(&event);
+             update != nullptr && update->drained) {
+    note_drained(*update);
   }
   const auto is_lost = [this](const core::Offer& one) { return silent_.is_lost(one.agent_id); };
   if (const auto* offers = std::get_if<core::Offers>(&event);
@@ -310,6 +303,9 @@ void Controller::store(Resource record, const Done& done) {
                   one.useful_at = now();
                   one.switches_until = {};
                 }
+                if (record.primary.id != one.record.primary.id) {
+                  one.forced_out_at.reset();
+                }
                 one.record = record;
                 one.changed_at = now();
                 one.storing.reset();
@@ -442,6 +438,7 @@ void Controller::scan_apps() {
 
 void Controller::enlist_apps() {
   unreplicated_.clear();
+  std::map<std::string, std::string> needed_nodes;
   for (const std::string& name : std::set(wanting_)) {
     const auto found = core_.apps().find(name);
     if (found == core_.apps().end() || found->second.removed) {
@@ -462,6 +459,12 @@ void Controller::enlist_apps() {
     } else if (record.ok() && (record->id.empty() || *record != all_.at(record->id).record)) {
       store(*record);
     }
+    if (!record.ok() && app.instances > 0 && !awaits_all_nodes()) {
+      needed_nodes.emplace(planner().node_for_import(app));
+    }
+  }
+  for (auto& [id, one] : all_) {
+    one.needed_node = needed_nodes[id];
   }
 }
 
@@ -488,129 +491,6 @@ void Controller::survey(Polls* polls) {
     (*polls)[agent].at_least_every(is_awaited ? Duration::millis(500) : Duration::seconds(10));
     if (report != nullptr) {
       adopt_from(agent, *report);
-    }
-  }
-}
-
-void Controller::observe(Tracked& one, const Planner& quotas) {
-  const Resource& record = one.record;
-  replication::Observation& seen = one.seen = {};
-  std::int64_t free_mib = INT32_MAX;
-  for (const bool is_primary : {true, false}) {
-    const std::string& agent = (is_primary ? record.primary : record.standby).id;
-    Instant& reported_at = one.reported_at.try_emplace(agent, now()).first->second;
-    const NodeReport* report = links_.report(agent);
-    free_mib =
-        std::min(free_mib, room_to_grow(report, record.id, quotas.promised_mib(record, agent)));
-    if (report != nullptr && report->copies.contains(record.id)) {
-      if (const replication::Copy& copy = report->copies.at(record.id);
-          copy.setup.epoch == record.epoch) {
-        (is_primary ? seen.primary : seen.standby) = copy;
-        reported_at = report->asked_at;
-        one.aliased_on.erase(agent);
-        if (copy.setup.is_aliased) {
-          one.aliased_on.insert(agent);
-        }
-      }
-    }
-    (is_primary ? seen.primary_silent : seen.standby_silent) =
-        std::min(now() - reported_at,
-                 links_.answering_for((is_primary ? record.standby : record.primary).id));
-  }
-  seen.unchanged = now() - one.changed_at;
-  if (is_standby_useful(record, seen) && !are_both_leaving(record)) {
-    one.useful_at = now();
-  }
-  seen.standby_useless = std::min(now() - one.useful_at, links_.answering_for(record.primary.id));
-  if (seen.primary && seen.primary->setup.is_open && !seen.primary->device.is_frozen &&
-      !seen.primary->device.is_hung &&
-      (seen.primary->setup.is_aliased || holds_names(links_, record, record.primary.id))) {
-    one.available_at = now();
-  }
-  seen.may_import = now() >= one.imports_at;
-  seen.size_mib_allowed = std::min(record.size_mib + free_mib, quotas.size_mib_allowed(record));
-  one.no_spare.clear();
-  const bool has_just_returned = links_.report(record.standby.id) != nullptr &&
-                                 links_.answering_for(record.standby.id) < Duration::seconds(60);
-  if (record.stage != Stage::deleting && seen.standby_useless >= replication::rebuild_after &&
-      !has_just_returned) {
-    need_survey();
-    const auto spare = planner().choose_node(record);
-    seen.spare = spare.ok() ? std::optional(*spare) : std::nullopt;
-    one.no_spare = spare.ok() ? "" : spare.error().message;
-  }
-  switch_if_shut_out(one);
-  observe_users(one);
-}
-
-// Then the drain needs a spare. A cordon alone is no reason to give up a current copy.
-bool Controller::are_both_leaving(const Resource& record) const {
-  return nodes_ != nullptr && leaving_until_.contains(record.primary.id) &&
-         std::ranges::count_if(nodes_->nodes, [&record](const placement::Node& node) {
-           return record.has_member(node.id) &&
-                  node.availability == placement::Availability::drained;
-         }) == 2;
-}
-
-placement::Availability Controller::availability_of(const replication::Member& member) const {
-  if (nodes_ == nullptr) {
-    return placement::Availability::active;
-  }
-  const auto found = std::ranges::find(nodes_->nodes, member.id, &placement::Node::id);
-  return found == nodes_->nodes.end() ? placement::Availability::disconnected : found->availability;
-}
-
-const placement::Node* Controller::recent_node(const Tracked& one,
-                                               const replication::Member& member) const {
-  if (nodes_ == nullptr || nodes_->asked_at <= one.changed_at ||
-      now() - nodes_->asked_at >= Duration::seconds(5)) {
-    return nullptr;
-  }
-  const auto found = std::ranges::find(nodes_->nodes, member.id, &placement::Node::id);
-  return found == nodes_->nodes.end() ? nullptr : &*found;
-}
-
-// A standby reserves no CPU or memory, so a failover can lead to a full node.
-void Controller::switch_if_shut_out(Tracked& one) {
-  const placement::Node* primary = recent_node(one, one.record.primary);
-  const placement::Node* standby = recent_node(one, one.record.standby);
-  const Users users = users_of(one.record);
-  if (primary == nullptr || standby == nullptr || one.record.sync != replication::Sync::current ||
-      !is_app_shut_out(core_, users, *primary) || !could_run_all(core_, users, *standby)) {
-    one.fitted_at = now();
-  } else if (now() - one.fitted_at >= shut_out_patience) {
-    switch_over(one.record.id);  // it lasts, although the apps that stop for it make room
-  }
-}
-
-void Controller::observe_users(Tracked& one) {
-  const Resource& record = one.record;
-  replication::Observation& seen = one.seen;
-  bool is_waiting = false;
-  for (const core::Core::Entry* entry : users_of(record)) {
-    seen.has_users |= !entry->tasks_on.empty();
-    is_waiting |= !entry->waiting.empty() || one.stops_users;
-    if (!entry->removed) {
-      seen.used.merge(core::named_volumes_of(entry->app));
-      seen.size_mib_wanted = std::max(seen.size_mib_wanted, size_mib_of(entry->app));
-    }
-  }
-  const auto is = [&](const replication::Member& member, placement::Availability wanted) {
-    const placement::Node* node = recent_node(one, member);
-    return node != nullptr && node->availability == wanted;
-  };
-  std::erase_if(leaving_until_, [this](const auto& node) { return node.second < now(); });
-  const bool may_leave = is_waiting || leaving_until_.contains(record.primary.id);
-  needs_recent_nodes_ |= may_leave;
-  seen.wants_switch =
-      holds_names(links_, record, record.standby.id) &&
-      (now() < one.switches_until || !holds_names(links_, record, record.primary.id) ||
-       (may_leave && is(record.primary, placement::Availability::drained) &&
-        is(record.standby, placement::Availability::active)));
-  for (const std::string& name : record.names()) {
-    if (core_.volumes().locked_nodes(name).contains(record.primary.id)) {
-      seen.has_users = true;
-      seen.wants_switch = seen.may_import = false;
     }
   }
 }
@@ -691,6 +571,7 @@ void Controller::advance(Tracked& one) {
     one.export_failure = one.seen.primary->error;
   } else if (next.names(replication::Content::to_import).empty()) {
     one.failure.clear();
+    one.imports_at = {};
   }
   if (next != record || needs_new_epoch(record, callbacks_.zxid_epoch())) {
     store(next);
@@ -722,11 +603,14 @@ void Controller::publish(Events* events) const {
         (!one.seen.standby || holds_names(links_, record, record.standby.id));
     std::int64_t disk_mib = 2 * (one.storing ? *one.storing : record).size_mib;
     for (const std::string& name : record.names()) {
+      const bool is_usable =
+          !one.stops_users && one.rival.empty() && is_available(record, one.seen, name);
       all[{record.name_space, name}] = {
           {record.primary.id, record.primary.name},
           can_take_over ? volumes::Node{record.standby.id, record.standby.name} : volumes::Node(),
-          !one.stops_users && one.rival.empty() && is_available(record, one.seen, name),
-          std::exchange(disk_mib, 0)};
+          is_usable,
+          std::exchange(disk_mib, 0),
+          is_usable && one.overrides_cordon};
     }
   }
   if (const core::AwaitedNodes nodes{search_.unlisted_nodes(now()),

@@ -25,6 +25,10 @@ struct Tracked {
   std::string rival = {};
   std::int64_t rival_epoch = 0;  // of a node's record that it overrules
   bool stops_users = false;
+  bool overrides_cordon = false;  // an app waits for the primary's node, which is cordoned
+  // When a drain stopped its apps although they could not switch over. They then stay stopped.
+  std::optional<Instant> forced_out_at = {};
+  std::string needed_node = {};  // it has a local volume that one of its apps waits for
   replication::Observation seen = {};
   std::map<std::string, Instant> reported_at = {};  // by node, with the epoch of that time
   // As each node last reported. A launch without its alias would ask for the other volume.
@@ -98,7 +102,7 @@ class Controller {
   bool awaits_all_nodes() const { return search_.awaits_all_nodes(); }
   Users users_of(const replication::Resource& record) const;
   // As of the last snapshot, which is taken at least every 20 s.
-  placement::Availability availability_of(const replication::Member& member) const;
+  const placement::Node* node_of(const replication::Member& member) const;
 
  private:
   std::string why_not_pinned(const core::App& app) const;
@@ -109,11 +113,6 @@ class Controller {
   void scan_apps();
   void enlist_apps();
   void survey(Polls* polls);
-  void observe(Tracked& one, const Planner& quotas);
-  bool are_both_leaving(const replication::Resource& record) const;
-  const placement::Node* recent_node(const Tracked& one, const replication::Member& member) const;
-  void observe_users(Tracked& one);
-  void switch_if_shut_out(Tracked& one);
   void prefetch_images(Tracked& one);
   void advance(Tracked& one);
   void change_port(Tracked& one);
@@ -122,6 +121,14 @@ class Controller {
   void publish(Events* events) const;
   Planner planner() const;
   void need_survey();
+  // observation.cc
+  void observe(Tracked& one, const Planner& quotas);
+  bool are_both_leaving(const replication::Resource& record) const;
+  const placement::Node* recent_node(const Tracked& one, const replication::Member& member) const;
+  void observe_users(Tracked& one);
+  void observe_cordon(Tracked& one);
+  void note_drained(const core::Update& update);
+  void switch_if_shut_out(Tracked& one);
   // found_copies.cc
   void search(Polls* polls);
   void adopt_from(const std::string& agent, const NodeReport& report);

@@ -440,15 +440,16 @@ TEST_F(ReplicationDrain, OfBothNodesEndsOnASpare) {
   EXPECT_EQ(primary_after_drain("1"), "3");
 }
 
-TEST_F(ReplicationController, AVolumeIsDegradedWhileItsStandbyTakesNoTasks) {
+TEST_F(ReplicationController, AVolumeIsDegradedWhileItsStandbyIsDrainedOrFull) {
   in_store(resource("1", "2", 1));
   lead(1);
   const Resource before = all().at("old").record;
-  for (const auto& [flag, words] : {std::pair(&FakeAgent::is_cordoned, "2 is drained or cordoned"),
+  for (const auto& [flag, words] : {std::pair(&FakeAgent::is_emptied, "2 is drained"),
                                     {&FakeAgent::is_full, "2 is out of disk space"}}) {
     cluster().agents.at("2").*flag = true;
     world_.run_for(Duration::seconds(21));
     EXPECT_EQ(row_of(*cluster().controller, all().at("old"))["state"].as_string(), "Degraded");
+    EXPECT_TRUE(row_of(*cluster().controller, all().at("old"))["redundant"].as_bool());
     EXPECT_NE(problems().find(words), std::string::npos) << problems();
     world_.run_for(Duration::seconds(200));
     cluster().agents.at("2").*flag = false;
@@ -468,6 +469,110 @@ TEST_F(ReplicationController, AFailoverToADrainedNodeEndsOnASpare) {
   world_.run_for(Duration::seconds(100));
   EXPECT_EQ(usable_on(), "3");
 }
+
+class ReplicationCordon : public ReplicationController {
+ protected:
+  using Agents = std::set<std::string>;
+
+  // With no spare. The app waits, or has a task on the node 1.
+  void start(bool has_task = false) {
+    cluster().agents.erase("3");
+    cluster().agents.erase("4");
+    in_store(resource("1", "2", 1));
+    core::Record record = app_with("db");
+    record.app.instances = 1;
+    if (has_task) {
+      core::Instance& instance = record.instances.emplace_back();
+      instance.index = 1;
+      instance.task_id = task;
+      instance.agent_id = "1";
+      instance.phase = core::Phase::running;
+    }
+    lead_with(1, {record});
+  }
+
+  void force_drain() {
+    cluster().agents.at("1").is_cordoned = cluster().agents.at("1").is_emptied = true;
+    core::Update killed{world_.now(), task, "1", core::TaskState::killed, "", "", ""};
+    killed.drained = true;
+    std::optional<core::Event> narrowed;
+    run([&] {
+      cluster().controller->hear(killed, &narrowed);
+      cluster().submit(killed);
+    });
+  }
+
+  Agents exceptions() {
+    world_.run_for(Duration::seconds(30));
+    return core::cordon_exceptions(cluster().controller->core());
+  }
+
+  static constexpr char task[] = "shop_db.1.earlier-1";
+};
+
+TEST_F(ReplicationCordon, DoesNotKeepAnAppFromItsOnlyCurrentCopy) {
+  cluster().agents.at("2").is_cordoned = true;
+  start();
+  EXPECT_EQ(exceptions(), Agents());
+  EXPECT_EQ(problems(), "");
+  cluster().agents.at("1").is_on = false;
+  EXPECT_EQ(exceptions(), Agents{"2"});
+  cluster().agents.at("1").is_on = true;  // an app that still waits goes where it is welcome
+  EXPECT_EQ(exceptions(), Agents());
+  EXPECT_EQ(usable_on(), "1");
+}
+
+TEST_F(ReplicationCordon, OfBothNodesLetsAnAppRestartInPlace) {
+  cluster().agents.at("1").is_cordoned = cluster().agents.at("2").is_cordoned = true;
+  start();
+  EXPECT_EQ(exceptions(), Agents{"1"});
+}
+
+TEST_F(ReplicationCordon, AForcedDrainOfTheOnlyCopyKeepsItsAppStopped) {
+  cluster().agents.at("2").is_on = false;
+  start(true);
+  force_drain();
+  EXPECT_EQ(exceptions(), Agents());
+  cluster().agents.at("1").is_emptied = false;
+  EXPECT_EQ(exceptions(), Agents{"1"});
+}
+
+TEST_F(ReplicationCordon, AForcedDrainSwitchesOverToACordonedStandby) {
+  cluster().agents.at("2").is_cordoned = true;
+  start(true);
+  force_drain();
+  EXPECT_EQ(exceptions(), Agents{"2"});
+}
+
+// The seconds for which the node with the local volume is lost, and the standby by then.
+class ReplicationImport : public ReplicationController,
+                          public testing::WithParamInterface<std::pair<int, std::string>> {};
+
+TEST_P(ReplicationImport, ContinuesWhenItsNodeReturnsAfterAFailover) {
+  Resource record = resource("1", "2", 1);
+  record.volumes["local"] = replication::Content::to_import;
+  in_store(record);
+  cluster().agents.at("1").is_on = false;
+  core::Record app = app_with("db");
+  app.app.instances = 1;
+  app.app.claims.push_back({volumes::Kind::named, "local", true});
+  run([&] {
+    cluster().lead(1, {app});
+    cluster().add_local_volume("local");
+  });
+  world_.run_for(Duration::seconds(GetParam().first));
+  ASSERT_EQ(usable_on(), "2");
+  ASSERT_EQ(all().at("old").record.standby.id, GetParam().second);
+  EXPECT_EQ(usable_on("local"), "");
+  cluster().agents.at("1").is_on = true;
+  world_.run_for(Duration::seconds(200));
+  EXPECT_EQ(usable_on(), "1");
+  EXPECT_EQ(usable_on("local"), "1");
+  EXPECT_EQ(problems(), "");
+}
+
+INSTANTIATE_TEST_SUITE_P(Outages, ReplicationImport,
+                         testing::Values(std::pair(0, "1"), std::pair(200, "3")));
 
 TEST_F(ReplicationController, TheLaterOfTwoPromotionsCounts) {
   in_store(resource("1", "2", 1));

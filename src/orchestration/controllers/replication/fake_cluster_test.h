@@ -33,6 +33,7 @@ struct FakeAgent {
   bool is_cordoned = false;
   bool is_starting = false;  // it does not know its devices yet
   bool is_full = false;
+  bool is_emptied = false;  // by a drain; it is cordoned too
 };
 
 class FakeCluster : public operations::Store {
@@ -124,6 +125,7 @@ class FakeCluster : public operations::Store {
         node.availability = agent.is_cordoned ? placement::Availability::drained
                             : agent.is_full   ? placement::Availability::full
                                               : placement::Availability::active;
+        node.is_emptied = agent.is_emptied;
         node.attributes = std::make_shared<placement::Attributes>();
         node.unreserved.scalars.add("cpus", agent.free_cpus_milli);
         node.unreserved.scalars.add("mem", 4'000'000);

@@ -112,15 +112,44 @@ bool could_run_all(const core::Core& core, const Users& users, const placement::
          });
 }
 
+Users Planner::group_of(const core::App& app, std::set<std::string>* names) const {
+  Users group;
+  for (std::size_t known = 0; std::exchange(known, names->size()) != names->size();) {
+    group = users.of(core, core::volume_namespace_of(app), *names);
+    std::erase_if(group, [](const core::Core::Entry* one) { return one->removed; });
+    names->merge(volumes_of(group));
+  }
+  return group;
+}
+
+std::pair<std::string, std::string> Planner::node_for_import(const core::App& app) const {
+  std::set<std::string> names = core::named_volumes_of(app);
+  const Users group = group_of(app, &names);
+  const Resource* existing = existing_for(app, names).value_or(nullptr);
+  if (existing == nullptr) {
+    return {};
+  }
+  for (const std::string& name : names) {
+    const volumes::Catalog::Found local = core::live_copies(core, app, name);
+    if (existing->volumes.contains(name) || local.empty()) {
+      continue;
+    }
+    const std::string& node = local.front()->node.id;
+    Resource moved = *existing;
+    if (node != moved.primary.id) {
+      moved.standby = std::exchange(moved.primary, {node});
+    }
+    if (add_volumes(group, &moved).ok()) {
+      return {existing->id, node};
+    }
+  }
+  return {};
+}
+
 Result<Resource> Planner::resource_for(const core::App& app) const {
   const std::string name_space = core::volume_namespace_of(app);
   std::set<std::string> names = core::named_volumes_of(app);
-  Users group;
-  for (std::size_t known = 0; std::exchange(known, names.size()) != names.size();) {
-    group = users.of(core, name_space, names);
-    std::erase_if(group, [](const core::Core::Entry* one) { return one->removed; });
-    names.merge(volumes_of(group));
-  }
+  const Users group = group_of(app, &names);
   SYNOD_TRY_ASSIGN(const Resource* existing, existing_for(app, names));
   Resource record = existing != nullptr ? *existing : Resource{.name_space = name_space};
   SYNOD_TRY_ASSIGN(const std::string data_node, add_volumes(group, &record));
@@ -320,10 +349,12 @@ std::string Planner::why_unfit(const Resource& record, const placement::Node& no
     return report == nullptr ? "it does not answer"
                              : report->inability.value_or("it is being checked");
   }
-  if (node.availability != placement::Availability::active ||
-      report->address == record.primary.host) {
-    return report->address == record.primary.host ? "it is on the primary's machine"
-                                                  : "it takes no tasks";
+  if (report->address == record.primary.host) {
+    return "it is on the primary's machine";
+  }
+  if (node.availability != placement::Availability::active) {
+    return node.availability == placement::Availability::drained ? "it is drained or cordoned"
+                                                                 : "it takes no tasks";
   }
   if (const auto copy = report->copies.find(record.id);
       node.id == record.standby.id && copy != report->copies.end() &&

@@ -44,6 +44,9 @@ struct Planner {
   // The resource with the volumes of the app, and of all that share one with it. A new one has no
   // id. Error `busy`: it needs `nodes`.
   Result<replication::Resource> resource_for(const core::App& app) const;
+  // The id of the app's resource, and the node that must have its primary before the app's local
+  // volumes can be imported. Both are empty if no node would do.
+  std::pair<std::string, std::string> node_for_import(const core::App& app) const;
   // For a standby; or for the primary, if the record has none.
   Result<replication::Member> choose_node(const replication::Resource& record,
                                           const std::string& only = "") const;
@@ -55,6 +58,8 @@ struct Planner {
   std::int64_t size_mib_allowed(const replication::Resource& record) const;
 
  private:
+  // The apps that share a volume with it, also through others. Adds their volumes to `names`.
+  Users group_of(const core::App& app, std::set<std::string>* names) const;
   Result<const replication::Resource*> existing_for(const core::App& app,
                                                     const std::set<std::string>& names) const;
   const replication::Resource* of_project(const core::App& app) const;

@@ -95,6 +95,13 @@ std::set<std::string> synchronous_volumes(const replication::Resource& record, c
   return names;
 }
 
+bool is_any_waiting(const core::Core& core, const Users& users) {
+  const auto waits = [](const core::Core::Entry* one) { return !one->waiting.empty(); };
+  return std::ranges::any_of(users, [&](const core::Core::Entry* one) {
+    return waits(one) || std::ranges::any_of(core::colocated_apps(core, one->app), waits);
+  });
+}
+
 core::Update lost_with_its_node(const core::Instance& instance, Instant now, std::string why) {
   core::Update update{
       now, instance.task_id, instance.agent_id, core::TaskState::lost, "", std::move(why), ""};

@@ -27,6 +27,9 @@ class UserIndex {
 // By their label. A volume that no app mounts stays as it is.
 std::set<std::string> synchronous_volumes(const replication::Resource& record, const Users& users);
 
+// Or an app that is colocated with one of them.
+bool is_any_waiting(const core::Core& core, const Users& users);
+
 core::Update lost_with_its_node(const core::Instance& instance, Instant now, std::string why);
 
 // `is_aliased`: the catalog's keys on the primary's node are those of other volumes.

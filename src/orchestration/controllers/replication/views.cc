@@ -15,6 +15,7 @@ struct Summary {
   std::string state;
   std::string message = {};
   bool is_wrong = false;
+  bool is_redundant = false;  // all its volumes have two current copies
 };
 
 std::int64_t synced_percent(const Tracked& one) {
@@ -34,18 +35,18 @@ std::string copy_in_words(const replication::Member& member,
              : fmt::format("the disk on {} is {}", member.name, to_string(copy->device.disk));
 }
 
-// The master offers nothing of such a node, so the apps would wait after a failover.
-std::string why_no_failover(const Controller& controller, const replication::Member& standby) {
-  switch (controller.availability_of(standby)) {
-    case placement::Availability::drained:
-      return fmt::format(
-          "{0} is drained or cordoned, so no app could fail over to its copy. Run `synod drain {0} "
-          "--off`, or remove that node",
-          standby.name);
-    case placement::Availability::full:
-      return standby.name + " is out of disk space, so no app could fail over to its copy";
-    default: return "";
+// Its copy is current all the same.
+std::string why_unreliable(const Controller& controller, const replication::Member& standby) {
+  const placement::Node* node = controller.node_of(standby);
+  if (node != nullptr && node->availability == placement::Availability::full) {
+    return standby.name + " is out of disk space, so no app could fail over to its copy";
   }
+  return node != nullptr && node->is_emptied
+             ? fmt::format(
+                   "{0} is drained, but has the only other copy. Run `synod drain {0} --off`, or "
+                   "shut down or remove that node, so that a spare gets a copy",
+                   standby.name)
+             : "";
 }
 
 Summary redundancy_of(const Controller& controller, const Tracked& one) {
@@ -58,9 +59,10 @@ Summary redundancy_of(const Controller& controller, const Tracked& one) {
             true};
   }
   if (record.sync != Sync::current || one.seen.standby_useless > Duration::seconds(10)) {
-    const std::string why = is_useful && record.sync == Sync::current
+    const std::string why = !is_useful || record.sync != Sync::current ? why_not_connected(one)
+                            : one.needed_node.empty()
                                 ? "both of its nodes are drained"
-                                : why_not_connected(one);
+                                : "a copy moves to the node that has a local volume of its app";
     return {"Degraded",
             (why.empty() ? copy_in_words(record.standby, standby) : why) +
                 (one.no_spare.empty() ? "" : "; " + one.no_spare),
@@ -73,14 +75,16 @@ Summary redundancy_of(const Controller& controller, const Tracked& one) {
                      std::max(one.seen.size_mib_allowed, record.size_mib) * 9) {
     return {"Full", "the disk quota or the free space of a node keeps it from growing", true};
   }
-  if (const std::string why = why_no_failover(controller, record.standby); !why.empty()) {
-    return {"Degraded", why, true};
+  const bool is_complete = record.names(replication::Content::ready) == record.names();
+  if (const std::string why = why_unreliable(controller, record.standby); !why.empty()) {
+    return {"Degraded", why, true, is_complete};
   }
-  return {record.names(replication::Content::ready) == record.names() ? "Healthy" : "Converting",
+  return {is_complete ? "Healthy" : "Converting",
           one.pull_failure.empty()
               ? ""
               : record.standby.name +
-                    " must pull an image before it can take over: " + one.pull_failure};
+                    " must pull an image before it can take over: " + one.pull_failure,
+          false, is_complete};
 }
 
 Summary summary_of(const Controller& controller, const Tracked& one) {
@@ -236,6 +240,7 @@ json::Value row_of(const Controller& controller, const Tracked& one) {
        {"ending", record.is_ending},
        {"export_failure", one.export_failure},
        {"synced_percent", synced_percent(one)},
+       {"redundant", summary.is_redundant},
        {"state", summary.state},
        {"message", summary.message}});
 }

@@ -75,7 +75,7 @@ void ask_at_home(const Core::Entry& entry, const Strays& strays, const Round& ro
 placement::Request request_in(const Core& core, const InLine& in_line, const Core::Entry& entry,
                               const Strays& strays, Instant now) {
   placement::Request request =
-      request_for(entry, entry.instances.at(in_line.looked_at), in_line.required.agent_id);
+      request_for(core, entry, entry.instances.at(in_line.looked_at), in_line.required.agent_id);
   for (const auto& [task, agent] : strays.of(in_line.app)) {
     request.shares_volumes_on.insert(agent);
   }
@@ -100,7 +100,9 @@ void Core::on(const Offers& event, Effects& /*effects*/) {
   for (const Offer& offer : event.offers) {
     machines_.offered(offer);
     describe_node(offer, volumes_);
-    follow_nodes(offer, event.now);
+    if (!is_cordoned(offer)) {
+      follow_nodes(offer, event.now);
+    }
   }
   offers_.add(event, queue_.last_number());
 }

@@ -58,10 +58,14 @@ placement::Request request_for(const App& app, const Instance& instance) {
   return request;
 }
 
-placement::Request request_for(const Core::Entry& entry, const Instance& instance,
+placement::Request request_for(const Core& core, const Core::Entry& entry, const Instance& instance,
                                const std::string& required) {
-  placement::Request request = request_for(Core::definition(entry, instance.index), instance);
+  const App& app = Core::definition(entry, instance.index);
+  placement::Request request = request_for(app, instance);
   request.required_agent = required;
+  const volumes::Replication* copies = required.empty() ? nullptr : replication_followed(core, app);
+  request.overrides_cordon =
+      copies != nullptr && copies->overrides_cordon && copies->primary.id == required;
   request.priority = entry.app.priority;  // also for the former version
   if (instance.nomination) {
     request.owner = entry.app.name + "." + std::to_string(instance.index);
@@ -224,7 +228,7 @@ std::multimap<std::string, placement::Request> holds_of(const Core& core) {
     const Core::Entry& entry = core.apps().at(name);
     const Instance& instance = entry.instances.at(index);
     if (instance.nomination && (instance.task_id.empty() || entry.tracking.is_unconfirmed)) {
-      holds.emplace(instance.nomination->agent_id, request_for(entry, instance, ""));
+      holds.emplace(instance.nomination->agent_id, request_for(core, entry, instance, ""));
     }
   }
   return holds;
@@ -263,6 +267,10 @@ bool may_preempt(const Core::Entry& entry, const Instance& instance) {
          !(entry.move && is_next(instance.index));
 }
 
+bool is_cordoned(const Offer& offer) {
+  return offer.traits.contains(resources::cordoned_attribute);
+}
+
 placement::Node node_of(const std::shared_ptr<const Offer>& offer) {
   placement::Node node;
   node.id = offer->agent_id;
@@ -270,6 +278,8 @@ placement::Node node_of(const std::shared_ptr<const Offer>& offer) {
   node.host = offer->host;
   node.attributes = {offer, &offer->traits};
   node.may_reserve = offer->may_reserve;
+  node.availability =
+      is_cordoned(*offer) ? placement::Availability::drained : placement::Availability::active;
   node.unreserved = {offer->scalars, offer->ports};
   if (!offer->folder.empty()) {
     node.reserved[offer->folder] = offer->reserved;

@@ -26,7 +26,7 @@ bool needs_own_agent(const App& app);
 // What the instance needs by itself. The request borrows from `app`.
 placement::Request request_for(const App& app, const Instance& instance);
 // The same, with what the other instances of its app rule out. `required`: its only agent, or "".
-placement::Request request_for(const Core::Entry& entry, const Instance& instance,
+placement::Request request_for(const Core& core, const Core::Entry& entry, const Instance& instance,
                                const std::string& required);
 
 // The only agent on which the instance may run; without an ID: any.
@@ -57,6 +57,8 @@ std::vector<placement::Candidate> candidates_on(const Core& core, const std::str
 // Whether the instance may preempt others if it fits nowhere.
 bool may_preempt(const Core::Entry& entry, const Instance& instance);
 
+// Such an offer is only for the apps whose replicated volumes are there.
+bool is_cordoned(const Offer& offer);
 placement::Node node_of(const std::shared_ptr<const Offer>& offer);
 Allotment allotment_of(const placement::Allocation& allocation);
 void claim_ports(const App& app, placement::PortClaims* claims);

@@ -39,8 +39,8 @@ const std::vector<placement::RejectedNode>* Diagnoses::of(const core::Core::Entr
     if (known_.size() * snapshot_->nodes.size() > checks_max) {
       return nullptr;
     }
-    const placement::Request request =
-        core::request_for(entry, instance, core::required_agent(core_, entry, instance).agent_id);
+    const placement::Request request = core::request_for(
+        core_, entry, instance, core::required_agent(core_, entry, instance).agent_id);
     const placement::Peers peers = core::peers_of(entry, app, core_.machines());
     const placement::Query query{request, peers, core_.occupancy(), core_.matches()};
     found = known_.emplace(std::move(key), placement::diagnose(query, snapshot_->nodes)).first;

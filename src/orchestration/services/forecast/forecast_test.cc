@@ -1,6 +1,7 @@
 // Forecasts, held against what the real scheduler then does with the same agents.
 #include <gtest/gtest.h>
 
+#include "orchestration/resources/features.h"
 #include "orchestration/services/forecast/change_forecast.h"
 #include "orchestration/services/forecast/cluster_test.h"
 #include "orchestration/services/forecast/failure_domains.h"
@@ -49,23 +50,39 @@ TEST_F(Forecasts, a_change_goes_by_priority_and_preempts_only_what_it_needs) {
   EXPECT_TRUE(text_of({ranked(batch, 50), service("web", 1)}, "web").starts_with("insufficient"));
 }
 
-TEST_F(Forecasts, an_app_cannot_fail_over_to_a_cordoned_standby) {
+TEST_F(Forecasts, only_an_app_with_its_copy_there_fails_over_to_a_cordoned_standby) {
   join_three();
-  App db = with_named_volume(service("shop/db", 1));
+  join("a2").traits[resources::cordoned_attribute] = "true";
+  App db = service("shop/db", 1);
   db.claims = {{volumes::Kind::named, "db", true}};
-  const volumes::Replicated copies = {{{"/shop", "db"}, {{"a1", "a1"}, {"a2", "a2"}, true}}};
-  step(core::ChangeVolumes{{}, {copies}});
-  deploy({db});
+  db.colocated = true;
+  App sidecar = service("shop/sidecar", 1);
+  sidecar.colocated = true;
+  App global = service("global", 0);
+  global.global = true;
+  const auto set_copies = [this](const volumes::Replication& copies) {
+    step(core::ChangeVolumes{{}, {volumes::Replicated{{{"/shop", "db"}, copies}}}});
+  };
+  const auto apps_on_standby = [this] {
+    std::set<std::string> names;
+    for (const auto& [name, entry] : core_.apps()) {
+      if (entry.tasks_on.contains("a2")) {
+        names.insert(name);
+      }
+    }
+    return names;
+  };
+  set_copies({{"a1", "a1"}, {"a2", "a2"}, true});
+  deploy({db, service("shop/web", 4), global});
+  deploy({sidecar});
   EXPECT_EQ(loss_of("a1").apps.at("shop/db").instances.at(0).to, "a2");
+  EXPECT_FALSE(core_.apps().at("global").place_on.contains("a2"));
 
-  const auto cordoned = std::make_shared<Snapshot>(*snapshot());
-  cordoned->nodes.at(1).availability = placement::Availability::drained;
-  LossForecast run(core_, cordoned, {{"a1"}});
-  while (run.step()) {
-  }
-  const AppLoss& loss = run.losses().front().apps.at("shop/db");
-  EXPECT_TRUE(loss.stays_down());
-  EXPECT_EQ(loss.instances.at(0).reason, "a2 is drained or cordoned");
+  set_copies({{"a2", "a2"}, {}, true, 0, true});
+  lose("a1");
+  pass(600);
+  EXPECT_EQ(apps_on_standby(), (std::set<std::string>{"shop/db", "shop/sidecar"}));
+  EXPECT_EQ(core_.apps().at("shop/web").tasks_on.at("a3"), 4U);
 }
 
 // A full cluster: instances of `search`, its minimumHealthCapacity, and the new command of `web`.

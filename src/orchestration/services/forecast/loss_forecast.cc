@@ -342,7 +342,9 @@ void LossForecast::place(const Entry& entry, const core::Instance& instance, con
   fresh.generation =
       app.replaces_lost_after == Duration() ? 0 : INT64_MAX;   // none that is set aside
   const bool is_victim = !lost().contains(instance.agent_id);  // it returns to its volumes
-  placement::Request request = core::request_for(entry, is_victim ? instance : fresh, required);
+  placement::Request request =
+      core::request_for(core_, entry, is_victim ? instance : fresh, required);
+  request.overrides_cordon = core::replication_followed(core_, app) != nullptr;
   // A member is pinned to its agent. Another one takes its place, on an agent that has none.
   AgentIds* members = nullptr;
   if (const std::string ensemble = core::ensemble_of(app); !ensemble.empty()) {

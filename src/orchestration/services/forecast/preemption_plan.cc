@@ -21,7 +21,8 @@ bool may_be_unknown(const core::Instance& instance, Instant asked_at) {
 
 placement::Request request_of_waiting(const core::Core& core, const core::Core::Entry& entry,
                                       const core::Instance& instance) {
-  return core::request_for(entry, instance, core::required_agent(core, entry, instance).agent_id);
+  return core::request_for(core, entry, instance,
+                           core::required_agent(core, entry, instance).agent_id);
 }
 
 }  // namespace

@@ -30,7 +30,10 @@ Verdict check_agent(const Query& query, const Node& node) {
       (!request.home.empty() && request.home != node.id)) {
     return WrongAgent{};
   }
-  return node.availability == Availability::active ? Verdict() : Unavailable{node.availability};
+  const bool is_open = node.availability == Availability::active ||
+                       (request.overrides_cordon && node.id == request.required_agent &&
+                        node.availability == Availability::drained);
+  return is_open ? Verdict() : Unavailable{node.availability};
 }
 
 Verdict check_volumes(const Query& query, const Node& node) {

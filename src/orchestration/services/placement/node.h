@@ -86,6 +86,7 @@ struct Node {
   std::string host;
   std::shared_ptr<const Attributes> attributes;  // never null
   Availability availability = Availability::active;
+  bool is_emptied = false;  // drained, and not only cordoned
   bool may_reserve = false;
   Pool unreserved;
   std::map<std::string, Pool> reserved;  // statically, by role

@@ -59,7 +59,8 @@ struct Request {
   bool has_data = false;                    // its volumes exist, and must not be created again
   std::set<std::string> shares_volumes_on;  // agents where a peer uses its named volumes
   std::uint32_t priority = default_priority;
-  std::string owner;  // of the Hold that it may use; "": none
+  bool overrides_cordon = false;  // of the required agent
+  std::string owner;              // of the Hold that it may use; "": none
 };
 
 }  // namespace synod::services::placement

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/storage/bindings.h"
 
@@ -54,6 +55,41 @@ const volumes::Replication* replication_of(const Core& core, const App& app) {
     }
   }
   return nullptr;
+}
+
+const volumes::Replication* replication_followed(const Core& core, const App& app) {
+  const volumes::Replication* found = replication_of(core, app);
+  if (found == nullptr && !core.volumes().replicated().empty()) {
+    for (const Core::Entry* other : colocated_apps(core, app)) {
+      found = found != nullptr ? found : replication_of(core, other->app);
+    }
+  }
+  return found;
+}
+
+std::vector<const Core::Entry*> colocated_apps(const Core& core, const App& app) {
+  std::vector<const Core::Entry*> found;
+  if (!app.colocated) {
+    return found;
+  }
+  const std::string group = group_of(app.name);
+  for (auto it = begin_below(core.apps(), group), last = end_below(core.apps(), group); it != last;
+       ++it) {
+    if (it->second.app.colocated && !it->second.removed && group_of(it->first) == group) {
+      found.push_back(&it->second);
+    }
+  }
+  return found;
+}
+
+std::set<std::string> cordon_exceptions(const Core& core) {
+  std::set<std::string> agents;
+  for (const auto& [key, copies] : core.volumes().replicated()) {
+    if (copies.overrides_cordon) {
+      agents.insert(copies.primary.id);
+    }
+  }
+  return agents;
 }
 
 bool awaits_replicas(const Core& core, const App& app) {

@@ -20,6 +20,12 @@ std::string why_not_replicable(const App& app);
 
 // nullptr if none of its volumes is replicated.
 const volumes::Replication* replication_of(const Core& core, const App& app);
+// The same, or that of an app with which it is colocated.
+const volumes::Replication* replication_followed(const Core& core, const App& app);
+// Those that it must share its node with, and itself; empty if it is not colocated.
+std::vector<const Core::Entry*> colocated_apps(const Core& core, const App& app);
+// The cordoned agents that the master is to offer.
+std::set<std::string> cordon_exceptions(const Core& core);
 // Its volumes are not ready for a task.
 bool awaits_replicas(const Core& core, const App& app);
 
