@@ -108,8 +108,8 @@ def cordoned_standby(rig, db, flags='--keep', state='Healthy'):
     print(f'            no write for {db.writes(standby, 60):.1f} s')
     starts = db.starts
     standby.shell('systemctl restart synod-agent')
+    eventually(lambda: demand((found := node_state(rig, standby)) == 'deactivated', f'its node is {found}'))
     eventually(lambda: demand('cordoned' in (said := rig.laptop.attempt('synod explain pay/web').stdout), said))
-    demand(node_state(rig, standby) == 'deactivated', 'the cordon has ended')
     primary.power_on()
     demand(db.copies(within=180)[0] is standby and db.starts == starts, 'the task was replaced')
     rig.synod(f'delete pay/web; synod drain {standby.address}', timeout=200)
