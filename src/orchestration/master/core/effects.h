@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "orchestration/master/core/types.h"
+#include "orchestration/resources/features.h"
 #include "platform/base/one_of.h"
 
 namespace synod::master::core {
@@ -31,7 +32,7 @@ struct Offer {
   // immutable, and goes into every offer of it.
   std::shared_ptr<const AgentInfo> agent_info;
   std::optional<Window> unavailability = std::nullopt;  // its machines say nothing here
-  bool is_cordoned = false;
+  bool is_cordoned = false;                             // it gets resources::cordoned_attribute
 };
 struct Offers {
   std::vector<Offer> offers;

@@ -6,7 +6,6 @@
 #include "orchestration/mesos/splice.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
-#include "orchestration/resources/features.h"
 #include "orchestration/translate/resources.h"
 #include "orchestration/translate/task_state.h"
 

@@ -7,6 +7,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/requests.h"
 
 namespace synod::services::core {
 namespace {
@@ -49,7 +50,7 @@ void Core::follow_nodes(const Offer& offer, Instant now) {
     const bool matches = placement::meets(entry.app.constraints, offer.traits, matches_);
     const auto known = entry.place_on.find(offer.agent_id);
     if (known == entry.place_on.end()) {
-      if (matches && has_resources && takes_offers_of(entry, offer.folder)) {
+      if (matches && has_resources && !is_cordoned(offer) && takes_offers_of(entry, offer.folder)) {
         add_node(entry, offer, now);
       }
     } else if (!matches && !entry.waits() && !entry.on_hold) {

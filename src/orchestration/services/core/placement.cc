@@ -100,9 +100,7 @@ void Core::on(const Offers& event, Effects& /*effects*/) {
   for (const Offer& offer : event.offers) {
     machines_.offered(offer);
     describe_node(offer, volumes_);
-    if (!is_cordoned(offer)) {
-      follow_nodes(offer, event.now);
-    }
+    follow_nodes(offer, event.now);
   }
   offers_.add(event, queue_.last_number());
 }
