@@ -209,7 +209,7 @@ class ClusterRestore {
         "restore APP FILE\n"
         " keep     the state of workers that survived: once they join again, their volumes are "
         "used\n"
-        " confirm  once they all have: synod node set --all-returned\n"
+        " confirm  once they all have, as an administrator: synod node set --all-returned\n"
         " lacks    the data of managed ensembles; `synod status` says what to do with each\n"
         " repeat   every revocation of a user, token or certificate since the backup\n",
         contents.c_str());
