@@ -1,5 +1,6 @@
 """A backup or a restore harms nothing that it was not asked for, also while a node or the repository fails."""
 import json
+import re
 import sys
 
 from backup_moments import counting, go_back, inside, is_refused
@@ -93,7 +94,11 @@ def a_lost_replica_replaces_no_other(rig, survivor):
 
 
 def replicas_of_one_volume_stay_together(rig):
-    rig.synod('backups restore news/trio --lost --yes', timeout=300)
+    """The command is repeated with the flags that its refusal names."""
+    inside(rig, 'news/trio.3', 'touch /v/trio/later')
+    refusal = rig.synod('backups restore news/trio', code=1, timeout=300)
+    rig.synod('backups restore news/trio ' + re.search(r'pass (.*) to proceed', refusal)[1], timeout=300)
+    demand('later' in inside(rig, 'news/trio.3', 'ls /v/trio'), f'the advice has cost an intact replica: {refusal}')
     nodes = nodes_of(rig, 'news/trio')
     demand(nodes == {'news/trio.1': 'h1', 'news/trio.2': 'h1', 'news/trio.3': 'h2'}, nodes)
     demand(inside(rig, 'news/trio.2', 'cat /v/trio/f') == 'h3', 'it has other data')

@@ -682,8 +682,10 @@ class VolumeRestore {
 
   // It does not wait for the instance, which may need one that is restored later.
   Status restore(json::Value request, const Restoration& what) {
-    request.set("yes", choice_.yes)
-        .set("manifest", json::Value(what.copy.manifest).set("state", {}).set("sharers", {}));
+    json::Value manifest = what.copy.manifest;
+    // In the manifest, because 0.7.0 rejects unknown fields of the request.
+    manifest.set("state", {}).set("sharers", {}).set("only_lost", !replaces());
+    request.set("yes", choice_.yes).set("manifest", manifest);
     if (choice_.is_restricted) {
       request.set("restricted", true);
     }

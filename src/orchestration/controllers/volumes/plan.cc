@@ -60,7 +60,7 @@ class Planner {
       return nothing_to_copy();
     }
     if (kind == Kind::remove && !request_.has_consent) {
-      return needs_consent("this deletes the data of " + removed_);
+      return needs_consent(request_, "this deletes the data of " + removed_);
     }
     if (!has_catalog_ && (!operation_.others.empty() || !operation_.pins.empty() ||
                           !idle_.empty() || (target_.app.empty() && kind != Kind::import))) {
@@ -93,7 +93,7 @@ class Planner {
 
   Status warn_with_consent(const std::string& text) {
     warn(text);
-    return request_.has_consent ? Status() : needs_consent(text);
+    return request_.has_consent ? Status() : needs_consent(request_, text);
   }
 
   Error nothing_to_copy() const {
@@ -485,7 +485,8 @@ class Planner {
     }
     if ((there || (has_current && request_.kind != Kind::move)) && !request_.has_consent &&
         !(volume.is(anonymous) && request_.kind == Kind::move)) {
-      return needs_consent(fmt::format("this replaces the data {}in the volume {} on {}",
+      return needs_consent(request_,
+                           fmt::format("this replaces the data {}in the volume {} on {}",
                                        part->kept_for.empty() ? "" : "of " + part->kept_for + " ",
                                        volume.name, there ? site_.agent_name : set_.agent_name));
     }

@@ -56,16 +56,29 @@ Result<std::set<std::uint32_t>> chosen_sets(const Request& request, const Target
 
 // The data on an agent that is only cut off is newer than any backup.
 Status check_consent_to_leave(const Situation& situation, const VolumeSet& own,
-                              std::uint32_t number) {
+                              std::uint32_t number, const std::set<std::uint32_t>& chosen) {
   const AgentFacts* agent = situation.facts.find(own.agent_id);
   if (situation.request.has_consent || agent == nullptr || agent->is_reachable()) {
     return {};
   }
-  return needs_consent(fmt::format(
-      "{0} is unreachable, so {1} may still be running there and accepting writes. This starts a "
-      "second {1} from the backup. If {0} returns, the old one is stopped and its data is set "
-      "aside",
-      own.agent_name, situation.target.name_of(number)));
+  std::set<std::string> intact;
+  for (const std::uint32_t other : chosen) {
+    if (const VolumeSet set = situation.set_of(other); situation.facts.is_reachable(set.agent_id)) {
+      intact.insert(set.agent_name);
+    }
+  }
+  const std::string also = intact.empty()
+                               ? ""
+                               : fmt::format(". It also replaces the data of {} on {}",
+                                             situation.target.name, fmt::join(intact, ", "));
+  return needs_consent(
+      situation.request,
+      fmt::format(
+          "{0} is unreachable, so {1} may still be running there and accepting writes. This starts "
+          "a "
+          "second {1} from the backup. If {0} returns, the old one is stopped and its data is set "
+          "aside{2}",
+          own.agent_name, situation.target.name_of(number), also));
 }
 
 // nullptr: the request leaves that open.
@@ -225,8 +238,11 @@ Status check_room_after_removal(const Situation& situation, const forecast::Snap
 
 }  // namespace
 
-Error needs_consent(const std::string& what) {
-  return {ErrorCode::invalid_argument, what + ". Nothing was changed; pass --yes to proceed"};
+Error needs_consent(const Request& request, const std::string& what) {
+  // With --yes alone, that command would also replace the volumes that are intact.
+  const char* flags = request.manifest["only_lost"].as_bool() ? "--lost --yes" : "--yes";
+  return {ErrorCode::invalid_argument,
+          fmt::format("{}. Nothing was changed; pass {} to proceed", what, flags)};
 }
 
 std::uint32_t restored_as(const Request& request, const json::Value& saved) {
@@ -259,7 +275,7 @@ Result<std::vector<Site>> choose_sites(const Situation& situation,
       }
       continue;
     }
-    SYNOD_TRY(writes ? check_consent_to_leave(situation, own, number) : Status());
+    SYNOD_TRY(writes ? check_consent_to_leave(situation, own, number, numbers) : Status());
     if (named != nullptr && named->id != own.agent_id) {
       if (named->state != "active") {
         return Error{ErrorCode::busy,

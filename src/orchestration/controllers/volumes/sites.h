@@ -8,7 +8,7 @@
 
 namespace synod::services::volume_ops {
 
-Error needs_consent(const std::string& what);
+Error needs_consent(const Request& request, const std::string& what);
 // The number of the set that gets this item of the manifest's `instances`.
 std::uint32_t restored_as(const Request& request, const json::Value& saved);
 
