@@ -414,7 +414,9 @@ Result<replication::Member> Planner::choose_node(const Resource& record,
     reasons.resize(
         std::clamp<std::size_t>(reasons.size(), 1, 5),
         only.empty() ? "there is no other node" : "the node with its data is not connected");
-    return impossible(fmt::format("no node can hold a copy ({})", fmt::join(reasons, "; ")));
+    return impossible(fmt::format("{} hold a copy ({})",
+                                  only.empty() ? "no node can" : "the node with the data cannot",
+                                  fmt::join(reasons, "; ")));
   }
   const placement::Node& best = *ranked.begin()->second;
   return replication::Member{best.id, best.name, links.report(best.id)->address, 1};
