@@ -8,9 +8,11 @@ from backup_bystanders import WAIT, await_backups, mounting, nodes_of
 from backup_moments import inside, is_refused
 from machines import sandbox, sftp_server
 from machines.checks import demand, eventually
+from portable_rig import Project
 
 DIRECT = f'{sftp_server.DIRECTORY} --password-file restic.pw'
 PROJECTS = {'blog': 'ro', 'news': 'rw', 'mail': 'rw'}
+SITE_LOG = '/var/lib/synod/agent/volumes/shop_site.site_log/node'
 
 
 def everywhere(path, *volumes):
@@ -153,6 +155,35 @@ def a_project_with_a_global_writer_moves(rig):
     rig.synod('volume backup mail mail.tar', timeout=200)
 
 
+def a_project_that_is_down_gets_each_copy_back(rig):
+    """The global service comes first by its name."""
+    service = {'image': 'busybox', 'command': ['sh', '-c', WAIT], 'volumes': ['log:/v/log']}
+    site = Project(rig, 'shop/site')
+    site.describe({'web': service, 'agent': {**service, 'deploy': {'mode': 'global'}}}, volumes={'log': {}})
+    site.compose('up -d')
+    for node in rig.nodes:
+        node.shell(f'echo {node} >{SITE_LOG}')
+    site.shell('synod volume backup shop/site up.tar')
+    site.compose('down')
+    site.shell('synod volume backup shop/site down.tar')
+    try:
+        for words, file in ('down', 'up.tar'), ('up -d', 'down.tar'):
+            site.compose(words)
+            for node in rig.nodes:
+                node.shell(f'echo later >{SITE_LOG}')
+            site.shell(f'synod volume restore shop/site {file} --yes')
+            found = [node.read(SITE_LOG).strip() for node in rig.nodes]
+            demand(found == ['h1', 'h2', 'h3'], f'from {file}, the nodes have the data of {found}')
+        home = nodes_of(rig, 'shop/site/web')['shop/site/web.1']
+        site.shell(f'synod volume move shop/site {"h3" if home == "h2" else "h2"} --yes')
+        site.compose('down')
+        site.shell('synod volume restore shop/site down.tar --yes')
+        site.compose('up -d')
+        demand(inside(rig, 'shop/site/web', 'cat /v/log/node') == home, 'after a move, it has other data')
+    finally:
+        site.compose('down -v')
+
+
 def deploy_projects(rig):
     """On h3. Their global services read the volume that they share, or write to it."""
     def service(*volumes, **more):
@@ -186,6 +217,7 @@ def deploy(rig):
 
 def test(rig, check):
     rig.up(control=1, workers=2)
+    check('a project that is down gets each copy back', a_project_that_is_down_gets_each_copy_back, rig)
     deploy_projects(rig)
     deploy(rig)
     check('a move leaves the global app its volume', a_move_leaves_the_global_app_its_volume, rig)

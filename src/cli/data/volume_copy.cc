@@ -198,6 +198,7 @@ Status back_up_volumes(Session& session, VolumeOperation& operation, const json:
   const std::int64_t now_s = session.lane().wall().millis / 1000;
   const auto append = [&](const json::Value& part, json::Value* volume) -> Status {
     volume->set("writer", part["mounted_by"].as_string());
+    volume->set("agent_id", part["from_agent"].as_string());
     SYNOD_TRY_ASSIGN(const std::uint32_t checksum,
                      append_member(out, std::string((*volume)["file"].as_string()), now_s,
                                    [&] { return operation.exchange(); }));

@@ -9,6 +9,16 @@
 #include "orchestration/services/records/volume_json.h"
 
 namespace synod::services::volume_ops {
+namespace {
+
+const json::Value* saved_with(const std::vector<const json::Value*>& saved, const char* field,
+                              const std::string& value) {
+  const auto found = std::ranges::find_if(
+      saved, [&](const json::Value* one) { return (*one)[field].as_string() == value; });
+  return found == saved.end() || value.empty() ? nullptr : *found;
+}
+
+}  // namespace
 
 const json::Value* saved_volume(const Situation& situation, std::uint32_t number,
                                 const VolumeSet& set, const AppVolume& volume) {
@@ -33,14 +43,17 @@ const json::Value* saved_volume(const Situation& situation, std::uint32_t number
   }
   // The numbers of a project's sets change when its services move, or nodes come and go.
   if (of_name.size() > 1 && situation.target.app.empty()) {
-    for (const json::Value* one : of_name) {
-      if ((*one)["writer"].as_string() == volume.mounted_by && !volume.mounted_by.empty()) {
-        return one;
-      }
+    const bool stays_on_node =
+        volume.mounted_by.ends_with(".0") || is_only_of_global(situation, set.agent_id, volume);
+    const json::Value* of_agent = saved_with(of_name, "agent_id", set.agent_id);
+    const json::Value* of_writer = volume.mounted_by.ends_with(".0")
+                                       ? nullptr
+                                       : saved_with(of_name, "writer", volume.mounted_by);
+    if (of_agent != nullptr && (stays_on_node || of_writer == nullptr)) {
+      return of_agent;
     }
-    if ((*of_name.front())["writer"].is_string() &&
-        is_only_of_global(situation, set.agent_id, volume)) {
-      return nullptr;
+    if (of_writer != nullptr || (stays_on_node && (*of_name.front())["writer"].is_string())) {
+      return of_writer;
     }
   }
   if (of_set != nullptr || of_name.size() == 1) {

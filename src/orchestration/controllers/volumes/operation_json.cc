@@ -217,6 +217,7 @@ json::Value operation_document(const Operation& operation) {
                                     {"name", part.name},
                                     {"namespace", part.name_space},
                                     {"mounted_by", part.mounted_by},
+                                    {"from_agent", part.from_agent},
                                     {"kept_for", part.kept_for},
                                     {"file", part.file}}));
   }

@@ -46,6 +46,19 @@ Target app_target(const Situation& situation, const core::App& app) {
   return target;
 }
 
+// As while its apps exist, a shared volume is known by the instance that takes it along. The user
+// "APP.0" stands for containers on any node.
+AppVolume as_known_by_its_writer(const volumes::Volume& volume) {
+  AppVolume one = app_volume_of(volume);
+  const auto writer = std::ranges::find_if(volume.users, [&volume](const std::string& user) {
+    return !volume.users.contains(volumes::app_of(user) + ".0");
+  });
+  if (writer != volume.users.end()) {
+    one.mounted_by = *writer;
+  }
+  return one;
+}
+
 // One set for each agent. Replicas' copies are numbered in the order of their instances.
 Target target_of(std::string name, std::string place, const volumes::Catalog::Found& recorded,
                  const std::vector<const Mounter*>& members) {
@@ -68,7 +81,7 @@ Target target_of(std::string name, std::string place, const volumes::Catalog::Fo
     }
   }
   for (const volumes::Volume* volume : recorded) {
-    const AppVolume one = app_volume_of(*volume);
+    const AppVolume one = as_known_by_its_writer(*volume);
     const bool is_left_behind = one.is(volumes::Kind::named)
                                     ? !volume->is_written && only_read.contains(volume->key())
                                     : apps.contains(volumes::app_of(one.mounted_by));
