@@ -184,6 +184,24 @@ def a_project_that_is_down_gets_each_copy_back(rig):
         site.compose('down -v')
 
 
+def an_ended_command_is_not_run_again(rig):
+    """An interrupted `synod run --like` leaves such an app."""
+    rig.apply(mounting('/tool/db', 'h2', 'rows'))
+    for code in 0, 1:
+        rig.laptop.write('/srv/once.json', json.dumps(mounting(
+            f'/tool/exit{code}', 'h2', 'rows', cmd=f'echo {code} >>/v/rows/runs; exit {code}', restartPolicy='never',
+            cpus=0.05, mem=32)))
+        rig.laptop.attempt('synod apply /srv/once.json --timeout 5s')
+        eventually(lambda: rig.synod(f'ps | grep -E "tool/exit{code}.1 +(finished|failed)"'))
+    try:
+        for words in 'backup tool/db tool.tar', 'restore tool/db tool.tar --yes':
+            rig.synod(f'volume {words} --timeout 30s')
+            runs = inside(rig, 'tool/db', 'cat /v/rows/runs').split()
+            demand(runs == ['0', '1'], f'after volume {words}, the runs are {runs}')
+    finally:
+        rig.synod('delete tool/db; synod delete tool/exit0; synod delete tool/exit1')
+
+
 def deploy_projects(rig):
     """On h3. Their global services read the volume that they share, or write to it."""
     def service(*volumes, **more):
@@ -218,6 +236,7 @@ def deploy(rig):
 def test(rig, check):
     rig.up(control=1, workers=2)
     check('a project that is down gets each copy back', a_project_that_is_down_gets_each_copy_back, rig)
+    check('an ended command is not run again', an_ended_command_is_not_run_again, rig)
     deploy_projects(rig)
     deploy(rig)
     check('a move leaves the global app its volume', a_move_leaves_the_global_app_its_volume, rig)

@@ -184,12 +184,14 @@ Status VolumeOperation::wait_until_running(const std::string& name, std::int64_t
   Waiting waiting(session_, limit_);
   do {
     SYNOD_TRY_ASSIGN(const json::Value app, find_app(session_, target_, name));
+    const bool may_stay_failed =
+        state_["kind"].as_string() == "backup" || app["restart_policy"].as_string() == "never";
     std::int64_t running = 0;
     for (const json::Value& task : app["tasks"].items()) {
       const bool counts = instance.empty() || task["name"].as_string() == name + "." + instance;
       const std::string_view phase = task["phase"].as_string();
       running += counts && (phase == "running" || phase == "finished" ||
-                            (phase == "failed" && state_["kind"].as_string() == "backup"))
+                            (phase == "failed" && may_stay_failed))
                      ? 1
                      : 0;
       if (counts && task["phase"].as_string() == "restarting" && task["failures"].as_int() > 1) {

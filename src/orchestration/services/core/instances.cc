@@ -35,8 +35,10 @@ bool has_outdated_result(const Core::Entry& entry, const Instance& instance) {
 
 // A suspension does not run again what has a result.
 bool must_rest(const Core::Entry& entry, const Instance& instance) {
-  return instance.task_id.empty() && instance.phase != Phase::resting &&
-         !(is_over(instance.phase) && entry.app.keeps_result);
+  const bool has_result = instance.phase == Phase::finished ||
+                          (instance.phase == Phase::failed &&
+                           (entry.app.keeps_result || entry.app.restart == RestartPolicy::never));
+  return instance.task_id.empty() && instance.phase != Phase::resting && !has_result;
 }
 
 // `next`: the phase that it is about to have.
