@@ -81,10 +81,37 @@ class Placer {
     return found;
   }
 
+  bool runs_everywhere(const Node& service) const {
+    return is_global(service) && machines_ > 1 && !local_.contains(service.key) &&
+           shared_network_.empty();
+  }
+
+  // Every node has the volumes of a global service. They count only if a pinned service shares
+  // them, and no other data tells where that one ran.
+  std::vector<const Agent*> holders_of_pinned_data() const {
+    std::vector<const Agent*> of_own;
+    std::vector<const Agent*> of_shared;
+    for (const Agent& agent : facts_.agents) {
+      bool has_own = false;
+      bool has_shared = false;
+      for (const auto& [volume, users] : users_) {
+        const auto globals = std::ranges::count_if(services_, [&, &names = users](const Node& one) {
+          return names.contains(one.key) && runs_everywhere(one);
+        });
+        has_own |= agent.volumes.contains(volume) && globals == 0;
+        has_shared |= agent.volumes.contains(volume) && globals < std::ssize(users);
+      }
+      if (has_shared) {
+        (has_own ? of_own : of_shared).push_back(&agent);
+      }
+    }
+    return of_own.empty() && facts_.directories.empty() ? of_shared : of_own;
+  }
+
   // Where the project is, or its data, or else the same agent every time.
   Result<Pin> choose(const std::string& service, bool must_be_local) const {
     const auto fits = [must_be_local](const Agent& one) { return one.is_local || !must_be_local; };
-    const std::vector<const Agent*> holding = holders(service);
+    const auto holding = service.empty() ? holders_of_pinned_data() : holders(service);
     for (const auto& [name, pin] : facts_.deployed) {
       const auto agent = std::ranges::find(facts_.agents, pin.value_or(Pin()), &Agent::pin);
       if ((service.empty() || name == service) && agent != facts_.agents.end() && fits(*agent) &&
@@ -213,8 +240,7 @@ class Placer {
     SYNOD_TRY_ASSIGN(const Pin pin,
                      for_ports ? Result<Pin>(*for_ports) : choose("", !local_.empty()));
     for (const Node& service : services_) {
-      if (is_global(service) && machines_ > 1 && !local_.contains(service.key) &&
-          shared_network_.empty()) {
+      if (runs_everywhere(service)) {
         continue;
       }
       if (needs_pin) {
