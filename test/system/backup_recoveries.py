@@ -155,6 +155,28 @@ def a_project_with_a_global_writer_moves(rig):
     rig.synod('volume backup mail mail.tar', timeout=200)
 
 
+def a_project_that_has_moved_goes_back(rig):
+    """No copy has both its service and the global instance of the new node."""
+    inside(rig, 'news/app', 'echo later >/v/log/f')
+    rig.synod('volume move news h2 --yes', timeout=200)
+    try:
+        for words in 'news', f'{DIRECT} news':
+            leaves_with_its_data(rig, 'news/app', 'log', f'backups restore {words}')
+            inside(rig, 'news/app', 'echo later >/v/log/f')
+    finally:
+        rig.synod('volume move news h3 --yes', timeout=200)
+
+
+def a_project_that_is_down_is_not_told_to_delete_its_data(rig):
+    compose = f'cd /srv/mail; SYNOD_TOKEN={rig.tokens["admin"]} synod compose'
+    rig[3].shell(f'{compose} down')
+    try:
+        printed = rig.synod('backups restore mail --yes', code=1, timeout=200)
+    finally:
+        rig[3].shell(f'{compose} up -d')
+    demand('compose up' in printed and 'volume rm' not in printed, printed)
+
+
 def a_project_that_is_down_gets_each_copy_back(rig):
     """The global service comes first by its name."""
     service = {'image': 'busybox', 'command': ['sh', '-c', WAIT], 'volumes': ['log:/v/log']}
@@ -242,7 +264,11 @@ def test(rig, check):
     check('a move leaves the global app its volume', a_move_leaves_the_global_app_its_volume, rig)
     check('a project with a global writer moves', a_project_with_a_global_writer_moves, rig)
     rig.synod(f'backups enable {sftp_server.serve(rig)}', timeout=400)
-    await_backups(rig, '/shop/report', '/wiki/db', '/logs/app', '/audit/ledger', '/tail/app', '/blog/app', '/news/app')
+    await_backups(rig, '/shop/report', '/wiki/db', '/logs/app', '/audit/ledger', '/tail/app', '/blog/app', '/news/app',
+                  '/mail/app')
+    check('a project that has moved goes back', a_project_that_has_moved_goes_back, rig)
+    check('a project that is down is not told to delete its data',
+          a_project_that_is_down_is_not_told_to_delete_its_data, rig)
     for command in 'volume restore shop/report report.tar', f'backups restore {DIRECT} shop/report':
         check(f'{command[:15]} of a reader leaves a running writer alone', a_reader_leaves_a_running_writer_alone,
               rig, command)

@@ -161,7 +161,11 @@ Status CopyChecks::check_other_writers(const Snapshot& snapshot, const json::Val
     }
     const bool is_hidden = hides("/" + other, snapshot);
     const std::string shown = is_hidden ? "an app of another namespace" : other;
-    if (choice_.is_job && app["instances"].as_int() != 0) {
+    // No copy has both if the sharer of a global app has moved to another node since.
+    const bool cannot_match = (is_global(app) || manifest["agent_id"].is_string()) &&
+                              choice_.includes(other) && choice_.includes(name) && choice_.yes &&
+                              !choice_.only_lost;
+    if (choice_.is_job && app["instances"].as_int() != 0 && !cannot_match) {
       return Error{
           ErrorCode::refused,
           fmt::format(

@@ -148,6 +148,13 @@ class VolumeRestore {
         continue;
       }
       all.push_back({name, number, instance.agent, snapshot_of(name, number)});
+      const auto service = index_.by_app.lower_bound(name + "/");
+      if (all.back().snapshot == nullptr && !chosen_.at(name).target.is_null() &&
+          service != index_.by_app.end() && is_within_name(service->first, name)) {
+        return Error{ErrorCode::refused,
+                     "its backups are those of its services, which are deleted. Run `synod "
+                     "compose up -d`, and repeat the restore"};
+      }
       if (all.back().snapshot == nullptr) {
         return Error{
             ErrorCode::not_found,
@@ -507,6 +514,10 @@ class VolumeRestore {
         (is_away ? relocations : steps).push_back(std::move(step));
       }
     }
+    // After a move, a global app's copy of that node must not replace the data of its sharer.
+    std::ranges::stable_partition(steps, [this](const auto& step) {
+      return std::ranges::includes(global_, step.second.apps);
+    });
     steps.insert(steps.end(), relocations.begin(), relocations.end());
     std::set<std::string> stopped = states.apps_with_state();
     if (steps.size() > 1) {
