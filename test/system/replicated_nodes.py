@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """The two nodes of a replicated volume change, and there is no spare. CHECKS=a,b in the environment picks some."""
+import json
 import os
 import sys
 
@@ -14,6 +15,7 @@ drbdmeta --force 17000 v08 $meta flex-external create-md
 drbdsetup new-resource own; drbdsetup new-minor own 17000 0; drbdsetup attach 17000 $data $meta flexible
 drbdsetup primary 17000 --force; yes | head -c 8M | dd of=/dev/drbd17000 bs=1M conv=fsync"""
 FOREIGN_STATE = 'drbdsetup role 17000; head -c 8M /srv/data | cksum'
+SLOW_CP = '#!/bin/sh\n/bin/cp "$@"; touch /run/copied; sleep 900'
 
 
 def foreign_device(rig, db):
@@ -179,6 +181,31 @@ def pending_import(rig, db):
     standby.shell('test -s /var/lib/synod/agent/volumes/extra/log')
 
 
+def interrupted_import(rig, db):
+    """The primary fails while it copies another app's local volume into the group."""
+    primary, standby = db.copies()
+    other = Ledger(rig, '/shop/late')
+    rig.apply(other.app(cpus=0.05, mem=32, constraints=[['hostname', 'LIKE', f'{primary}|{primary.address}']]),
+              user='ann')
+    other.writes(primary)
+    rig.synod('delete shop/late', timeout=200)
+    primary.shell(f"echo '{SLOW_CP}' >/usr/local/bin/cp; chmod +x /usr/local/bin/cp; sync")
+    both = other.app(cpus=0.05, mem=32, labels=LABELS)
+    both['container']['docker']['parameters'].append({'key': 'volume', 'value': 'db:/db'})
+    rig.laptop.write('/srv/late.json', json.dumps(both))
+    rig.laptop.attempt('synod apply /srv/late.json --timeout 1s', 'ann')
+    eventually(lambda: primary.shell('test -e /run/copied'), 120)
+    primary.shell('rm /usr/local/bin/cp; sync')
+    primary.lose_power()
+    print(f'            no write for {db.writes(standby, 60):.1f} s')
+    primary.power_on()
+    other.writes(primary, 300)
+    db.copies(within=180)
+    rig.synod(f'volume promote shop/db {standby.address}', timeout=200)
+    other.writes(standby)
+    rig.synod('delete shop/late', timeout=200)
+
+
 def rejoined_node(rig, db):
     """The primary switches over as it is removed. It returns as a new agent, without a reboot."""
     removed, other = db.copies()
@@ -228,8 +255,8 @@ def removed_primary(rig, db):
 
 
 CHECKS = (foreign_device, creation, empty_files, taken_port, cordoned_standby, drained_standby, forced_drain,
-          cordoned_conversion, taken_name, rejoined_node, leaving_primary, pending_import, new_addresses,
-          removed_primary)
+          cordoned_conversion, taken_name, rejoined_node, leaving_primary, pending_import, interrupted_import,
+          new_addresses, removed_primary)
 
 
 def test(rig, check):

@@ -16,19 +16,33 @@ class Steps(unittest.TestCase):
         self.work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         self.run_dir = self.work / 'run/id'
         self.device = self.run_dir / 'mount/volumes'
-        for path in self.device, self.work / 'volumes', self.work / 'meta', self.work / 'bin':
+        for path in self.device, *(self.work / name for name in ('volumes', 'meta', 'bin', 'replicas/id')):
             path.mkdir(parents=True)
         (self.run_dir / 'live').symlink_to('mount/volumes')
         (self.run_dir / 'minor').write_text('7\n')
         (self.run_dir / 'mount/size').write_text('64\n')
         (self.work / 'mountinfo').write_text(f'1 1 147:7 / {self.run_dir}/mount rw\n')
 
-    def script(self, files, *arguments, imports=''):
+    def script(self, files, *arguments, imports='', **variables):
         text = ''.join((AGENT / file).read_text() for file in files)
         text = text.replace('/run/drbd-synod', f'{self.work}/run').replace('/proc/self/mountinfo', 'mountinfo')
+        env = {'PATH': f'{self.work}/bin:{os.defpath}', 'ID': 'id', 'SIZE': '64', 'VOLUMES': imports,
+               'IMPORTS': imports, 'CREATES': '', 'STAGE': 'importing', **variables}
         return subprocess.run(['sh', '-c', text, 'script', *arguments], cwd=self.work, text=True, capture_output=True,
-                              timeout=60, env={'PATH': f'{self.work}/bin:{os.defpath}', 'ID': 'id', 'SIZE': '64',
-                                               'VOLUMES': imports, 'IMPORTS': imports, 'CREATES': ''})
+                              timeout=60, env=env)
+
+    def files(self, step, **variables):
+        done = self.script(['replicas/file_steps.sh'], step, **variables)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return json.loads(done.stdout)
+
+    def device_step(self, step, **variables):
+        return self.script(['replicas/device_steps.sh'], step, NUMBER='17000', EPOCH='1', COPY='1', SELF='a', PEER='b',
+                           SPACE='/shop', RECORD='{}', **variables)
+
+    def copy_volume(self):
+        self.directory('volumes/a', {'file': 'a'})
+        self.assertEqual(self.files('import_volumes', imports='a')['imported'], ['a'])
 
     def program(self, name, text):
         (self.work / 'bin' / name).write_text(f'#!/bin/sh\n{text}\n')
@@ -45,19 +59,50 @@ class Steps(unittest.TestCase):
             self.directory(f'volumes/{name}', {'file': name})
         self.program('cp', f'case "$*" in *volumes/b*) exit 1 ;; esac; exec {shutil.which("cp")} "$@"')
         self.assertNotEqual(self.script(['replicas/file_steps.sh'], 'import_volumes', imports='a b').returncode, 0)
-        self.assertFalse((self.work / 'volumes/a').is_symlink())
-        self.assertEqual(os.listdir(self.device), [])
+        self.assertEqual(os.listdir(self.run_dir / 'mount/imports'), [])
         (self.work / 'bin/cp').unlink()
         for _ in range(2):
-            done = self.script(['replicas/file_steps.sh'], 'import_volumes', imports='a b')
-            self.assertEqual(json.loads(done.stdout)['volumes'], ['a', 'b'])
-        self.assertEqual([(self.device / name / 'file').read_text() for name in 'ab'], ['a', 'b'])
+            self.assertEqual(self.files('import_volumes', imports='a b')['imported'], ['a', 'b'])
+            self.program('cp', 'exit 1')  # the leader may be recording the first copies
 
-    def test_an_import_continues_after_the_original_was_set_aside(self):
-        self.directory('volumes/a@set-aside-id', {'file': 'a'})
-        self.directory(self.device / 'a', {'file': 'a'})
-        self.script(['replicas/file_steps.sh'], 'import_volumes', imports='a')
+    def test_the_original_is_replaced_once_the_leader_has_recorded_the_import(self):
+        self.copy_volume()
+        self.device_step('record', imports='a')
+        self.assertFalse((self.work / 'volumes/a').is_symlink())
+        self.directory('volumes/a@set-aside-id', {'file': 'earlier'})
+        self.device_step('record', VOLUMES='a')
+        self.assertEqual(self.files('inspect', VOLUMES='a', STAGE='serving')['volumes'], ['a'])
+        self.assertEqual([(self.work / 'volumes' / name / 'file').read_text()
+                          for name in ('a', 'a@set-aside-id', 'a@set-aside-id0')], ['a', 'earlier', 'a'])
+
+    def test_a_failure_to_replace_the_original_holds_up_no_failover(self):
+        self.copy_volume()
+        self.device_step('link', imports='a')
+        self.program('mv', 'exit 1')
+        self.assertEqual(json.loads(self.device_step('record', VOLUMES='a').stdout)['links'], [])
+        self.assertNotEqual(self.device_step('link', VOLUMES='a').returncode, 0)
+        (self.work / 'bin/mv').unlink()
+        self.assertEqual(json.loads(self.device_step('link', VOLUMES='a').stdout)['links'], ['a'])
+        self.assertTrue((self.work / 'volumes/a').is_symlink())
+
+    def test_a_failover_before_that_keeps_the_original_and_drops_the_copy(self):
+        self.copy_volume()
+        self.device_step('record', VOLUMES='db')
+        self.device_step('link', VOLUMES='db')
+        self.assertEqual(sorted(os.listdir(self.work / 'volumes')), ['a', 'db'])
+        self.files('mount', VOLUMES='db', STAGE='serving')
         self.assertEqual((self.work / 'volumes/a/file').read_text(), 'a')
+        self.assertEqual(self.files('inspect', imports='a')['imported'], [])
+        self.assertEqual(os.listdir(self.run_dir / 'mount/imports'), [])
+
+    def test_a_copy_is_dropped_when_tasks_may_use_the_original_again(self):
+        self.copy_volume()
+        self.assertEqual(self.files('inspect', imports='a', STAGE='serving')['imported'], [])
+
+    def test_a_new_volume_of_that_name_is_empty(self):
+        self.copy_volume()
+        self.files('make_volumes', VOLUMES='a', CREATES='a', STAGE='serving')
+        self.assertEqual(os.listdir(self.device / 'a'), [])
 
     def test_an_import_asks_for_the_inodes_of_empty_files(self):
         self.directory('volumes/a', {str(number): '' for number in range(1280)})

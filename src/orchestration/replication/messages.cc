@@ -148,6 +148,7 @@ Value to_json(const Copy& copy) {
                         {"import_mib", files.import_mib},
                         {"volumes", list_of(files.volumes)},
                         {"removed", list_of(files.removed)},
+                        {"imported", list_of(files.imported)},
                         {"error", error}});
 }
 
@@ -171,7 +172,8 @@ Files files_from(const Value& json) {
           mib("used_mib"),
           mib("import_mib"),
           names_in(json["volumes"]),
-          names_in(json["removed"])};
+          names_in(json["removed"]),
+          names_in(json["imported"])};
 }
 
 Copy copy_from(const Value& json) {

@@ -24,6 +24,7 @@ step_record() {
   store record.json "${RECORD:?}" 4000
   store epoch "$EPOCH"
   sync -- "$home/record.json" "$home/epoch"
+  finish_imports || rm -f -- "$run/links" # then step_link repeats it, and holds up no other step
   load "$run/connection" ''
   [ "$value" = "$(endpoint "$SELF") $(endpoint "$PEER")" ] || step_disconnect # an address has changed
 }
@@ -121,6 +122,29 @@ step_attach() {
 
 is_own_link() { [ "$(readlink -- "volumes/$1")" = "$run/live/$1" ]; }
 
+# The original stays, under a name that no task can mount.
+replace_by_link() {
+  if ! is_own_link "$1" && [ -d "volumes/$1" ]; then
+    aside=$1@set-aside-$ID
+    while [ -e "volumes/$aside" ]; do aside=${aside}0; done
+    [ ! -e "meta/volume_namespaces/$1" ] || cp -- "meta/volume_namespaces/$1" "meta/volume_namespaces/$aside" || return
+    mv -T -- "volumes/$1" "volumes/$aside" || return
+  fi
+  { is_own_link "$1" || ln -sT -- "$run/live/$1" "volumes/$1"; } && sync volumes
+}
+
+# The leader has recorded the copies of step_import_volumes, or dropped them from the record. This node
+# may be the standby by now.
+finish_imports() {
+  for marker in "$home"/copied-*; do
+    name=${marker#"$home/copied-"}
+    [ -e "$marker" ] || continue
+    case " ${IMPORTS-} " in *" $name "*) continue ;; esac
+    case " $VOLUMES " in *" $name "*) replace_by_link "$name" || return ;; esac
+    rm -- "$marker" || return
+  done
+}
+
 # Tasks reach the volumes by these links while a name is taken (containerizer/volumes/alias.h).
 link_aliases() {
   for one in $VOLUMES; do
@@ -147,6 +171,7 @@ step_link() {
   load "$run/links" ''
   former=$value
   rm -f -- "$run/links"
+  finish_imports
   for name in $former; do
     case " $VOLUMES " in *" $name "*) ;; *) unlink_volume "$name" ;; esac
   done

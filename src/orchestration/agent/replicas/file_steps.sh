@@ -2,7 +2,7 @@
 # Runs the step $1 of replication/core/member.h in the work directory, and prints the copy's Files.
 # Every step can be repeated. It blocks while the device is frozen.
 set -eu
-: "${ID:?}" "${VOLUMES?}" "${IMPORTS?}" "${CREATES?}" "${SIZE:?}"
+: "${ID:?}" "${VOLUMES?}" "${IMPORTS?}" "${CREATES?}" "${SIZE:?}" "${STAGE:?}"
 home=replicas/$ID run=/run/drbd-synod/$ID
 top=$run/mount
 
@@ -84,36 +84,43 @@ copy_and_verify() {
   [ "$(digest_of "$1")" = "$(digest_of "$2")" ] || fail "the copy of ${1##*/} differs from the original"
 }
 
-needs_import() { ! is_own_link "$1" && [ -d "volumes/$1" ]; }
-
-discard_unused_copies() {
-  for name in $IMPORTS; do
-    if needs_import "$name"; then rm -rf --one-file-system -- "$top/volumes/$name"; fi
-  done
-}
-
-# All are copied before the first is linked: after a failure, tasks restart on what the record calls
-# local volumes. The original stays, under a name that no task can mount.
+# A verified copy waits in `imports`, and the original stays in place, until the leader has recorded the
+# import. So a failover at any time finds either a local volume or a replicated one.
 step_import_volumes() {
   is_mounted
-  trap discard_unused_copies EXIT
+  mkdir -p -- "$top/imports"
+  trap 'rm -rf --one-file-system -- "$top"/imports/*@partial' EXIT
   for name in $IMPORTS; do
-    if needs_import "$name"; then
-      rm -rf --one-file-system -- "$top/removed/$name"
-      copy_and_verify "volumes/$name" "$top/volumes/$name"
-    else
-      is_own_link "$name" || [ -d "volumes/$name@set-aside-$ID" ] || fail "the volume $name is missing on this node"
+    [ ! -d "$top/imports/$name" ] || continue
+    if is_own_link "$name" || [ ! -d "volumes/$name" ]; then fail "the volume $name is missing on this node"; fi
+    rm -rf --one-file-system -- "$top/removed/$name" "$top/volumes/$name"
+    copy_and_verify "volumes/$name" "$top/imports/$name@partial"
+    : >"$home/copied-$name"
+  done
+  sync -- "$home"
+  for name in $IMPORTS; do
+    [ -d "$top/imports/$name" ] || mv -T -- "$top/imports/$name@partial" "$top/imports/$name"
+  done
+  sync -f -- "$top"
+}
+
+lists() { case " $1 " in *" $2 "*) ;; *) false ;; esac }
+
+# A copy that the leader has not recorded is outdated as soon as tasks may use the original again.
+settle_imports() {
+  for copy in "$top"/imports/*; do
+    name=${copy##*/}
+    [ -d "$copy" ] || continue
+    if lists "$IMPORTS" "$name" && [ "$STAGE" = importing ]; then continue; fi
+    if lists "$VOLUMES" "$name" && ! lists "$IMPORTS $CREATES" "$name" && [ ! -e "$top/volumes/$name" ]; then
+      mv -T -- "$copy" "$top/volumes/$name"
+    elif [ "$name" = "${name%@partial}" ]; then
+      rm -rf --one-file-system -- "$copy@partial" && mv -T -- "$copy" "$copy@partial" && sync -f -- "$top" || return
     fi
   done
-  for name in $IMPORTS; do
-    aside=$name@set-aside-$ID
-    if needs_import "$name"; then
-      [ ! -e "meta/volume_namespaces/$name" ] || cp -- "meta/volume_namespaces/$name" "meta/volume_namespaces/$aside"
-      mv -T -- "volumes/$name" "volumes/$aside"
-    fi
-    is_own_link "$name" || ln -sT -- "$run/live/$name" "volumes/$name"
-  done
-  sync volumes
+  # A failover does not wait for that.
+  set -- "$top"/imports/*@partial
+  [ "$step" = mount ] || [ ! -e "$1" ] || rm -rf --one-file-system -- "$@"
 }
 
 needs_export() { [ -d "$top/volumes/$1" ] && { is_own_link "$1" || [ ! -e "volumes/$1" ]; }; }
@@ -161,6 +168,7 @@ print_usage() {
   printf ',"size_mib":%s,"used_mib":%s' "$size" $(($blocks > $inodes ? $blocks : $inodes))
   total=1
   for name in $IMPORTS; do
+    [ ! -d "$top/imports/$name" ] || continue
     usage=$(du -sm -- "volumes/$name" 2>/dev/null | cut -f1)
     count=$(du -s --inodes -- "volumes/$name" 2>/dev/null | cut -f1)
     count=$((${count:-0} / 128)) # step_format makes 128 inodes for each MiB
@@ -171,15 +179,18 @@ print_usage() {
 }
 
 print_files() {
-  present='' removed=''
+  present='' removed='' imported=''
   for name in $VOLUMES; do
     if [ -d "$top/volumes/$name" ]; then
       ! is_own_link "$name" || present="$present,\"$name\""
+    elif [ -d "$top/imports/$name" ]; then
+      imported="$imported,\"$name\""
     elif [ -e "$top/removed/$name" ]; then
       removed="$removed,\"$name\""
     fi
   done
   printf '{"mounted":true,"volumes":[%s],"removed":[%s]' "${present#,}" "${removed#,}"
+  printf ',"imported":[%s]' "${imported#,}"
   [ ! -e "$run/exported" ] || printf ',"exported":true'
   print_usage || true
   printf '}'
@@ -195,6 +206,7 @@ step=$1
 "step_$step" >&2
 # This runs for every volume every few seconds, and in a failover, so it starts few processes.
 if [ -d "$top/volumes" ] || is_mounted; then
+  settle_imports >&2 || true
   set_attributes >&2 || true
   print_files
 else

@@ -119,6 +119,7 @@ void Replica::finish(Step step, std::int64_t epoch, const Result<Bytes>& output)
     if (step == Step::import_volumes) {
       copy_.files.is_copying = false;
       copy_.files.has_failed_copy = true;
+      copy_.files.import_mib = 0;  // no import begins before an inspection shows what is left
     } else if (step == Step::export_volumes) {
       copy_.files.has_failed_copy = true;
       copy_.files.volumes.clear();  // until an inspection shows which are still linked
@@ -136,6 +137,9 @@ void Replica::finish(Step step, std::int64_t epoch, const Result<Bytes>& output)
   } else {
     copy_.setup = replication::setup_from(*state);
     is_removed_ = step == Step::remove && copy_.setup.epoch == 0;
+    if (inspect_at_ && !copy_.files.imported.empty()) {
+      inspect_at_ = now;  // the apps wait for what it finds
+    }
   }
 }
 
@@ -147,6 +151,7 @@ Replica::Variables Replica::variables() const {
           {"NUMBER", std::to_string(record_.number)},
           {"EPOCH", std::to_string(record_.epoch)},
           {"COPY", std::to_string(own.copy)},
+          {"STAGE", to_string(record_.stage)},
           {"SIZE", std::to_string(record_.size_mib)},
           {"SELF", own.host},
           {"PEER", (is_primary ? record_.standby : record_.primary).host},

@@ -51,7 +51,7 @@ void finish_fencing(Resource& record, const Observation& seen, Bug bug) {
 
 bool can_take_over(const Resource& record, const Observation& seen, Bug bug) {
   return (record.sync == Sync::current || bug == Bug::promotes_while_syncing) &&
-         is_up_to_date(seen.standby) && record.stage != Stage::importing &&
+         is_up_to_date(seen.standby) &&
          (record.names(Content::to_import).empty() || !record.names(Content::ready).empty());
 }
 
@@ -124,7 +124,9 @@ void follow_files(Resource& record, const Files& files, const Observation& seen)
             (one.second == Content::ready && files.removed.contains(one.first)));
   });
   for (auto& [name, content] : record.volumes) {
-    content = files.volumes.contains(name)                                ? Content::ready
+    // In any other stage, a task may have written to the original since.
+    const bool is_imported = record.stage == Stage::importing && files.imported.contains(name);
+    content = files.volumes.contains(name) || is_imported                 ? Content::ready
               : content == Content::ready && files.removed.contains(name) ? Content::to_create
                                                                           : content;
   }
@@ -155,8 +157,9 @@ Stage due_stage(const Resource& record, const Files& files, const Observation& s
   if (!record.names(Content::to_import).empty()) {
     const bool fits =
         files.import_mib > 0 && (files.used_mib + files.import_mib) * 10 <= files.size_mib * 9;
-    return fits && seen.may_import && record.sync == Sync::current ? Stage::importing
-                                                                   : Stage::serving;
+    const bool is_clear = files.imported.empty() && !files.is_copying;  // of an earlier attempt
+    return fits && is_clear && seen.may_import && record.sync == Sync::current ? Stage::importing
+                                                                               : Stage::serving;
   }
   return (seen.wants_switch || is_diskless(seen)) && can_take_over(record, seen, Bug::none)
              ? Stage::releasing

@@ -23,6 +23,38 @@ TEST(ReplicationLeader, APendingImportHoldsUpNoOtherVolume) {
   EXPECT_EQ(next.names(), std::set<std::string>{"db"});
 }
 
+TEST(ReplicationLeader, AnInterruptedImportHoldsUpNoOtherVolume) {
+  const Resource next = after_loss_of_primary(
+      Stage::importing, {{"db", Content::ready}, {"old", Content::to_import}});
+  EXPECT_EQ(next.primary.id, "b");
+  EXPECT_EQ(next.stage, Stage::serving);
+  EXPECT_EQ(next.names(), std::set<std::string>{"db"});
+}
+
+TEST(ReplicationLeader, ACopyCountsOnlyIfNoTaskHasUsedTheOriginalSince) {
+  const auto next_of = [](Stage stage, const Files& files) {
+    const Resource record{.stage = stage,
+                          .sync = Sync::current,
+                          .primary = {"a"},
+                          .standby = {"b"},
+                          .volumes = {{"old", Content::to_import}},
+                          .size_mib = 64};
+    const Device device{Link::connected, Disk::up_to_date, Disk::up_to_date, true};
+    const Observation seen{
+        .primary = Copy{device, {}, files}, .standby = Copy{device}, .used = {"old"}};
+    const Resource next = decide(record, seen).next;
+    return std::pair(next.stage, next.volumes.at("old"));
+  };
+  Files files{.is_mounted = true, .size_mib = 64, .import_mib = 1};
+  EXPECT_EQ(next_of(Stage::serving, files), std::pair(Stage::importing, Content::to_import));
+  files.is_copying = true;
+  EXPECT_EQ(next_of(Stage::serving, files), std::pair(Stage::serving, Content::to_import));
+  files.is_copying = false;
+  files.imported = {"old"};
+  EXPECT_EQ(next_of(Stage::serving, files), std::pair(Stage::serving, Content::to_import));
+  EXPECT_EQ(next_of(Stage::importing, files), std::pair(Stage::serving, Content::ready));
+}
+
 TEST(ReplicationLeader, AStandbyWithoutTheDataIsNotPromoted) {
   EXPECT_EQ(after_loss_of_primary(Stage::serving, {{"old", Content::to_import}}).primary.id, "a");
 }

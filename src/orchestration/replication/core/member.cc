@@ -164,17 +164,19 @@ Steps file_steps(const Resource& record, const std::string& self, const Copy& co
   if (!files.is_mounted) {
     return {record.stage == Stage::creating ? Step::format : Step::mount};
   }
-  const auto lacks = [&](Content content) {
+  const auto lacks = [&](const std::set<std::string>& present, Content content) {
     return copy.setup.links == record.names() &&
-           !std::ranges::includes(files.volumes, record.names(content));
+           !std::ranges::includes(present, record.names(content));
   };
   const bool is_redundant = record.sync == Sync::current && copy.device.link == Link::connected;
   return steps_if({
       {record.stage == Stage::exporting && !files.is_exported &&
            !is_export_abandoned(record, files),
        Step::export_volumes},
-      {record.stage != Stage::exporting && lacks(Content::to_create), Step::make_volumes},
-      {record.stage == Stage::importing && lacks(Content::to_import) && !files.has_failed_copy,
+      {record.stage != Stage::exporting && lacks(files.volumes, Content::to_create),
+       Step::make_volumes},
+      {record.stage == Stage::importing && lacks(files.imported, Content::to_import) &&
+           !files.has_failed_copy,
        Step::import_volumes},
       {is_redundant && files.size_mib < record.size_mib && copy.setup.size_mib >= record.size_mib,
        Step::grow},

@@ -116,7 +116,8 @@ struct Files {
   std::int64_t used_mib = 0;
   std::int64_t import_mib = 0;  // 0: not measured
   std::set<std::string> volumes = {};
-  std::set<std::string> removed = {};  // by a user
+  std::set<std::string> removed = {};   // by a user
+  std::set<std::string> imported = {};  // copied and verified; the originals are still in place
 };
 
 struct Copy {
