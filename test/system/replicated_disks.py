@@ -9,6 +9,7 @@ from machines.ledger import Ledger
 from machines.manual.cluster_upgrade import release
 
 FOLDER = '/var/lib/synod/agent/volumes/shop_db__data/'
+FILLER = '/var/lib/synod/filler'
 
 
 def creation(rig, db):
@@ -62,6 +63,19 @@ def comparison(rig, db):
     db.writes(db.copies()[0])
 
 
+def full_standby(rig, db):
+    """It takes over, but can start no task, so the app moves on to the spare."""
+    primary, standby = db.copies()
+    [spare] = [one for one in rig.nodes[1:] if one not in (primary, standby)]
+    standby.shell(f'! fallocate -l 100G {FILLER}; ! cat /dev/zero >>{FILLER}; sync')
+    db.copies('Degraded')
+    primary.lose_power()
+    print(f'            no write for {db.writes(spare, 300):.1f} s')
+    standby.shell(f'rm {FILLER}')
+    primary.power_on()
+    db.copies(within=180)
+
+
 def forced_promotion(rig, db):
     primary, standby = db.copies()
     primary.lose_power()
@@ -74,7 +88,7 @@ def forced_promotion(rig, db):
     db.writes(db.copies()[0])
 
 
-CHECKS = creation, harmful_changes, growth, hung_disk, comparison, forced_promotion
+CHECKS = creation, harmful_changes, growth, hung_disk, comparison, full_standby, forced_promotion
 
 
 def test(rig, check):

@@ -314,6 +314,62 @@ TEST_F(ReplicationController, AnAppThatFitsOnlyOnTheStandbyMovesThere) {
   EXPECT_EQ(primary_with(500, 1000), "2");
 }
 
+class ReplicationShutOut : public ReplicationController {
+ protected:
+  void start() {
+    for (auto& [id, agent] : cluster().agents) {
+      agent.free_cpus_milli = 1000;
+    }
+    in_store(resource("1", "2", 1));
+    core::Record record = app_with("db");
+    record.app.instances = 1;
+    lead_with(1, {record});
+  }
+
+  // For that many seconds, the app is launched on the primary and ends at once.
+  int switchovers_while_it_fails(int seconds, bool never_began) {
+    int count = 0;
+    run([&] { cluster().submit(core::Subscribed{world_.now()}); });
+    for (int i = 0; i < seconds; ++i) {
+      const std::string primary = all().at("old").record.primary.id;
+      process_->main_lane().deliver(world_.now(),
+                                    [&] { cluster().fail_launch(primary, never_began); });
+      world_.run_for(Duration::seconds(1));
+      count += all().at("old").record.primary.id == primary ? 0 : 1;
+    }
+    return count;
+  }
+};
+
+TEST_F(ReplicationShutOut, AFailoverToANodeWithAFullDiskEndsOnASpare) {
+  cluster().agents.at("2").is_full = true;
+  cluster().agents.at("1").is_on = false;
+  start();
+  world_.run_for(Duration::seconds(150));
+  EXPECT_EQ(usable_on(), "3");
+}
+
+TEST_F(ReplicationShutOut, AnAppLeavesAPrimaryWithAFullDiskOnlyForABetterNode) {
+  cluster().agents.at("1").is_full = cluster().agents.at("2").is_full = true;
+  start();
+  world_.run_for(Duration::seconds(60));
+  EXPECT_EQ(usable_on(), "1");
+  cluster().agents.at("2").is_full = false;
+  world_.run_for(Duration::seconds(40));
+  EXPECT_EQ(usable_on(), "2");
+}
+
+TEST_F(ReplicationShutOut, FailedLaunchesAreTriedOnTheOtherNodeOnce) {
+  start();
+  EXPECT_EQ(switchovers_while_it_fails(600, true), 1);
+}
+
+TEST_F(ReplicationShutOut, ACrashingAppStays) {
+  start();
+  EXPECT_EQ(switchovers_while_it_fails(200, false), 0);
+  EXPECT_GT(cluster().failed_launches, 3);
+}
+
 TEST_F(ReplicationController, ACopyFollowsTheAddressOfItsNode) {
   in_store(resource("1", "2", 1));
   cluster().agents.at("1").address = "10.1.0.1";

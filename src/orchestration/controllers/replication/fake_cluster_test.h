@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+
 #include <algorithm>
 
 #include "orchestration/controllers/replication/api.h"
@@ -92,8 +94,9 @@ class FakeCluster : public operations::Store {
   }
 
   void submit(const core::Event& event) {
-    core::Effects ignored;
-    core_->step(event, ignored);
+    core::Effects effects;
+    core_->step(event, effects);
+    effects_.insert(effects_.end(), effects.begin(), effects.end());
     // The master has not noticed anything, and answers the core's question about that task.
     if (const auto* lost = std::get_if<core::Update>(&event); lost != nullptr && lost->agent_gone) {
       lane_.post([this, task = lost->task_id, agent = lost->agent_id] {
@@ -102,6 +105,29 @@ class FakeCluster : public operations::Store {
     }
   }
 
+  // Offers that agent, and ends each task that is launched on it.
+  void fail_launch(const std::string& agent, bool never_began) {
+    core::Offer offer{"offer", agent, agent, {}, {}};
+    offer.scalars.add("cpus", 1000);
+    offer.scalars.add("mem", 1'000'000);
+    submit(core::Tick{lane_.now()});
+    submit(core::Offers{lane_.now(), {offer}});
+    for (; !effects_.empty(); effects_.pop_front()) {
+      if (const auto* store = std::get_if<core::Store>(&effects_.front())) {
+        submit(core::Stored{lane_.now(), store->serial});
+      } else if (const auto* accept = std::get_if<core::Accept>(&effects_.front())) {
+        core::Update failed{lane_.now(), accept->apps.at(0).tasks.at(0).task_id,
+                            agent,       core::TaskState::failed,
+                            "",          "",
+                            ""};
+        failed.never_began = never_began;
+        submit(failed);
+        ++failed_launches;
+      }
+    }
+  }
+
+  int failed_launches = 0;
   std::map<std::string, FakeAgent> agents;
   std::optional<Controller> controller;
   std::map<std::string, Bytes> stored;
@@ -211,6 +237,7 @@ class FakeCluster : public operations::Store {
   http::Server master_;
   NodeLinks links_;
   std::optional<core::Core> core_;
+  std::deque<core::Effect> effects_;  // only fail_launch() acts on them
 };
 
 class ReplicationController : public testing::Test {

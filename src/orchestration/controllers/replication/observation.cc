@@ -103,15 +103,24 @@ const placement::Node* Controller::recent_node(const Tracked& one,
   return node_of(member);
 }
 
-// A standby reserves no CPU or memory, so a failover can lead to a full node.
+// A standby reserves nothing but its copy, so a failover can lead to a node that cannot run the
+// apps.
 void Controller::switch_if_shut_out(Tracked& one) {
   const placement::Node* primary = recent_node(one, one.record.primary);
   const placement::Node* standby = recent_node(one, one.record.standby);
   const Users users = users_of(one.record);
+  const bool is_running = is_any_running(users);
+  one.has_tried_both &= !is_running;
+  // The app may be at fault, so no running one is stopped for that.
+  const bool fails = !is_running && !one.has_tried_both &&
+                     do_launches_fail(core_, users, one.record.primary.id, now());
+  needs_recent_nodes_ |= fails;
   if (primary == nullptr || standby == nullptr || one.record.sync != replication::Sync::current ||
-      !is_app_shut_out(core_, users, *primary) || !could_run_all(core_, users, *standby)) {
+      (!fails && !is_app_shut_out(core_, users, *primary)) ||
+      !could_run_all(core_, users, *standby)) {
     one.fitted_at = now();
   } else if (now() - one.fitted_at >= shut_out_patience) {
+    one.has_tried_both |= fails;
     switch_over(one.record.id);  // it lasts, although the apps that stop for it make room
   }
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/placement/filters.h"
 
@@ -62,6 +63,14 @@ bool has_room(const placement::Node& node, const Users& users) {
   return node.available({}, "cpus") >= cpus && node.available({}, "mem") >= mem;
 }
 
+// As its first instance there. A cordon does not keep an app from its copy.
+bool fits(const core::Core& core, const core::App& app, const placement::Node& node) {
+  placement::Request request = core::request_for(app, core::Instance());
+  request.required_agent = node.id;
+  request.overrides_cordon = true;
+  return !placement::check({request, placement::Peers(), core.occupancy(), core.matches()}, node);
+}
+
 }  // namespace
 
 bool holds_any(const Resource& record, const std::string& name_space,
@@ -98,17 +107,29 @@ bool is_aliased(const NodeLinks& links, const Resource& record) {
 
 bool is_app_shut_out(const core::Core& core, const Users& users, const placement::Node& node) {
   return std::ranges::any_of(users, [&](const core::Core::Entry* one) {
-    return one->tasks_on.empty() && !one->waiting.empty() &&
-           (node.available({}, "cpus") < one->app.cpus_milli ||
-            node.available({}, "mem") < one->app.mem_milli ||
-            !placement::meets(one->app.constraints, *node.attributes, core.matches()));
+    return one->tasks_on.empty() && !one->waiting.empty() && !fits(core, one->app, node);
+  });
+}
+
+bool is_any_running(const Users& users) {
+  return std::ranges::any_of(users, [](const core::Core::Entry* one) {
+    return std::ranges::any_of(one->instances, [](const auto& instance) {
+      return instance.second.phase == core::Phase::running;
+    });
+  });
+}
+
+bool do_launches_fail(const core::Core& core, const Users& users, const std::string& node,
+                      Instant now) {
+  return std::ranges::any_of(users, [&](const core::Core::Entry* one) {
+    return one->app.instances > 0 && core.machines().cannot_begin(one->app.name, node, now);
   });
 }
 
 bool could_run_all(const core::Core& core, const Users& users, const placement::Node& node) {
   return node.availability == placement::Availability::active && has_room(node, users) &&
          std::ranges::all_of(users, [&](const core::Core::Entry* one) {
-           return placement::meets(one->app.constraints, *node.attributes, core.matches());
+           return one->app.instances == 0 || fits(core, one->app, node);
          });
 }
 

@@ -39,7 +39,7 @@ std::string copy_in_words(const replication::Member& member,
 std::string why_unreliable(const Controller& controller, const replication::Member& standby) {
   const placement::Node* node = controller.node_of(standby);
   if (node != nullptr && node->availability == placement::Availability::full) {
-    return standby.name + " is out of disk space, so no app could fail over to its copy";
+    return standby.name + " is out of disk space, so no app could start on its copy";
   }
   return node != nullptr && node->is_emptied
              ? fmt::format(

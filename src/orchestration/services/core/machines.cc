@@ -106,6 +106,15 @@ bool Machines::avoids(const std::string& app, const std::string& agent, Instant 
   return machine != machines_.end() && avoids(machine->second, who_is(app), now);
 }
 
+bool Machines::cannot_begin(const std::string& app, const std::string& agent, Instant now) const {
+  if (!avoids(app, agent, now)) {
+    return false;
+  }
+  const std::map<std::string, Failure>& failures = machines_.at(agent).failures;
+  const auto failure = failures.find(who_is(app));
+  return failure != failures.end() && !failure->second.had_begun;
+}
+
 std::vector<std::string> Machines::avoided(const std::string& app, Instant now) const {
   std::vector<std::string> names;
   const std::string who = blamed_.empty() ? "" : who_is(app);

@@ -36,6 +36,8 @@ class Machines {
   void recovered(const std::string& agent, const std::string& app);
 
   bool avoids(const std::string& app, const std::string& agent, Instant now) const;
+  // It avoids that one, because what it launched there could not even begin.
+  bool cannot_begin(const std::string& app, const std::string& agent, Instant now) const;
   // The names of those that it avoids.
   std::vector<std::string> avoided(const std::string& app, Instant now) const;
   // Whether one is known that the app does not avoid.
