@@ -52,17 +52,24 @@ def git(*words):
     return done.stdout.strip()
 
 
-def released_commits():
-    """The newest first. A heading of CHANGELOG.md is `## X.Y.Z, NAME (DATE, commit COMMIT)`."""
+def releases():
+    """Commits by version, the newest first. A heading of CHANGELOG.md is `## X.Y.Z, NAME (DATE, commit COMMIT)`."""
     with open(os.path.join(ROOT, 'CHANGELOG.md')) as f:
         headings = [line for line in f if re.match(r'## \d', line)]
-    commits = []
+    commits = {}
     for heading in headings:
-        named = re.search(r', commit ([0-9a-f]{7,40})\)$', heading.rstrip())
+        named = re.match(r'## ([\d.]+),.*, commit ([0-9a-f]{7,40})\)$', heading.rstrip())
         if not named:
             raise Failed(f'CHANGELOG.md names no commit in "{heading.strip()}"')
-        commits.append(whole_name(named.group(1)))
+        commits[named.group(1)] = whole_name(named.group(2))
     return commits
+
+
+def released_commits():
+    """Of the releases before this version."""
+    with open(os.path.join(ROOT, 'CMakeLists.txt')) as f:
+        own = re.search(r'project\(synod VERSION (\S+)', f.read()).group(1)
+    return [commit for version, commit in releases().items() if version != own]
 
 
 def whole_name(commit):

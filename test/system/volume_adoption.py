@@ -8,7 +8,7 @@ import sys
 from cluster import Cluster, Failed, wait_for
 from image_registry import Image, shell_files
 from residents import call
-from upgrade import released_program
+from upgrade import released_program, releases
 from volume_commands import App
 
 
@@ -38,7 +38,7 @@ def main():
     parser.add_argument('--synod', required=True)
     parser.add_argument('--old', help='the program of 0.7.0; else it is built')
     options = parser.parse_args()
-    options.old = options.old or released_program('d54d385c')
+    options.old = options.old or released_program(releases()['0.7.0'])
     with Cluster(options.old, coordinators=1, masters=1, agents=2, services=1) as cluster:
         image = os.path.join(cluster.directory, 'layout')
         Image({'Cmd': ['/bin/sh']}, [shell_files('sleep')]).write_layout(image)
