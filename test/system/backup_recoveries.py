@@ -224,6 +224,32 @@ def an_ended_command_is_not_run_again(rig):
         rig.synod('delete tool/db; synod delete tool/exit0; synod delete tool/exit1')
 
 
+def a_running_command_is_waited_for(rig):
+    """The command's name comes before the app's."""
+    rig.apply(mounting('/tool/web', 'h2', 'steps'))
+    rig.laptop.write('/srv/migrate', 'echo ran >>/v/steps/runs; until [ -e /v/steps/go ]; do sleep 0.2; done')
+    rig.laptop.shell('(synod run --like tool/web --name tool/migrate -- "$(cat /srv/migrate)" && touch migrated) '
+                     '>/dev/null 2>&1 &')
+    try:
+        inside(rig, 'tool/web', 'cat /v/steps/runs')
+        task = task_of(rig, 'tool/web')
+        for name in 'tool/web', 'tool/migrate':
+            printed = rig.synod(f'volume backup {name} early.tar --timeout 5s', code=4)
+            demand('tool/migrate still uses the volumes' in printed, printed)
+        demand(task_of(rig, 'tool/web') == task, 'the app was stopped meanwhile')
+        listed = rig.laptop.shell(f'curl -sSk -H "Authorization: Bearer {rig.tokens["admin"]}" '
+                                  f'"https://{rig[1].address}:5050/synod/v1/stored-volumes?targets=true"')
+        names = [row['name'] for row in json.loads(listed)['targets'] if 'steps' in row['volumes']]
+        demand(names == ['tool/web'], f'a scheduled backup would have the name {names}')
+        rig.laptop.shell('synod volume backup tool/web steps.tar >said 2>&1 & '
+                         'until grep -q "still uses" said; do sleep 0.2; done; '
+                         'synod exec tool/web -- sh -c "touch /v/steps/go"; wait $! || { cat said; exit 1; }')
+        eventually(lambda: rig.laptop.shell('test -e migrated'), 20)
+        demand(inside(rig, 'tool/web', 'cat /v/steps/runs') == 'ran', 'it ran twice')
+    finally:
+        rig.synod('delete tool/web; synod delete tool/migrate || true')
+
+
 def deploy_projects(rig):
     """On h3. Their global services read the volume that they share, or write to it."""
     def service(*volumes, **more):
@@ -259,6 +285,7 @@ def test(rig, check):
     rig.up(control=1, workers=2)
     check('a project that is down gets each copy back', a_project_that_is_down_gets_each_copy_back, rig)
     check('an ended command is not run again', an_ended_command_is_not_run_again, rig)
+    check('a running command is waited for', a_running_command_is_waited_for, rig)
     deploy_projects(rig)
     deploy(rig)
     check('a move leaves the global app its volume', a_move_leaves_the_global_app_its_volume, rig)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "orchestration/services/core/eviction/at_most_once.h"
 #include "server/calls/services_client.h"
 
 namespace synod::cli {
@@ -82,6 +83,8 @@ json::Value run_like(const json::Value& model, json::Value run) {
     });
   };
   run.set("files", kept_and_added(model["files"], is_not_replaced, run["files"]));
+  run.set("labels", overridden_by(json::Value::object(), run["labels"])
+                        .set(services::core::like_label, model["id"]));
   if (!model["container"].is_null()) {
     run.set("container", container_like(model["container"], run["container"]));
   }

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "orchestration/services/core/eviction/at_most_once.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"
 #include "platform/base/text/strings.h"
@@ -13,6 +14,9 @@ namespace {
 
 // A shared volume is saved with the app that says how. The lowest comes first.
 int backup_rank(const core::App& app) {
+  if (app.labels.contains(core::like_label)) {
+    return 3;  // no restore would look for that name
+  }
   const auto mode = app.labels.find("backup.mode");
   const auto any = app.labels.lower_bound("backup.");
   if (any == app.labels.end() || !any->first.starts_with("backup.") ||

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/volumes/restarts.h"
+#include "orchestration/services/core/eviction/at_most_once.h"
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
@@ -30,6 +32,26 @@ std::string eviction_wait(const core::Core& core, const Operation& operation, co
     }
   }
   return "";
+}
+
+std::string name_for_caller(const Operation& operation, const core::App& app,
+                            const std::string& place) {
+  return !operation.is_restricted || access::top_of(place) == access::top_of(operation.place)
+             ? core::shown_name(app)
+             : "an app of another namespace";
+}
+
+// A suspension would run such a command twice. The operation's own app may also be a server that
+// only has `restartPolicy: never`, and would never end.
+void find_running_commands(const core::Core& core, const Operation& operation, View* view) {
+  for (const Restart& one : restarts_of(core, operation)) {
+    const core::App& app = core.apps().at(one.app).app;
+    if (core::runs_once(app) &&
+        (one.app != operation.app || app.completes || core::runs_at_most_once(app) ||
+         app.labels.contains(core::like_label))) {
+      view->running_job = name_for_caller(operation, app, "/" + one.app);
+    }
+  }
 }
 
 // Whether the instance has one of the operation's volumes, and is not suspended for it.
@@ -72,12 +94,11 @@ void find_unplanned_users(const core::Core& core, Operation operation, View* vie
     for (const auto& [index, instance] : entry.instances) {
       const Mounter one = mounter_of(core, entry, core::place_of(index));
       if (is_unplanned_user(operation, one) && (!operation.is_live || one.ends_by_itself)) {
-        const bool is_shown = !operation.is_restricted ||
-                              access::top_of(one.place) == access::top_of(operation.place);
-        const bool ends = one.ends_by_itself || (instance.phase != core::Phase::running &&
-                                                 lacks_volume(core, operation, one));
+        const bool ends =
+            one.ends_by_itself || (one.has_task && core::runs_once(entry.app)) ||
+            (instance.phase != core::Phase::running && lacks_volume(core, operation, one));
         (ends ? view->running_job : view->new_user) =
-            is_shown ? core::shown_name(entry.app) : "an app of another namespace";
+            name_for_caller(operation, entry.app, one.place);
       }
     }
   }
@@ -152,6 +173,7 @@ View view_of(const core::Core& core, const Operation& operation) {
   }
   if (operation.step == Step::stopping) {
     view.eviction_wait = eviction_wait(core, operation, view);
+    find_running_commands(core, operation, &view);
   }
   if (operation.step == Step::stopping || operation.step == Step::copying) {
     find_unplanned_users(core, operation, &view);

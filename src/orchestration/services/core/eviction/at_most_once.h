@@ -5,6 +5,9 @@
 
 namespace synod::services::core {
 
+// Of the temporary app of `synod run --like`.
+inline constexpr char like_label[] = "synod.like";
+
 // A second run of a migration may do harm, so no fault of its machine causes one.
 inline bool runs_at_most_once(const App& app) {
   return app.restart == RestartPolicy::never && !app.global &&
