@@ -27,6 +27,15 @@ def running(script, **more):
     return {**BOX, 'command': ['sh', '-c', f'{script}; {MAIN}'], **more}
 
 
+def volumes_of_an_image_are_warned_of(rig):
+    services = {'data': {**BOX, 'volumes': ['v:/v']}, 'tool': {**BOX, 'volumes_from': ['data:ro']}}
+    rig.laptop.write('/srv/from.json', json.dumps({'services': services, 'volumes': {'v': {}}}))
+    for words in 'up -d', 'config':
+        said = rig.synod(f'compose -f /srv/from.json -p from --group /shop/from {words}', user='ann')
+        demand('tool does not get the VOLUMEs of the image of data' in said, said)
+    rig.synod('compose -f /srv/from.json -p from --group /shop/from down -v', user='ann')
+
+
 def network_stays_in_its_namespace(rig):
     own = deploy(rig, 'shop/data', {'db': running('echo shop >/index.html; httpd')})
     tool = deploy(rig, 'shop/tool', {'a': BOX}, networks={'default': {'external': True, 'name': 'data_default'}})
@@ -183,6 +192,7 @@ def test(rig, check):
         says('up -d', '', 'other')
     rig.laptop.write('/srv/site.json', json.dumps({'services': {'a': BOX, 'b': BOX}}))
     check('it spans machines', says, 'up -d', 'spans 2 machines')
+    check("volumes_from warns of an image's volumes", volumes_of_an_image_are_warned_of, rig)
     check('any user may ping', says, 'exec -T a sh -c "cat /proc/sys/net/ipv4/ping_group_range"', '65535')
     check('stopped containers keep what is copied to them', keeps_files)
     check('whoever may change one service may restart it', one_app_is_enough)

@@ -205,6 +205,15 @@ std::vector<std::string> warnings_of(const OpenProject& open,
   if (!translation.ignored.empty()) {
     warnings.push_back(fmt::format("ignored keys: {}", fmt::join(translation.ignored, ", ")));
   }
+  // Only agents read images, so it is not known here whether one has a VOLUME.
+  for (const compose::Node& service : open.project.model["services"].children) {
+    for (const compose::Node& entry : service["volumes_from"].children) {
+      warnings.push_back(fmt::format(
+          "volumes_from: {0} does not get the VOLUMEs of the image of {1}. If it needs one, mount "
+          "a named volume at that path in {1}",
+          service.key, entry.text.substr(0, entry.text.find(':'))));
+    }
+  }
   for (const std::string& service : translation.with_docker_socket) {
     warnings.push_back(
         service +

@@ -287,7 +287,7 @@ constexpr Key rows[] = {
     {"services.*.volumes.*.volume.subpath", text, honored,
      "Of a local named volume. A missing directory is created."},
     {"services.*.volumes_from", texts, honored,
-     "Bind mounts and named volumes of another service."},
+     "Bind mounts and named volumes of another service, but not its image's `VOLUME`s."},
     {"services.*.working_dir", text},
     {"networks", named},
     {"networks.*", section},
