@@ -5,7 +5,7 @@ import sys
 from typing import Any
 
 from compose_rig import image_of
-from machines import sandbox
+from machines import faults, sandbox
 from machines.checks import demand, eventually
 from machines.manual import apps
 
@@ -184,6 +184,42 @@ def revoked(rig: Any) -> None:
     ann(rig, forwarding('box :81', f'curl -sS $at; {revoke}; curl -s $at || wait $! || echo it has ended'), 'has ended')
 
 
+def a_node_is_cut_off(rig: Any) -> None:
+    """The laptop loses the master that relays its sessions, and h4 all others. Quiet and slow sessions outlast that."""
+    rig.join(rig.boot(4), 'worker')
+    rig.apply(*({**BOX, 'id': f'/shop/{name}', 'constraints': [['hostname', 'LIKE', node]]}
+                for name, node in (('far', 'h4'), ('near', 'h1'))))
+    login = f'export SYNOD_TOKEN={rig.tokens["admin"]}'
+
+    def start(machine: Any, name: str, script: str) -> None:
+        machine.shell(f'{login}; (set +e -o pipefail; {script}; echo "exit $?") >{name}.out 2>&1 </dev/null &')
+
+    def ends(machine: Any, name: str, code: int, has: str) -> None:
+        printed = eventually(lambda: machine.shell(f'cat {name}.out; grep -q ^exit {name}.out'), 120)
+        demand(has in printed and f'exit {code}\n' in printed, f'{name}: {printed}')
+
+    def after(file: str) -> str:
+        return f'until [ -e {file} ]; do sleep 1; done'
+    rig.synod('exec shop/far -- busybox truncate -s 100G /www/huge')
+    start(rig[1], 'quiet', f'synod exec shop/near -- sh -c "echo begun; {after("/go")}; echo patient"')
+    start(rig[1], 'slow', f'synod exec shop/near -- busybox head -c 50000000 /dev/zero | ({after("go")}; wc -c)')
+    eventually(lambda: rig[1].shell('grep begun quiet.out'))
+    start(rig.laptop, 'exec', 'synod exec shop/far -- sh -c "echo begun; sleep 9999"')
+    start(rig.laptop, 'cp', f'synod cp shop/far:/www/huge - | (head -c 1 >first; {after("cut")}; wc -c)')
+    eventually(lambda: rig.laptop.shell('grep begun exec.out; test -s first'))
+    faults.cut(rig, 'h4,laptop')
+    rig.laptop.shell('touch cut')
+    start(rig[1], 'late', 'synod cp shop/far:/www late')
+    start(rig[1], 'logs', 'synod logs shop/far')
+    ends(rig.laptop, 'cp', 1, "the task's node has not answered")
+    ends(rig.laptop, 'exec', 125, "the task's node has not answered")
+    ends(rig[1], 'late', 3, "the task's node does not answer")
+    ends(rig[1], 'logs', 3, 'cannot be reached')
+    rig[1].shell(f'{login}; synod exec shop/near -- sh -c "touch /go"; touch go')
+    ends(rig[1], 'quiet', 0, 'patient')
+    ends(rig[1], 'slow', 0, '50000000')
+
+
 def test(rig: Any, check: Any) -> None:
     rig.up()
     rig.registry.push('library/busybox', 'latest', image_of(
@@ -193,7 +229,7 @@ def test(rig: Any, check: Any) -> None:
     rig.synod('acl grant ann enter /shop; synod acl grant pia enter /pay')
     check('another team is denied', denied, rig, 'pia', 'no task')
     for part in (contexts, ports, a_failover, watches, runs_attached, runs_like_a_crashing_app, copies, debugs, routes,
-                 audited, revoked):
+                 audited, revoked, a_node_is_cut_off):
         check(part.__name__, part, rig)
 
 

@@ -92,7 +92,11 @@ class Copier {
       for (const char* user : {"0:0", ""}) {
         tar_ = tar;
         user_ = user;
-        if ((prefers_root || user_.empty()) && has_directory("/")) {
+        if (!prefers_root && !user_.empty()) {
+          continue;
+        }
+        SYNOD_TRY_ASSIGN(const bool works, has_directory("/"));
+        if (works) {
           return {};
         }
       }
@@ -129,7 +133,7 @@ class Copier {
     if (from.path == "-") {
       return in_container({tar_, "-xf", "-", "-C", to.path}, STDIN_FILENO, true);
     }
-    const bool is_directory = has_directory(to.path);
+    SYNOD_TRY_ASSIGN(const bool is_directory, has_directory(to.path));
     if (std::error_code ignored; !is_directory && to.path.ends_with('/') &&
                                  !std::filesystem::is_directory(from.path, ignored)) {
       return Error{ErrorCode::not_found, "the container has no directory " + to.path};
@@ -181,11 +185,29 @@ class Copier {
     return exec_in(session, target, task_, {command, has_input, false, {}, user_});
   }
 
-  bool has_directory(const std::string& path) const {
+  // The probe's own message is not shown, and a silent node must not pass for a missing directory.
+  Result<bool> has_directory(const std::string& path) const {
+    const int exit = probe(path);
+    SYNOD_TRY(exit == exit_not_run ? check_node_answers() : Status());
+    return exit == 0;
+  }
+
+  Status check_node_answers() const {
+    Session session;
+    SYNOD_TRY_ASSIGN(const Target target, find_target(session, call_.cluster));
+    SYNOD_TRY_ASSIGN(const json::Value task, find_any_task(session, target, task_));
+    const auto agent = TaskAgent::reach(session, target, task);
+    return agent.ok() || agent.error().code != ErrorCode::unreachable
+               ? Status()
+               : with_context("the task's node does not answer", agent.error());
+  }
+
+  int probe(const std::string& path) const {
     const machine::Descriptor nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
     const Redirection output(STDOUT_FILENO, nowhere.get());
     const Redirection errors(STDERR_FILENO, nowhere.get());
-    return execute({tar_, "-cf", "/dev/null", "-C", path, "/dev/null"}, false).value_or(1) == 0;
+    return execute({tar_, "-cf", "/dev/null", "-C", path, "/dev/null"}, false)
+        .value_or(exit_not_run);
   }
 
   Status in_container(const std::vector<std::string>& command, int file, bool is_input) {

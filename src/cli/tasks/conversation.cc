@@ -18,6 +18,9 @@ using ::mesos::v1::agent::Response;
 constexpr Duration begin_timeout = Duration::seconds(20);
 constexpr Duration end_timeout = Duration::seconds(365 * 24 * 3600);
 constexpr Duration heartbeat = Duration::seconds(30);
+// An agent sends a heartbeat every 30 s, also for a process that writes nothing.
+constexpr Duration agent_silence_max = Duration::seconds(90);
+constexpr Duration silence_step = Duration::seconds(5);
 constexpr std::size_t input_unsent_max = 256 << 10;
 
 // Of a status as wait(2) gives it.
@@ -177,10 +180,12 @@ void Conversation::open(const Call& call, std::function<void()> begun) {
   consumer.on_head = [this, begun = std::move(begun)](const http::Response& head) {
     refused_ = head.status == 200 ? 0 : head.status;
     if (refused_ == 0) {
+      watch_silence();
       begun();
     }
   };
   consumer.on_body = [this](ByteView piece) {
+    silent_for_ = {};
     refused_ == 0 ? take(piece) : static_cast<void>(refusal_ += piece);
   };
   consumer.on_end = [this](const Status& end) {
@@ -198,6 +203,25 @@ void Conversation::open(const Call& call, std::function<void()> begun) {
   };
   session_.sign(agent_.endpoint(), &request);
   output_ = client_.stream(agent_.endpoint(), std::move(request), options, std::move(consumer));
+}
+
+// A master reports a lost agent, but nobody reports the loss of that master's own node. The time in
+// which our own reader is behind must not count, as it would for CallOptions::silence_max.
+void Conversation::watch_silence() {
+  session_.lane().after(silence_step, scope_.wrap([this] {
+    if (output_ == nullptr || (connection_ != nullptr && heard_all_)) {
+      return;
+    }
+    const bool is_behind = connection_ != nullptr && connection_->buffered() != 0;
+    silent_for_ = is_behind ? Duration() : silent_for_ + silence_step;
+    if (silent_for_ < agent_silence_max) {
+      return watch_silence();
+    }
+    failed_ =
+        Error{ErrorCode::unreachable, "the task's node has not answered for " +
+                                          std::to_string(agent_silence_max.millis() / 1000) + " s"};
+    connection_ == nullptr ? session_.machine().stop() : connection_->close();
+  }));
 }
 
 void Conversation::take(ByteView piece) {

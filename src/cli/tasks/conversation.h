@@ -55,6 +55,7 @@ class Conversation final : private ports::StreamHandler {
   Call launch_call(const ConversationOptions& options);
   bool print(bool is_error, const std::string& data);
   void open(const Call& call, std::function<void()> begun);
+  void watch_silence();
   void take(ByteView piece);
   void send_input();
   void send(const Call& call);
@@ -82,6 +83,7 @@ class Conversation final : private ports::StreamHandler {
   std::string refusal_;  // and its text
   std::optional<Error> failed_;
   std::optional<int> exit_code_;
+  Duration silent_for_;
   bool heard_all_ = false;
   ports::Scope scope_;
 };
