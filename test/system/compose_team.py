@@ -27,6 +27,17 @@ def running(script, **more):
     return {**BOX, 'command': ['sh', '-c', f'{script}; {MAIN}'], **more}
 
 
+def a_forgotten_group_is_named(rig):
+    """The project is at /shop/site."""
+    command = 'synod compose -f /srv/site.json -p site'
+    for words in 'ps -q', 'logs', 'stop', 'kill', 'rm -f', 'down -v':
+        out = rig.laptop.attempt(f'{command} {words}', 'ann')
+        demand(out.stderr.count('pass --group /shop/site') == 1 and 'shop' not in out.stdout, out)
+    out = rig.laptop.attempt(f'{command} --group /shop/site ps -q', 'ann')
+    demand(len(out.stdout.split()) == 2 and not out.stderr, out)
+    demand('shop' not in rig.laptop.shell(f'{command} ps', 'pia'), 'another team learns of the project')
+
+
 def volumes_of_an_image_are_warned_of(rig):
     services = {'data': {**BOX, 'volumes': ['v:/v']}, 'tool': {**BOX, 'volumes_from': ['data:ro']}}
     rig.laptop.write('/srv/from.json', json.dumps({'services': services, 'volumes': {'v': {}}}))
@@ -192,6 +203,7 @@ def test(rig, check):
         says('up -d', '', 'other')
     rig.laptop.write('/srv/site.json', json.dumps({'services': {'a': BOX, 'b': BOX}}))
     check('it spans machines', says, 'up -d', 'spans 2 machines')
+    check('a forgotten --group is named', a_forgotten_group_is_named, rig)
     check("volumes_from warns of an image's volumes", volumes_of_an_image_are_warned_of, rig)
     check('any user may ping', says, 'exec -T a sh -c "cat /proc/sys/net/ipv4/ping_group_range"', '65535')
     check('stopped containers keep what is copied to them', keeps_files)

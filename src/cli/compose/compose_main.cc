@@ -135,6 +135,7 @@ int compose_main(const std::vector<std::string>& arguments) {
                 {ErrorCode::unsupported, "--ansi is auto or never, and --progress auto or plain"});
   }
   call.project.services.assign(words.begin() + 1, words.end());
+  call.warns_of_other_groups = name != "up";  // which looks for the project before it exists
   const Result<int> exit = verb->run(call);
   if (!exit.ok()) {
     static_cast<void>(fail("compose", exit.error()));

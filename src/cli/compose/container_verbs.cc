@@ -141,7 +141,9 @@ class KillVerb final : public ComposeVerb {
       return Error{ErrorCode::invalid_argument, signal_ + " is not a signal"};
     }
     SYNOD_TRY(send(call, *number));
-    return *number == ports::signal_kill ? stop_services(call) : exit_success;
+    ComposeCall again = call;
+    again.warns_of_other_groups = false;
+    return *number == ports::signal_kill ? stop_services(again) : exit_success;
   }
 
  private:

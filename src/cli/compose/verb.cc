@@ -102,6 +102,9 @@ Result<DeployedProject> find_deployed_project(Session& session, const ComposeCal
   SYNOD_TRY_ASSIGN(found.target, find_target(session, call.cluster));
   SYNOD_TRY_ASSIGN(const json::Value::Array apps,
                    identify_project(session, found.target, &found.open));
+  if (call.warns_of_other_groups) {
+    warn_of_other_groups(found.open, apps);
+  }
   for (const json::Value& app : apps) {
     if (is_of_project(app, found.open)) {
       found.services.push_back({std::string(app["labels"][compose::service_label].as_string()),

@@ -17,6 +17,7 @@ struct ComposeCall {
   TargetOptions cluster;
   ProjectFlags project;              // its `services` are the arguments
   std::vector<std::string> command;  // of `exec` and `run`
+  bool warns_of_other_groups = true;
 };
 
 class ComposeVerb {

@@ -42,6 +42,7 @@ Status remove_project(Session& session, const Target& target, OpenProject open, 
                       bool removes_volumes, std::int64_t grace_seconds) {
   compose::VolumeFacts facts;
   SYNOD_TRY_ASSIGN(facts.apps, identify_project(session, target, &open));
+  warn_of_other_groups(open, facts.apps);
   projects::DownChoices choices{{open.flags.services.begin(), open.flags.services.end()},
                                 open.flags.removes_orphans,
                                 removes_volumes,

@@ -141,6 +141,19 @@ Result<Json::Array> identify_project(Session& session, const Target& target, Ope
   return all;
 }
 
+void warn_of_other_groups(const OpenProject& open, const Json::Array& apps) {
+  std::set<std::string> groups;
+  for (const Json& app : apps) {
+    if (const projects::Key key = projects::key_of(app); key.name == open.project.name) {
+      groups.insert(key.group);
+    }
+  }
+  if (open.flags.group.empty() && !groups.empty() && !groups.contains(open.group)) {
+    fmt::print(stderr, " warning: the project {} is not deployed at {}; pass --group {}\n",
+               open.project.name, open.group, fmt::join(groups, " or --group "));
+  }
+}
+
 Result<Survey> survey_cluster(Session& session, const Target& target, OpenProject* project) {
   Survey survey;
   SYNOD_TRY_ASSIGN(survey.apps, identify_project(session, target, project));

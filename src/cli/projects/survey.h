@@ -39,4 +39,8 @@ Status check_agents_are_root(Session& session, const Target& target, const Clust
 Result<json::Value::Array> identify_project(Session& session, const Target& target,
                                             OpenProject* open);
 
+// Warns if no --group was given, and only other groups have a project of that name. The command
+// does not follow it there, because it may be another team's. `apps`: of identify_project().
+void warn_of_other_groups(const OpenProject& open, const json::Value::Array& apps);
+
 }  // namespace synod::cli
