@@ -57,6 +57,8 @@ def as_ann(rig, words, code=0):
 
 def an_app_and_its_reader_find_an_imported_volume(rig):
     rig.laptop.shell('cd; mkdir old; echo one >old/f', user='ann')
+    refusal = as_ann(rig, 'volume import orders old --agent h3', code=1)
+    demand('--for /NAMESPACE' in refusal, refusal)
     as_ann(rig, 'volume import orders old --agent h3 --for /shop')
     for _ in 'first', 'again':
         rig.apply(app('/shop/db', 'orders:/data'), app('/shop/report', 'orders:/data:ro'), user='ann')

@@ -303,11 +303,14 @@ Result<Situation> VolumeApi::situation_of(const Planning& planning) const {
   Situation situation{core_, planning.request, planning.pass, planning.facts, is_in_project_};
   situation.why_no_secrets = why_no_secrets_;
   SYNOD_TRY_ASSIGN(situation.target, find_target(situation));
-  SYNOD_TRY(may_change(planning.pass, situation.target.place));
+  const std::string advice = "name the path that is to own the volume: --for /NAMESPACE";
+  if (const Status may = may_change(planning.pass, situation.target.place); !may.ok()) {
+    const bool lacks_owner = planning.request.kind == Kind::import && planning.request.path.empty();
+    return lacks_owner ? Error{may.error().code, may.error().message + "; " + advice} : may.error();
+  }
   SYNOD_TRY(check_companions(situation));
   if (situation.is_restricted() && situation.target.place == "/") {
-    return Error{ErrorCode::invalid_argument,
-                 "name the path that is to own the volume: --for /NAMESPACE"};
+    return Error{ErrorCode::invalid_argument, advice};
   }
   return situation;
 }
