@@ -155,6 +155,18 @@ def a_project_with_a_global_writer_moves(rig):
     rig.synod('volume backup mail mail.tar', timeout=200)
 
 
+def a_project_leaves_a_drained_node(rig):
+    """The global instance there has a number that is within the app's remaining count."""
+    node = max({nodes_of(rig, 'mail/shipper')[f'mail/shipper.{number}'] for number in (1, 2)} - {'h3'})
+    rig.synod(f'volume move mail {node} --yes; synod drain {node}', timeout=200)
+    try:
+        rig.synod('volume move mail h3 --yes --timeout 30s', timeout=200)
+    finally:
+        rig.synod(f'drain --off {node}')
+    demand(inside(rig, 'mail/app', 'cat /v/log/f') == 'app', 'it has other data')
+    rig.wait_until_healthy()
+
+
 def a_project_that_has_moved_goes_back(rig):
     """No copy has both its service and the global instance of the new node."""
     inside(rig, 'news/app', 'echo later >/v/log/f')
@@ -287,6 +299,7 @@ def test(rig, check):
     check('an ended command is not run again', an_ended_command_is_not_run_again, rig)
     check('a running command is waited for', a_running_command_is_waited_for, rig)
     deploy_projects(rig)
+    check('a project leaves a drained node', a_project_leaves_a_drained_node, rig)
     deploy(rig)
     check('a move leaves the global app its volume', a_move_leaves_the_global_app_its_volume, rig)
     check('a project with a global writer moves', a_project_with_a_global_writer_moves, rig)

@@ -190,7 +190,9 @@ Status VolumeOperation::wait_until_running(const std::string& name, std::int64_t
     for (const json::Value& task : app["tasks"].items()) {
       const bool counts = instance.empty() || task["name"].as_string() == name + "." + instance;
       const std::string_view phase = task["phase"].as_string();
-      running += counts && (phase == "running" || phase == "finished" ||
+      // A global app wants no instance on a drained node, whatever its number is.
+      const bool is_unwanted = !instance.empty() && app["global"].as_bool() && phase == "resting";
+      running += counts && (phase == "running" || phase == "finished" || is_unwanted ||
                             (phase == "failed" && may_stay_failed))
                      ? 1
                      : 0;
