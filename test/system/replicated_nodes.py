@@ -195,6 +195,10 @@ def interrupted_import(rig, db):
     rig.laptop.write('/srv/late.json', json.dumps(both))
     rig.laptop.attempt('synod apply /srv/late.json --timeout 1s', 'ann')
     eventually(lambda: primary.shell('test -e /run/copied'), 120)
+    rig.synod('delete shop/late', timeout=200)
+    said = rig.synod(f'volume rm late --agent {primary.address} --yes', user='ann', code=1)
+    demand('is being converted' in said, said)  # or the copy could replace another team's new volume
+    rig.laptop.attempt('synod apply /srv/late.json --timeout 1s', 'ann')
     primary.shell('rm /usr/local/bin/cp; sync')
     primary.lose_power()
     print(f'            no write for {db.writes(standby, 60):.1f} s')

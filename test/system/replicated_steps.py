@@ -117,6 +117,20 @@ class Steps(unittest.TestCase):
         return self.script(['io/replicated_volume.sh', 'io/commit_volume.sh'], 'volumes/.upload', 'volumes/a', '', '',
                            '', 'synod', '').returncode
 
+    def test_the_original_is_not_restored_during_its_import(self):
+        """Its copy would undo the restore."""
+        def restore():
+            return self.script(['io/replicated_volume.sh', 'io/commit_volume.sh'], 'volumes/.upload', 'volumes/a', '',
+                               '', '', 'false', '')
+        self.copy_volume()
+        self.directory('volumes/.upload', {'file': 'new'})
+        self.device_step('record', imports='a')
+        self.assertIn('is being converted', restore().stderr)
+        self.assertEqual((self.work / 'volumes/a/file').read_text(), 'a')
+        self.device_step('record', imports='a', STAGE='serving')  # the import has failed
+        self.assertEqual(restore().returncode, 0)
+        self.assertEqual((self.work / 'volumes/a/file').read_text(), 'new')
+
     def test_a_restore_replaces_the_content(self):
         self.assertEqual(self.restore(), 0)
         self.assertEqual((self.device / 'a/file').read_text(), 'new')

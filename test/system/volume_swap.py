@@ -14,7 +14,8 @@ from cluster import Cluster, wait_for
 from compose_rig import expect, expect_in
 from reported import parse_options
 
-SCRIPT = pathlib.Path(__file__).resolve().parents[2] / 'src/orchestration/agent/io/commit_volume.sh'
+FOLDER = pathlib.Path(__file__).resolve().parents[2] / 'src/orchestration/agent/io'
+SCRIPT = ''.join((FOLDER / name).read_text() for name in ('replicated_volume.sh', 'commit_volume.sh'))
 STEPS = """
 step() { LEFT=$((LEFT - 1)); [ $LEFT != 0 ] || kill -9 $$; command "$@"; }
 mv() { step mv "$@"; }; cp() { step cp "$@"; }; rm() { step rm "$@"; }; sync() { step true; }
@@ -38,7 +39,7 @@ def interrupt_commits(work, synod):
             fill(work / volume, 'old')
             fill(work / upload, 'new')
             words = [upload, volume, '/shop' * (parent == 'volumes'), f'{volume}@set-aside-x' * keeps, '', 'synod']
-            code = subprocess.run(['sh', '-c', STEPS + SCRIPT.read_text(), 'commit', *words], cwd=work, check=False,
+            code = subprocess.run(['sh', '-c', STEPS + SCRIPT, 'commit', *words], cwd=work, check=False,
                                   env={**os.environ, 'LEFT': str(steps), 'PROGRAM': program}).returncode
             assert program == 'false' or (work / volume).exists(), f'no volume before step {steps}'
             yield work / volume, keeps, code == 0

@@ -45,6 +45,7 @@ swap_with() {
 exec 8<"$parent"
 flock 8 2>/dev/null || true
 [ -d "$upload" ]
+refuse_if_converting "$volume"
 if [ ! -e "$volume" ] && [ -L "$volume" ]; then
   echo "the name $name is taken by a replicated volume, which is not mounted here" >&2
   exit 1

@@ -3,6 +3,13 @@
 
 is_replicated() { [ -L "$1" ] && case $(readlink -- "$1") in /run/drbd-synod/*) ;; *) false ;; esac }
 
+# Its copy is about to replace it, which would undo this change.
+refuse_if_converting() {
+  for marker in replicas/*/"copied-${1#volumes/}"; do
+    [ ! -e "$marker" ] || { echo "${1#volumes/} is being converted to a replicated volume; repeat the command afterwards" >&2 && exit 1; }
+  done
+}
+
 # Ends the script if $1 is one. The empty directory tells the app scheduler that this was intended.
 remove_if_replicated() {
   is_replicated "$1" || return 0

@@ -133,14 +133,16 @@ replace_by_link() {
   { is_own_link "$1" || ln -sT -- "$run/live/$1" "volumes/$1"; } && sync volumes
 }
 
-# The leader has recorded the copies of step_import_volumes, or dropped them from the record. This node
-# may be the standby by now.
+# The leader has recorded the copies of step_import_volumes, or given them up. This node may be the
+# standby by now.
 finish_imports() {
   for marker in "$home"/copied-*; do
     name=${marker#"$home/copied-"}
     [ -e "$marker" ] || continue
-    case " ${IMPORTS-} " in *" $name "*) continue ;; esac
-    case " $VOLUMES " in *" $name "*) replace_by_link "$name" || return ;; esac
+    case " ${IMPORTS-} / $VOLUMES " in
+      *" $name "*/*) [ "${STAGE:?}" != importing ] || continue ;;
+      *" $name "*) replace_by_link "$name" || return ;;
+    esac
     rm -- "$marker" || return
   done
 }

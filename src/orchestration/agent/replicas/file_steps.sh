@@ -88,6 +88,8 @@ copy_and_verify() {
 # import. So a failover at any time finds either a local volume or a replicated one.
 step_import_volumes() {
   is_mounted
+  for name in $IMPORTS; do : >"$home/copied-$name"; done # nothing may restore or delete these meanwhile
+  sync -- "$home"
   mkdir -p -- "$top/imports"
   trap 'rm -rf --one-file-system -- "$top"/imports/*@partial' EXIT
   for name in $IMPORTS; do
@@ -95,9 +97,7 @@ step_import_volumes() {
     if is_own_link "$name" || [ ! -d "volumes/$name" ]; then fail "the volume $name is missing on this node"; fi
     rm -rf --one-file-system -- "$top/removed/$name" "$top/volumes/$name"
     copy_and_verify "volumes/$name" "$top/imports/$name@partial"
-    : >"$home/copied-$name"
   done
-  sync -- "$home"
   for name in $IMPORTS; do
     [ -d "$top/imports/$name" ] || mv -T -- "$top/imports/$name@partial" "$top/imports/$name"
   done

@@ -123,9 +123,11 @@ void follow_files(Resource& record, const Files& files, const Observation& seen)
            (one.second == Content::to_create || stays_local ||
             (one.second == Content::ready && files.removed.contains(one.first)));
   });
+  // In any other stage, a task may have written to an original since.
+  const bool has_all = record.stage == Stage::importing &&
+                       std::ranges::includes(files.imported, record.names(Content::to_import));
   for (auto& [name, content] : record.volumes) {
-    // In any other stage, a task may have written to the original since.
-    const bool is_imported = record.stage == Stage::importing && files.imported.contains(name);
+    const bool is_imported = has_all && content == Content::to_import;
     content = files.volumes.contains(name) || is_imported                 ? Content::ready
               : content == Content::ready && files.removed.contains(name) ? Content::to_create
                                                                           : content;

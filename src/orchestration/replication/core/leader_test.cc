@@ -37,11 +37,11 @@ TEST(ReplicationLeader, ACopyCountsOnlyIfNoTaskHasUsedTheOriginalSince) {
                           .sync = Sync::current,
                           .primary = {"a"},
                           .standby = {"b"},
-                          .volumes = {{"old", Content::to_import}},
+                          .volumes = {{"old", Content::to_import}, {"other", Content::to_import}},
                           .size_mib = 64};
     const Device device{Link::connected, Disk::up_to_date, Disk::up_to_date, true};
     const Observation seen{
-        .primary = Copy{device, {}, files}, .standby = Copy{device}, .used = {"old"}};
+        .primary = Copy{device, {}, files}, .standby = Copy{device}, .used = {"old", "other"}};
     const Resource next = decide(record, seen).next;
     return std::pair(next.stage, next.volumes.at("old"));
   };
@@ -51,6 +51,8 @@ TEST(ReplicationLeader, ACopyCountsOnlyIfNoTaskHasUsedTheOriginalSince) {
   EXPECT_EQ(next_of(Stage::serving, files), std::pair(Stage::serving, Content::to_import));
   files.is_copying = false;
   files.imported = {"old"};
+  EXPECT_EQ(next_of(Stage::importing, files), std::pair(Stage::importing, Content::to_import));
+  files.imported = {"old", "other"};
   EXPECT_EQ(next_of(Stage::serving, files), std::pair(Stage::serving, Content::to_import));
   EXPECT_EQ(next_of(Stage::importing, files), std::pair(Stage::serving, Content::ready));
 }
