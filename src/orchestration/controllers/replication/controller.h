@@ -36,8 +36,8 @@ struct Tracked {
   Instant useful_at = changed_at;
   Instant available_at = changed_at;
   Instant fitted_at = changed_at;  // since then, its apps have fitted only on the standby
-  // It has switched over for failed launches, and no app has run since. They may fail anywhere.
-  bool has_tried_both = false;
+  // It has switched over for their failed launches, and they have not run since.
+  std::set<std::string> tried_on_both = {};
   Instant switches_until = {};
   Instant imports_at = {};
   Instant changes_port_at = {};

@@ -316,14 +316,20 @@ TEST_F(ReplicationController, AnAppThatFitsOnlyOnTheStandbyMovesThere) {
 
 class ReplicationShutOut : public ReplicationController {
  protected:
-  void start() {
+  // With apps of these names, which share the volume.
+  void start(const std::vector<std::string>& names = {"shop/db"}, std::int64_t disk_milli = 0) {
     for (auto& [id, agent] : cluster().agents) {
       agent.free_cpus_milli = 1000;
     }
     in_store(resource("1", "2", 1));
-    core::Record record = app_with("db");
-    record.app.instances = 1;
-    lead_with(1, {record});
+    std::vector<core::Record> records;
+    for (const std::string& name : names) {
+      core::App& app = records.emplace_back(app_with("db")).app;
+      app.name = name;
+      app.instances = 1;
+      app.disk_milli = disk_milli;
+    }
+    lead_with(1, records);
   }
 
   // For that many seconds, the app is launched on the primary and ends at once.
@@ -362,6 +368,22 @@ TEST_F(ReplicationShutOut, AnAppLeavesAPrimaryWithAFullDiskOnlyForABetterNode) {
 TEST_F(ReplicationShutOut, FailedLaunchesAreTriedOnTheOtherNodeOnce) {
   start();
   EXPECT_EQ(switchovers_while_it_fails(600, true), 1);
+}
+
+TEST_F(ReplicationShutOut, TheRunsOfAnotherAppAreNoReasonToTryAgain) {
+  start({"shop/db", "shop/web"});
+  cluster().runs_briefly = "shop/web";
+  EXPECT_EQ(switchovers_while_it_fails(1800, true), 1);
+}
+
+TEST_F(ReplicationShutOut, AppsThatFitOnlyOneAtATimeStay) {
+  cluster().agents.at("2").free_disk_milli = 1000;
+  start({"shop/db", "shop/web"}, 1000);
+  world_.run_for(Duration::seconds(60));
+  EXPECT_EQ(usable_on(), "1");
+  cluster().agents.at("2").free_disk_milli = 2000;
+  world_.run_for(Duration::seconds(40));
+  EXPECT_EQ(usable_on(), "2");
 }
 
 TEST_F(ReplicationShutOut, ACrashingAppStays) {

@@ -36,6 +36,7 @@ struct FakeAgent {
   bool is_starting = false;  // it does not know its devices yet
   bool is_full = false;
   bool is_emptied = false;  // by a drain; it is cordoned too
+  std::int64_t free_disk_milli = 0;
 };
 
 class FakeCluster : public operations::Store {
@@ -110,24 +111,34 @@ class FakeCluster : public operations::Store {
     core::Offer offer{"offer", agent, agent, {}, {}};
     offer.scalars.add("cpus", 1000);
     offer.scalars.add("mem", 1'000'000);
+    if (auto crash = std::exchange(crash_, std::nullopt)) {
+      crash->now = lane_.now();
+      submit(*crash);
+    }
     submit(core::Tick{lane_.now()});
     submit(core::Offers{lane_.now(), {offer}});
     for (; !effects_.empty(); effects_.pop_front()) {
       if (const auto* store = std::get_if<core::Store>(&effects_.front())) {
         submit(core::Stored{lane_.now(), store->serial});
       } else if (const auto* accept = std::get_if<core::Accept>(&effects_.front())) {
-        core::Update failed{lane_.now(), accept->apps.at(0).tasks.at(0).task_id,
-                            agent,       core::TaskState::failed,
-                            "",          "",
-                            ""};
-        failed.never_began = never_began;
-        submit(failed);
-        ++failed_launches;
+        for (const core::AppLaunch& launch : accept->apps) {
+          core::Update update{
+              lane_.now(), launch.tasks.at(0).task_id, agent, core::TaskState::failed, "", "", ""};
+          if (launch.app.name == runs_briefly) {
+            crash_ = update;
+            update.state = core::TaskState::running;
+          } else {
+            update.never_began = never_began;
+            ++failed_launches;
+          }
+          submit(update);
+        }
       }
     }
   }
 
   int failed_launches = 0;
+  std::string runs_briefly;  // this app's task ends only at the next fail_launch()
   std::map<std::string, FakeAgent> agents;
   std::optional<Controller> controller;
   std::map<std::string, Bytes> stored;
@@ -155,6 +166,7 @@ class FakeCluster : public operations::Store {
         node.attributes = std::make_shared<placement::Attributes>();
         node.unreserved.scalars.add("cpus", agent.free_cpus_milli);
         node.unreserved.scalars.add("mem", 4'000'000);
+        node.unreserved.scalars.add("disk", agent.free_disk_milli);
       }
     }
     return std::make_shared<forecast::Snapshot>(made);
@@ -237,6 +249,7 @@ class FakeCluster : public operations::Store {
   http::Server master_;
   NodeLinks links_;
   std::optional<core::Core> core_;
+  std::optional<core::Update> crash_;
   std::deque<core::Effect> effects_;  // only fail_launch() acts on them
 };
 

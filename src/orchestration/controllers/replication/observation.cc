@@ -109,18 +109,19 @@ void Controller::switch_if_shut_out(Tracked& one) {
   const placement::Node* primary = recent_node(one, one.record.primary);
   const placement::Node* standby = recent_node(one, one.record.standby);
   const Users users = users_of(one.record);
-  const bool is_running = is_any_running(users);
-  one.has_tried_both &= !is_running;
+  const std::set<std::string> running = running_apps(users);
+  std::erase_if(one.tried_on_both, [&](const std::string& app) { return running.contains(app); });
+  std::set<std::string> failing =
+      apps_that_cannot_begin(core_, users, one.record.primary.id, now());
   // The app may be at fault, so no running one is stopped for that.
-  const bool fails = !is_running && !one.has_tried_both &&
-                     do_launches_fail(core_, users, one.record.primary.id, now());
+  const bool fails = running.empty() && !std::ranges::includes(one.tried_on_both, failing);
   needs_recent_nodes_ |= fails;
   if (primary == nullptr || standby == nullptr || one.record.sync != replication::Sync::current ||
       (!fails && !is_app_shut_out(core_, users, *primary)) ||
       !could_run_all(core_, users, *standby)) {
     one.fitted_at = now();
   } else if (now() - one.fitted_at >= shut_out_patience) {
-    one.has_tried_both |= fails;
+    one.tried_on_both.merge(failing);
     switch_over(one.record.id);  // it lasts, although the apps that stop for it make room
   }
 }

@@ -63,12 +63,12 @@ bool has_room(const placement::Node& node, const Users& users) {
   return node.available({}, "cpus") >= cpus && node.available({}, "mem") >= mem;
 }
 
-// As its first instance there. A cordon does not keep an app from its copy.
-bool fits(const core::Core& core, const core::App& app, const placement::Node& node) {
+// As for its first instance there. A cordon does not keep an app from its copy.
+placement::Request request_on(const placement::Node& node, const core::App& app) {
   placement::Request request = core::request_for(app, core::Instance());
   request.required_agent = node.id;
   request.overrides_cordon = true;
-  return !placement::check({request, placement::Peers(), core.occupancy(), core.matches()}, node);
+  return request;
 }
 
 }  // namespace
@@ -107,30 +107,47 @@ bool is_aliased(const NodeLinks& links, const Resource& record) {
 
 bool is_app_shut_out(const core::Core& core, const Users& users, const placement::Node& node) {
   return std::ranges::any_of(users, [&](const core::Core::Entry* one) {
-    return one->tasks_on.empty() && !one->waiting.empty() && !fits(core, one->app, node);
+    return one->tasks_on.empty() && !one->waiting.empty() &&
+           placement::check(
+               {request_on(node, one->app), placement::Peers(), core.occupancy(), core.matches()},
+               node);
   });
 }
 
-bool is_any_running(const Users& users) {
-  return std::ranges::any_of(users, [](const core::Core::Entry* one) {
-    return std::ranges::any_of(one->instances, [](const auto& instance) {
-      return instance.second.phase == core::Phase::running;
-    });
-  });
+std::set<std::string> running_apps(const Users& users) {
+  std::set<std::string> names;
+  for (const core::Core::Entry* one : users) {
+    for (const auto& [index, instance] : one->instances) {
+      if (instance.phase == core::Phase::running) {
+        names.insert(one->app.name);
+      }
+    }
+  }
+  return names;
 }
 
-bool do_launches_fail(const core::Core& core, const Users& users, const std::string& node,
-                      Instant now) {
-  return std::ranges::any_of(users, [&](const core::Core::Entry* one) {
-    return one->app.instances > 0 && core.machines().cannot_begin(one->app.name, node, now);
-  });
+std::set<std::string> apps_that_cannot_begin(const core::Core& core, const Users& users,
+                                             const std::string& node, Instant now) {
+  std::set<std::string> names;
+  for (const core::Core::Entry* one : users) {
+    if (one->app.instances > 0 && core.machines().cannot_begin(one->app.name, node, now)) {
+      names.insert(one->app.name);
+    }
+  }
+  return names;
 }
 
+// All at once, or two that need one port would take turns at switching over.
 bool could_run_all(const core::Core& core, const Users& users, const placement::Node& node) {
-  return node.availability == placement::Availability::active && has_room(node, users) &&
-         std::ranges::all_of(users, [&](const core::Core::Entry* one) {
-           return one->app.instances == 0 || fits(core, one->app, node);
-         });
+  placement::DryRun run({node}, core.occupancy().around(node.id, node.host), core.matches(), {});
+  for (const core::Core::Entry* one : users) {
+    for (std::uint32_t i = 0; !one->removed && i < one->app.instances; ++i) {
+      if (placement::Peers peers; run.place(request_on(node, one->app), &peers) == nullptr) {
+        return false;
+      }
+    }
+  }
+  return node.availability == placement::Availability::active;
 }
 
 Users Planner::group_of(const core::App& app, std::set<std::string>* names) const {

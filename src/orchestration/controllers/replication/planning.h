@@ -30,10 +30,10 @@ bool is_aliased(const NodeLinks& links, const replication::Resource& record);
 
 // Whether one of these apps has no task, and cannot get one there.
 bool is_app_shut_out(const core::Core& core, const Users& users, const placement::Node& node);
-bool is_any_running(const Users& users);
-// Before their program starts, as when the node cannot pull an image, or refuses the namespace.
-bool do_launches_fail(const core::Core& core, const Users& users, const std::string& node,
-                      Instant now);
+std::set<std::string> running_apps(const Users& users);
+// Their launches fail before the program starts, as when the node cannot pull an image.
+std::set<std::string> apps_that_cannot_begin(const core::Core& core, const Users& users,
+                                             const std::string& node, Instant now);
 bool could_run_all(const core::Core& core, const Users& users, const placement::Node& node);
 
 struct Planner {
