@@ -35,7 +35,10 @@ def test(rig: Any, check: Any) -> None:
 
     def status_names_the_quorum() -> None:
         said = rig.synod('status', code=3, timeout=120)
-        demand('no quorum' in said and rig[3].address in said and 'cluster recover' in said, said)
+        demand('no quorum' in said and rig[3].address in said, said)
+        if 'cluster recover' not in said:  # a survivor that was the leader restarts, and cannot check a login
+            demand('run synod status as root' in said, said)
+            demand('cluster recover' in (said := rig[2].shell('synod status', code=3)), said)
 
     def a_change_fails_promptly() -> None:
         began = time.monotonic()

@@ -119,7 +119,9 @@ def test(rig, check):
     server = restic_server.serve(rig)
     rig.laptop.shell('echo right >pw; echo wrong >wrong')
     repository = f'{server.url} --password-file pw'
-    rig.apply(stateful('live', command='head -c 20000000 /dev/zero >data/dump'), user='ann')
+    # On the worker, because any other node may be the one that dies.
+    rig.apply({**stateful('live', command='head -c 20000000 /dev/zero >data/dump'),
+               'constraints': [['hostname', 'LIKE', 'h4|10.0.0.4']]}, user='ann')
     check('a missing program is named', names_a_missing_program, rig, repository)
     eventually(lambda: rig.synod(f'backups enable {repository}'))
     check('the other nodes take their turns', rig.synod, 'backups now; synod backups now')
