@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 include(cmake/compiler.cmake)
 project(synod VERSION 0.8.0 LANGUAGES CXX)
 # What the program calls itself. Between releases it has the suffix -dev.
-set(SYNOD_VERSION "${PROJECT_VERSION}-dev" CACHE INTERNAL "")
+set(SYNOD_VERSION "${PROJECT_VERSION}" CACHE INTERNAL "")
 
 option(SYNOD_TESTS "build the tests" ON)
 option(SYNOD_FUZZERS "build the fuzzers (clang)" OFF)
