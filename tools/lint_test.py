@@ -193,7 +193,7 @@ class LintTest(unittest.TestCase):
         self.write('test/library.py', '')
         self.write('test/CMakeLists.txt', 'add_test(a plain.py)\nforeach(name looped)\nforeach(day upgrade)\n')
         self.write('test/unlisted.txt', 'test/manual.py  It needs a human.\n')
-        self.assertEqual([line.split(': ')[:2] for line in self.lint()[1].splitlines()],
+        self.assertEqual([line.split(': ')[:2] for line in self.lint('--no-format')[1].splitlines()],
                          [['test/upgrade.py:1', 'unlisted']])
 
     def test_a_shell_script(self):
