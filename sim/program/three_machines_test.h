@@ -103,6 +103,7 @@ class ThreeMachines {
     }
     return text;
   }
+  const std::vector<ports::Address>& schedulers() const { return schedulers_; }
   World& world() { return world_; }
   const std::vector<SimMachine*>& machines() const { return machines_; }
   // Of masters and schedulers that have exited by themselves.
@@ -120,6 +121,14 @@ class ThreeMachines {
     for (SimMachine* machine : machines_) {
       start_rest(*machine);
     }
+  }
+  void start_agent_on(SimMachine& machine) {
+    resources::AgentPlan agent;
+    agent.name = machine.name();
+    agent.coordinators = coordinators_;
+    agent.listen = {machine.address(), 5051};
+    agent.resources = "cpus:4;mem:4000;disk:10000;ports:[31000-31100]";
+    machine.start("agent", [agent](SimProcess& self) { return start_agent(self, agent); });
   }
 
  private:
@@ -166,12 +175,7 @@ class ThreeMachines {
     scheduler.kept_timeout = new_timeout();
     supervise(machine, "services",
               [scheduler](SimProcess& self) { return start_scheduler(self, scheduler); });
-    resources::AgentPlan agent;
-    agent.name = machine.name();
-    agent.coordinators = coordinators_;
-    agent.listen = {machine.address(), 5051};
-    agent.resources = "cpus:4;mem:4000;disk:10000;ports:[31000-31100]";
-    machine.start("agent", [agent](SimProcess& self) { return start_agent(self, agent); });
+    start_agent_on(machine);
   }
 
   World world_;

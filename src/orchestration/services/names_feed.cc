@@ -260,7 +260,14 @@ void NamesFeed::hear(const core::Event& event) {
       if (!offer.address.empty()) {
         sites_[offer.agent_id] = {offer.address, trait(offer, "@zone"), trait(offer, "@region")};
       }
+      if (others_ != nullptr) {
+        others_->expect(offer.agent_id);
+      }
     }
+  }
+  const auto* update = std::get_if<core::Update>(&event);
+  if (update != nullptr && update->state == core::TaskState::running && others_ != nullptr) {
+    others_->expect(update->agent_id);
   }
 }
 

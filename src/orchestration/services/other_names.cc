@@ -15,6 +15,8 @@ using names::core::Instances;
 constexpr Duration other_names_interval = Duration::seconds(5);
 // Of one framework; Mesos-DNS names no more of one kind either, since nobody could read the answer.
 constexpr char tasks_max[] = "2000";
+// One by one, between two lists of all.
+constexpr std::size_t agents_asked_max = 20;
 
 std::string host_in_pid(std::string_view pid) {
   const std::size_t at = pid.find('@');
@@ -164,8 +166,42 @@ void OtherNames::heard(std::size_t size) {
       std::max(ask_again_at_, lane_.now()) + Duration::millis(static_cast<std::int64_t>(size / 20));
 }
 
+const Instance* OtherNames::mark_present(const json::Value& agent) {
+  const std::string id(agent["id"].as_string());
+  const std::string_view pid = agent["pid"].as_string();
+  // As `synod status` calls it.
+  const std::string_view named = agent["attributes"]["name"].as_string();
+  const std::string host(named.empty() ? agent["hostname"].as_string() : named);
+  if (id.empty() || host.empty() || host_in_pid(pid).empty()) {
+    return nullptr;
+  }
+  if (const json::Value* subnet = agent["attributes"].find(names::core::subnet_attribute)) {
+    subnets_[id] = subnet->as_string();
+  }
+  return &(present_[id] = server_at(id, host, host_in_pid(pid), port_in_pid(pid)));
+}
+
+void OtherNames::expect(const std::string& agent_id) {
+  if (!expected_ || expected_->size() >= agents_asked_max || present_.contains(agent_id) ||
+      missing_.contains(agent_id) || !expected_->insert(agent_id).second) {
+    return;
+  }
+  ask("/slaves?slave_id=" + http::percent_encode(agent_id), [this](const json::Value& answer) {
+    for (const json::Value& agent : answer["slaves"].items()) {
+      if (const Instance* one = mark_present(agent)) {
+        const std::string row = names::core::other_row(one->host + ".agent");
+        const names::core::Row* before = directory_.table().find(row);
+        Instances instances = before != nullptr ? before->instances : Instances();
+        instances[one->id] = *one;
+        put(row, std::move(instances));
+      }
+    }
+  });
+}
+
 void OtherNames::heard_summary(const json::Value& summary) {
   std::map<std::string, Instances> agents;  // by name: several may share a machine
+  expected_.emplace();
   present_.clear();
   subnets_.clear();
   sources_.agents_digest(std::string(summary["agents_digest"].as_string()));
@@ -175,27 +211,18 @@ void OtherNames::heard_summary(const json::Value& summary) {
   }
   directory_.set_agent_credentials(std::move(credentials));
   for (const json::Value& agent : summary["slaves"].items()) {
-    const std::string id(agent["id"].as_string());
-    const std::string_view pid = agent["pid"].as_string();
-    // As `synod status` calls it.
-    const std::string_view named = agent["attributes"]["name"].as_string();
-    const std::string host(named.empty() ? agent["hostname"].as_string() : named);
-    if (!id.empty() && !host.empty() && !host_in_pid(pid).empty()) {
-      present_[id] = server_at(id, host, host_in_pid(pid), port_in_pid(pid));
-      agents[host][id] = present_[id];
-      if (const json::Value* subnet = agent["attributes"].find(names::core::subnet_attribute)) {
-        subnets_[id] = subnet->as_string();
-      }
+    if (const Instance* one = mark_present(agent)) {
+      agents[one->host][one->id] = *one;
     }
   }
-  std::set<std::string> missing;
+  missing_.clear();
   const std::string folder = names::core::other_row("agent") + "/";
   const names::core::Rows& rows = directory_.table().rows();
   for (auto it = rows.lower_bound(folder); it != rows.end() && it->first.starts_with(folder);
        ++it) {
     for (const auto& [id, instance] : it->second.instances) {
       if (!present_.contains(id)) {
-        missing.insert(id);
+        missing_.insert(id);
         agents[instance.host][id] = instance;
       }
     }
@@ -203,8 +230,7 @@ void OtherNames::heard_summary(const json::Value& summary) {
   for (auto& [host, instances] : agents) {
     put(names::core::other_row(host + ".agent"), std::move(instances));
   }
-  doubt(missing);
-  is_missing_some_ = !missing.empty();
+  doubt(missing_);
   for (const json::Value& framework : summary["frameworks"].items()) {
     const std::string id(framework["id"].as_string());
     if (id != sources_.own_framework() &&
@@ -218,16 +244,16 @@ void OtherNames::heard_summary(const json::Value& summary) {
 }
 
 void OtherNames::doubt(const std::set<std::string>& agents) {
-  constexpr int at_once = 20;
-  int asked = 0;
+  std::size_t asked = 0;
   for (const std::string& id : agents) {
-    if (++asked > at_once) {
+    if (++asked > agents_asked_max) {
       return;  // the others are looked at next time
     }
     ask("/slaves?slave_id=" + http::percent_encode(id), [this, id](const json::Value& answer) {
       if (!answer["slaves"].items().empty() || !answer["recovered_slaves"].items().empty()) {
         return;
       }
+      missing_.erase(id);
       const std::string folder = names::core::other_row("agent") + "/";
       std::vector<std::pair<std::string, Instances>> without;
       for (const auto& [name, row] : directory_.table().rows()) {
@@ -259,7 +285,7 @@ void OtherNames::heard_tasks(const std::string& framework, const json::Value& an
   const std::string folder = names::core::other_row(framework + ".mesos") + "/";
   std::vector<std::string> gone;
   for (const auto& [name, row] : directory_.table().rows()) {
-    if (!is_missing_some_ && name.starts_with(folder) &&
+    if (missing_.empty() && name.starts_with(folder) &&
         !tasks.contains(name.substr(folder.size()))) {
       gone.push_back(name);
     }

@@ -44,6 +44,10 @@ class OtherNames {
              names::Directory& directory, access::Voucher vouch, Sources sources);
   ~OtherNames();
 
+  // The agent shows signs of life. If it is new or has returned, it is entered before the next
+  // list comes: until then the overlay has no route to its containers.
+  void expect(const std::string& agent_id);
+
  private:
   void look();
   // The servers under one name, once their addresses are known.
@@ -51,6 +55,8 @@ class OtherNames {
   void put(const std::string& row, names::core::Instances instances);
   void ask(const std::string& target, const std::function<void(const json::Value&)>& done);
   void heard(std::size_t size);
+  // Null if the master's description is incomplete.
+  const names::core::Instance* mark_present(const json::Value& agent);
   void heard_summary(const json::Value& summary);
   void heard_tasks(const std::string& framework, const json::Value& answer);
   // Those that a list has not named.
@@ -63,7 +69,8 @@ class OtherNames {
   access::Voucher vouch_;
   const Sources sources_;
   std::map<std::string, names::core::Instance> present_;  // agents that the master has heard
-  bool is_missing_some_ = false;                          // that it had heard before
+  std::set<std::string> missing_;                         // that it had heard before
+  std::optional<std::set<std::string>> expected_;         // since the last list, if there was one
   std::map<std::string, std::string> subnets_;            // of present agents that name one
   Instant ask_again_at_;
   std::vector<std::unique_ptr<http::Call>> calls_;
