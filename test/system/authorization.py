@@ -238,6 +238,12 @@ def an_agents_audit_log_is_for_owners(story: Company) -> None:
         demand(both == [403, 200], f'{path} answers a reader and an owner {both}')
 
 
+def what_a_former_master_passes_on_may_be_repeated(story: Company) -> None:
+    both = [story.ask('agent', 'GET', '/state', {**story.as_bearer('olga'), **headers})[0]
+            for headers in ({}, {'Synod-Master-Stream': 'former'})]
+    demand(both == [403, 503], f'an agent answers a user and a former master {both}')
+
+
 def one_token_scrapes_masters_and_agents(story: Company) -> None:
     new_user(story, 'prometheus', 'see', '/')
     agent = story.olga.told('status')['agents'][0]['id']
@@ -303,6 +309,7 @@ STEPS: tuple[Callable[[Company], None], ...] = (
     a_revoked_grant_ends_the_stream, a_revoked_token_ends_the_stream, volumes_of_the_role_above_are_not_ones_own,
     who_only_sees_reads_no_definition_or_output, containers_lie_where_their_pod_does, a_refused_deletion_is_no_event,
     calls_need_what_their_paths_need, an_agents_audit_log_is_for_owners, a_refused_quota_names_who_can_set_it,
+    what_a_former_master_passes_on_may_be_repeated,
     one_token_scrapes_masters_and_agents, no_body_hides_a_change, entries_name_their_subject,
     paths_do_not_steer_the_terminal,
     frameworks_from_before_are_judged_when_access_control_begins, nobody_takes_over_the_app_scheduler)

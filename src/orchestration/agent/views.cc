@@ -121,6 +121,9 @@ Result<access::Pass, http::Response> Views::judge(const http::Request& request,
                                                   const access::Need& need) const {
   const bool for_all = need.right == access::Right::execute || need.where == access::Where::open;
   if (node_.masters_only_ && !for_all && !operators_.is_from_master(request)) {
+    if (request.headers.find(mesos::master_stream_header) != nullptr) {
+      return http::text_response(503, "The agent has left the master that passed this on\n");
+    }
     return http::text_response(
         403, "Access control is on: send this request through a master, at /synod/v1/agents/" +
                  node_.core_->agent_id() + request.path + "\n");
