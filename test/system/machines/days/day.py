@@ -197,11 +197,17 @@ class Day:
         judges.has_converged(self)
         self.drained.clear()
 
+    def end_half_done_restore(self):
+        """A restore whose node fails during the commit leaves its app stopped, and says so."""
+        for app in self.rig.ask('ps')['apps'] if 'db' in self.given_up_since else []:
+            if (app['name'], app['status']['state'], app['status']['reason']) == ('shop/db', 'Degraded', 'Suspended'):
+                self.type('synod start shop/db', 'ann')
+
     def settle(self):
         """Operators undo only what they did themselves."""
         for feature in self.features.values():
             feature.recover()
-        self.wait('convergence', self.end_maintenance)
+        self.wait('convergence', lambda: (self.end_half_done_restore(), self.end_maintenance()))
         seen = self.wait('effect', lambda: judges.commands_had_their_effect(self), 60)
         for name, value in seen.items():
             self.settings[name].settle(value)
@@ -256,8 +262,9 @@ class Day:
                 client.done.set()
             for feature in reversed(self.features.values()):
                 feature.remove()
+            set_aside = judges.set_aside_by_restores(self)
             workloads.remove(self.rig)
-            self.wait('leftovers', lambda: judges.nothing_is_left(self), 60)
+            self.wait('leftovers', lambda: judges.nothing_is_left(self, set_aside), 60)
             for feature in self.features.values():
                 feature.finish()
         except Failed as error:

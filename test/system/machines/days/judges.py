@@ -130,11 +130,17 @@ def no_write_is_lost(day):
         day.report('writes', "store has lost what its volume got from the image")
 
 
-def nothing_is_left(day):
+def set_aside_by_restores(day):
+    """They outlive their app, and are then listed as volumes of no app."""
+    return {(one['agent'], one['path']) for one in day.rig.ask('volume ls')['volumes']
+            if day.has_restored and one['state'] == 'set aside'}
+
+
+def nothing_is_left(day, set_aside):
     """After all workloads were deleted. Sandboxes, images and the history of 100 apps stay on purpose."""
     left = [one.task for one in day.heartbeats.running()]
     left += [f'the volume {one["name"]} on {one["agent"]} ({one["state"]})'
-             for one in day.rig.ask('volume ls')['volumes'] if not (day.has_restored and one['state'] == 'set aside')]
+             for one in day.rig.ask('volume ls')['volumes'] if (one['agent'], one['path']) not in set_aside]
     left += [f'{kind} CPUs on {agent["name"]}' for agent in day.rig.ask('nodes')['agents']
              for kind in ('allocated', 'reserved') if agent[kind]['cpus'] and agent['state'] != 'gone']
     for node in day.members():
