@@ -246,6 +246,9 @@ def new_addresses(rig, db):
 
 def removed_primary(rig, db):
     """It is removed before the other copy is promoted."""
+    for row in rig.ask('volume ls')['volumes']:
+        if row['state'] == 'set aside':  # the originals of earlier imports would keep a node from leaving, too
+            rig.synod(f'volume rm {row["name"]} --agent {row["agent"]} --yes')
     primary, standby = db.copies()
     primary.lose_power()
     standby.lose_power()
