@@ -16,6 +16,7 @@
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/containerizer/volumes/alias.h"
+#include "orchestration/mesos/internal.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/volume_labels.h"
 #include "orchestration/translate/amounts.h"
