@@ -94,6 +94,10 @@ def during_an_upgrade(machines, old, new, upgraded):
         os.makedirs(os.path.join(volume, 'table'))
         expect('leave with data', machines.on(2, *leave, code=1), 'volumes/rows')
         shutil.rmtree(volume)
+        if subprocess.run([old, 'ensemble', '--help'], capture_output=True, check=False).returncode:
+            # The scheduler of 0.4.0 cannot say which apps have data here.
+            expect('leave without the scheduler\'s answer', machines.on(2, *leave, code=3), 'of its own release')
+            install(old, programs[2])
     expect('leave', machines.on(2, *leave), 'has left')
     await_all_on_the_first(machines)
 
