@@ -19,6 +19,7 @@
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 #include "server/session/session.h"
 
 namespace synod::cli {

@@ -4,6 +4,7 @@
 
 #include <random>
 
+#include "coordination/coordinator/config/zoo_config.h"
 #include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/journal/same_founding.h"
 #include "coordination/etcdwire/snapshot_file.h"

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "network/names/calls/tally.h"
+#include "platform/base/bytes.h"
 #include "platform/base/result.h"
 
 namespace synod::names::calls {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
 
 namespace synod::master {

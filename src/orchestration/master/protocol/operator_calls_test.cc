@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/master.pb.h"
 
 namespace synod::master {

@@ -2,6 +2,7 @@
 
 #include "orchestration/mesos/internal.h"
 #include "orchestration/mesos/lease.h"
+#include "orchestration/mesos/master_extras.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/splice.h"
 #include "orchestration/mesos/v1.h"

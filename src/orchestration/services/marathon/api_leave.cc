@@ -4,6 +4,7 @@
 
 #include "orchestration/services/core/eviction/drain.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/storage/replicated.h"
 #include "orchestration/services/explain/forecast_view.h"
 #include "orchestration/services/explain/loss_view.h"

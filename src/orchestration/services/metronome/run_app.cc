@@ -4,6 +4,7 @@
 #include <array>
 
 #include "orchestration/services/core/failover/lost_nodes.h"
+#include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/app_limits.h"
 #include "orchestration/services/spec/failover/fields.h"
