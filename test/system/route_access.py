@@ -167,6 +167,8 @@ class Site(Company):
         self.task = wait_for('the task', lambda: next(
             (task for task in self.get(self.leader, '/tasks')['tasks']
              if task['id'].startswith('shop_web') and task['state'] == 'TASK_RUNNING'), None))
+        # A new scheduler answers 503 here for up to a second, to every caller.
+        wait_for('the certificates', lambda: ask(self.services(), 'GET', '/synod/v1/certificates', None, '')[0] == 200)
 
     def get(self, address: str, path: str) -> dict:
         status, text = ask(address, 'GET', path, None, self.env.get('SYNOD_TOKEN', ''))
