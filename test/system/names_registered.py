@@ -17,7 +17,7 @@ import urllib.request
 
 from kazoo.client import KazooClient
 from kazoo.exceptions import NoAuthError, NoNodeError
-from kazoo.security import make_acl
+from kazoo.security import OPEN_ACL_UNSAFE, make_acl
 
 from cluster import Cluster, Failed, wait_for
 from names import demand, leader, pids
@@ -143,8 +143,27 @@ def access_control_protects_them(cluster, zk):
     login('pay/web')
     zk.create('/services/web.pay/itself', b'{}')
     demand(is_closed('/services/web.shop'), 'another namespace may write')
+    other_teams_trees_are_closed(cluster, zk)
+    put(cluster, {**APP, 'instances': 1})
+    wait_for('the entries to return', lambda: is_closed('/services/web.shop'))
     cluster.run('acl', 'open')
     wait_for('the entries to be open again', lambda: not is_closed('/services/web.shop'))
+
+
+def other_teams_trees_are_closed(cluster, zk):
+    """The scheduler writes for an app only where the app's tasks could."""
+    def register(root):
+        put(cluster, {**APP, 'instances': 1, 'labels': {'discovery.nerve': root, 'discovery.serverset': f'/z{root}'}})
+        wait_for('the entry outside that tree', lambda: entries(zk, f'/z{root}/web.shop'))  # it is written last
+    cluster.run('acl', 'grant', 'pia', 'change', '/pay')
+    register('/pay/new')
+    demand(not zk.exists('/pay'), "a label has created another team's znodes")
+    zk.create('/pay/read', makepath=True, acl=[*OPEN_ACL_UNSAFE, make_acl('synod', '/shop', read=True)])
+    register('/pay/read')
+    demand(not zk.get_children('/pay/read'), "a label has written into another team's znodes")
+    zk.create('/pay/shared', acl=[*OPEN_ACL_UNSAFE, make_acl('synod', '/shop', create=True)])
+    register('/pay/shared/nerve')
+    demand(entries(zk, '/pay/shared/nerve/web.shop'), 'the ACL names the app as a writer')
 
 
 def port_of(cluster, app):

@@ -174,10 +174,12 @@ bool Registrar::write(const std::string& app) {
   if (!folder.empty()) {
     stale_.insert(app);
     is_writing_ = true;
-    prepare(app, folder, [this, app, folder](const std::string& why_not) {
+    const auto done = [this, app, folder](const std::string& why_not) {
       is_writing_ = false;
       prepared(app, folder, why_not);
-    });
+    };
+    is_foreign(teams_, app, folder) ? prepare_foreign(app, folder, folder_of(folder), done)
+                                    : prepare(app, folder, done);
     return true;
   }
   if (write.parts.size() == 1 && !write.after.empty()) {

@@ -8,6 +8,7 @@
 //
 // An app gets nowhere where strangers could not write by themselves, whatever the scheduler may:
 // folders must be open to everybody, until it protects the app's own (registration_acl.h).
+// In another team's tree, an ACL must also name the app, as it must for the app's tasks.
 //
 // Entries are watched, and written again if somebody changes or removes them.
 //
@@ -24,6 +25,7 @@
 
 #include "coordination/zkclient/client.h"
 #include "network/names/directory.h"
+#include "network/names/registration_acl.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
 
@@ -43,6 +45,7 @@ class Registrar final : public DirectoryListener {
 
   // Closes entries and their folders to other writers, or opens them. The client needs a login.
   void protect(bool is_on);
+  void set_teams(const Teams& teams);
 
   void on_change(const core::Change& change) override;
   void on_replaced() override;
@@ -87,6 +90,9 @@ class Registrar final : public DirectoryListener {
   std::string record_of(const std::string& app) const;
 
   // registrar_checks.cc
+  // As prepare(), if the ACL of `above` or of one of its parents names the app as a writer.
+  void prepare_foreign(const std::string& app, const std::string& folder, const std::string& above,
+                       const Prepared& done);
   zkwire::AclList acl_of(const std::string& app) const;
   void set_acl(const std::string& app, const std::string& path,
                const std::function<void(zkwire::Code)>& done);
@@ -110,6 +116,7 @@ class Registrar final : public DirectoryListener {
   std::set<std::string> stale_;           // apps
   std::set<std::string> postponed_;       // apps
   std::set<std::string> checked_;         // entries with a watch
+  Teams teams_;
   bool is_protecting_ = false;
   bool are_acls_outdated_ = false;
   bool has_synod_scheme_ = true;

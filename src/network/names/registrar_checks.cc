@@ -23,6 +23,29 @@ void Registrar::protect(bool is_on) {
   }
 }
 
+void Registrar::set_teams(const Teams& teams) {
+  if (teams_ != teams) {
+    teams_ = teams;
+    are_acls_outdated_ = true;
+    on_replaced();
+  }
+}
+
+void Registrar::prepare_foreign(const std::string& app, const std::string& folder,
+                                const std::string& above, const Prepared& done) {
+  if (above == "/") {
+    return done("it belongs to another namespace, and no ACL there names the app as a writer");
+  }
+  client_.get_acl(above, scope_.wrap([this, app, folder, above, done](const auto& answer) {
+    if (!answer.ok() && answer.error().code != zkwire::Code::no_node) {
+      return done(to_string(answer.error()));
+    }
+    answer.ok() && names_as_writer(answer->first, app)
+        ? prepare(app, folder, done)
+        : prepare_foreign(app, folder, folder_of(above), done);
+  }));
+}
+
 zkwire::AclList Registrar::acl_of(const std::string& app) const {
   return is_protecting_ ? protected_acl(app, has_synod_scheme_) : zkwire::open_acl();
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "network/names/registrations.h"
+
 namespace synod::names {
 namespace {
 
@@ -29,6 +31,18 @@ bool is_protected_for(const zkwire::AclList& acl, const std::string& app) {
 bool everybody_may(const zkwire::AclList& acl, std::int32_t permission) {
   return std::ranges::any_of(acl, [permission](const zkwire::Acl& one) {
     return one.id.scheme == "world" && (one.perms & permission) != 0;
+  });
+}
+
+bool is_foreign(const Teams& teams, const std::string& app, const std::string& path) {
+  const std::string top = path.substr(1, path.find('/', 1) - 1);
+  return teams.contains(top) && top != app.substr(0, app.find('/')) && "/" + top != usual_root;
+}
+
+bool names_as_writer(const zkwire::AclList& acl, const std::string& app) {
+  return std::ranges::any_of(acl, [&app](const zkwire::Acl& one) {
+    return one.id.scheme == "synod" && (one.perms & zkwire::perm::create) != 0 &&
+           ("/" + app + "/").starts_with(one.id.id + "/");
   });
 }
 

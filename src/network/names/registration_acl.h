@@ -3,6 +3,8 @@
 // Purity  Functions of their arguments.
 #pragma once
 
+#include <functional>
+#include <set>
 #include <string>
 
 #include "coordination/zkwire/records.h"
@@ -15,5 +17,12 @@ zkwire::AclList protected_acl(const std::string& app, bool names_namespace);
 // Whether a znode's ACL was made from protected_acl() of this very app.
 bool is_protected_for(const zkwire::AclList& acl, const std::string& app);
 bool everybody_may(const zkwire::AclList& acl, std::int32_t permission);
+
+// The namespaces in which somebody has a grant to make changes: "shop".
+using Teams = std::set<std::string, std::less<>>;
+// Whether the znode lies in the tree of a team that is not the app's.
+bool is_foreign(const Teams& teams, const std::string& app, const std::string& path);
+// Whether the ACL names the app, or a path above it, as one that creates znodes.
+bool names_as_writer(const zkwire::AclList& acl, const std::string& app);
 
 }  // namespace synod::names

@@ -4,6 +4,7 @@
 #include <memory>
 #include <set>
 
+#include "network/names/registrations.h"
 #include "orchestration/controllers/routes/api.h"
 #include "orchestration/controllers/routes/views.h"
 #include "orchestration/services/core/names.h"
@@ -219,8 +220,9 @@ std::optional<ExposureRules::Conflict> IngressHosts::conflict_of(
     }
     if (const Route* rival = claims.conflict(route, may_change)) {
       const bool is_seen = pass.may(access::Right::see, "/" + rival->app);
-      const std::string holder =
-          is_seen ? "/" + rival->app + " has " + rival->host : "another namespace has it";
+      const char* hidden = rival->host == route.host ? "another namespace has it"
+                                                     : "it overlaps a host of another namespace";
+      const std::string holder = is_seen ? "/" + rival->app + " has " + rival->host : hidden;
       return Conflict{route.host, head + holder + ". " + how_to_assign(route)};
     }
     claims.add(route);
@@ -235,6 +237,12 @@ std::vector<std::string> IngressHosts::warnings(const core::App& app) const {
     if (!names::core::may_serve(owners_, route.host, app.name) && hosts.insert(route.host).second) {
       exposure.warnings.push_back("the ingress does not serve this app at " + route.host +
                                   ": the host is assigned to another namespace");
+    }
+  }
+  for (const std::string& root : names::roots_of(table_app(app))) {
+    if (names::is_foreign(names_.teams(), app.name, root)) {
+      exposure.warnings.push_back("the znode " + root + " belongs to another namespace: the app " +
+                                  "is registered there only if an ACL names it as a writer");
     }
   }
   for (const core::Port& port : app.ports) {

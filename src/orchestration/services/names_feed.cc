@@ -206,12 +206,22 @@ void NamesFeed::enter(zkclient::Client& client, names::RegistrarOptions options)
   departed_ = std::make_unique<names::Departed>(lane_, network_, client, directory_);
   registrar_ = std::make_unique<names::Registrar>(lane_, client, directory_, std::move(options));
   registrar_->protect(protects_entries_);
+  registrar_->set_teams(teams_);
 }
 
-void NamesFeed::protect_entries(bool is_on) {
-  protects_entries_ = is_on;
+void NamesFeed::know_rights(const access::Book& book, bool has_login) {
+  const bool is_on = book.state == access::State::on;
+  protects_entries_ = is_on && has_login;
+  teams_.clear();
+  const auto changes = [](const access::Grant& one) { return one.right >= access::Right::change; };
+  for (const auto& [place, grants] : book.places) {
+    if (is_on && place != "/" && std::ranges::any_of(grants, changes)) {
+      teams_.insert(place.substr(1, place.find('/', 1) - 1));
+    }
+  }
   if (registrar_ != nullptr) {
-    registrar_->protect(is_on);
+    registrar_->protect(protects_entries_);
+    registrar_->set_teams(teams_);
   }
 }
 

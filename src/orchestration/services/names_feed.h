@@ -25,6 +25,7 @@
 #include "network/names/registrar.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/other_names.h"
+#include "platform/access/rights.h"
 #include "platform/http/client.h"
 #include "platform/http/router.h"
 #include "platform/ports/lane.h"
@@ -60,8 +61,9 @@ class NamesFeed {
   void lead(const election::Leadership& leadership, std::set<std::string> unreadable);
   // And enters apps in the coordination service, for those who look there. Borrows the client.
   void enter(zkclient::Client& client, names::RegistrarOptions options);
-  // As Registrar::protect(), now or when it leads.
-  void protect_entries(bool is_on);
+  // For the Registrar, now or when it leads. `has_login`: its client has one.
+  void know_rights(const access::Book& book, bool has_login);
+  const names::Teams& teams() const { return teams_; }
   // And tells of what is no app.
   void tell_others(OtherNames::Endpoints coordinators, std::function<std::string()> framework,
                    std::function<void(const std::string&)> agents_digest);
@@ -111,6 +113,7 @@ class NamesFeed {
   names::Follower follower_;
   std::unique_ptr<names::Registrar> registrar_;
   bool protects_entries_ = false;
+  names::Teams teams_;
   std::unique_ptr<names::Departed> departed_;
   std::unique_ptr<OtherNames> others_;
   access::Voucher vouch_;

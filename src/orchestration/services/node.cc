@@ -346,7 +346,7 @@ Status Node::start() {
           return;
         }
         election_->need_rights(book->state == access::State::on);
-        names_.protect_entries(book->state == access::State::on && !options_.zk.digest.empty());
+        names_.know_rights(*book, !options_.zk.digest.empty());
         doors_.know(book);
         const auto pass_of = [this, &book](access::Who who) {
           if (const auto known = book->names.find(who.name); known != book->names.end()) {
