@@ -20,6 +20,7 @@ NodePaths::NodePaths(const std::string& own_directory) : directory(own_directory
   certificate = either("/etc/synod/joined.pem", "/node.pem");
   authority = either("/etc/synod/ca", "/ca");
   zoo_config = either(joined_zoo_config_path, "/c1/zoo.cfg");
+  spare_config = either("/etc/synod/spare.cfg", "/spare.cfg");
   data = either(installed_data_dir, "/c1");
   login = either(joined_login_path, "/login");
   super = either(joined_super_path, "/super");

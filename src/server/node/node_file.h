@@ -27,6 +27,7 @@ struct NodePaths {
   std::string certificate;
   std::string authority;  // the first node's directory with the root CA
   std::string zoo_config;
+  std::string spare_config;  // the operator's lines of it, while the node has no coordinator
   std::string data;
   std::string login;
   std::string super;

@@ -21,6 +21,27 @@ bool is_replaced_setting(std::string_view key) {
                              [key](std::string_view one) { return key.starts_with(one); });
 }
 
+bool is_of_join(std::string_view line) {
+  constexpr std::string_view keys[] = {"dataDir",
+                                       "myid",
+                                       "standaloneEnabled",
+                                       "reconfigEnabled",
+                                       "synod.rights",
+                                       "secureClientPort",
+                                       "sslQuorum",
+                                       "ssl.keyStore.location",
+                                       "ssl.trustStore.location",
+                                       "ssl.quorum.keyStore.location",
+                                       "ssl.quorum.trustStore.location",
+                                       "enforce.auth.enabled",
+                                       "enforce.auth.schemes",
+                                       "DigestAuthenticationProvider.superDigest"};
+  const std::string_view key = setting_key(line);
+  return std::ranges::count(keys, key) != 0 || key.starts_with("server.") ||
+         key.starts_with("group.") || key.starts_with("weight.") || line == "tickTime=1000" ||
+         line == "minSessionTimeout=1200";
+}
+
 }  // namespace
 
 std::string conversion_znode(const std::string& path, const std::string& host) {
@@ -65,6 +86,17 @@ std::string with_own_settings(const std::string& generated, const std::string& f
     }
   }
   return merged;
+}
+
+std::string own_settings(const std::string& config) {
+  std::string own;
+  for (const std::string_view field : text::fields(config, "\r\n")) {
+    const std::string_view line = text::trim(field);
+    if (!line.empty() && !line.starts_with('#') && !is_of_join(line)) {
+      own.append(line).append("\n");
+    }
+  }
+  return own;
 }
 
 }  // namespace synod::cli

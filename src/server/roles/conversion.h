@@ -23,5 +23,7 @@ std::string joining_list(const coordinator::ZooConfig& members);
 
 // `generated`, with the settings that the operator has changed or added in `former`.
 std::string with_own_settings(const std::string& generated, const std::string& former);
+// The lines of a node's zoo.cfg that `synod join` has not written.
+std::string own_settings(const std::string& config);
 
 }  // namespace synod::cli

@@ -15,6 +15,7 @@
 #include "server/processes/join_start.h"
 #include "server/processes/local_node.h"
 #include "server/processes/set_aside.h"
+#include "server/roles/conversion.h"
 #include "server/roles/moved_control_plane.h"
 #include "server/roles/stored_ca.h"
 
@@ -49,6 +50,24 @@ Status retire_coordinator(Session& session, const NodePaths& paths, std::uint32_
     SYNOD_TRY(disk.exists(file).value_or(false) ? disk.remove(file) : Status());
   }
   return {};
+}
+
+// Such as etcd's port, which clients expect again when the node returns to the control plane.
+Result<std::string> keep_own_settings(ports::Disk& disk, const NodePaths& paths,
+                                      const std::string& host) {
+  if (disk.exists(paths.zoo_config).value_or(false)) {
+    SYNOD_TRY_ASSIGN(const std::string config, read_content(paths.zoo_config));
+    SYNOD_TRY(ports::write_file_atomically(disk, paths.spare_config, own_settings(config)));
+  }
+  const std::string own = own_settings(read_content(paths.spare_config).value_or(""));
+  // They may name the former address, at which no coordinator could start.
+  const auto former = read_node_file(disk, paths.node_file);
+  if (!own.empty() && former.ok() && former->host != host) {
+    SYNOD_TRY_ASSIGN(const std::string aside, set_aside(disk, paths.spare_config));
+    fmt::print(stderr, " the address has changed, so the coordinator does not use {}\n", aside);
+    return std::string();
+  }
+  return own;
 }
 
 Status write_control_plane_secrets(ports::Disk& disk, const NodePaths& paths,
@@ -167,7 +186,12 @@ Result<std::unique_ptr<ports::DirectoryLock>> lock_node(Session& session, const 
 Status take_role(Session& session, const NodePaths& paths, const std::string& host,
                  const json::Value& role, bool starts_agent) {
   ports::Disk& disk = session.machine().disk();
-  SYNOD_TRY_ASSIGN(const JoinPlan plan, plan_role(paths, host, role));
+  SYNOD_TRY_ASSIGN(JoinPlan plan, plan_role(paths, host, role));
+  SYNOD_TRY_ASSIGN(const std::string own, keep_own_settings(disk, paths, host));
+  if (plan.coordinator) {
+    plan.zoo_config += own;  // of two lines with one key, the last takes effect
+    plan.own.files[paths.zoo_config] = plan.zoo_config;
+  }
   SYNOD_TRY(retire_coordinator(session, paths, plan.number));
   SYNOD_TRY(plan.coordinator ? write_control_plane_secrets(disk, paths, role) : Status());
   SYNOD_TRY(paths.has_units() ? start_units(session, plan, starts_agent)
