@@ -180,6 +180,9 @@ def doctor_is_clean(nodes):
 
 def replace_lost_node(nodes):
     nodes.ask(1, 'secret', 'set', '/shop/key', text='swordfish').check_returncode()
+    for number, file in (1, '/c1/zoo.cfg'), (4, '/spare.cfg'):
+        with open(nodes.folder(number) + file, 'a') as config:
+            config.write(f'# ours\r\ntickTime = {900 + number}\r\n')
     nodes.switch.unplug(1)
     wait_for('Degraded', lambda: 'ControlPlaneDegraded' in json.dumps(nodes.document(5, 'status')), 60, 0.5)
     nodes.await_control_plane(5, [2, 3, 4])
@@ -202,6 +205,9 @@ def remove_nodes(nodes):
         'a live control plane node', nodes.admin(5, 'node', 'remove', nodes.switch.address(2)), 'certificate is revoked'
     )
     nodes.await_control_plane(5, [1, 3, 4])
+    for number in 1, 4:
+        with open(nodes.folder(number) + '/c1/zoo.cfg') as config:
+            expect("the operator's setting", config.read(), rf'\ntickTime = {900 + number}\n\Z')
     wait_for('its servers have stopped', lambda: not nodes.pids(2), 60, 0.2)
     expect('a worker leaves', nodes.on(5, 'leave'), 'has left')
     print('a control plane node was removed, and a worker has left', flush=True)
@@ -262,9 +268,24 @@ def restore(nodes):
         code=1,
     )
     nodes.on(2, 'join', nodes.switch.address(3), '--token', expect('a command', out, r'--token (synod-control-\S+)')[1])
+    nodes.on(3, 'backup', '--config', nodes.folder(3) + '-new/c1/zoo.cfg', '--to', nodes.directory + '/log')
     for number in (2, 3):
         nodes.on(number, 'down')
     print('a backup and its password make a cluster that machines can join', flush=True)
+
+
+def restore_from_the_log(nodes):
+    folder = nodes.environment[2]['SYNOD_DIR'] = nodes.folder(2) + '-log'
+    os.mkdir(folder)
+    nodes.on(2, 'restore', '--from', nodes.directory + '/log', '--to', folder + '/c1')
+    shutil.copy(nodes.folder(3) + '-new/secrets.key', folder)
+    join = 'join', '--first', nodes.switch.address(2), '--auth'
+    expect('a wrong password', nodes.on(2, *join, 'digest:super:wrong', code=1), 'holds a secure cluster')
+    with open(nodes.folder(1) + '/super') as password:
+        expect('its join', nodes.on(2, *join, 'digest:' + password.read().strip()), 'with TLS')
+    expect('its secrets', nodes.admin(2, 'secret', 'ls'), '/shop/key')
+    nodes.on(2, 'down')
+    print("a coordinator's backup of a secure cluster is secure again", flush=True)
 
 
 def main():
@@ -285,6 +306,7 @@ def main():
         recover(nodes, control)
         old_majority_stays_down(nodes)
         restore(nodes)
+        restore_from_the_log(nodes)
     finally:
         nodes.end()
     shutil.rmtree(nodes.directory)

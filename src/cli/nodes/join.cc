@@ -46,15 +46,6 @@ constexpr Duration answer_patience = Duration::seconds(10);
 constexpr Duration join_patience = Duration::seconds(60);
 constexpr Duration join_pause = Duration::millis(200);
 
-// "super:password" of "digest:super:password".
-Result<std::string> super_of(const std::string& auth) {
-  constexpr std::string_view scheme = "digest:";
-  if (!auth.empty() && (!auth.starts_with(scheme) || auth.find(':', scheme.size()) == auth.npos)) {
-    return Error{ErrorCode::invalid_argument, "--auth is digest:super:PASSWORD"};
-  }
-  return auth.empty() ? std::string() : auth.substr(scheme.size());
-}
-
 class Join {
  public:
   Join(Session& session, const JoinFlags& flags) : session_(session), flags_(flags) {}
@@ -475,6 +466,14 @@ class Join {
 };
 
 }  // namespace
+
+Result<std::string> super_of(const std::string& auth) {
+  constexpr std::string_view scheme = "digest:";
+  if (!auth.empty() && (!auth.starts_with(scheme) || auth.find(':', scheme.size()) == auth.npos)) {
+    return Error{ErrorCode::invalid_argument, "--auth is digest:super:PASSWORD"};
+  }
+  return auth.empty() ? std::string() : auth.substr(scheme.size());
+}
 
 Status join_by_address(Session& session, const JoinFlags& flags) {
   return Join(session, flags).run();

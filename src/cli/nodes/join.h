@@ -1,6 +1,7 @@
 // `synod join`, in its three forms.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,9 +23,15 @@ struct JoinFlags {
   Duration replace_after;  // zero: the default
 };
 
+// "super:PASSWORD" of --auth; empty without one.
+Result<std::string> super_of(const std::string& auth);
+
 // With certificates that the operator has made, or with none. Prints nothing with --secure.
 Status join_by_address(Session& session, const JoinFlags& flags);
 Status create_secure_cluster(Session& session, const JoinFlags& flags, const NodePaths& paths);
+// Of a secure cluster whose data has been restored here: its overlay, as --overlay takes it.
+std::optional<std::string> restored_overlay(ports::Disk& disk, const NodePaths& paths,
+                                            const std::string& path);
 // The token may be empty if the node has joined before.
 Status join_by_token(Session& session, const JoinFlags& flags, const NodePaths& paths);
 

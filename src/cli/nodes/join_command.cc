@@ -87,6 +87,13 @@ int join_main(const std::vector<std::string>& arguments) {
   session.reach_members_by(own_tls(disk));
   const NodePaths paths = node_paths(disk, join.directory);
   const bool is_managed = disk.exists(paths.node_file).value_or(false);
+  // Without TLS, such a cluster would expose its znodes, and nobody could log in.
+  if (const auto overlay = join.first && own_tls(disk).empty()
+                               ? restored_overlay(disk, paths, join.path)
+                               : std::nullopt) {
+    join.secure = true;
+    join.overlay = join.overlay.empty() ? *overlay : join.overlay;
+  }
   const Status joined = join.secure || (join.first && is_managed)
                             ? create_secure_cluster(session, join, paths)
                         : is_managed || !join.token.empty() ? join_by_token(session, join, paths)

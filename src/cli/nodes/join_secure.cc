@@ -8,8 +8,11 @@
 
 #include "cli/nodes/join.h"
 #include "cli/nodes/node_checks.h"
+#include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "orchestration/controllers/nodes/join_token.h"
+#include "orchestration/controllers/nodes/stored_nodes.h"
+#include "orchestration/rights/keeper.h"
 #include "server/calls/ensemble.h"
 #include "server/config/certificates.h"
 #include "server/config/content.h"
@@ -26,6 +29,11 @@
 
 namespace synod::cli {
 namespace {
+
+bool has_restored_data(ports::Disk& disk, const NodePaths& paths) {
+  return disk.exists(paths.data + "/log").value_or(false) &&
+         !disk.exists(paths.zoo_config).value_or(false);
+}
 
 class SecureCluster {
  public:
@@ -86,8 +94,7 @@ class SecureCluster {
 
   // Restored data has the masters' CA, so the root's key is not needed.
   Result<std::optional<CaRecord>> stored_ca() {
-    if (!disk_.exists(paths_.data + "/log").value_or(false) ||
-        disk_.exists(paths_.zoo_config).value_or(false)) {
+    if (!has_restored_data(disk_, paths_)) {
       return std::optional<CaRecord>();
     }
     return read_stored_ca(disk_, paths_, flags_.path);
@@ -102,10 +109,23 @@ class SecureCluster {
     SYNOD_TRY_ASSIGN(const std::optional<CaRecord> stored, stored_ca());
     if (stored) {
       SYNOD_TRY_ASSIGN(const machine::KeyPair pair, machine::make_key());
-      const Issuer issuer{*stored, registry_login(read_secret(paths_.super)),
-                          session_.lane().wall()};
+      SYNOD_TRY_ASSIGN(const std::string given, super_of(flags_.auth));
+      const std::string login = registry_login(given.empty() ? read_secret(paths_.super) : given);
+      if (!issuer_of(*stored, login).ok()) {
+        return Error{ErrorCode::permission_denied,
+                     paths_.data +
+                         " holds a secure cluster: pass --auth digest:super:PASSWORD with the "
+                         "password that was in its joined.super"};
+      }
+      const Issuer issuer{*stored, login, session_.lane().wall()};
       SYNOD_TRY_ASSIGN(const std::string issued, issuer.for_node(name, host_, pair.public_key));
       return write_secret(paths_.certificate, pair.key + issued, paths_.user());
+    }
+    if (disk_.exists(paths_.authority + "/authority.pem").value_or(false)) {
+      fmt::print(stderr,
+                 " warning: this cluster uses the CA that is already in {}. It accepts all "
+                 "certificates of that CA, even those that an earlier cluster has revoked\n",
+                 paths_.authority);
     }
     SYNOD_TRY(authority_.open(true));
     CertifiedNames names;
@@ -160,6 +180,24 @@ class SecureCluster {
 };
 
 }  // namespace
+
+std::optional<std::string> restored_overlay(ports::Disk& disk, const NodePaths& paths,
+                                            const std::string& path) {
+  if (!has_restored_data(disk, paths)) {
+    return std::nullopt;
+  }
+  const auto found =
+      coordinator::replay(disk, {paths.data + "/log", paths.data + "/snapshots"}, {});
+  const znode::Node* node =
+      found.ok() ? found->state.tree().find(path + rights::records_path + "/" + nodes::nodes_node)
+                 : nullptr;
+  const nodes::StoredNodes stored =
+      nodes::decode_nodes(node == nullptr ? "" : std::string(node->data())).value_or({});
+  if (!stored.records.is_managed) {
+    return std::nullopt;
+  }
+  return stored.overlay.empty() ? "off" : stored.overlay;
+}
 
 Status create_secure_cluster(Session& session, const JoinFlags& flags, const NodePaths& paths) {
   return SecureCluster(session, flags, paths).run();
