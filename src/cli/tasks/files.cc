@@ -70,10 +70,14 @@ class Sandbox {
     SYNOD_TRY_ASSIGN(const Json task, find_task(session, target, typed, Living::preferred));
     SYNOD_TRY_ASSIGN(TaskAgent agent, TaskAgent::reach(session, target, task));
     SYNOD_TRY_ASSIGN(const Json place, agent.get("/synod/v1/logs?length=0"));
+    // That of a pod's container lies in the pod's. Older agents do not name it.
+    const std::string directory(place["sandbox"].as_string());
     return Sandbox(
         std::move(agent),
-        fmt::format("/frameworks/{}/executors/{}/runs/{}", place["framework_id"].as_string(),
-                    place["executor_id"].as_string(), place["container_id"].as_string()));
+        !directory.empty()
+            ? directory
+            : fmt::format("/frameworks/{}/executors/{}/runs/{}", place["framework_id"].as_string(),
+                          place["executor_id"].as_string(), place["container_id"].as_string()));
   }
 
   // What is in a directory, or a file alone.

@@ -44,7 +44,8 @@ std::optional<access::AtTask> OperatorApi::held_to(const http::Request& request)
 
 bool OperatorApi::is_at(const access::AtTask& at, const std::string& container) const {
   const core::Executor* executor = executor_of(container);
-  return executor != nullptr && executor->spec.key == core::ExecutorKey{at.framework, at.executor};
+  return executor != nullptr && executor->spec.key.framework == at.framework &&
+         core::told_executor(executor->spec.key.executor) == at.executor;
 }
 
 bool OperatorApi::is_file_at(const access::AtTask& at, const std::string& path) const {

@@ -408,8 +408,8 @@ Json Views::agent(const Fence& fence, const std::optional<access::AtTask>& only)
   out.set("why_not", core.pressure().reason);
   Json tasks = Json::array();
   for (const auto& [key, task] : core.tasks()) {
-    const bool is_other =
-        only && (key.framework != only->framework || task.executor != only->executor);
+    const bool is_other = only && (key.framework != only->framework ||
+                                   core::told_executor(task.executor) != only->executor);
     if (is_other || !fence.shows(task)) {
       continue;
     }

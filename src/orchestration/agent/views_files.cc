@@ -105,7 +105,8 @@ Json whose_output(const std::string& task, const FoundSandbox& sandbox) {
   return Json::object({{"task", task},
                        {"framework_id", sandbox.framework_id},
                        {"executor_id", sandbox.executor_id},
-                       {"container_id", sandbox.container_id}});
+                       {"container_id", sandbox.container_id},
+                       {"sandbox", sandbox.directory}});
 }
 
 // What JSON cannot hold: any bytes, and around them what it would say.

@@ -357,7 +357,10 @@ const UsedBy* OverviewRows::usage_of(const core::TaskView& task) const {
     return nullptr;
   }
   const std::string executor = task.executor.empty() ? task.id.value : task.executor.value;
-  const auto now = report->executors.find({task.framework, executor});
+  auto now = report->executors.find({task.framework, executor});
+  if (now == report->executors.end()) {  // a container of a pod is measured by itself
+    now = report->executors.find({task.framework, executor + "/" + task.id.value});
+  }
   return now == report->executors.end() ? nullptr : &now->second;
 }
 
