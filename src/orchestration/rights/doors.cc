@@ -66,12 +66,21 @@ std::optional<std::string> authorization_of(const http::Request& request) {
   return std::nullopt;
 }
 
+bool crossed_network_in_plaintext(const http::Request& request) {
+  return !request.by_tls && !request.user && !request.peer.address.host.empty() &&
+         !ports::is_loopback(request.peer.address);
+}
+
 // Whether others on the network have seen a secret of the caller's.
 bool was_readable(const http::Request& request) {
-  const std::string& from = request.peer.address.host;
-  return !request.by_tls && !request.user && !from.empty() &&
-         !ports::is_loopback(request.peer.address) &&
+  return crossed_network_in_plaintext(request) &&
          (authorization_of(request) || !cookie_of(request, login_cookie).empty());
+}
+
+// A browser tries HTTP first, where the console's form would send a password in plaintext.
+bool needs_https(const http::Request& request) {
+  return crossed_network_in_plaintext(request) && request.method == "GET" &&
+         request.headers.has("Host") && request.headers.get("Accept").starts_with("text/html");
 }
 
 std::string place_of(const http::Request& request, Where where) {
@@ -510,6 +519,10 @@ Doors::Verdict Doors::judge(const http::Request& request, const access::Need& ne
                    "This server has not connected to its cluster yet: the coordinators may have "
                    "no quorum. Until it has loaded the permissions, it accepts only root and the "
                    "user who started it: run synod status as root on its machine");
+  }
+  if (is_on && rules_.by_certificate && needs_https(request)) {
+    return http::redirect_response("https://" + std::string(request.headers.get("Host")) +
+                                   request.target);
   }
   if (is_on && was_readable(request)) {
     return refusal(
