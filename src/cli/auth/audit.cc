@@ -53,11 +53,13 @@ std::vector<std::string> servers_of(Session& session, const Target& target) {
   std::set<std::string> all(target.masters.begin(), target.masters.end());
   all.insert(target.services.begin(), target.services.end());
   if (const auto view = ask_master(session, target, "/synod/v1/cluster"); view.ok()) {
-    for (const Json& server : (*view)["masters"].items()) {
-      all.emplace(server["address"].as_string());
+    for (const char* role : {"masters", "schedulers"}) {
+      for (const Json& server : (*view)[role].items()) {
+        all.emplace(server["address"].as_string());
+      }
     }
   }
-  // Apps are changed by the scheduler that leads: from elsewhere it is the only one known.
+  // Older masters list no schedulers.
   if (const auto leader = leading_services(session, target); leader.ok()) {
     all.insert(*leader);
   }
