@@ -423,12 +423,13 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
     if (file.error().code == ErrorCode::not_found) {
       target.zk = named ? "" : installed_zk(session.machine().disk());
       target.zk = with_kept_coordinators(target.zk, installed_work_dirs());
-      if (!target.zk.empty() &&
-          !(may_use_context && options.tls.empty() && needs_context(session))) {
-        if (const Status started = check_started(session); !started.ok()) {
-          return may_use_context ? target_of_context(session, options, started.error())
-                                 : started.error();
-        }
+      // What answers beside a package that was never started is somebody else's cluster.
+      const bool prefers_context =
+          may_use_context &&
+          (is_never_started(disk) ? read_context().has_value()
+                                  : options.tls.empty() && needs_context(session));
+      if (!target.zk.empty() && !prefers_context) {
+        SYNOD_TRY(check_started(session));
         SYNOD_TRY_ASSIGN(target.coordinators, servers_of(target.zk));
         target.tls = tls_beside(session, options.tls);
         return target;
