@@ -101,7 +101,7 @@ void print_who(const Json& who) {
   }
   const std::string groups = in_one_line(who["groups"]);
   const std::string proof(who["proof"].as_string());
-  const std::string name(who["name"].as_string());
+  const std::string name(who[who["task_of"].is_null() ? "name" : "task_of"].as_string());
   const std::int64_t until = who["until"].as_int();
   std::printf(" %s%s%s%s\n", name.empty() ? "anonymous" : name.c_str(),
               groups.empty() ? "" : ("   groups: " + groups).c_str(),

@@ -39,13 +39,22 @@ void Api::tell_who(const access::Pass& pass, const access::Book* book, std::int6
     out.string(group);
   }
   out.end_array().field("proof", who.proof);
+  if (!who.task_of.empty()) {
+    out.field("task_of", who.task_of);
+  }
   if (book != nullptr) {
     out.field("needs_old_password", needs_old_password(*book, who));
     out.field("rights", to_string(book->state)).key("places").begin_array();
-    for (const auto& [place, grants] : book->places) {
+    const auto add = [&](const std::string& place) {
       if (const auto right = book->greatest(who, place, now_ms)) {
         out.begin_object().field("place", place).field("right", to_string(*right)).end_object();
       }
+    };
+    for (const auto& [place, grants] : book->places) {
+      add(place);
+    }
+    if (who.only && !book->places.contains(who.only->place)) {
+      add(who.only->place);
     }
     out.end_array();
   }
