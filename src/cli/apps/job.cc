@@ -281,7 +281,8 @@ Result<Json> JobCommand::whole_job() const {
   }
   Json dependencies = Json::array();
   for (const std::string& id : flags_.after) {
-    dependencies.push(Json::object({{"id", job_id_of(id)}}));
+    dependencies.push(
+        Json::object({{"id", job_id_of(in_namespace(default_namespace(target_), id))}}));
   }
   job.set("dependencies", dependencies);
   return job;
@@ -428,7 +429,7 @@ int JobCommand::remove() {
                   "synod job rm --stop " + job);
     }
     if (!removed.ok()) {
-      return told(removed.error());
+      return told(with_context(job, removed.error()));
     }
     std::printf(" %s removed\n", job.c_str());
     warn_of_unreachable_tasks(session_, target_, {runs_of_job(job)});
