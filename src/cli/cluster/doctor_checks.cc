@@ -95,6 +95,12 @@ class Checklist {
     }
   }
 
+  void pass_if_all_answered(const char* check, const std::string& text) {
+    if (facts_.unanswered.empty()) {
+      pass_unless_found(check, text);
+    }
+  }
+
   std::string how_to_add_nodes(const std::string& any) const {
     return "on more machines, until there are three: synod join " + any +
            (facts_.nodes["managed"].as_bool()
@@ -284,7 +290,8 @@ class Checklist {
     }
     // No failure: it matters only where teams do not trust each other.
     const auto& limits = facts_.rights["limits"].items();
-    if (facts_.rights["state"].as_string() == "on" &&
+    // Only an owner of / is shown those limits, and agents answer nobody else.
+    if (facts_.rights["state"].as_string() == "on" && facts_.unanswered.empty() &&
         std::ranges::none_of(
             limits, [](const json::Value& one) { return one["place"].as_string() == "/"; })) {
       add("quota",
@@ -366,7 +373,7 @@ class Checklist {
             "free space there; the volumes' sizes are in synod volume ls");
       }
     }
-    pass_unless_found("disk", "no disk is nearly full");
+    pass_if_all_answered("disk", "no disk is nearly full");
   }
 
   bool admits_tasks() const { return !facts_.state_quotas["ticket_servers"].items().empty(); }
@@ -437,7 +444,7 @@ class Checklist {
       add("descriptors", "the open file limit is low for " + first_few(low),
           "start the server after ulimit -n 65536, or with LimitNOFILE=1048576 in its unit");
     }
-    pass_unless_found("descriptors", "the open file limits are at least 65536");
+    pass_if_all_answered("descriptors", "the open file limits are at least 65536");
   }
 
   void check_versions() {
@@ -456,7 +463,7 @@ class Checklist {
             "finish the upgrade, one machine at a time: apt install ./synod_VERSION_amd64.deb");
       }
     }
-    pass_unless_found("versions", "agents, and coordinators, run one release");
+    pass_if_all_answered("versions", "agents, and coordinators, run one release");
   }
 
   // Null unless the task holds the resources of a member.

@@ -47,6 +47,14 @@ TEST(Doctor, EachFlawFailsItsOwnCheck) {
   EXPECT_EQ(failed_checks([](auto& f) { f.unanswered = {"agent a1"}; }), "unchecked;");
 }
 
+TEST(Doctor, WhatWasNotReadDoesNotPass) {
+  DoctorFacts facts = sound_cluster();
+  facts.unanswered = {"agent a3"};
+  for (const Finding& one : diagnose(facts)) {
+    EXPECT_TRUE(one.check != "disk" && one.check != "descriptors" && one.check != "versions");
+  }
+}
+
 TEST(Doctor, TwoOfThreeCoordinatorsOnOneMachineAreNoQuorum) {
   const auto coordinators = json::parse(
       R"([{"address": "10.0.0.1:2181"}, {"address": "10.0.0.1:2182"}, {"address": "10.0.0.3:2181"}])");
