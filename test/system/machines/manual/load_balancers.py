@@ -29,6 +29,7 @@ def prometheus_targets(rig, page):
     config, = yaml.safe_load(page.block('yaml', 'http_sd_configs'))['http_sd_configs']
     flags = f'--cacert {config["tls_config"]["ca_file"]}' if 'tls_config' in config else ''
     if 'authorization' in config:
+        demand(config['authorization'].get('type') == 'Bearer', "Prometheus' discovery has no default type")
         flags += f' --oauth2-bearer "$(cat {config["authorization"]["credentials_file"]})"'
     url = config['url'].replace('SCHEDULER', rig[1].address)
     return [one for group in json.loads(rig.laptop.shell(f'curl -sSf {flags} {url}')) for one in group['targets']]
