@@ -52,7 +52,7 @@ class Run {
           return exit_interrupted;
         }
         std::fprintf(stderr, "\n it keeps running: %s\n",
-                     as_typed("synod logs -f " + name_ + ", synod kill " + name_).c_str());
+                     as_typed("synod logs -f " + name_ + ", synod delete " + name_).c_str());
         return exit_interrupted;
       }
     }

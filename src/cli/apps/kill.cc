@@ -54,7 +54,7 @@ int end_app(Session& session, const Target& target, const std::string& name, con
       return fail("kill",
                   Error{ErrorCode::permission_denied,
                         name + " has persistent volumes: their data would be deleted with it"},
-                  "synod stop " + name + "   or, with its data: synod kill --wipe " + name);
+                  "synod stop " + name + "   or, with its data: synod delete --wipe " + name);
     }
   }
   Waiting waiting(session, how.limit);
@@ -74,7 +74,7 @@ int end_app(Session& session, const Target& target, const std::string& name, con
   do {
     const auto app = find_app(session, target, name);
     if (!app.ok() && app.error().code == ErrorCode::not_found) {
-      std::printf(" %s was deleted, with its version history   %s\n", name.c_str(),
+      std::printf(" %s was deleted   %s\n", name.c_str(),
                   span_in_words(waiting.elapsed().millis()).c_str());
       return exit_success;
     }

@@ -345,7 +345,7 @@ class Follower {
       }
       const std::int64_t instances = app.ok() ? (*app)["instances"].as_int() : 0;
       if (!session_.wait(std::max(app_poll_interval, poll_interval_per_instance * instances))) {
-        std::printf("\n left queued: %s cancels it\n", as_typed("synod kill " + name_).c_str());
+        std::printf("\n left queued: %s cancels it\n", as_typed("synod delete " + name_).c_str());
         return exit_success;
       }
     }
@@ -594,7 +594,11 @@ int run_main(const std::vector<std::string>& arguments) {
   const Status uploaded = upload_image_file(session, *target, options.image, &*app);
   if (const Status posted = uploaded.ok() ? post_app(session, *target, *app) : uploaded;
       !posted.ok()) {
-    return told(posted.error());
+    const bool lacks_namespace = posted.error().code == ErrorCode::permission_denied &&
+                                 options.name.find('/') == std::string::npos;
+    return told(posted.error(), lacks_namespace ? "synod run --name NAMESPACE/NAME ...   or: "
+                                                  "synod context namespace NAMESPACE"
+                                                : "");
   }
   return options.is_attached() ? run_attached(session, *target, options.name, options.conversation)
          : options.foreground  ? run_in_foreground(session, *target, options.name)

@@ -242,9 +242,11 @@ std::string coordinator_lines(Session& session, const Target& target) {
   return etcd.has_value() ? text + " etcd     " + etcd->text() + "\n" : text;
 }
 
-void print_tls(const Target& target) {
+void print_tls(Session& session, const Target& target) {
   if (!target.tls.empty()) {
-    std::printf(" secured  by mutual TLS; your certificate: %s\n", short_path(target.tls).c_str());
+    std::printf(" secured  by mutual TLS; %s: %s\n",
+                session.tls().certificate_path.empty() ? "the cluster's CA" : "your certificate",
+                short_path(target.tls).c_str());
     const auto zk = zkclient::parse_connect_string(target.zk);
     if (zk.ok() && !zk->tls.enabled()) {
       std::printf(" open     the coordinators use plaintext and need no certificate\n");
@@ -255,7 +257,7 @@ void print_tls(const Target& target) {
 void print_status(Session& session, const Target& target, const ClusterView& view,
                   const Json& merged, const AppsHealth& apps) {
   std::fputs(quorum_line(view, target).c_str(), stdout);
-  print_tls(target);
+  print_tls(session, target);
   std::fputs(coordinator_lines(session, target).c_str(), stdout);
   std::fputs(open_line(session, target).c_str(), stdout);
   std::fputs(notice_lines(merged["notices"]).c_str(), stdout);

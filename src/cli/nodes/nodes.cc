@@ -161,7 +161,7 @@ int nodes_main(const std::vector<std::string>& arguments) {
                  "set: replace a lost control plane node after this long");
   flags.text("overlay=CIDR", &settings.overlay, "set: the range of the overlay network, or off");
   flags.toggle("all-returned", &settings.all_returned,
-               "set: after a restore, expect no further node with replicated volumes");
+               "set: after a restore, expect no further node with volumes");
   flags.footer("CPUS and MEM are allocated/total. `synod status` lists the other servers.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

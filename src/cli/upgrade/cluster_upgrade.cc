@@ -148,6 +148,7 @@ class UpgradeCommand {
                                           : "");
     for (const json::Value& node : state_["nodes"].items()) {
       std::string state(node["state"].as_string());
+      state = state == "upgraded" && state_["rollback"].as_bool() ? "rolled back" : state;
       std::ranges::replace(state, '_', ' ');
       const std::string note(node["note"].as_string());
       if (state != "pending" && state != "staged") {

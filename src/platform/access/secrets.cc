@@ -143,8 +143,10 @@ std::optional<std::string> why_no_secret(const Book& book, std::string_view user
            (top == "/" ? "/NAMESPACE" : top) + place;
   }
   if ((!is_common && !is_secret_for(user, place)) || secret == book.secrets.end()) {
-    return "there is no secret " + place + " for " + std::string(user) +
-           ": an app or job can use only the secrets under its own path or a parent path";
+    return "there is no secret " + place + " for " + std::string(user) + ": " +
+           (is_common || is_secret_for(user, place)
+                ? "set it with `synod secret set " + place + "`"
+                : "an app or job can use only the secrets under its own path or a parent path");
   }
   if (in_environment && secret->second.newest().size_bytes > limits::secret_variable.value) {
     return "the secret " + place +

@@ -65,9 +65,9 @@ Result<Bytes> opened_secret(const SecretKeys& keys, const SecretVersion& version
 std::string_view folder_of_secret(std::string_view place);
 // Whether what lies at `user` (an app, a job, a role) may be given it.
 bool is_secret_for(std::string_view user, std::string_view secret);
-// Why an app or a job at `user` cannot have it, in words for its author; nullopt: it can. The same
-// sentence for one that is not there as for one that is not for them. `in_environment`: as the
-// value of a variable.
+// Why an app or a job at `user` cannot have it, in words for its author; nullopt: it can. Of one
+// that is not for them it does not tell whether it exists. `in_environment`: as the value of a
+// variable.
 std::optional<std::string> why_no_secret(const Book& book, std::string_view user,
                                          std::string_view source, bool in_environment);
 

@@ -109,7 +109,7 @@ constexpr CommandInfo app_commands[] = {
     {"stop", "APP...", "stop an app's instances and keep its definition", "synod stop web"},
     {"start", "APP...", "start a stopped app as it was, or its instances that have exited",
      "synod start web"},
-    {"kill delete rm remove", "NAME...", "delete an app and its history, or kill one task",
+    {"kill delete rm remove", "NAME...", "delete an app, or kill one task",
      "synod delete web\nsynod kill web.1"},
     {"compose", "", "manage a Compose project with the commands of `docker compose`",
      "synod compose up -d\nsynod compose -f compose.yaml -f prod.yaml logs -f web",

@@ -123,8 +123,7 @@ void ApiServer::ask_agent(const http::Request& request, http::Responder responde
     if (const auto no = pulls ? request.pass.judge(access::Right::change,
                                                    access::place_of_app(named_in(request, "group")))
                               : request.pass.judge(right_at_agent(request), "/")) {
-      const char* hint = pulls ? "" : ". For a request about one task, add  ?task=ID&framework=ID";
-      responder.respond(http::text_response(403, no->text + (doors_.are_on() ? hint : "")));
+      responder.respond(http::text_response(403, no->text));
     } else {
       pass_to_agent(request, std::move(responder));
     }

@@ -131,6 +131,7 @@ std::optional<Why> why_home_rejected(const Entry& entry, const core::Instance& i
     return why_home_unavailable(entry, instance);
   }
   if (std::holds_alternative<placement::VolumesNotOffered>(home->rejection) ||
+      std::holds_alternative<placement::WrongAgent>(home->rejection) ||
       std::holds_alternative<placement::LostTaskMayRun>(home->rejection)) {
     return std::nullopt;
   }
