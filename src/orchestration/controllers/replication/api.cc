@@ -136,6 +136,7 @@ Next promote(Controller& controller, const Tracked& one, const std::string& agen
   }
   if (!is_down && record.sync == replication::Sync::current && is_complete &&
       holds_names(controller.links(), record, agent)) {
+    SYNOD_TRY(controller.check_standby_fits(record.id));
     controller.switch_over(record.id);
     return std::optional<Resource>();
   }

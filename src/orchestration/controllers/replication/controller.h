@@ -39,6 +39,7 @@ struct Tracked {
   // It has switched over for their failed launches, and they have not run since.
   std::set<std::string> tried_on_both = {};
   Instant switches_until = {};
+  std::optional<Instant> misfit_at = {};  // when a promotion found no room on the standby
   Instant imports_at = {};
   Instant changes_port_at = {};
   std::string failure = {};  // of its creation or import
@@ -85,6 +86,8 @@ class Controller {
   // Precondition: it is in superseded(). False: ask again.
   bool delete_superseded(const std::string& id, const Done& done);
   void switch_over(const std::string& id, bool is_wanted = true);
+  // Whether its apps could run there. Error `busy`: ask again.
+  Status check_standby_fits(const std::string& id);
   // For a minute: its primary copies switch over, if it is cordoned.
   void expect_to_leave(const std::string& agent);
   Status expect_no_more_nodes();

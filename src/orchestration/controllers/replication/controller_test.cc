@@ -386,6 +386,25 @@ TEST_F(ReplicationShutOut, AppsThatFitOnlyOneAtATimeStay) {
   EXPECT_EQ(usable_on(), "2");
 }
 
+TEST_F(ReplicationShutOut, APromotionStopsNoAppThatDoesNotFitOnTheStandby) {
+  const auto promote = [this] {
+    int status = change("old", "promote", "2");
+    for (int i = 0; i < 5 && status == 409; ++i) {
+      status = change("old", "promote", "2");
+    }
+    world_.run_for(Duration::seconds(10));
+    return status;
+  };
+  cluster().agents.at("1").free_disk_milli = 1000;
+  start({"shop/db"}, 1000);
+  step_time_ = Duration::seconds(1);
+  EXPECT_EQ(promote(), 422);
+  EXPECT_EQ(usable_on(), "1");
+  cluster().agents.at("2").free_disk_milli = 1000;
+  EXPECT_EQ(promote(), 200);
+  EXPECT_EQ(usable_on(), "2");
+}
+
 TEST_F(ReplicationShutOut, ACrashingAppStays) {
   start();
   EXPECT_EQ(switchovers_while_it_fails(200, false), 0);
@@ -653,6 +672,7 @@ INSTANTIATE_TEST_SUITE_P(Outages, ReplicationImport,
                          testing::Values(std::pair(0, "1"), std::pair(200, "3")));
 
 TEST_F(ReplicationController, TheLaterOfTwoPromotionsCounts) {
+  cluster().agents.at("1").free_cpus_milli = cluster().agents.at("2").free_cpus_milli = 1000;
   in_store(resource("1", "2", 1));
   lead(1);
   const auto lock = [this](const std::set<volumes::Key>& keys) {

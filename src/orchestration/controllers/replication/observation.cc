@@ -126,6 +126,26 @@ void Controller::switch_if_shut_out(Tracked& one) {
   }
 }
 
+Status Controller::check_standby_fits(const std::string& id) {
+  Tracked& one = all_.at(id);
+  const std::optional<Instant> earlier = std::exchange(one.misfit_at, std::nullopt);
+  const placement::Node* standby = node_of(one.record.standby);
+  if (standby != nullptr && could_run_all(core_, users_of(one.record), *standby)) {
+    return {};
+  }
+  // The user may just have made room, so only a snapshot from after the request rejects it.
+  const Instant since = earlier && now() - *earlier < Duration::seconds(10) ? *earlier : now();
+  if (standby == nullptr || nodes_->asked_at <= since) {
+    one.misfit_at = since;
+    needs_recent_nodes_ = true;
+    return Error{ErrorCode::busy, "checking whether its apps fit on " + one.record.standby.name};
+  }
+  return Error{ErrorCode::invalid_argument,
+               "its apps could not run on " + one.record.standby.name +
+                   ", which is cordoned, lacks capacity or a port, or is excluded by a "
+                   "constraint. Nothing was stopped"};
+}
+
 void Controller::observe_users(Tracked& one) {
   const Resource& record = one.record;
   replication::Observation& seen = one.seen;
