@@ -80,6 +80,7 @@ def drain(rig, db):
     primary, standby = db.copies()
     demand('is replicated' in (said := rig.synod(f'volume move shop/db {standby.address}', code=1)), said)
     rig.synod(f'drain {primary.address}', timeout=200)
+    demand('ro:Primary/' not in (said := primary.read('/proc/drbd')), f'the drained node is the primary: {said}')
     db.writes(standby)
     rig.synod(f'drain --off {primary.address}')
     db.copies()

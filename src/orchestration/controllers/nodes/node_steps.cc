@@ -13,6 +13,7 @@ namespace {
 
 // An urgent drain must work without an app scheduler.
 constexpr Duration scheduler_wait_max = Duration::seconds(15);
+constexpr Duration handover_wait_max = Duration::seconds(60);
 constexpr char leave_route[] = "/synod/v1/leave";
 constexpr char copies_route[] = "/synod/v1/stored-volumes/replicated/removal";
 
@@ -114,7 +115,10 @@ class Sequencer {
     switch (operation_.step) {
       case Step::cordon:
       case Step::stop_tasks: sequence_.is_done = drain(); break;
-      case Step::move_apps: sequence_.is_done = (operation_.now || move_apps()) && evict(); break;
+      case Step::move_apps:
+        sequence_.is_done =
+            (operation_.now || move_apps()) && evict() && (operation_.now || hand_over());
+        break;
       case Step::forget: sequence_.is_done = mark_gone() && revoke(); break;
       default: break;
     }
@@ -216,6 +220,20 @@ class Sequencer {
     return outcome.result ||
            (operation_.now && outcome.error && outcome.error->code == ErrorCode::unreachable &&
             outcome.failing_for >= scheduler_wait_max);
+  }
+
+  // A power-off follows a drain, and would turn a switchover into a failover.
+  bool hand_over() {
+    const auto ask = [&host = context_.host, agent = operation_.agent](const Done& done) {
+      const Bytes body = json::to_string(json::Value::object({{"agent_id", agent}}));
+      host.post_to_apps(copies_route, body, [done](const Result<Bytes>& answer) {
+        const json::Value told = json::parse(answer.ok() ? *answer : "").value_or({});
+        const std::string why(told["handover"].as_string());
+        done(why.empty() ? Result<Bytes>(Bytes()) : Error{ErrorCode::busy, why});
+      });
+    };
+    const operations::Outcome outcome = then("hand over", ask);
+    return outcome.result || (outcome.error && outcome.failing_for >= handover_wait_max);
   }
 
   bool mark_gone() {

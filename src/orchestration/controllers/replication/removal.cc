@@ -21,6 +21,17 @@ bool has_current_copy(const NodeLinks& links, const Tracked& one, const Member& 
          report->copies.at(one.record.id).device.disk == replication::Disk::up_to_date;
 }
 
+// Its apps will start on the standby, once the primary has let go.
+bool is_handing_over(const Controller& controller, const Tracked& one) {
+  const placement::Node* standby = controller.node_of(one.record.standby);
+  return one.record.stage == Stage::releasing ||
+         (one.record.sync == replication::Sync::current && standby != nullptr &&
+          standby->availability == placement::Availability::active &&
+          std::ranges::any_of(controller.users_of(one.record), [](const core::Core::Entry* user) {
+            return !user->removed && user->app.instances != 0;
+          }));
+}
+
 }  // namespace
 
 json::Value removal_view(const Controller& controller, const std::string& agent) {
@@ -57,6 +68,10 @@ json::Value removal_view(const Controller& controller, const std::string& agent)
       view.set("switching", fmt::format("the replicated volume {} switches over to {}, which must "
                                         "take tasks",
                                         names, other.name));
+      if (is_handing_over(controller, one)) {
+        view.set("handover",
+                 fmt::format("the replicated volume {} switches over to {}", names, other.name));
+      }
     } else if (record.stage == Stage::releasing || record.survivor != replication::Survivor::none) {
       view.set("switching", fmt::format("the replicated volume {} is switching over", names));
     }
