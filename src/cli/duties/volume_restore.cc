@@ -536,7 +536,9 @@ class VolumeRestore {
   Status restore_app(const std::string& name, const AppVolumes& volumes) {
     SYNOD_TRY_ASSIGN(std::vector<Due> steps, due_instances(name));
     if (steps.empty()) {
-      say_(name + " has its volumes; to replace them, name it and pass --yes");
+      say_(name +
+           " has its volumes. If a node has just failed, power it off and pass --lost --yes. To "
+           "replace the data of all instances, name the app and pass --yes");
       return {};
     }
     const bool is_whole = steps.size() == volumes.instances.size();
