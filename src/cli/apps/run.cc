@@ -530,6 +530,12 @@ Result<Target> resolve_names(Session& session, const TargetOptions& where, RunOp
   return target;
 }
 
+std::string namespace_advice(const Error& error, const std::string& name) {
+  return error.code == ErrorCode::permission_denied && name.find('/') == std::string::npos
+             ? "synod run --name NAMESPACE/NAME ...   or: synod context namespace NAMESPACE"
+             : "";
+}
+
 }  // namespace
 
 int run_main(const std::vector<std::string>& arguments) {
@@ -594,11 +600,7 @@ int run_main(const std::vector<std::string>& arguments) {
   const Status uploaded = upload_image_file(session, *target, options.image, &*app);
   if (const Status posted = uploaded.ok() ? post_app(session, *target, *app) : uploaded;
       !posted.ok()) {
-    const bool lacks_namespace = posted.error().code == ErrorCode::permission_denied &&
-                                 options.name.find('/') == std::string::npos;
-    return told(posted.error(), lacks_namespace ? "synod run --name NAMESPACE/NAME ...   or: "
-                                                  "synod context namespace NAMESPACE"
-                                                : "");
+    return told(posted.error(), namespace_advice(posted.error(), options.name));
   }
   return options.is_attached() ? run_attached(session, *target, options.name, options.conversation)
          : options.foreground  ? run_in_foreground(session, *target, options.name)

@@ -291,6 +291,12 @@ bool needs_context(Session& session) {
          read_context().has_value();
 }
 
+// What answers beside a package that was never started is somebody else's cluster.
+bool prefers_context(Session& session, const TargetOptions& options) {
+  return is_never_started(session.machine().disk()) ? read_context().has_value()
+                                                    : options.tls.empty() && needs_context(session);
+}
+
 // Of a cluster that no cluster.json describes.
 std::string tls_beside(Session& session, const std::string& given) {
   return given.empty() && !needs_context(session) ? own_tls(session.machine().disk()) : given;
@@ -423,12 +429,7 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
     if (file.error().code == ErrorCode::not_found) {
       target.zk = named ? "" : installed_zk(session.machine().disk());
       target.zk = with_kept_coordinators(target.zk, installed_work_dirs());
-      // What answers beside a package that was never started is somebody else's cluster.
-      const bool prefers_context =
-          may_use_context &&
-          (is_never_started(disk) ? read_context().has_value()
-                                  : options.tls.empty() && needs_context(session));
-      if (!target.zk.empty() && !prefers_context) {
+      if (!target.zk.empty() && !(may_use_context && prefers_context(session, options))) {
         SYNOD_TRY(check_started(session));
         SYNOD_TRY_ASSIGN(target.coordinators, servers_of(target.zk));
         target.tls = tls_beside(session, options.tls);
