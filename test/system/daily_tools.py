@@ -1,5 +1,6 @@
 """A team's user works from the laptop with contexts, port-forward, cp, debug and routes, and another team cannot."""
 import json
+import re
 import shutil
 import sys
 from typing import Any
@@ -45,12 +46,59 @@ def contexts(rig: Any) -> None:
     ann(rig, 'synod run --foreground -- echo it ran', 'it ran')
     ann(rig, 'synod scale web 2; synod wait web; synod logs web.1; synod exec web -- true', 'using shop/web.1')
     ann(rig, 'synod job run once -- true; synod job ls; synod job rm shop.once', 'shop.once')
+    ann(rig, 'synod job run first --cron @yearly -- true; synod job run second --after first -- true', 'shop.first')
+    ann(rig, 'synod job rm second first')
+    ann(rig, 'synod run --foreground --name asks -- synod whoami', ' /shop/asks ')
     ann(rig, 'synod explain web --context default', 'did you mean shop/web', 1)
     ann(rig, 'SYNOD_CONTEXT=none synod ps', 'no context "none"', 1)
     ann(rig, 'synod context copy ../out', 'name', 2)
     rig.laptop.shell('synod context namespace shop; synod explain web', 'pia', code=1)
     rig.laptop.shell(f'echo {rig.tokens["admin"]} | synod login --context prod --master {rig[1].address} '
                      '--tls /etc/authority.pem; synod context | grep "[*] *prod"; synod ps')
+
+
+def another_users_local_cluster(rig: Any) -> None:
+    rig.laptop.shell('mkdir /srv/own; cd /srv/own; synod up --detach', timeout=180)
+    try:
+        ann(rig, 'synod ps shop/web', 'shop/web.1')
+    finally:
+        rig.laptop.shell('cd /srv/own; synod down')
+
+
+def pods(rig: Any) -> None:
+    rig.laptop.write('/srv/pod.json', json.dumps({'id': '/shop/pod', 'containers': [
+        {'name': name, 'resources': {'cpus': 0.05, 'mem': 32}, 'environment': {'OWN': f'in {name}'},
+         'exec': {'command': {'shell': 'exec sleep 1000'}}} for name in 'ab']}))
+    ann(rig, 'synod apply /srv/pod.json')
+    ann(rig, "synod exec shop/pod.1.b -- sh -c 'echo $OWN'", 'in b')
+    ann(rig, 'synod top shop/pod.1.a', 'sleep 1000')
+    ann(rig, 'echo sent >note; synod cp note shop/pod.1.b:note; synod files shop/pod.1.b note', 'sent')
+    demand(rig.laptop.attempt('synod exec /shop/pod.1.b -- true', 'pia').returncode != 0, 'another team has entered it')
+
+    def is_measured() -> None:
+        tasks = [one for one in rig.ask('top') if one['name'].startswith('shop/pod.')]
+        demand(len(tasks) == 2 and all(one['used']['mem'] for one in tasks), tasks)
+    eventually(is_measured)
+    ann(rig, 'synod delete shop/pod')
+
+
+def logins(rig: Any) -> None:
+    ann(rig, f'curl -sS -o /dev/null -w "%{{redirect_url}}" -H "Accept: text/html" http://{rig[1].address}:5050/',
+        f'https://{rig[1].address}:5050/')
+    said = rig.synod('acl grant ci change /pay; synod token new ci --only "change /pay/web"')
+    token = re.findall(r'synod_\S+', said)[0]
+    ann(rig, f'SYNOD_TOKEN={token} synod whoami', '/pay/web  change')
+
+
+def the_audit_outlives_a_leader(rig: Any) -> None:
+    def leader() -> str:
+        return ''.join(one['address'] for one in rig.ask('status')['schedulers'] if one['leader'])
+    ann(rig, 'synod run --foreground --name shop/marker -- true')
+    former = leader()
+    next(one for one in rig.nodes if former.startswith(one.address)).shell('systemctl restart synod-services')
+    eventually(lambda: demand(leader() not in ('', former), 'no other one leads'))
+    eventually(lambda: demand('POST /v2/apps' in (said := rig.synod('audit /shop/marker')), said), 20)
+    rig.wait_until_healthy()
 
 
 def ports(rig: Any) -> None:
@@ -228,8 +276,9 @@ def test(rig: Any, check: Any) -> None:
     check('`change` is not enough', denied, rig, 'ann', 'enter')
     rig.synod('acl grant ann enter /shop; synod acl grant pia enter /pay')
     check('another team is denied', denied, rig, 'pia', 'no task')
-    for part in (contexts, ports, a_failover, watches, runs_attached, runs_like_a_crashing_app, copies, debugs, routes,
-                 audited, revoked, a_node_is_cut_off):
+    for part in (contexts, another_users_local_cluster, pods, ports, a_failover, watches, runs_attached,
+                 runs_like_a_crashing_app, copies, debugs, routes, audited, logins, the_audit_outlives_a_leader,
+                 revoked, a_node_is_cut_off):
         check(part.__name__, part, rig)
 
 
