@@ -479,8 +479,8 @@ void Controller::survey(Polls* polls) {
                            nodes_ = snapshot == nullptr ? nodes_ : snapshot;
                          }));
   }
-  is_surveyed_ =
-      is_needed && nodes_ != nullptr && surveys_since_ - nodes_->asked_at < Duration::seconds(4);
+  // An earlier snapshot would miss a cordon from just before the request.
+  is_surveyed_ = is_needed && nodes_ != nullptr && surveys_since_ <= nodes_->asked_at;
   const bool is_early = now() - surveys_since_ < Duration::seconds(10);
   for (std::size_t i = 0; is_needed && nodes_ != nullptr && i < nodes_->nodes.size(); ++i) {
     const std::string& agent = nodes_->nodes[i].id;
