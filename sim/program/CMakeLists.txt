@@ -121,7 +121,8 @@ if(SYNOD_TESTS)
   endforeach()
   # A scheduler crashed; a member lost its zoo.cfg; one dialed its leader's former port.
   synod_sim_test(past_seeds.ensembles --kind ensembles --seed 164757597603 --seed 353658980060 --seed 231504873159
-    --seed 30394616619)  # an agent was killed in the turn that started a member
+    --seed 30394616619  # an agent was killed in the turn that started a member
+    --seed 735053808331)  # a member was removed in the turn after its connection was dropped; ASan sees it
   set(past_placement
     37                          # a drain stopped an instance, and then the replacement that had justified that
     616549760804                # a new leader took the agent of a task that had ended for its group's

@@ -218,6 +218,9 @@ void Links::Outgoing::on_eof() {
 }
 
 void Links::Outgoing::on_closed(const Error& reason) {
+  if (stream_ == nullptr) {
+    return;  // of the one that drop() has ended
+  }
   const bool was_up = up_;
   up_ = false;
   ended_ = std::move(stream_);  // it is calling just now
@@ -248,9 +251,9 @@ void Links::Outgoing::drop(const std::string& why) {
     has_lived();
   }
   attempt_ += was_up ? 0 : 1;
-  std::shared_ptr<ports::Stream> ended = std::move(stream_);
-  lane_.after(Duration(), scope_.wrap([this, ended, was_up]() mutable {
-    ended.reset();
+  ended_ = std::move(stream_);
+  lane_.after(Duration(), scope_.wrap([this, was_up] {
+    ended_.reset();
     redial_later();
     if (was_up) {
       owner_.on_down(false);

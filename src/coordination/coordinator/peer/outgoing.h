@@ -71,7 +71,7 @@ class Links::Outgoing final : public ports::StreamHandler {
   std::optional<ports::Address> reached_;  // where it was last up
   std::unique_ptr<ports::Dial> dial_;
   std::unique_ptr<ports::Stream> stream_;
-  std::unique_ptr<ports::Stream> ended_;  // until the next turn
+  std::unique_ptr<ports::Stream> ended_;  // until the next turn, and never beyond its handler
   FrameReader reader_;
   bool up_ = false;
   std::uint16_t format_ = 1;  // the newest that both speak
