@@ -14,7 +14,6 @@
 #include "orchestration/controllers/nodes/stored_nodes.h"
 #include "orchestration/rights/keeper.h"
 #include "server/calls/ensemble.h"
-#include "server/config/certificates.h"
 #include "server/config/content.h"
 #include "server/config/expiry.h"
 #include "server/config/secret_file.h"
@@ -24,6 +23,7 @@
 #include "server/node/issuer.h"
 #include "server/processes/join_plan.h"
 #include "server/roles/node_role.h"
+#include "server/roles/root_ca.h"
 #include "server/roles/secure_setup.h"
 #include "server/roles/stored_ca.h"
 
@@ -41,8 +41,7 @@ class SecureCluster {
       : session_(session),
         disk_(session.machine().disk()),
         flags_(std::move(flags)),
-        paths_(paths),
-        authority_(paths.authority, root_ca_days) {}
+        paths_(paths) {}
 
   Status run() {
     SYNOD_TRY_ASSIGN(const ports::HostPort named,
@@ -103,7 +102,10 @@ class SecureCluster {
   Status write_certificate() {
     const std::string name = nodes::node_certificate_name(true, host_);
     const auto there = machine::read_certificates(paths_.certificate).value_or({});
-    if (!there.empty() && there.front().name == name) {
+    SYNOD_TRY_ASSIGN(const bool has_data, disk_.exists(paths_.data + "/log"));
+    // It is that of an interrupted attempt, unless a cluster has had the CA and its data is gone.
+    const bool is_stale = !has_data && is_root_ca_marked(disk_, paths_);
+    if (!there.empty() && there.front().name == name && !is_stale) {
       return {};
     }
     SYNOD_TRY_ASSIGN(const std::optional<CaRecord> stored, stored_ca());
@@ -121,22 +123,16 @@ class SecureCluster {
       SYNOD_TRY_ASSIGN(const std::string issued, issuer.for_node(name, host_, pair.public_key));
       return write_secret(paths_.certificate, pair.key + issued, paths_.user());
     }
-    if (disk_.exists(paths_.authority + "/authority.pem").value_or(false)) {
-      fmt::print(stderr,
-                 " warning: this cluster uses the CA that is already in {}. It accepts all "
-                 "certificates of that CA, even those that an earlier cluster has revoked\n",
-                 paths_.authority);
-    }
-    SYNOD_TRY(authority_.open(true));
+    const bool is_new = !has_data || has_restored_data(disk_, paths_);
+    SYNOD_TRY_ASSIGN(const machine::Identity root,
+                     is_new ? root_ca_for_new_cluster(disk_, paths_) : open_root_ca(paths_));
     CertifiedNames names;
     names.claim(host_, own_host_names(session_.machine().host(), host_));
-    SYNOD_TRY_ASSIGN(
-        const machine::Identity made,
-        machine::make_certificate(
-            authority_.authority(),
-            {.name = name, .hosts = names.hosts(name, host_), .days = first_certificate_days}));
-    return write_secret(paths_.certificate,
-                        made.key + made.certificate + authority_.authority().certificate,
+    SYNOD_TRY_ASSIGN(const machine::Identity made,
+                     machine::make_certificate(root, {.name = name,
+                                                      .hosts = names.hosts(name, host_),
+                                                      .days = first_certificate_days}));
+    return write_secret(paths_.certificate, made.key + made.certificate + root.certificate,
                         paths_.user());
   }
 
@@ -174,7 +170,6 @@ class SecureCluster {
   ports::Disk& disk_;
   JoinFlags flags_;
   const NodePaths& paths_;
-  Certificates authority_;
   std::string host_;
   std::string super_;
 };

@@ -21,6 +21,7 @@
 #include "server/node/securing.h"
 #include "server/processes/join_start.h"
 #include "server/roles/conversion.h"
+#include "server/roles/root_ca.h"
 #include "server/roles/secure_setup.h"
 
 namespace synod::cli {
@@ -204,9 +205,13 @@ class Proposal {
   }
 
   Status issue_certificates() {
-    Certificates directory(paths_.authority, root_ca_days);
-    SYNOD_TRY(directory.open(true));
-    const machine::Identity& root = directory.authority();
+    // A command that has stalled must not set aside the CA of one that has finished meanwhile.
+    SYNOD_TRY_ASSIGN(const std::string proposed, ensemble_.read(conversion_znode(path_)));
+    if (proposed != json::to_string(plan_)) {
+      return not_convertible("another `synod cluster secure` has taken over");
+    }
+    SYNOD_TRY_ASSIGN(const machine::Identity root,
+                     root_ca_for_new_cluster(session_.machine().disk(), paths_));
     for (const auto& [host, report] : std::as_const(reports_)) {
       const std::string name = nodes::node_certificate_name(control_plane_.contains(host), host);
       SYNOD_TRY_ASSIGN(const machine::Identity model,

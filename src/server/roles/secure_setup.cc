@@ -9,6 +9,7 @@
 #include "server/calls/rights_client.h"
 #include "server/config/expiry.h"
 #include "server/node/ca_record.h"
+#include "server/roles/root_ca.h"
 
 namespace synod::cli {
 namespace {
@@ -36,6 +37,7 @@ Status SecureSetup::install_intermediate() {
     return {};
   }
   SYNOD_TRY(authority_.open(false));
+  mark_root_ca_used(session_.machine().disk(), paths_);
   SYNOD_TRY_ASSIGN(const std::string unique, machine::make_password());
   SYNOD_TRY_ASSIGN(
       const machine::Identity made,

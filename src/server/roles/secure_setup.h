@@ -10,7 +10,6 @@
 
 namespace synod::cli {
 
-inline constexpr int root_ca_days = 3650;
 inline constexpr int first_certificate_days = 60;  // `status` warns of 30
 
 class SecureSetup {
