@@ -25,5 +25,40 @@ TEST(Founding, AMajorityBeginsWhereSomebodyVouchesForTheRest) {
   }
 }
 
+TEST(Founding, NobodyBeginsBeforeItsDelay) {
+  RestartedEnsemble e(28, 3);
+  e.founds_after = Duration::seconds(5);
+  e.start_all();
+  e.start_client();
+  e.world().run_for(Duration::seconds(4));
+  EXPECT_EQ(e.written(), 0U);
+  EXPECT_TRUE(e.write_more(20));
+}
+
+TEST(Founding, ServersThatOnlyJoinCopyTheDataOrWait) {
+  RestartedEnsemble e(29, 3);
+  e.start_all();
+  e.start_client();
+  ASSERT_TRUE(e.write_more(20));
+  e.founds_after.reset();
+  const auto wipe = [&e](int id) {
+    e.machine(id).power_off();
+    e.machine(id).disk().wipe();
+  };
+  wipe(1);
+  e.restart(1);
+  ASSERT_TRUE(e.settle());
+  EXPECT_EQ(e.missing(1), "");
+  for (int id = 1; id <= 3; ++id) {
+    wipe(id);
+  }
+  for (int id = 1; id <= 3; ++id) {
+    e.restart(id);
+  }
+  e.world().run_for(Duration::seconds(60));
+  EXPECT_FALSE(e.node(1)->shared().view.serving);
+  EXPECT_EQ(e.applied(1), Slot());
+}
+
 }  // namespace
 }  // namespace synod::coordinator

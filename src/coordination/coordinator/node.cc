@@ -232,6 +232,7 @@ struct Node::Parts {
     EngineOptions engine_opts = engine_options(options.config);
     engine_opts.planted = options.planted;
     engine_opts.founds_with_majority = options.founds_with_majority;
+    engine_opts.founds_after = options.founds_after;
     engine_opts.release = options.release;
     engine_opts.audit_user = options.config.audit ? options.machine.user : "";
     engine_opts.log_slots_kept = options.log_slots_kept;

@@ -56,6 +56,7 @@ struct NodeOptions {
   bool slices_every_key = false;  // see Shared
   // The file `initialize` was there: silent voters are new, too (paxos::Options).
   bool founds_with_majority = false;
+  std::optional<Duration> founds_after = Duration();  // paxos::Options
   // Of this machine or its cgroup, for limits that the configuration leaves open; 0: unknown, none.
   std::uint64_t memory_bytes = 0;
   // Sizes that no key of zoo.cfg sets; tests and the simulator make them small.

@@ -102,6 +102,7 @@ class RestartedEnsemble {
       options.release = releases[id];
       options.planted = planted;
       options.founds_with_majority = founds_with_majority;
+      options.founds_after = founds_after;
       options.config.snapshot_count = 60;
       options.log_slots_kept = 10;
       options.on_quarantined = [&process](const Error&) { process.exit(1); };
@@ -136,6 +137,7 @@ class RestartedEnsemble {
   std::map<int, std::string> failures;  // what servers said that take no part any more
   std::string more_config;
   bool founds_with_majority = false;
+  std::optional<Duration> founds_after = Duration();
   PlantedBug planted = PlantedBug::none;
 
   sim::World& world() { return world_; }

@@ -73,6 +73,9 @@ Founding::Founding(const Options& options, const Recovered& recovered)
       voted_(may_have_voted(options.self, recovered)) {}
 
 void Founding::start(const Step& step) {
+  if (step.options.founds_after) {
+    founds_from_ = step.now + *step.options.founds_after;
+  }
   if (identity_.incarnation == Incarnation() && !nameless_) {
     identity_.incarnation = fresh_incarnation_;
     step.persist(Ballot{}, identity_);
@@ -178,7 +181,7 @@ bool Founding::may_found() const {
 // Everybody answers with an empty disk: the lowest founds. A later answer that knows a cluster
 // cannot exist: whoever had told it would have been told to us by the same voters.
 bool Founding::try_found(const Step& step) {
-  if (founded() || lost_ != ClusterId()) {
+  if (founded() || lost_ != ClusterId() || step.now < founds_from_) {
     return false;
   }
   if (!may_found()) {

@@ -7,7 +7,8 @@
 // says so; or, where somebody vouches for the silent ones (Options::founds_with_majority), until a
 // quorum has answered: the others are readmitted when they come. Never two found: it is always the
 // voter with the lowest id of all. One that has lost its log (Recovered::lost) is not new: it never
-// founds, counts for nobody who would, and joins only the cluster that it was of.
+// founds, counts for nobody who would, and joins only the cluster that it was of. Nobody founds
+// before Options::founds_after.
 //
 // Invariants  F1 an incarnation is durable before it is told.
 //             F2 a cluster id, once durable, never changes.
@@ -54,6 +55,7 @@ class Founding {
   Incarnation fresh_incarnation_;
   ClusterId fresh_cluster_;
   bool with_majority_;
+  Instant founds_from_ = Instant::max();
   IdentityRecord identity_;
   bool doubtful_ = false;  // and no new incarnation taken yet
   ClusterId lost_;         // the log is not there, and was of this cluster

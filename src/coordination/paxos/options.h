@@ -1,6 +1,7 @@
 // How one core is set up. Constant for its life.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "coordination/paxos/types.h"
@@ -22,6 +23,9 @@ struct Options {
   // Somebody vouches that the silent voters of the configuration are new, too: the lowest founds
   // with a majority.
   bool founds_with_majority = false;
+  // How long after its start it may found. The configuration may be older than a cluster whose
+  // members are about to call. Nothing: that cluster is known to exist, and it only joins.
+  std::optional<Duration> founds_after = Duration();
   RulesVersion rules{1};
   // Members that announced older ones do not understand a change of members.
   RulesVersion rules_of_changes{1};

@@ -260,6 +260,9 @@ void Replica::on(Step& step, const Started&) {
 
 void Replica::on(Step& step, const Tick&) {
   alarm_ = Instant::max();  // it has rung
+  if (founding_.try_found(step)) {
+    return on_founded(step);
+  }
   if (!founding_.founded()) {
     if (step.now >= next_beat_) {
       next_beat_ = step.now + options_.heartbeat_interval;

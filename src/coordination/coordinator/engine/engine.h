@@ -66,8 +66,9 @@ struct EngineOptions {
   Duration lease;                       // of paxos::Options
   std::uint64_t state_limit_bytes = 0;  // edges keep it, the engine tells of it; 0: none
   std::string config_text;  // of /zookeeper/config, set by whoever leads, until a change of members
-  bool founds_with_majority = false;  // paxos::Options
-  bool reconfig_enabled = false;      // servers that the members do not name may come and learn
+  bool founds_with_majority = false;  // these two: paxos::Options
+  std::optional<Duration> founds_after = Duration();
+  bool reconfig_enabled = false;  // servers that the members do not name may come and learn
   bool standalone_enabled = true;
   std::uint64_t etcd_quota_bytes = 0;  // only reported
   bool early_commit = false;           // also while ZooKeeper sessions exist

@@ -75,6 +75,10 @@ std::string outage_reason(const OutageFacts& facts) {
   if (!founded && facts.lost.has_value()) {
     return lost_log_reason(*facts.lost, facts.self, facts.configured, facts.alone);
   }
+  if (!founded && facts.only_joins) {
+    return "this server has no data, and waits to copy it from another control plane node. If none "
+           "has any, see \"Lost state directory\" in docs/disaster-recovery.md";
+  }
   if (!founded && away.empty()) {
     return "the ensemble is bootstrapping";
   }

@@ -24,6 +24,7 @@ struct OutageFacts {
   const std::optional<LostLog>& lost;
   bool alone = false;  // it knows of no other server
   std::function<bool(NodeId)> is_connected;
+  bool only_joins = false;  // its ensemble is known to exist
 };
 
 std::string outage_reason(const OutageFacts& facts);

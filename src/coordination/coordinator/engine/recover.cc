@@ -175,6 +175,7 @@ void Engine::start_core() {
   core.self = options_.self;
   core.configured = options_.members;
   core.founds_with_majority = options_.founds_with_majority;
+  core.founds_after = options_.founds_after;
   // 0 means none, everywhere.
   core.fresh_incarnation = Incarnation(lane_.entropy().next() | 1);
   core.fresh_cluster = ClusterId(lane_.entropy().next() | 1);

@@ -12,7 +12,7 @@ bool Engine::speaks_to_leader() const {
 std::string Engine::why_not_serving() const {
   const auto is_connected = [this](NodeId node) { return links_ != nullptr && links_->up(node); };
   return outage_reason({options_.self, options_.members, *core_, role_, lost_,
-                        wanted_peers().empty(), is_connected});
+                        wanted_peers().empty(), is_connected, !options_.founds_after});
 }
 
 // Edges refuse by what waits, too: full is a little below the limit. Room is well below it, so that
