@@ -12,7 +12,7 @@
 #include "server/config/coordinators_file.h"
 #include "server/config/installed.h"
 #include "server/config/member_tls.h"
-#include "server/node/node_file.h"
+#include "server/node/joined_coordinator.h"
 #include "server/node/standing.h"
 #include "server/session/session.h"
 
@@ -85,17 +85,6 @@ std::string find_successor(Session& session, const Target& target, const std::st
   while (successor.empty() && ended < calls.size() && session.wait(Duration::millis(5))) {
   }
   return successor;
-}
-
-std::optional<NodePaths> joined_paths(const std::string& zoo_config) {
-  const NodePaths paths(
-      zoo_config == joined_zoo_config_path
-          ? ""
-          : std::filesystem::path(zoo_config).parent_path().parent_path().string());
-  const bool is_joined =
-      zoo_config == paths.zoo_config &&
-      read_content(zoo_config).value_or("").starts_with("# Written by `synod join`");
-  return is_joined ? std::optional(paths) : std::nullopt;
 }
 
 std::string successor_marker(const NodePaths& paths, const std::string& id) {

@@ -1,0 +1,110 @@
+"""A control plane node whose state is lost copies it from the others. It never begins a second cluster,
+which would be empty and have no access control."""
+import sys
+
+from machines import sandbox
+from machines.checks import demand, eventually
+from machines.rig import at_once
+
+KEY = '/var/lib/synod/secrets.key'
+STOP = 'systemctl stop synod.target synod-agent synod-master synod-services synod-coordinator'
+
+
+def lose_state(node, what='coordinator/*'):
+    node.shell(f'{STOP}; cd /var/lib/synod; rm -r {what}; systemctl start synod.target')
+
+
+def own_coordinator(node, words, secure):
+    tls = '?tls=/etc/synod/joined.pem' if secure else ''
+    return node.attempt(f'synod zk {words} --zk "zk://{node.address}:2181/{tls}" --timeout 3s')
+
+
+def has_tree(node, secure):
+    out = own_coordinator(node, 'ls /', secure)
+    demand(out.returncode == 0, out.stderr)
+    return out.stdout.split()
+
+
+def rejoins(node, secure, what='coordinator/*'):
+    eventually(lambda: demand('kept' in has_tree(node, secure), 'the znode has not arrived'))
+    lose_state(node, what)
+    demand('kept' in eventually(lambda: has_tree(node, secure)), f'{node} serves another tree')
+
+
+def secure_cluster_heals(rig, number, what):
+    node = rig[number]
+    rejoins(node, True, what)
+    if what == '*':
+        eventually(lambda: rig.laptop.shell('synod status | grep "copy the key file from a master that has it"'))
+        node.write(KEY, rig[3].read(KEY))
+    rig.wait_until_healthy()
+    rig[3].shell('systemctl stop synod-coordinator')  # now its vote is needed
+    try:
+        eventually(lambda: rig.laptop.shell('echo again | synod secret set /shop/key'))
+    finally:
+        rig[3].shell('systemctl start synod-coordinator')
+    rig.wait_until_healthy()
+
+
+def demand_waiting(node, secure):
+    eventually(lambda: node.shell('journalctl -u synod-coordinator --since -20s | grep "has no data, and waits"'), 20)
+    out = own_coordinator(node, 'ls /', secure)
+    demand(out.returncode != 0, f'{node} serves {out.stdout}')
+
+
+def nothing_survives(rig):
+    first = rig[1]
+    first.shell('synod cluster backup /root/last.backup')
+    at_once(lambda node: node.shell(STOP), rig.nodes)
+    at_once(lambda node: lose_state(node, '*'), rig.nodes)
+    demand_waiting(first, True)
+    first.shell('cp /etc/synod/joined.super /root/')
+    at_once(lambda node: node.shell('synod leave --now --lose-data'), rig.nodes)
+    first.shell(f'synod cluster restore /root/last.backup --auth file:///root/joined.super --ip {first.address}')
+    eventually(lambda: rig.synod('secret ls | grep /shop/key'))
+
+
+def without_tls(rig):
+    rig.discard(*rig.machines.values())
+    first, *others = at_once(rig.boot, [1, 2, 3])
+    first.shell(f'synod join --first {first.address}')
+    lose_state(first)
+    demand_waiting(first, False)
+    first.shell(f'{STOP}; rm -r /var/lib/synod/*/*; synod join --first {first.address}; synod zk create /kept')
+    password = first.read('/etc/synod/joined.super').strip()
+    for node in others:
+        node.shell(f'synod join {first.address} --coordinator --auth digest:{password}')
+    rejoins(first, False)
+
+
+def configured_by_hand(rig):
+    """Its zoo.cfg still has only its own line."""
+    rig.discard(*rig.machines.values())
+    nodes = at_once(rig.boot, [1, 2, 3])
+    lines = [f'server.{node.number}={node.address}:2888:3888;2181' for node in nodes]
+    for node in nodes:
+        listed = lines[:1] if node.number == 1 else [lines[0], lines[node.number - 1]]
+        node.write('/etc/synod/zoo.cfg', '\n'.join([
+            'dataDir=/var/lib/synod/coordinator', f'myid={node.number}', 'reconfigEnabled=true',
+            'standaloneEnabled=false', 'skipACL=yes', *listed, '']))
+        node.shell('systemctl start synod-coordinator')
+    zk = f'--zk zk://{nodes[0].address}:2181'
+    eventually(lambda: nodes[0].shell(f'synod zk create /kept {zk}'))
+    eventually(lambda: nodes[0].shell(f'synod zk reconfig --add "{lines[1]},{lines[2]}" {zk}'))
+    rejoins(nodes[0], False)
+
+
+def test(rig, check):
+    rig.up(control=3)
+    rig.laptop.shell('echo swordfish | synod secret set /shop/key')
+    rig[1].shell('synod zk create /kept --auth digest:$(cat /etc/synod/joined.super)')
+    check("the first node loses its coordinator's data", secure_cluster_heals, rig, 1, 'coordinator/*')
+    check('the first node loses all its state', secure_cluster_heals, rig, 1, '*')
+    check('another node loses all its state', secure_cluster_heals, rig, 2, '*')
+    check('all nodes lose their state, and a backup is restored', nothing_survives, rig)
+    check('a cluster without --secure', without_tls, rig)
+    check('an ensemble that has grown from one server', configured_by_hand, rig)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
