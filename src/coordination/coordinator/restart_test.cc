@@ -62,6 +62,28 @@ TEST(Restart, AWipedMemberVotesAgainWhenItHasCaughtUp) {
   EXPECT_EQ(e.missing(3), "");
 }
 
+// `synod cluster recover` refuses while a server claims to serve.
+TEST(Restart, ALeaderWhoseOnlyFollowerIsWipedDoesNotClaimToServe) {
+  RestartedEnsemble e(10, 3);
+  e.start_all();
+  e.start_client();
+  ASSERT_TRUE(e.write_more(20));
+  const int leader = static_cast<int>(e.node(1)->shared().view.leader.value());
+  const int lost = leader % 3 + 1;
+  const int wiped = lost % 3 + 1;
+  e.machine(lost).power_off();
+  e.machine(wiped).power_off();
+  e.machine(wiped).disk().wipe();
+  e.restart(wiped);
+  e.world().run_for(Duration::seconds(20));
+  EXPECT_FALSE(e.node(leader)->shared().view.serving);
+  EXPECT_FALSE(e.node(wiped)->shared().view.serving);
+  e.restart(lost);
+  ASSERT_TRUE(e.write_more(20));
+  ASSERT_TRUE(e.settle());
+  EXPECT_EQ(e.missing(wiped), "");
+}
+
 // The founders are not known yet when a node recovers an empty disk; its snapshots name them all
 // the same, as those of a node do that has restarted since.
 TEST(Restart, SnapshotsAreTheSameFileOnWhoHasRestartedAndWhoHasNot) {

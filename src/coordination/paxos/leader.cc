@@ -336,8 +336,14 @@ bool Leader::has_quorum(const Step& step, const Acceptor& acceptor) const {
   return std::all_of(in_force.begin(), in_force.end(), [&](const Membership* membership) {
     return membership->quorum([&](const Member& member) {
       auto it = peers_.find(member.node);
-      return member.node == self_ ||
-             (it != peers_.end() && it->second.heard_within(step.options.patience, step.now));
+      if (member.node == self_ || it == peers_.end()) {
+        return member.node == self_;
+      }
+      // One with an empty disk answers, but cannot help to choose its own readmission.
+      const Progress& peer = it->second;
+      const bool is_wiped =
+          peer.adopted && !peer.doubtful && peer.incarnation != member.incarnation;
+      return !is_wiped && peer.heard_within(step.options.patience, step.now);
     });
   });
 }
