@@ -69,12 +69,12 @@ def repeated_join_keeps_its_ca(node, missing):
     demand_accepted(node, '/etc/synod/joined.pem')
 
 
-def own_ca_serves_one_cluster(node, make, begin):
+def own_ca_serves_one_cluster(node, make, begin, end=LEAVE):
     node.shell(f'{LEAVE}; rm -r {CA}; {make}')
     before = node.read(f'{CA}/authority.pem')
     begin(node)
     demand(node.read(f'{CA}/authority.pem') == before, "the operator's CA was replaced")
-    replace_cluster(node, LEAVE)
+    replace_cluster(node, end)
 
 
 def test(rig, check):
@@ -84,6 +84,8 @@ def test(rig, check):
     check('a join that was interrupted before its last file', repeated_join_keeps_its_ca, node, 'joined.node')
     check('a cluster whose node has lost its certificate', repeated_join_keeps_its_ca, node, 'joined.node joined.pem')
     check('a CA as 0.7.0 left it, without a marker', replace_cluster, node, f'{REINSTALL}; rm -f {CA}/used')
+    check('the same, after it has signed for another host', replace_cluster, node,
+          f'sleep 3; synod tls init h9,10.0.0.9 --dir {CA}; {LEAVE}; rm {CA}/used')
     check('cluster secure', replace_cluster, node, LEAVE, convert)
     check('state that was deleted by hand, except for the certificate', replace_cluster, node,
           f'{STOP}; rm -r /var/lib/synod/*/*; find /etc/synod -name "joined.*" ! -name joined.pem -delete')
@@ -91,6 +93,8 @@ def test(rig, check):
     openssl = (f'mkdir {CA}; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=Example -days 400 '
                f'-keyout {CA}/authority.key -out {CA}/authority.pem')
     check('a CA of OpenSSL', own_ca_serves_one_cluster, node, openssl, convert)
+    check('the same in a cluster that was upgraded from 0.7.0', own_ca_serves_one_cluster, node, openssl, create,
+          f'rm {CA}/used; dpkg --install synod_new.deb; {LEAVE}')
     check('a CA whose key was taken away', replace_cluster, node, f'{LEAVE}; rm {CA}/authority.key')
 
 

@@ -13,18 +13,23 @@ namespace {
 
 // Of every root that Synod creates; a rotation appends the time.
 constexpr char own_root_prefix[] = "Synod authority";
+constexpr std::int64_t same_run_ms = 2000;
 
 std::string marker_path(const NodePaths& paths) { return paths.authority + "/used"; }
 
-// Releases up to 0.7.0 left no marker. Unlike them, `synod tls init` also leaves node certificates.
+// Releases up to 0.7.0 left no marker. Unlike them, `synod tls init` creates node certificates
+// together with the CA.
 bool was_created_for_cluster(const Certificates& directory) {
   const auto first_in = [&directory](const std::string& name) {
     const auto all = machine::read_certificates(directory.path(name + ".pem")).value_or({});
     return all.empty() ? machine::CertificateFacts() : all.front();
   };
-  return first_in("authority").name.starts_with(own_root_prefix) &&
-         std::ranges::all_of(directory.names(),
-                             [&](const std::string& name) { return first_in(name).hosts.empty(); });
+  const machine::CertificateFacts root = first_in("authority");
+  return root.name.starts_with(own_root_prefix) &&
+         std::ranges::none_of(directory.names(), [&](const std::string& name) {
+           const machine::CertificateFacts one = first_in(name);
+           return !one.hosts.empty() && one.issued.millis - root.issued.millis <= same_run_ms;
+         });
 }
 
 }  // namespace
