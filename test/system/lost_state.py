@@ -64,17 +64,44 @@ def nothing_survives(rig):
     eventually(lambda: rig.synod('secret ls | grep /shop/key'))
 
 
-def without_tls(rig):
+def one_lost_and_one_wiped(rig):
+    """The survivor leads, and has no quorum."""
+    rig.discard(*rig.machines.values())
+    rig.up(control=3)
+    survivor, lost, wiped = rig.nodes
+    survivor.shell('synod status | grep "leader 10.0.0.1:2181"')
+    survivor.shell('synod zk create /kept --auth digest:$(cat /etc/synod/joined.super)')
+    lost.lose_power()
+    wiped.shell('systemctl stop synod-coordinator; rm -r /var/lib/synod/coordinator/*; '
+                'systemctl start synod-coordinator')
+    eventually(lambda: survivor.shell('synod cluster recover --yes'), 30)
+    demand('kept' in has_tree(survivor, True), 'the data is lost')
+
+
+def alone_without_tls(rig):
+    rig.discard(*rig.machines.values())
+    node = rig.boot(1)
+    node.shell(f'synod join --first {node.address}; synod zk create /kept; synod cluster backup /root/last.backup')
+    node.shell('cp /etc/synod/joined.super /root/; sed -i "1i # ours" /etc/synod/joined.cfg')
+    lose_state(node)
+    demand_waiting(node, False)
+    node.shell('synod leave --now --lose-data')
+    node.shell(f'synod cluster restore /root/last.backup --auth file:///root/joined.super --ip {node.address}')
+    demand('kept' in has_tree(node, False), 'the backup is not restored')
+    node.shell(f'{STOP}; rm -r /var/lib/synod/*/*; synod join --first {node.address}')
+    demand('kept' not in has_tree(node, False), 'join --first has created no new cluster')
+
+
+def three_without_tls(rig):
     rig.discard(*rig.machines.values())
     first, *others = at_once(rig.boot, [1, 2, 3])
-    first.shell(f'synod join --first {first.address}')
-    lose_state(first)
-    demand_waiting(first, False)
-    first.shell(f'{STOP}; rm -r /var/lib/synod/*/*; synod join --first {first.address}; synod zk create /kept')
+    first.shell(f'synod join --first {first.address}; synod zk create /kept')
     password = first.read('/etc/synod/joined.super').strip()
     for node in others:
         node.shell(f'synod join {first.address} --coordinator --auth digest:{password}')
-    rejoins(first, False)
+    rejoins(first, False, 'coordinator/log coordinator/snapshots')
+    first.shell(f'{STOP}; rm -r /var/lib/synod/coordinator/*; synod join --first {first.address}')
+    demand('kept' in has_tree(first, False), 'a repeated join --first has begun a second cluster')
 
 
 def configured_by_hand(rig):
@@ -102,7 +129,9 @@ def test(rig, check):
     check('the first node loses all its state', secure_cluster_heals, rig, 1, '*')
     check('another node loses all its state', secure_cluster_heals, rig, 2, '*')
     check('all nodes lose their state, and a backup is restored', nothing_survives, rig)
-    check('a cluster without --secure', without_tls, rig)
+    check('one node is lost, another wiped, and the third recovers', one_lost_and_one_wiped, rig)
+    check('a single node without --secure', alone_without_tls, rig)
+    check('three nodes without --secure', three_without_tls, rig)
     check('an ensemble that has grown from one server', configured_by_hand, rig)
 
 

@@ -193,7 +193,7 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
   const NodePaths paths = node_paths(disk, flags.target.directory);
   const std::string text = read_content(paths.zoo_config).value_or("");
   const std::size_t myid = text.find("\nmyid=");
-  if (!text.starts_with("# Written by `synod join`") || myid == std::string::npos) {
+  if (!joined_paths(paths.zoo_config) || myid == std::string::npos) {
     return Error{
         ErrorCode::not_found,
         "run this as root on a control plane node of `synod join`. For other coordinators: "

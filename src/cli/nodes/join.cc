@@ -30,7 +30,7 @@
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
-#include "server/node/joined_coordinator.h"
+#include "server/node/bootstrap.h"
 #include "server/processes/host_name.h"
 #include "server/processes/join_plan.h"
 #include "server/processes/join_start.h"
@@ -70,10 +70,9 @@ class Join {
     }
     SYNOD_TRY(units_ && !master_.empty() ? check_host_name() : Status());
     SYNOD_TRY(write_secrets(plan));
-    SYNOD_TRY(flags_.first ? allow_bootstrap(plan) : Status());
+    SYNOD_TRY(flags_.first ? prepare_bootstrap(plan) : Status());
     SYNOD_TRY(becomes_member ? become_member(plan) : start(plan));
     SYNOD_TRY(await_agent(plan.agent));
-    SYNOD_TRY(flags_.first ? forbid_bootstrap() : Status());
     if (!flags_.secure) {
       tell(plan);
       if (flags_.first) {
@@ -358,19 +357,14 @@ class Join {
   }
 
   // A coordinator that has begun a log by itself is waiting for the members of its ensemble.
-  Status allow_bootstrap(const JoinPlan& plan) {
+  Status prepare_bootstrap(const JoinPlan& plan) {
     ports::Disk& disk = session_.machine().disk();
     if (plan.zoo_config.empty() && disk.exists(wishes_.data_dir + "/log").value_or(true)) {
       return {};
     }
     SYNOD_TRY(units_ ? disk.make_directories(wishes_.data_dir)
                      : make_closed_directories(disk, plan.own.directory, plan.own.processes));
-    return ports::write_file_atomically(disk, bootstrap_marker(wishes_.data_dir), "");
-  }
-
-  Status forbid_bootstrap() {
-    const Status removed = session_.machine().disk().remove(bootstrap_marker(wishes_.data_dir));
-    return removed.ok() || removed.error().code == ErrorCode::not_found ? Status() : removed;
+    return allow_bootstrap(disk, wishes_.data_dir, plan.zoo_config.empty());
   }
 
   Status start(const JoinPlan& plan) {

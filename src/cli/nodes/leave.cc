@@ -32,6 +32,7 @@
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
+#include "server/node/bootstrap.h"
 #include "server/processes/down.h"
 #include "server/processes/join_plan.h"
 #include "server/processes/join_start.h"
@@ -66,7 +67,7 @@ class Leave {
   int run() {
     for (const auto step : {&Leave::find_self, &Leave::check_members, &Leave::check_data}) {
       if (const Status ok = (this->*step)(); !ok.ok()) {
-        return fail("leave", ok.error());
+        return may_leave_alone(ok.error()) ? stop_here(false) : fail("leave", ok.error());
       }
     }
     if (!agent_.is_null() && !is_last_) {
@@ -78,10 +79,24 @@ class Leave {
     if (const Status left = leave_ensemble(); !left.ok()) {
       return fail("leave", left.error());
     }
+    return stop_here(true);
+  }
+
+ private:
+  // A coordinator without data has no cluster that could let it go.
+  bool may_leave_alone(const Error& why) {
+    return why.code == ErrorCode::unreachable && flags_.now && flags_.lose_data &&
+           !own_host_.empty() && joined_paths(paths().zoo_config) &&
+           !belongs_to_ensemble(session_.machine().disk(), paths().data);
+  }
+
+  int stop_here(bool has_cluster) {
     if (const int code = stop_local_node(session_, paths()); code != exit_success) {
       return code;
     }
-    give_up_access();
+    if (has_cluster) {
+      give_up_access();
+    }
     if (const Status moved = set_local_state_aside(session_.machine().disk(), paths());
         !moved.ok()) {
       return fail("leave", moved.error());
@@ -90,7 +105,6 @@ class Leave {
     return exit_success;
   }
 
- private:
   Status find_self() {
     ports::Disk& disk = session_.machine().disk();
     SYNOD_TRY_ASSIGN(target_, find_target(session_, flags_.target));

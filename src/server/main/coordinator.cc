@@ -24,14 +24,13 @@
 #include "server/config/zoo_config_file.h"
 #include "server/main/process_facts.h"
 #include "server/main/recovery_fence.h"
-#include "server/node/joined_coordinator.h"
+#include "server/node/bootstrap.h"
+#include "server/node/node_file.h"
 
 namespace synod::cli {
 namespace {
 
 constexpr std::size_t edges_max = 8;
-// The members of an ensemble dial a missing one at least twice a second.
-constexpr Duration lone_bootstrap_delay = Duration::seconds(2);
 
 // One Lane for engine and edges where there are two cpus or fewer, else one for each.
 struct Lanes {
@@ -90,12 +89,11 @@ void close_to_others(machine::Machine& machine, const coordinator::ZooConfig& co
 }
 
 // A file with one server may be that of an ensemble that has grown since, and of a wiped disk.
-std::optional<Duration> bootstrap_delay(ports::Disk& disk, const std::string& path,
+std::optional<Duration> bootstrap_delay(const std::string& path,
                                         const coordinator::NodeOptions& options) {
   const coordinator::ZooConfig& config = options.config;
   if (joined_paths(path)) {
-    const bool is_new = disk.exists(bootstrap_marker(config.data_dir)).value_or(false);
-    return is_new ? std::optional(Duration()) : std::nullopt;
+    return allowed_bootstrap_delay(config.data_dir);
   }
   const bool may_have_grown = config.reconfig_enabled && !config.standalone_enabled &&
                               config.servers.size() == 1 && !config.etcd.changes_members;
@@ -114,7 +112,10 @@ void use_files(machine::Machine& machine, const std::string& path,
                           "the file initialize could not be removed and is ignored: {}",
                           to_string(vouched.error()));
   }
-  options.founds_after = bootstrap_delay(machine.disk(), path, options);
+  options.founds_after = bootstrap_delay(path, options);
+  if (joined_paths(path)) {
+    end_bootstrap_when_done(machine.main_lane(), machine.disk(), options.config.data_dir);
+  }
   options.machine = machine_facts();
   options.take_snapshot =
       [&disk = machine.disk(),

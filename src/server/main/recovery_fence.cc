@@ -12,7 +12,7 @@
 #include "server/config/coordinators_file.h"
 #include "server/config/installed.h"
 #include "server/config/member_tls.h"
-#include "server/node/joined_coordinator.h"
+#include "server/node/node_file.h"
 #include "server/node/standing.h"
 #include "server/session/session.h"
 

@@ -1,7 +1,10 @@
 #include "server/node/node_file.h"
 
+#include <filesystem>
+
 #include "platform/base/input_limits.h"
 #include "platform/json/value.h"
+#include "server/config/content.h"
 #include "server/config/installed.h"
 #include "server/config/secrets_key.h"
 
@@ -34,6 +37,19 @@ NodePaths NodePaths::of_node_file(const std::string& path) {
 }
 
 std::string NodePaths::user() const { return has_units() ? installed_user : ""; }
+
+std::optional<NodePaths> joined_paths(const std::string& zoo_config) {
+  const NodePaths paths(
+      zoo_config == joined_zoo_config_path
+          ? ""
+          : std::filesystem::path(zoo_config).parent_path().parent_path().string());
+  const auto text = read_content(zoo_config);
+  // Operators edit the file. Its first line only tells it from those of `synod up`.
+  const bool is_joined =
+      zoo_config == paths.zoo_config && text.ok() &&
+      (paths.has_units() || text->find("# Written by `synod join`") != text->npos);
+  return is_joined ? std::optional(paths) : std::nullopt;
+}
 
 Result<NodeFile> read_node_file(ports::Disk& disk, const std::string& path) {
   SYNOD_TRY_ASSIGN(const Bytes text, ports::read_file(disk, path, limits::settings_size));

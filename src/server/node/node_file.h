@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "platform/base/result.h"
@@ -35,6 +36,9 @@ struct NodePaths {
   std::string backups;
   std::string master_socket;
 };
+
+// Nothing unless `synod join` has written this zoo.cfg.
+std::optional<NodePaths> joined_paths(const std::string& zoo_config);
 
 struct NodeFile {
   std::string host;

@@ -149,7 +149,7 @@ class NodeConversion {
     if (!control_plane().contains(host_)) {
       return "";
     }
-    if (!read_content(paths_.zoo_config).value_or("").starts_with("# Written by `synod join`")) {
+    if (!joined_paths(paths_.zoo_config)) {
       return "`synod join` has not written its coordinator's configuration";
     }
     return login().empty() ? "copy " + paths_.super + " from this machine to it" : "";
