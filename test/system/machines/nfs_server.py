@@ -21,7 +21,8 @@ EXPORT {{ Export_Id = 1; Path = "{1}/export"; Pseudo = /export; Protocols = 4; A
 def download():
     """Before the rig starts, which has no way out."""
     os.makedirs(os.path.dirname(KEPT), exist_ok=True)
-    told('flock', f'{KEPT}.lock', f'{SOURCES}/interop/unpack', KEPT, 'nfs-ganesha-vfs', timeout=900)
+    # The server is named too: a dependency is left out where it is installed, as by ./dev test --all.
+    told('flock', f'{KEPT}.lock', f'{SOURCES}/interop/unpack', KEPT, 'nfs-ganesha', 'nfs-ganesha-vfs', timeout=900)
 
 
 def serve(rig):
