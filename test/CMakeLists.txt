@@ -356,6 +356,9 @@ synod_system_test(system_desired_state 240 ${system}
 synod_system_test(system_starts_elsewhere 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/starts_elsewhere.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_starts_elsewhere PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_other_roots 120 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/other_roots.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_other_roots PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_rolling_restart 180 TIMED ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/rolling.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_members 180 ${system}

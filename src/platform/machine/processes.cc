@@ -287,7 +287,7 @@ class KernelProcesses final : public ports::Processes {
   std::vector<ports::RunningProcess> find_by_environment(const std::string& name,
                                                          const std::string& value) override {
     std::vector<ports::RunningProcess> found;
-    for (const auto& [id, assignments] : processes_with(name + "=" + value)) {
+    for (const auto& [id, assignments] : processes_with(name, value)) {
       const std::string place = "/proc/" + std::to_string(id.pid);
       auto command = read_kernel_file(place + "/cmdline");
       ports::RunningProcess& one = found.emplace_back();

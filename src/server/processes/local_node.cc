@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <set>
 
+#include "platform/machine/posix/environments.h"
 #include "platform/machine/posix/proc.h"
 #include "server/config/commands.h"
 #include "server/config/installed.h"
@@ -36,7 +37,8 @@ std::set<std::string> agents_of_tasks(const std::string& work_dir) {
         agent = one.substr(one.find('=') + 1);
       }
     }
-    if (!agent.empty() && sandbox.starts_with(work_dir + "/")) {
+    if (!agent.empty() && sandbox.starts_with(work_dir + "/") &&
+        !machine::has_own_file_at(pid, work_dir)) {
       agents.insert(agent);
     }
   }

@@ -27,6 +27,7 @@ synod_machines_test(node_faults 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}
 synod_machines_test(node_names 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/node_names.py")
 synod_machines_test(securing_data 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/securing_data.py")
 synod_machines_test(reused_ca 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/reused_ca.py")
+synod_machines_test(nested_node 600 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/nested_node.py")
 synod_machines_test(lost_state 1200 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/lost_state.py")
 synod_machines_test(cluster_life 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_life.py")
 synod_machines_test(ingress_address 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_address.py")

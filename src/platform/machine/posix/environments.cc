@@ -1,10 +1,13 @@
 #include "platform/machine/posix/environments.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <chrono>
 #include <optional>
 #include <set>
 #include <thread>
+#include <utility>
 
 #include "platform/machine/posix/proc.h"
 
@@ -39,9 +42,58 @@ std::optional<ProcessEnvironment> environment_of(std::int64_t pid, int* pauses_l
   }
 }
 
+// nullopt if it is missing, or not ours to know.
+std::optional<std::pair<dev_t, ino_t>> file_at(const std::string& path) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0) {
+    return std::nullopt;
+  }
+  return std::pair(status.st_dev, status.st_ino);
+}
+
+std::string root_of(std::int64_t pid) { return "/proc/" + std::to_string(pid) + "/root"; }
+
+bool has_other_root(std::int64_t pid) {
+  const auto root = file_at(root_of(pid));
+  return root && root != file_at("/");
+}
+
+std::int64_t outermost_ancestor_among(std::int64_t pid, const std::set<std::int64_t>& pids) {
+  std::int64_t outermost = pid;
+  std::set<std::int64_t> seen;  // a reused pid could close a circle
+  for (auto stat = stat_of(pid); stat && seen.insert(stat->pid).second;
+       stat = stat_of(stat->parent)) {
+    if (pids.contains(stat->pid)) {
+      outermost = stat->pid;
+    }
+  }
+  return outermost;
+}
+
+// A task's image may hold anything at that path, so its executor or supervisor decides for it.
+void drop_other_roots(const std::string& path, std::vector<ProcessEnvironment>* found) {
+  std::set<std::int64_t> pids;
+  for (const ProcessEnvironment& process : *found) {
+    pids.insert(process.id.pid);
+  }
+  std::erase_if(*found, [&](const ProcessEnvironment& process) {
+    return has_other_root(process.id.pid) &&
+           has_own_file_at(outermost_ancestor_among(process.id.pid, pids), path);
+  });
+}
+
 }  // namespace
 
-std::vector<ProcessEnvironment> processes_with(const std::string& assignment) {
+bool has_own_file_at(std::int64_t pid, const std::string& path) {
+  if (!has_other_root(pid)) {
+    return false;
+  }
+  const auto theirs = file_at(root_of(pid) + path);
+  return theirs && theirs != file_at(path);
+}
+
+std::vector<ProcessEnvironment> processes_with(const std::string& name, const std::string& value) {
+  const std::string assignment = name + "=" + value;
   std::vector<ProcessEnvironment> found;
   std::set<std::int64_t> seen;
   int pauses_left = exec_pauses_max;
@@ -56,6 +108,9 @@ std::vector<ProcessEnvironment> processes_with(const std::string& assignment) {
     if (seen.size() == seen_before) {
       break;
     }
+  }
+  if (value.starts_with('/')) {
+    drop_other_roots(value, &found);
   }
   return found;
 }

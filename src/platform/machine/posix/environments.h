@@ -19,7 +19,11 @@ struct ProcessEnvironment {
   std::vector<std::string> assignments;
 };
 
-// `assignment`: "NAME=value".
-std::vector<ProcessEnvironment> processes_with(const std::string& assignment);
+// A value that is an absolute path stands for the file that the caller sees there. Processes that
+// mean another file by it, such as a cluster in a container, are left out with their descendants.
+std::vector<ProcessEnvironment> processes_with(const std::string& name, const std::string& value);
+
+// Whether the process has another root than the caller, and a file of its own at this path.
+bool has_own_file_at(std::int64_t pid, const std::string& path);
 
 }  // namespace synod::machine
