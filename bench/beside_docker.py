@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Starts, a published port and a new tag of an image, beside Debian's Docker engine. Needs root.
 
 Both engines run on one machine of namespaces, and take turns. A container has started when its nginx answers at its

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """How soon containers of an image run: one after the other, then 200 by one ACCEPT. After the first it is at hand.
 
     containers.py --synod build/synod --driver build/bench/master_bench [--tasks N]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`./dev bench failover`: how long clients wait when a coordinator is killed, stopped, powered off, told to end, or loaded; what a
 million znodes cost a restart, a snapshot and a new member.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The curve of a coordination benchmark as SVG: throughput over sessions, one panel for each operation.
 
     ./dev bench plot FIGURES.tsv OUT.svg

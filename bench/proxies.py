@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """CPU for each request of the ingress and the data plane, beside HAProxy, nginx and dnsmasq.
 
     proxies.py --synod PROGRAM [--requests N] [--rounds N] [--only ROW,...]

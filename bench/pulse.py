@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """How the machine itself does while something is measured on it: no server can be steadier than its disk and its processors.
 
     with Pulse(directory) as pulse: ...

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Ensembles for interop tests, in a temporary folder on free ports, ended by pid.
 
     ensemble.py [--servers N] [--apache] -- COMMAND...

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A coordinator where the tests of ZooKeeper's clients start a ZooKeeper of their own.
 
 They call a `zkServer.sh start-foreground FILE`, or `java ... QuorumPeerMain FILE`: a link of that name leads here.

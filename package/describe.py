@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The manual page, made from `synod help --output json`.
 
     describe.py PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """portable.py FILE...: fails if one of these programs or libraries needs more than RHEL 9 and Ubuntu 22.04 have."""
 import os
 import re

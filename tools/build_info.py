@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """build_info.py VERSION OUT.cc: synod::cli::build_info(), from the repository that this file lies in, if any."""
 import os
 import subprocess

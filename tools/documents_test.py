@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """README.md and README.zh-CN.md say the same, and links between documents lead somewhere.
 
 No program compares two languages. What both pages must share is compared piece by piece: the levels of headings, the

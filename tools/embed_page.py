@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """embed_page.py NAME HTML CSS SCRIPT OUT.cc: one HTML document as a C++ string, synod::cli::NAME().
 
 Its policy lets the browser run this script and no other, and ask nobody but the master that served it.

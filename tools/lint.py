@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The house linter: arrows, purity, sizes, banned calls, third-party headers, formatting; scripts by lint_scripts.py.
 
     lint.py [--root DIR] [--headers] [--objects BUILD] [--no-format]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Trees that break each rule of lint.py must fail, and a tree that breaks none must pass."""
 import os
 import shutil

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """test_folders.py TESTS.txt FOLDER...: what `./dev test FOLDER...` builds and runs.
 
 TESTS.txt lies in the build folder, with a line `folder quick|long test [program]` for each test of ctest

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs clang-tidy on the C++ files that tools/tidy_exempt.txt does not name.
 
     tidy.py BUILD [FILE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """tidy.py reports a bug in a new file, also in a header or a test, and leaves exempt files alone."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three coordinators beside three members of etcd, by etcd's API, as a Markdown table. Needs Go and a quiet machine.
 
 etcd 3.7 is built once by

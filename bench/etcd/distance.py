@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Writes of three servers that are far apart, beside ZooKeeper and etcd. Needs root, Go and a quiet machine.
 
 The servers know each other by the address of a mirror: a network namespace that sends each connection back.

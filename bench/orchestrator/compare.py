@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Start-up, cost at rest, task starts, a rolling update and each kind of failover, beside Nomad. Needs root.
 
 Both systems use mutual TLS and access control. Synod also runs without them, for comparison.

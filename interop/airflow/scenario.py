@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Airflow's Mesos executor runs its tasks in containers of an image, with volumes, a URI and docker's parameters."""
 import json
 import logging

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The same calls to a genuine Apache ZooKeeper and to ours; every field of every reply is compared.
 
 Fixed conversations first (fixed.py), then random ones from seeds. What cannot be equal is made comparable: zxids count

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Ten apps change ten times each, under load by HAProxy, nginx and `synod ingress`; leaders are killed meanwhile.
 
     scenario.py [--rounds 10]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Boots a machine without a network that sees this one's files read-only, and runs guest.py in it.
 
 boot.py FOLDER SYNOD      FOLDER: where qemu, a kernel and busybox were unpacked. Run it with mounts of its own.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs in the machine of boot.py: guest.py SYNOD."""
 
 import json

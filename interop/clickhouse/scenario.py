@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Two ClickHouse servers replicate a table through three coordinators: blocks, merges, changes, common statements."""
 import os
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Goes through `docker compose --help`. Synod has each verb and flag, with the same short form, or rejects it by name
 and without destructive advice. Needs no engine and no cluster.
 

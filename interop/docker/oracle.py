@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Does the work of day.py and serving.py with Docker and with Synod, and compares what was observed. A difference
 must be in the manual's table, and each row of that table must be observed here or by random_sequences.py.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Plays seeded scripts on Docker and on Synod, each in namespaces of its own, and fails for an unlisted difference.
 
 What Docker did is kept in FOLDER/played, so a second run of a seed costs only Synod's half. CI has no Docker, and

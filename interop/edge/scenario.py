@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """grpcurl through the ingress, and the manual's recipe for Traefik."""
 import base64
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An Envoy beside tasks knows all apps by the file that its sandbox has, and nothing else."""
 import glob
 import http.client

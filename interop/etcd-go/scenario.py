@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs each of the given clients against three new members with authentication."""
 import functools
 import os

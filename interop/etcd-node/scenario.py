@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Starts three members with authentication, and runs client.js against them."""
 import os
 import subprocess

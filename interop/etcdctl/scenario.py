@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The same commands of etcdctl and the same random transactions to etcd and to a coordinator: the answers must agree.
 Then each starts from a snapshot of the other."""
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Two machines, each a network namespace. The first also runs Docker, and later firewalld. Neither side may break
 the other: not when it starts, reloads or stops.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A session cluster of Flink, whose task managers are tasks of ours, counts words; then the leading master falls."""
 import collections
 import glob

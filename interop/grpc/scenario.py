@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Apps that speak gRPC are called by their names, from a task that was told nothing but where its bootstrap file is."""
 import os
 import sys

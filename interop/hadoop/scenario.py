@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Applies examples/hadoop/hadoop.yaml as it is, but for its image, which is made of this machine's Java, and
 the place of the jars. While the word count runs, every leader is killed."""
 import functools

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """HBase on three coordinators: the leading one falls while rows are written, then the active master."""
 import logging
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """HDFS chooses its active name node through three coordinators; the leading one falls, then the active name node."""
 import base64
 import hashlib

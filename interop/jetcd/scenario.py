@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs Check.java against three coordinators."""
 import os
 import subprocess

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """libmesos.so under unchanged programs of Java: every call of a driver, then Spark, whose leading master falls."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Kafka writes and reads on three Apache ZooKeepers; `synod mirror` takes them over, and coordinators serve at their
 addresses. No message is lost, and no broker loses its session."""
 import contextlib

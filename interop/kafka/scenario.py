@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Kafka lives on three coordinators: the leading one falls, then the controlling broker, and no message is lost."""
 import json
 import logging

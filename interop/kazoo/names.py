@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """kazoo, unmodified, shows tokens of the cluster's rights: ACLs that name people and teams (docs/from-zookeeper.md)."""
 import os
 import subprocess

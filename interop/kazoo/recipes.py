@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """kazoo, unmodified, against the servers of ZK_ADDRESSES: recipes, watches, sessions, access control.
 
 A read of another session's write follows a sync, as ZooKeeper requires. How stale plain reads are is checked in

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """examples/kubernetes: the control plane runs as apps of the cluster that stores its state."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Two API servers, a controller manager and a scheduler on three coordinators, by mutual TLS as kubeadm sets it up.
 
 A Deployment is rolled and a client writes ConfigMaps while the leading coordinator is killed every 6 s. No write may be

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What people did with Marathon's clients, done with the same clients to `synod services`."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """mesos-framework on masters and agents of ours, over our coordinators and over Apache ZooKeeper."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Clients write to three Apache ZooKeepers; `synod mirror` listens, the leader falls, coordinators take over, and at
 last ZooKeepers again, with what `synod export` made. No acknowledged write is missing, no session ends, and every field
 is as it was."""

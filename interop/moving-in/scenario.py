@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A ZooKeeper in use is killed, and a coordinator with its files serves on at its address: nodes, fields, sessions."""
 import logging
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Patroni as a user of etcd's API, with a password and a role for its keys alone."""
 import os
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Patroni on three coordinators: the leading one falls and nobody notices; then it falls together with the primary."""
 import json
 import os

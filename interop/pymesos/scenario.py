@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A framework written with pymesos runs tasks with an image and with a URI; its master falls meanwhile."""
 import json
 import logging

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Spark's masters on three coordinators: the leading one falls and nobody notices, then the leading master."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the console promises of a crash loop, a change, output, a terminal, a job: on a real cluster, by role and name.
 
     checks.py --synod build/synod [--ui]     # these alone, all of them whatever fails; --ui: the page as it is in ui/

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The console in a real browser: every view, light and dark, wide and on a phone; its states; a real cluster.
 
     console.py --synod build/synod [--pictures FOLDER]       # every view as a PNG, to be looked at

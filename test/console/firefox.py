@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The console in Firefox: every view at every width, light and dark, as in console.py; and that it lives.
 
     firefox.py --synod build/synod [--width N]

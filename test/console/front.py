@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The page as it is in ui/ now, in front of a real master: no build is needed to see a change.
 
     front.py --master 127.0.0.1:5050 [--port 23001]

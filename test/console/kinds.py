@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Each kind of workload in the console, on a real cluster. Every action is done to one twin by the console and to the
 other by a command, and the outcomes are compared.
 

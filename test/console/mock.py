@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A master that serves the page and answers from made-up data, for states that a real cluster is seldom in.
 
 mock.py --port 23000 [--state troubled|large|empty|kinds]  # the page as it is in ui/ now, for whoever changes it

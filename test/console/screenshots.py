@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Takes the manual's screenshot of the web console, from a real cluster with healthy and failing apps.
 
     screenshots.py --synod build/synod [--to docs]

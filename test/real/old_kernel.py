@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs a command as if on Linux 5.10 or under Docker's default rules: clone3 and epoll_pwait2 answer ENOSYS, for it
 and all that it starts.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the Debian package and the tarball of the program $SYNOD hold."""
 import os
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The last commit, cloned from a file:// URL, installs with `./dev install`; the result works without the clone.
 
 It builds everything once more: minutes with the compiler cache, much longer without. Exits with 77 outside a git

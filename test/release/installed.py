@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The release files on fresh machines, used as docs/install.md and the tutorial say.
 
     installed.py (--files build/dist | --synod build/synod) --roots DIR [SYSTEM...]

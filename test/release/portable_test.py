@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The program $SYNOD and its libmesos.so need nothing newer than glibc 2.34, and package/portable.py would notice."""
 import os
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The tasks of an agent that has exited are replaced at once if its executors are gone too, and only then.
 
     abandoned_agent.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`synod ensemble adopt` and `release` in a cluster of `synod up`, under a writing client and with a running app.
 
     adopted.py --synod build/synod [--secure]

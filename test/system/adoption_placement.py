@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`ensemble adopt` keeps the voters on the control plane nodes, although the workers have more room.
 
     adoption_placement.py --synod build/synod

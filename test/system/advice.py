@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What `synod doctor` and `synod leave` advise is typed as they print it, in the situation in which they do, and helps.
 
     advice.py --synod PROGRAM --flaky LIBRARY

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Mesos' --acls of an agent take away what they name, also from those who come by way of the master.
 
     agent_acls.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """App files from `init` to `inspect`, the usual names of commands, and the status that the commands display.
 
     app_commands.py --synod build/synod

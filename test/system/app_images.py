@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The images of apps: a version names a digest, and its image is pulled before anything is stopped.
 
     app_images.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The app scheduler's status: crash loops, failing probes, progress deadlines, marks of versions and metrics, before
 and after a failover.
 

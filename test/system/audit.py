@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Two teams with rights: whose secrets are whose, and what servers write down of who did what.
 
     audit.py --synod build/synod

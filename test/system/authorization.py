@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A request is authorized by the object that it reaches, whatever route it takes, and the audit log has it.
 
     authorization.py --synod build/synod [--only STEP,...]

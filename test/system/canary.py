@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A new version gets its share of the calls first: it goes on where it serves well, back where it fails, and waits for
 a person where it is told to.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A revoked certificate loses its open connections and its tokens, and is not renewed.
 
     certificate_revocation.py --synod build/synod

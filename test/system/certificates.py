@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The life of certificates on three machines of `synod join`, each a network namespace.
 
     certificates.py --synod PROGRAM [--rotation]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An app changes while it serves: no request is refused, and as many instances answer as were promised, all the way.
 
 Ten times a second somebody asks for a page, as by way of a balancer, and every instance that the scheduler lists is

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Kills and stops the leaders of a real cluster, again and again, while clients work; then checks the promises.
 
     chaos.py --synod build/synod [--rounds N] [--stop-seconds S] [--kinds LIST] [--zk zk://...]

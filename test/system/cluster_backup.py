@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`synod cluster backup` and `restore`: one file and the super user's password bring back a cluster that is lost.
 
     cluster_backup.py --synod PROGRAM [--joined]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Probe results, metrics of masters and agents, and a cluster health that includes apps and missing servers.
 
     cluster_health.py --synod build/synod

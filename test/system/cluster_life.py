@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A plaintext cluster of an earlier release (--old DEB) is upgraded, secured, upgraded again and recovered from a lost
 quorum, by the manual's commands and under writes."""
 import dataclasses

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The commands as people type them, on machines that know no more of a cluster than an address.
 
     command_line.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tab completes commands, verbs, flags, values and files in the real bash, zsh and fish.
 
     completion.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compose projects on one machine: up, plan, apply, down, names, builds and access control.
 
     compose.py --synod PROGRAM

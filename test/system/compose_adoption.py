@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The Compose projects of a running cluster of 0.6.0 become records, without a restart or the loss of a file.
 
     compose_adoption.py --synod PROGRAM --old PROGRAM

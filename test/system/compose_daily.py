@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A day's work with a Compose project.
 
     compose_daily.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No profile, project name, update strategy or garbage collection costs a Compose service its data.
 
     compose_data.py --synod PROGRAM [--only NAME,...]

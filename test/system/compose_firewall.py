@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A project on several machines behind a default-deny firewall: who reaches its ports, and who its containers."""
 import http.client
 import json

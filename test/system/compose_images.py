@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The images of a Compose project: moved tags, failed pulls and a registry that is down.
 
     compose_images.py --synod PROGRAM [--only NAME,...]

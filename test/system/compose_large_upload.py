@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An upload of 2 GB takes less than 100 MiB in each process, and the servers keep answering.
 
     compose_large_upload.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a Compose container owns lives as long as under Docker, and the commands that end it end no more.
 
     compose_lifetimes.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Living with Compose projects: one-off containers, copies and signals, networks, the Docker socket, and the cluster
 that a machine's projects share. interop/docker compares the same with Docker.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A stack on three machines, each a network namespace: it spans them, and survives the loss of one. A project with a
 bind mount stays on the machine where it was applied.
 

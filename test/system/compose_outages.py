@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A portable project starts without its registry, and on new machines from the scheduled backups."""
 import json
 import sys

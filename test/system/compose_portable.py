@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A team deploys a project with files and data from its laptop, and the project outlives a node."""
 import collections
 import re

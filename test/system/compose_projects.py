@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A Compose project is a record that owns its secrets and volumes, and its commands are stored operations.
 
     compose_projects.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No restart or update stops a service whose replacement cannot start.
 
     compose_replacements.py --synod PROGRAM [--only NAME,...]

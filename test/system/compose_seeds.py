@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """When local files may replace those in a volume of a portable project, and who may read an upload.
 
     compose_seeds.py --synod PROGRAM [--only NAME,...]

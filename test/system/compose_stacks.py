@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the Compose files and stacks of popular applications need: their ports, addresses, templates and logins."""
 import base64
 import json

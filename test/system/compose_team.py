@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A team's Compose project spans machines, keeps its files, logs and networks there, and waits for no silent agent."""
 import json
 import shutil

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A secure cluster of an earlier release (--old DEB) is upgraded under a team's Compose projects. Its laptop comes
 first, so the new command also meets the old servers."""
 import dataclasses

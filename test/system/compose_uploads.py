@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Built images in the content store and in a registry, and uploads that do not finish.
 
     compose_uploads.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The image for Docker and Podman, made without either and run by runc: first by itself, a whole cluster; then as one
 coordinator.
 

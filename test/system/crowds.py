@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The largest requests that a coordinator takes, from many clients at once and from clients that read nothing. Its
 memory stays bounded, and a small client of each protocol is served meanwhile.
 

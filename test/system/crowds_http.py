@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Requests at the limits of docs/limits.md, from many clients at once, to a master and an app scheduler. Their memory
 stays bounded, they keep running, and a small client is served meanwhile.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An app with unreachableStrategy.stopAfterSeconds never runs twice when its node is cut off.
 
 Other apps keep running there: the commands that end them say so, and their tasks are killed when the node returns.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The data plane of one machine: virtual IPs beside the machine's own programs and a second cluster, the resolver of
 tasks, and what a restart, an upgrade and a crash do to them.
 

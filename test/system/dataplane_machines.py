@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three machines, each a network namespace: containers reach each other by the overlay, and calls to a virtual IP
 avoid a machine that has fallen silent long before the cluster gives it up.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Containers on Debian's own kernel, with cgroups v2, swap and AppArmor. Only the agent is emulated.
 
     debian_kernel.py --synod PROGRAM --cache DIRECTORY [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What is kept of deleted apps and jobs is bounded, as deployments.md says, also through a failover.
 
     deleted_apps.py --synod build/synod

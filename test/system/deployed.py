@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What people have for their ZooKeeper, with our image in place of theirs: files of Docker Compose and Kubernetes in
 the form of known ones (deployments/).
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Files are the desired state: the merge of `apply`, directories of all kinds, and --prune.
 
     desired_state.py --synod build/synod [--only CHECK]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three coordinators whose disks lose what they were given: a flipped bit between restarts, a damaged snapshot, a lost log,
 a wiped disk, and, where a small file system can be mounted, a full one. What was acknowledged is there afterwards, on every server.
 

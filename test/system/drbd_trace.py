@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The real DRBD, driven by the agent's steps, behaves as the simulation's model does."""
 import functools
 import re

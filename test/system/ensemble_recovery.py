@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The manual's steps for a managed ensemble that has lost its majority, and for one in a restored cluster.
 
     ensemble_recovery.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Control characters in a team's text do not reach the terminal, except as the content of logs, files and znodes.
 
     escaped_output.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """etcd's API at real coordinators, through the JSON gateway. --old PROGRAM: upgrade from that release and back."""
 import argparse
 import concurrent.futures

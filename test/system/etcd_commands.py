@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The other ways to start etcd's API: `synod etcd` with etcd's flags and variables, and `synod up`."""
 import argparse
 import json

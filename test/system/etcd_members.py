@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Members of `synod etcd` are added, promoted, updated and removed with etcdctl.
 
     etcd_members.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """etcd's runbooks that replace or remove DATA_DIR/member, done to `synod etcd`.
 
     etcd_restore.py --synod PROGRAM [--only NAME,...]

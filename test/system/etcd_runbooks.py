@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What operators do with etcd, done to `synod etcd` with etcd's tools.
 
     etcd_runbooks.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Nothing is left out: the backup of a member of `synod etcd`, and a large revision at watchers that read slowly."""
 import argparse
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Drains on a real cluster keep an app's minAvailable, and let job runs finish.
 
     evictions.py --synod build/synod [--only CHECK,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Executors speak with their agent at a Unix socket, as any user, and have no more rights there than at its port.
 
     executor_sockets.py --synod build/synod

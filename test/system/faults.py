@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Faults on coordinators that are real processes, while ordinary clients work; then their histories are judged.
 
     faults.py --synod build/synod --flaky build/test/libflaky.so [--long] [--seed N] [--only NAME,...]

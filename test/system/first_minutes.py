@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A newcomer's first minutes, as README.md promises them, against the real binary.
 
     first_minutes.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A cluster that is restored from before a move starts nothing on the former copy, and finds the newer one."""
 import json
 import re

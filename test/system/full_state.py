@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Secrets and a ZooKeeper client fill synod.stateLimit, and the cluster keeps healing. The checks build on each other.
 
     full_state.py --synod PROGRAM

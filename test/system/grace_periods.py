@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Whatever stops a task gives it one stop signal and its whole grace period.
 
     grace_periods.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Clients that ask for too much, each as a process of its own; they speak the protocol themselves.
 
     greedy.py KIND --at HOST:PORT --path PATH [--rate N]

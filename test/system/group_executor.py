@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An executor of a framework's own that takes groups: it ends each task at once, and says which came together."""
 import base64
 import http.client

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tasks of a group reach each other at 127.0.0.1, and ports of the machine lead to them.
 
     group_networks.py --synod build/synod

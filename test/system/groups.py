@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tasks of the default executor: what they share, and how they end.
 
     groups.py --synod build/synod

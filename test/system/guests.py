@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What users of Mesos, Marathon and ZooKeeper bring to prove who they are: files of credentials, --acls, Basic
 authentication, and ZooKeeper's scheme synod.
 

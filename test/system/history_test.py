@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The judge of histories is judged: histories that a server without faults could make pass, and each planted fault is found."""
 import os
 import random

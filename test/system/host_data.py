@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compose services can write to their bind mounts on a secure cluster, and stay with that data."""
 import json
 import re

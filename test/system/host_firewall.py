@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """containerizer/host_firewall.sh and forward_probe.sh with real packets: every kind of default denial, with every
 place for an administrator's rule, on a fresh machine and on one with the rules of 0.6.0. Ends with 77 without root."""
 import itertools

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Malformed frames and calls, oversized lengths, half-closed and slow peers, random bytes on every port of a real cluster.
 
 Each is closed or told; nobody else is harmed: no process ends, an innocent client's session and writes go on.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Faults of the network on coordinators that are hosts of their own, while ordinary clients work; then their histories are
 judged.
 

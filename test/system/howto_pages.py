@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The commands of README and the how-to pages work as printed, and their app definitions are valid.
 
     howto_pages.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """HTTPRoutes of a team, at an ingress and a virtual IP, and in `./dev interop envoy` at a real Envoy."""
 import argparse
 import collections

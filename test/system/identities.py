@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Each task has an identity of its own, as in docs/workload-identity.md: what it may, how long, and who can check it.
 
     identities.py --synod build/synod --flaky build/test/libflaky.so

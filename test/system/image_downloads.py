@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a pull asks of a registry; mirrors, signatures, and images for other processors.
 
     image_downloads.py --synod PROGRAM [--only NAME,...]

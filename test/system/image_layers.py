@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Images share their layers: each is downloaded and unpacked once, and removed with its last image.
 
     image_layers.py --synod PROGRAM [--only NAME,...]

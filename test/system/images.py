@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tasks that run images, against the real binary and a real runc.
 
     images.py --synod build/synod [--base-port P]

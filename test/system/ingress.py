@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The way in from outside: apps by host names and paths, in clear text and by TLS, while they change and leaders fall.
 
     ingress.py --synod PROGRAM

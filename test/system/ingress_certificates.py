@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The cluster's certificates at its ingresses, from teams' secrets and from pebble, with access control on."""
 import argparse
 import contextlib

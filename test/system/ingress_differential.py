@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The same odd requests and responses through the ingress, nginx and HAProxy.
 
     ingress_differential.py --synod PROGRAM [--seed N] [--mixtures N] [--show]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Labels that restrict access, and whose a host name is: two teams and an ingress in a cluster with access control.
 
     ingress_labels.py --synod PROGRAM

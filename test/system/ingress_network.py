@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The ingress on a bad network: a machine that dies silently, and a client that loses packets.
 
     ingress_network.py --synod PROGRAM

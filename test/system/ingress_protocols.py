@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The ingress between real clients and apps: HTTP/2 on both sides, connection reuse, certificates, the access log.
 
     ingress_protocols.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An ingress that was given one coordinator and a new --work_dir gets updates after a restart without that one.
 
     ingress_restart.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Time limits of jobs, also through a failover; FORBID for manual starts; what `status` says of jobs.
 
     job_limits.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The key of secrets on machines that joined: its rotation, a machine that joins later, and a master that lacks it.
 
     joined_secrets.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Machines that become one cluster by `synod join`, each a network namespace with an address of its own.
 
     joining.py --synod build/synod [--secured]

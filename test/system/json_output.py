@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every command that has `--output` prints only JSON with `-o json`. A new command fails here until it has a row.
 
     json_output.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A database and its volume: no write is lost, and no two instances write at once, whatever is changed or falls.
 
     kept_data.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An agent that is killed at each step of a launch, and of the end: every task has one fate, and nothing is left of it.
 
     killed_agents.py --synod build/synod --flaky build/test/libflaky.so

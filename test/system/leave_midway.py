@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A machine leaves in the middle of a canary deployment, or of an upgrade from a release.
 
     leave_midway.py --synod PROGRAM [--old RELEASE [--upgraded 1|2]]

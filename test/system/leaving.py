@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Machines that leave their cluster by `synod leave`, each a network namespace with an address of its own.
 
     leaving.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What many apps cost, and whom they keep waiting: a real coordinator, master and two schedulers of apps, and agents
 that only speak (`master_bench --agents`). All share this machine.
 

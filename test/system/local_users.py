@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A cluster without rights obeys root and who started it; other users of the machine see what runs there, and no more.
 
     local_users.py --synod build/synod

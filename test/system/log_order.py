@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`synod logs` keeps the order of lines, and knows their times.
 
     log_order.py --synod PROGRAM [--only NAME,...]

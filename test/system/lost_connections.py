@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Open connections through a virtual IP and the ingress end when their instance's node is given up, and not before.
 
     lost_connections.py --synod PROGRAM

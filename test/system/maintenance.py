@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Machines that are to be away: offers say when, frameworks are asked to leave, and agents stay out meanwhile.
 
     maintenance.py --synod build/synod

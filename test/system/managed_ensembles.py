@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Ensembles that the cluster runs for a team: each change and each failure, under a writing ZooKeeper client.
 
     managed_ensembles.py --synod build/synod [--slow] [--only NAME,...]

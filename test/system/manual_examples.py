@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The commands of docs/tutorial.md print what it shows, and the files of examples/ work.
 
     manual_examples.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Ports of a machine that lead into containers: DNAT rules where they can be used, and a relay elsewhere.
 
     mapped_ports.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What Marathon's users rely on, asked of one cluster: answers, folders, groups, ports; and the fall of the leader.
 
     marathon.py --synod PROGRAM

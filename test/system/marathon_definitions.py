@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Kinds of definitions that Marathon's manual shows, each run and observed from outside.
 
     marathon_definitions.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Details of Marathon's API on which its clients rely.
 
     marathon_details.py --synod build/synod

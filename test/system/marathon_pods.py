@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Pods by Marathon's API: containers that run together, heal, and are changed as apps are.
 
     marathon_pods.py --synod build/synod

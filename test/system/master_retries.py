@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A command for the masters succeeds once although its answer is lost and the next master must finish it.
 One for servers that are too old says so.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An ensemble that changes while clients write: one server becomes three, the leader is replaced by a fourth in one step, and all
 are killed and started again with the files that they began with. Nothing acknowledged is lost, and no session.
 

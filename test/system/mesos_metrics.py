@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Masters and agents export the metrics that Mesos documents, and each moves when its event happens.
 
     mesos_metrics.py --synod build/synod

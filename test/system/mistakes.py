@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Each changing command is run twice at once, interrupted, without its reply, in a partition and on a similar name.
 
 It must end, exit with 0 only if its change was made, undo no other change, lose no data, touch nothing else, and reach

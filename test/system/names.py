@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Programs find each other by name, whatever moves: apps change, leaders fall, masters and the quorum are away.
 
     names.py --synod PROGRAM

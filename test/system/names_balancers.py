@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Other balancers find apps by DNS (docs/load-balancers.md): HAProxy by SRV records, nginx by an app's own address.
 
     names_balancers.py --synod PROGRAM [--changes N]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Who calls whom is counted, and a new version is judged by what its callers are answered.
 
     names_calls.py --synod build/synod

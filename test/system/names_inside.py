@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tasks reach apps by name and nothing else, wherever they run: as plain tasks, in images on the machine's network, and
 in images with a network of their own. So do the apps run.
 

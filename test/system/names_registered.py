@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Apps stand in the coordination service where Curator, Finagle, Prometheus and Nerve look, through deaths of leaders;
 what a program entered there for itself goes with its death.
 

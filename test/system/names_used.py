@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An agent with --names=used follows the names that are asked for, and never says "none" of what it does not know.
 
     names_used.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A namespace's limits cover memory above requests, the bytes of its secrets and its ensembles, and the audit log names
 every app of a change. Needs root.
 

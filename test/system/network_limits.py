@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Apps at the limits of docs/limits.md, while a small client uses DNS, a virtual IP and the ingress.
 
     network_limits.py --synod PROGRAM [--apps N] [--only KIND]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Only node certificates register agents and read the table of services; those of users do not.
 
     node_certificates.py --synod build/synod [--old PROGRAM]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`synod plan --lose`, doctor and the metrics forecast a node's loss; maintenance and a cold start leave apps spread.
 
     node_loss.py --synod build/synod [--only CHECK,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A node's graceful shutdown, as the package's unit asks for it, and the removal of a node that stays away.
 
     node_shutdown.py --synod build/synod [--only CHECK,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three voters and an observer: it serves reads, passes writes on, keeps its clients over a change of leader, is missed by nobody,
 catches up after an absence, by a snapshot too, and never counts for a quorum.
 

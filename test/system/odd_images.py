@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Containers start under a strict umask, from a registry that fails now and then, and from layers with odd entries.
 
     odd_images.py --synod PROGRAM

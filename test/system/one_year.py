@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A year of a cluster with systemd, TLS and access control, by the steps of the manual: it is upgraded from release
 0.4.0, its certificates and keys are replaced, the database's machine is lost for good and replaced, and then all is
 lost but the backups. A ZooKeeper client writes meanwhile, and a database counts.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Rarer words of Mesos' frameworks and operators: volumes that grow and shrink, operations with an id, secrets that
 come with the task, and containers that an operator starts beside it.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """In the middle of each operation its client is killed, and then the leader that carries it out. It still ends well.
 
 operations_resumed.py --synod build/synod

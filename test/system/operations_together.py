@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A user acts while a volume operation is held in its middle.
 
 operations_together.py --synod build/synod [--only NAME]

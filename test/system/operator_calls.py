@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Quotas bound what frameworks are offered, whoever leads; and operators see and hear what there is.
 
     operator_calls.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What tasks say is never lost and is at hand afterwards, against the real binary.
 
     output.py --synod build/synod

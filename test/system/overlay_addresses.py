@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The container overlay between a plain machine, one with a routed address on lo, and one behind 1:1 NAT.
 
     overlay_addresses.py --synod PROGRAM

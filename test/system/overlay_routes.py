@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The overlay takes only the subnets of its nodes, and hides nothing that a machine needs.
 
     overlay_routes.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Clients that ask for too much, beside one that asks for little; load beyond what is done, and after it; a state at its limit.
 
     overload.py --synod build/synod              the test, with bounds for machines that are busy

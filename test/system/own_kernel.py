@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What only a worker with a kernel of its own shows: cgroups v2, a real NFS mount, and a true power cut."""
 import pathlib
 import sys

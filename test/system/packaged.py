@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the package holds: units that systemd takes, a manual page, a completion that completes; and the servers,
 started as the units say, are a working cluster of one machine.
 

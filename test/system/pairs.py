@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Features that meet: workloads of every kind are drained, backed up, restored, left behind and upgraded. PAIRS.md.
 
     pairs.py --synod PROGRAM [--leave | --old RELEASE]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Dry runs behind plan, explain and volume move; rebalancing on request and by itself.
 
     placement.py --synod build/synod [--only CHECK,...]

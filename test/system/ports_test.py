@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Whoever asks for ports has them alone, until its process ends."""
 import os
 import socket

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What counts as complete survives a power cut, and a full disk then costs no service its image."""
 import json
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Neither side of a preemption learns the name of an app that it may not see.
 
     preemption_privacy.py --synod build/synod

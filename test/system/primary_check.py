@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Traffic follows the instance that passes `primaryCheck`, also through failovers of the leaders and an update.
 
     primary_check.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Priorities and preemption on a real cluster, through a failover of the app scheduler.
 
     priorities.py --synod build/synod [--only CHECK,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What `apt purge` deletes: the package's postrm, run on a temporary directory."""
 import pathlib
 import subprocess

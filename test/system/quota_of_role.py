@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The role `shop` and the folder /shop have one quota: a team with apps and a framework cannot use it twice, and what
 is guaranteed serves its apps and nobody else's.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The quota of a folder: who wants too much is told so with numbers, a change of all that is wanted goes through, runs
 of jobs wait, and the next leading scheduler holds to it.
 

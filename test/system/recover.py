@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What an operator does when machines are gone: `synod data recover` after two of three disks are lost for good, and
 `synod backup` of a live ensemble with `synod restore` as of an earlier moment. Real processes, and an ordinary client.
 

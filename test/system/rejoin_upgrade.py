@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A node is purged, and joins again at once with this release, while the others run an earlier one (--old DEB)."""
 import dataclasses
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """This build starts on the disks that earlier releases wrote, and has everything that they stored.
 
 With --record, the program of a release writes such an archive. Its keys protect only this test's data.

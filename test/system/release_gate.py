@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """New features wait for an agent of 0.6.0, also while it is unreachable, and for no agent of this release."""
 import argparse
 import contextlib

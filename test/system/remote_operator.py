@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An operator on a machine outside the cluster, while one of three machines is lost: the login's context, doctor, and
 the rotation of the CA.
 

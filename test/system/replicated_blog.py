@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """examples/blog: a client that knows one address keeps posting, while each machine loses its power and its link.
 
 Prints the outages that docs/replicated-volumes.md quotes.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Random faults and commands around two teams' replicated volumes, on the real DRBD.
 
 DAYS=FIRST-LAST in the environment picks the seeds. The days follow each other on one cluster.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A team's persistent volume with two replicas, in LVM: it grows, its disk hangs, and its copies are compared."""
 import json
 import sys

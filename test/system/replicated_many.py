@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Fifty apps, each with a replicated volume of its own, lose their node at once."""
 import json
 import sys

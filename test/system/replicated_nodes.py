@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The two nodes of a replicated volume change, and there is no spare. CHECKS=a,b in the environment picks some."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A restored cluster finds a volume that was replicated, and switched over, after its backup."""
 import json
 import re

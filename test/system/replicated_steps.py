@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The agent's scripts that copy files into a replicated volume. A directory stands in for the DRBD device."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Replicated volumes of a team, on three workers with the real DRBD. CHECKS=a,b in the environment picks some."""
 import json
 import os

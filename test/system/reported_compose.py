@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Bugs that users of Docker Compose and Swarm reported, tried against Synod.
 
     reported_compose.py --synod PROGRAM [--swarm] [--only NAME,...]

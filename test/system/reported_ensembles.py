@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Bugs that users of Kubernetes operators for ZooKeeper reported, tried against managed ensembles.
 
     reported_ensembles.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Bugs that users of etcd reported, tried against Synod.
 
     reported_etcd.py --synod PROGRAM [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What frameworks and operators reserve stays theirs, and volumes keep their data, whoever ends in between.
 
     reservations.py --synod build/synod

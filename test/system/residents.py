@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An app of Marathon's with a persistent volume returns to it, and deleting the app removes the files.
 
     residents.py --synod build/synod

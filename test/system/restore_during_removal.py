@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A backup from the middle of a node's removal is restored at that node's address, and the new node stays.
 
     restore_during_removal.py --synod build/synod

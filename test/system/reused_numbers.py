@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A server joins an ensemble in whose log its own number and its leader's were once those of other servers.
 
     reused_numbers.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An agent offers more than it has to frameworks that can live with that, and takes it back under load.
 
     revocable.py --synod build/synod [--master PROGRAM]

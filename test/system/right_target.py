@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Commands act on what was named and change no more than was asked: exec, rollback and job run.
 
     right_target.py --synod build/synod

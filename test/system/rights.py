@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Who may do what, as in docs/access-control.md: a cluster with two teams, by the commands that their people type.
 
     rights.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Who may do what, case by case, as other programs than our commands find it. The test that shows each case:
 
      1 nobody asks                                  rights_people: strangers_see_a_form_and_no_names

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A credential creates no stronger or longer one, and what it has created ends with it.
 
     rights_credentials.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """People with passwords: who they are counts on every master, also while none leads, and wrong tries are slow and few.
 
     rights_people.py --synod build/synod

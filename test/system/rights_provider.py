@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Login by OpenID Connect: whose name an account gets, and what real providers send.
 
     rights_provider.py --synod build/synod

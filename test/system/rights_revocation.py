@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """However a caller's access ends, whatever they have open is closed within seconds, and nobody else's.
 
     rights_revocation.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three coordinators are restarted one after the other with SIGTERM, the leader last, while clients write through each of
 them. No session is lost, no acknowledged write is, and every server exits 0. The largest gap in each client's writes is printed.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every route of every server answers each kind of caller as test/access/answers.txt says.
 
     route_access.py --synod build/synod

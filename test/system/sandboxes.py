@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What tasks find in their sandboxes, what holds them and what stays of them, against the real binary.
 
     sandboxes.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Deployments that meet a drain, another deployment, or the loss of the leading app scheduler.
 
     scheduler_failover.py --synod build/synod

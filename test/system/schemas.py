@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The JSON Schemas in docs/schema/ and the bodies in docs/openapi.json, against real servers.
 
 The cluster has no agent, so nothing of the examples is started, pulled or downloaded.

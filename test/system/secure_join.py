@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A secure cluster of five machines by one command each, and what its node controller does: it replaces lost control
 plane nodes, removes nodes, and rebuilds the control plane after a recovery and after a restore.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`synod up --secure`: an app runs and is reached, frameworks and operators come by HTTPS with a certificate, and who
 has none is refused at each port of the cluster.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An ensemble with certificates of `synod tls init`: its servers go over to TLS among themselves while a client works,
 clients prove who they are by certificates and SASL, strangers are refused, new certificates need no restart, a master
 leads by TLS.

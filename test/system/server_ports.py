@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An app whose service port is also the port of one of Synod's servers, or of another program on the machine,
 where service ports are bound as they are: nftables does not work, and the agent's directory is one of 0.4.0, which also
 opened them at 127.0.0.1.

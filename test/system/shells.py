@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Commands beside running tasks: `synod exec`, `attach`, `top` and `files`, and the operator API below them.
 
     shells.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A framework whose machine loses power closes no connection. The master must still take back its offers.
 
     silent_framework.py --synod PROGRAM

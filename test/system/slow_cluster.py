@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Slow machines make a secure cluster slow, and no command fails: it forms, deploys, heals and loses a machine.
 
     slow_cluster.py --synod build/synod --flaky build/test/libflaky.so flushes|stalls|cpu [--short]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """All disks are equally slow: the leader stays, its successor is elected, and messages name the flush time."""
 import argparse
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A three-member ensemble as one app: its members find each other by their own names before they are healthy, and keep
 their numbers and their data through a rolling update.
 

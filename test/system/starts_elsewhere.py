@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What cannot start on one machine starts on another one, within seconds.
 
     starts_elsewhere.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The scheduler owns an apply, and commands can be repeated safely.
 
     stored_apply.py --synod build/synod [--only CHECK]

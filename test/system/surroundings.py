@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A cluster where people run it: under Docker's default rules for system calls, which are also what Linux 5.10 lacks;
 under a supervisor that ends the rest of a server's group when its first process has ended, as systemd does; on IPv6.
 And nothing is left of it, control groups neither.

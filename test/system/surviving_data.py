@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`up`, `cluster recover` and `cluster restore` keep the data that surviving nodes have."""
 import sys
 

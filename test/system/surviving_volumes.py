@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A restored cluster finds the volumes that are newer than its backup, on machines that are network namespaces."""
 import argparse
 import glob

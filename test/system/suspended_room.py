@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A framework that takes all it is offered gets nothing that a suspended app needs to start again.
 
 suspended_room.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a team may put into a task never acts with root's rights, and shows it nothing of other teams.
 
     task_confinement.py --synod build/synod [--only NAME,...]

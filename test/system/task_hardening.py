@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An agent that an earlier release has set up has no task hardening, and `status` says so until it is turned on.
 
     task_hardening.py --synod build/synod

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Secrets of apps and jobs, as docs/secrets.md tells it: given to whom they are for, and found nowhere else.
 
     task_secrets.py --synod build/synod

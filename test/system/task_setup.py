@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Files, init steps, stop signals, volumes, health checks and ports of apps, from the app file to the running task.
 
     task_setup.py --synod build/synod [--only NAME,...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A team makes the token for its own CI, and the key that signs logins is rotated.
 
     team_tokens.py --synod PROGRAM

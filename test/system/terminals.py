@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tasks and executors with tty_info have a terminal, and all that they print there reaches their sandbox.
 
     terminals.py --synod build/synod

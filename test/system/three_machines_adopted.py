@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The three machines of three_machines.py and a spare one, with the cluster's state on an adopted ensemble. Each is
 lost in turn, two are cut off, the power fails everywhere, one is lost for good, and the state moves back.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A change that no client notices: a balancer that reads the list of an app's instances meets no refusal.
 
     unnoticed.py --synod PROGRAM [--changes N]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """From each release to this build and back, one server after the other, while ordinary clients write and watch.
 
     upgrade.py --synod build/synod (--old BINARY | --from COMMIT) [--seed N]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A team's images start as root in a user namespace, and are nobody but the team on the host.
 
     user_namespaces.py --synod PROGRAM [--only NAME,...]

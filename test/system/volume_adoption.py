@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The catalog adopts the volumes of 0.7.0, and follows what that release changes after a rollback."""
 import argparse
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every kind of volume keeps its data through re-creation, backup, restore, move and a rejected node removal."""
 import json
 import sys

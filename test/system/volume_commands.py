@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`synod volume`: data is saved, restored, moved and removed, also after its agent has died for good.
 
     volume_commands.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An agent deletes a persistent volume when its disk has no room for another directory.
 
     volume_full_disk.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Restored data belongs to the namespace and the Unix user of the app that gets it. Needs root.
 
     volume_owners.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Writes what a release stores of each kind of volume, for controllers/volumes/adoption_test.cc."""
 import argparse
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A rollback finds the volume of the earlier version, also after the app has changed its node."""
 import argparse
 import os

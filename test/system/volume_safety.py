@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`synod volume` loses no data: what a restore supersedes is set aside, and a backup is whole or fails.
 
     volume_safety.py --synod PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """With 10,000 volumes, a start and a listed volume cost the app scheduler no more than with 1,000."""
 import argparse
 import glob

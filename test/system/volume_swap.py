@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The replacement of a volume is killed before each of its commands. Once the agent has started, the volume is the old
 or the new one, and nothing is hidden. So it is with what release 0.6.0 has left.
 

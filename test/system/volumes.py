@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every kind of volume, with and without an image: what a task writes there is found after a restart.
 
     volumes.py --synod build/synod

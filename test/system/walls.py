@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Walls between teams on one machine: whose commands run beside whose tasks, and what a task finds of others there.
 
     walls.py --synod build/synod

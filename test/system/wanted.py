@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What runs is what is wanted: real processes are counted while agents stay away too long and leaders fall.
 
     wanted.py --synod PROGRAM

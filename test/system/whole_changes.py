@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A change of hundreds of apps in one request: whoever looks sees all of it or nothing, also where the leading
 scheduler is killed in the middle.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A cluster of a user without root, for whom file modes count: it runs a managed ensemble, rejects a Compose project
 at once, and `synod doctor` does not claim that its tasks run as root.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Kinds of workloads on agents that join, are drained and are lost: global apps, runs to completion, conditions of
 dependencies, colocation, published ports, reserved roles, and volumes on other disks.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What operators of ZooKeeper know their servers by: quotas, reading without a quorum, the admin server's snapshots,
 a file of their own for the members, one that says that an ensemble is new.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Rewrites the generated parts of the reference in docs/.
 
     generate.py PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The reference in docs/ is what generate.py makes of today's program, and openapi.json matches the servers' routes.
 
     generate_test.py --synod PROGRAM
