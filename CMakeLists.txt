@@ -1,8 +1,7 @@
-cmake_minimum_required(VERSION 3.25)
-include(cmake/compiler.cmake)
-project(synod VERSION 0.8.0 LANGUAGES CXX)
+cmake_minimum_required(VERSION 4.4)
+project(synod VERSION 0.9.0 LANGUAGES CXX)
 # What the program calls itself. Between releases it has the suffix -dev.
-set(SYNOD_VERSION "${PROJECT_VERSION}" CACHE INTERNAL "")
+set(SYNOD_VERSION "${PROJECT_VERSION}-dev" CACHE INTERNAL "")
 
 option(SYNOD_TESTS "build the tests" ON)
 option(SYNOD_FUZZERS "build the fuzzers (clang)" OFF)
@@ -14,13 +13,11 @@ set(SYNOD_OPTIMIZED "" CACHE STRING "folders of src that a quick build optimizes
 set(SYNOD_UNOPTIMIZED "" CACHE STRING "a pattern of more libraries that the release build does not optimize: while you change them")
 set(SYNOD_SANITIZE "" CACHE STRING "sanitizers, as -fsanitize= takes them")
 
-set(CMAKE_CXX_STANDARD 20)
-set(CMAKE_CXX_STANDARD_REQUIRED ON)
-set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
-include(cmake/compiler_cache.cmake)
+include(cmake/compiler.cmake)
 include(cmake/system_stamp.cmake)
+include(cmake/compiler_cache.cmake)
 find_program(SYNOD_MOLD mold)
 if(SYNOD_MOLD)
   add_link_options(-fuse-ld=mold)
@@ -36,7 +33,6 @@ if(NOT SYNOD_SANITIZE)
   set(Protobuf_USE_STATIC_LIBS ON)
   add_link_options(-static-libstdc++ -static-libgcc)
   add_library(synod_fmt STATIC cmake/fmt.cc)
-  target_compile_features(synod_fmt PUBLIC cxx_std_20)
   target_compile_definitions(synod_fmt PUBLIC
     $<TARGET_PROPERTY:fmt::fmt,INTERFACE_COMPILE_DEFINITIONS>)
   target_include_directories(synod_fmt SYSTEM PUBLIC
@@ -53,22 +49,21 @@ add_library(synod_options INTERFACE)
 target_compile_options(synod_options INTERFACE
   -Wall -Wextra -Wconversion -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Werror
   -fno-omit-frame-pointer)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # gcc 12 reports false positives here on inlined std::string and std::variant code.
-  target_compile_options(synod_options INTERFACE -Wno-restrict -Wno-maybe-uninitialized
-    -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread -Wno-dangling-pointer
-    -Winvalid-pch)
+if(SYNOD_FUZZERS)
+  # The warnings are GCC's business.
+  target_compile_options(synod_options INTERFACE -w)
+else()
+  # Designated initializers leave members out on purpose. The others are false positives in inlined code of
+  # std::string and std::variant.
+  target_compile_options(synod_options INTERFACE -Wno-missing-field-initializers -Wno-restrict
+    -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread -Wno-dangling-pointer)
+  # Collecting the compiler's garbage below a gigabyte only costs time.
+  target_compile_options(synod_options INTERFACE --param=ggc-min-heapsize=1048576)
   if(SYNOD_UNITY)
     # A class private to a .cc file may hold members of its unnamed namespace; included by another
     # file, as here, it only looks like a header's.
     target_compile_options(synod_options INTERFACE -Wno-subobject-linkage)
   endif()
-else()
-  # What gcc's -Wextra and -Wconversion leave out in C++.
-  target_compile_options(synod_options INTERFACE -Wno-missing-designated-field-initializers
-    -Wno-sign-conversion)
-  # libstdc++ 12's own std::stable_sort calls a function that it marks as deprecated.
-  target_compile_options(synod_options INTERFACE -U__DEPRECATED)
 endif()
 # Files are named by their paths below the root, by checks and by the debugger, whether the compiler is
 # told where they are or, by its cache, how to get there.
@@ -78,14 +73,8 @@ target_compile_options(synod_options INTERFACE "-ffile-prefix-map=${PROJECT_SOUR
 if(SYNOD_SANITIZE)
   target_compile_options(synod_options INTERFACE -fsanitize=${SYNOD_SANITIZE} -fno-sanitize-recover=all)
   target_link_options(synod_options INTERFACE -fsanitize=${SYNOD_SANITIZE})
-  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22)
-    # As gcc and later releases of clang define them.
-    if(SYNOD_SANITIZE MATCHES "address")
-      target_compile_definitions(synod_options INTERFACE __SANITIZE_ADDRESS__)
-    elseif(SYNOD_SANITIZE MATCHES "thread")
-      target_compile_definitions(synod_options INTERFACE __SANITIZE_THREAD__)
-    endif()
-  endif()
+  # Instrumented code draws false warnings, so GCC's manual advises against -Werror here. The other builds have it.
+  target_compile_options(synod_options INTERFACE -Wno-error)
   if(SYNOD_SANITIZE MATCHES "undefined")
     # A check at each use of a pointer is half of the compiler's work, and what most of these find
     # the address sanitizer finds too.
@@ -104,10 +93,15 @@ include(cmake/precompiled.cmake)
 include(cmake/re2.cmake)
 include(cmake/synod.cmake)
 if(SYNOD_PRECOMPILE)
-  synod_precompiled_header(pch)
+  set(headers pch.h)
+  if(SYNOD_UNITY)
+    list(APPEND headers platform_pch.h)
+  endif()
+  foreach(level IN LISTS SYNOD_LEVELS)
+    synod_precompiled_header(${level} HEADERS ${headers} OPTIONS ${SYNOD_FLAGS_${level}} -fno-exceptions)
+  endforeach()
   if(SYNOD_TESTS)
-    synod_precompiled_header(test_pch GTest::gmock)
-    target_compile_options(synod_test_pch PRIVATE -O0)
+    synod_precompiled_header(test HEADERS ${headers} test_pch.h OPTIONS -O0 LINKS GTest::gmock)
   endif()
 endif()
 
@@ -174,17 +168,13 @@ foreach(folder IN LISTS SYNOD_FOLDERS)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/src/${folder}/CMakeLists.txt")
     add_subdirectory(src/${folder})
   endif()
-  if(folder STREQUAL "orchestration/mesos" AND SYNOD_PRECOMPILE)
-    synod_precompiled_header(mesos_pch synod_mesos_messages)
-    synod_unoptimized_if_sanitized(synod_mesos_pch)
-    if(SYNOD_COLD)
-      synod_precompiled_header(cold_pch synod_mesos_messages)
-      synod_unoptimized(synod_cold_pch)
-    endif()
-  endif()
 endforeach()
 include(cmake/old_glibc.cmake)
-foreach(folder sim test test/release bench fuzz interop)
+set(folders sim bench)
+if(SYNOD_TESTS)
+  set(folders sim test test/release bench fuzz interop)
+endif()
+foreach(folder IN LISTS folders)
   if(NOT SYNOD_PURE_ONLY AND EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")
     add_subdirectory(${folder})
   endif()

@@ -13,19 +13,31 @@ set(SYNOD_WARM_TARGETS
 list(JOIN SYNOD_WARM_TARGETS "|" SYNOD_WARM_TARGETS)
 set(SYNOD_WARM_TARGETS "^synod_(${SYNOD_WARM_TARGETS})$")
 set(SYNOD_COLD OFF)
-if(SYNOD_PRECOMPILE AND CMAKE_CXX_FLAGS MATCHES "-O2" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+if(CMAKE_CXX_FLAGS MATCHES "-O2")
   set(SYNOD_COLD ON)
 endif()
 
-function(synod_unoptimized target)
-  # A section for each function lets the linker drop those that nothing calls.
-  target_compile_options(${target} PRIVATE -O0 -ffunction-sections)
-endfunction()
+# What each level adds to the preset's flags. A section for each function lets the linker drop those that nothing calls.
+set(SYNOD_FLAGS_hot "")
+set(SYNOD_FLAGS_warm -O1 -ffunction-sections -fno-inline-functions-called-once --param=max-inline-insns-single=10)
+set(SYNOD_FLAGS_cold -O0 -ffunction-sections)
+if(SYNOD_COLD)
+  set(SYNOD_LEVELS hot warm cold)
+elseif(SYNOD_SANITIZE)
+  set(SYNOD_LEVELS hot cold)
+else()
+  set(SYNOD_LEVELS hot)
+endif()
 
-# Inlines only small functions, like -Oz, which could not share the precompiled headers of -O2.
-function(synod_lightly_optimized target)
-  target_compile_options(${target} PRIVATE -O1 -ffunction-sections
-    "SHELL:-mllvm -inline-threshold=25" "SHELL:-mllvm -inlinehint-threshold=25")
+# Sanitizers leave the warm folders unoptimized too. They are little of the tests' time, and optimizing instrumented
+# code more than doubles the time to compile it.
+function(synod_level_of target result)
+  set(${result} hot PARENT_SCOPE)
+  if(warm IN_LIST SYNOD_LEVELS AND target MATCHES "${SYNOD_WARM_TARGETS}" AND NOT target MATCHES "${SYNOD_COLD_TARGETS}")
+    set(${result} warm PARENT_SCOPE)
+  elseif(cold IN_LIST SYNOD_LEVELS AND target MATCHES "${SYNOD_WARM_TARGETS}|${SYNOD_COLD_TARGETS}")
+    set(${result} cold PARENT_SCOPE)
+  endif()
 endfunction()
 
 # Of the copies of an inline function or template the linker keeps the first. That must be an optimized one.

@@ -12,11 +12,15 @@
 #include <cstdint>
 #include <cstring>
 #include <deque>
+#include <expected>
+#include <filesystem>
+#include <fstream>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <ostream>
+#include <ranges>
 #include <set>
 #include <span>
 #include <sstream>
@@ -28,6 +32,11 @@
 #include <variant>
 #include <vector>
 
-#ifdef SYNOD_PRECOMPILE_PLATFORM
-#include "platform_pch.h"
+// <chrono> and <ostream> instantiate all of std::format, which costs every unit a second. Synod
+// formats with fmt. libstdc++ makes these declarations itself, but only for C++20.
+#if _GLIBCXX_RELEASE == 16
+extern template std::__format::_Sink_iter<char> std::__format::__do_vformat_to<char, 1>(
+    std::__format::_Sink_iter<char>, std::string_view, std::format_context&);
+extern template std::__format::_Sink_iter<wchar_t> std::__format::__do_vformat_to<wchar_t, 1>(
+    std::__format::_Sink_iter<wchar_t>, std::wstring_view, std::wformat_context&);
 #endif

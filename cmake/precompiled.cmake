@@ -1,96 +1,45 @@
-# Precompiled headers, each built once and shared by all targets: standard headers (pch.h), these with
-# the Mesos messages (mesos_pch.h, cold_pch.h), and these with GoogleTest (test_pch.h).
-
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # CMake would also name the header itself, by an absolute path that differs in each checkout.
-  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
-endif()
+# Precompiled headers, each built once and shared by all targets. GCC uses one only with the flags and definitions that
+# it was built with, so there is one for each level of cold_code.cmake, and one for the tests.
+#
+# GCC instantiates the templates that a precompiled header uses again in every unit. So only headers that most folders
+# need belong in it: with the Mesos messages, an empty file takes three times as long.
 
 # Errors are values here, and exception cleanups are a fifth of the compiler's work. These folders wrap libraries that
 # throw. They keep exceptions, and so cannot use the precompiled headers.
 set(SYNOD_THROWING_TARGETS synod_json synod_machine synod_http synod_server_config)
 
-# synod_precompiled_header(NAME [LINKS...]): cmake/NAME.h as the target synod_NAME.
+# synod_precompiled_header(NAME HEADERS h... OPTIONS o... [LINKS l...]): the target synod_NAME_pch, of headers in cmake/.
 function(synod_precompiled_header name)
-  set(target synod_${name})
+  cmake_parse_arguments(arg "" "" "HEADERS;OPTIONS;LINKS" ${ARGN})
+  set(target synod_${name}_pch)
   add_library(${target} STATIC "${PROJECT_SOURCE_DIR}/cmake/pch.cc")
-  target_link_libraries(${target} PUBLIC synod_options ${SYNOD_FMT} ${ARGN})
-  if(NOT name STREQUAL "test_pch")
-    target_compile_options(${target} PRIVATE -fno-exceptions)
-  endif()
-  # In quotes it is included by this name; else by its absolute path, and the compiler cache would know
-  # nothing of what another checkout has compiled.
-  target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}/cmake")
-  target_precompile_headers(${target} PRIVATE "\"${name}.h\"")
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    target_compile_options(${target} PRIVATE -fpch-preprocess)
-    return()
-  endif()
-  if(SYNOD_UNITY)
-    target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}/src")
-    target_compile_definitions(${target} PRIVATE SYNOD_PRECOMPILE_PLATFORM)
-  endif()
-  # clang writes absolute paths into the result, so each checkout compiles its own. The compiler cache hashes
-  # the .sum file in its place, and the headers through the dependencies of each object.
-  set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
-  file(CONFIGURE OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum"
-    CONTENT "${name}\n")
+  target_link_libraries(${target} PUBLIC synod_options ${SYNOD_FMT} ${arg_LINKS})
+  target_compile_options(${target} PRIVATE ${arg_OPTIONS})
+  target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}/src")
+  # Each checkout has the same text, which names the headers relative to itself: the compiler cache hashes that text.
+  set(directory "${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir")
+  file(RELATIVE_PATH headers "${directory}" "${PROJECT_SOURCE_DIR}/cmake")
+  list(TRANSFORM arg_HEADERS REPLACE ".+" "\"${headers}/\\0\"")
+  target_precompile_headers(${target} PRIVATE ${arg_HEADERS})
+  # The result differs from run to run, so each checkout compiles its own. The compiler cache hashes the .sum file in
+  # its place, and the headers through the dependencies of each object (-fpch-deps).
+  set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "${SYNOD_UNCACHED_LAUNCHER}")
+  file(CONFIGURE OUTPUT "${directory}/cmake_pch.hxx.gch.sum" CONTENT "${name}\n")
 endfunction()
 
-# For the folders that link the Mesos messages. They are most of the code and little of the tests' time, and
-# optimizing instrumented code more than doubles the time to compile it.
-function(synod_unoptimized_if_sanitized target)
-  if(SYNOD_SANITIZE)
-    target_compile_options(${target} PRIVATE -O0)
+function(synod_use_precompiled_header target name)
+  if(SYNOD_PRECOMPILE)
+    target_precompile_headers(${target} REUSE_FROM synod_${name}_pch)
+    target_compile_options(${target} PRIVATE -fpch-deps)
   endif()
 endfunction()
 
-function(synod_links_messages target result)
-  set(open ${target})
-  set(seen "")
-  while(open)
-    list(POP_FRONT open one)
-    if(TARGET ${one} AND NOT one IN_LIST seen)
-      list(APPEND seen ${one})
-      get_target_property(own ${one} LINK_LIBRARIES)
-      get_target_property(passed ${one} INTERFACE_LINK_LIBRARIES)
-      set(links ${own} ${passed})
-      list(FILTER links INCLUDE REGEX "^synod_")
-      list(APPEND open ${links})
-    endif()
-  endwhile()
-  if(synod_mesos_messages IN_LIST seen)
-    set(${result} ON PARENT_SCOPE)
-  endif()
-endfunction()
-
-# Call it after target_link_libraries.
+# Gives a target of the program its level of optimization and the precompiled header for it.
 function(synod_precompile target)
-  if(NOT SYNOD_PRECOMPILE)
-    return()
-  endif()
-  set(cold OFF)
-  if(SYNOD_COLD AND target MATCHES "${SYNOD_COLD_TARGETS}")
-    set(cold ON)
-    synod_unoptimized(${target})
-  elseif(SYNOD_COLD AND target MATCHES "${SYNOD_WARM_TARGETS}")
-    synod_lightly_optimized(${target})
-  endif()
-  if(target IN_LIST SYNOD_THROWING_TARGETS)
-    return()
-  endif()
-  target_compile_options(${target} PRIVATE -fno-exceptions)
-  if(cold)
-    target_precompile_headers(${target} REUSE_FROM synod_cold_pch)
-    return()
-  endif()
-  set(messages OFF)
-  synod_links_messages(${target} messages)
-  # gcc reads a precompiled header whole, which costs more than it saves where the messages are not used.
-  if(messages AND TARGET synod_mesos_pch AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    target_precompile_headers(${target} REUSE_FROM synod_mesos_pch)
-    synod_unoptimized_if_sanitized(${target})
-  else()
-    target_precompile_headers(${target} REUSE_FROM synod_pch)
+  synod_level_of(${target} level)
+  target_compile_options(${target} PRIVATE ${SYNOD_FLAGS_${level}})
+  if(NOT target IN_LIST SYNOD_THROWING_TARGETS)
+    target_compile_options(${target} PRIVATE -fno-exceptions)
+    synod_use_precompiled_header(${target} ${level})
   endif()
 endfunction()

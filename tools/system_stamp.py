@@ -26,8 +26,7 @@ def refresh(stamp: Path, paths: list[str]) -> None:
     except (OSError, ValueError):
         replaced = True
     if replaced or not stamp.exists():
-        # Always the same text: the compiler cache still serves each object whose headers are unchanged.
-        stamp.write_text('// Touched when the compiler or a system header changes.\n')
+        stamp.touch()
     record.write_text(json.dumps(now))
 
 

@@ -39,7 +39,9 @@ def compiler_flags(build: str) -> list[str]:
                 flags[word] = f'-isystem{word}'
             elif word.startswith(('-I', '-D')):
                 flags[word.split('=')[0]] = word
-    return ['-std=c++20', '-w', *flags.values()]
+    # Left alone, clang would take the standard library of Debian's older GCC.
+    libgcc = subprocess.check_output([commands[0][0], '-print-libgcc-file-name'], text=True)
+    return ['-std=c++23', f'--gcc-install-dir={os.path.dirname(libgcc)}', '-w', *flags.values()]
 
 
 def batches(paths: list[str]) -> list[list[str]]:

@@ -6,15 +6,13 @@
 # inline code they share. That is sound: libstdc++ marks no unused room of containers as forbidden unless
 # _GLIBCXX_SANITIZE_VECTOR asks for it, which nothing here does, and what the messages allocate comes from
 # the sanitizers' malloc all the same.
-cmake_minimum_required(VERSION 3.25)
-include(../compiler.cmake)
+cmake_minimum_required(VERSION 4.4)
 project(synod_messages LANGUAGES CXX)
-# As Debian's libprotobuf; the standard headers of C++20 take longer.
+include(../compiler.cmake)
+# As Debian's libprotobuf; the standard headers of C++23 take longer.
 set(CMAKE_CXX_STANDARD 17)
-set(CMAKE_CXX_STANDARD_REQUIRED ON)
-set(CMAKE_CXX_EXTENSIONS OFF)
-include(../compiler_cache.cmake)
 include(../system_stamp.cmake)
+include(../compiler_cache.cmake)
 include(../messages.cmake)
 find_package(Protobuf REQUIRED)
 

@@ -459,7 +459,8 @@ Parameters draw_parameters(const ScenarioOptions& options) {
   draw_network(prng, p.network);
   draw_mixture(prng, p.faults);
   p.faults.corrupted_prefix = prng.chance(2, 3) ? "/datalog/log/segment" : "/data";
-  const Aim& aim = draw_aim(prng, options.aim.empty() ? aim_for(options.planted) : options.aim);
+  const std::string wanted = options.aim.empty() ? aim_for(options.planted) : options.aim;
+  const Aim& aim = draw_aim(prng, wanted);
   p.aim = aim.name;
   aim.apply(prng, p);
   if (p.faults.lost_writes != 0) {

@@ -1,6 +1,7 @@
 #include "cli/data/cluster_backup.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>

@@ -40,9 +40,7 @@ if(NOT SYNOD_SANITIZE)  # whose libraries a Java machine does not have
       $<TARGET_PROPERTY:Boost::headers,INTERFACE_INCLUDE_DIRECTORIES>)
     target_compile_definitions(${part} PRIVATE SPDLOG_FMT_EXTERNAL
       $<TARGET_PROPERTY:fmt::fmt,INTERFACE_COMPILE_DEFINITIONS>)
-    if(SYNOD_COLD)
-      synod_unoptimized(${part})
-    endif()
+    target_compile_options(${part} PRIVATE -O0)
     synod_unite(${part})
     target_sources(libmesos PRIVATE $<TARGET_OBJECTS:${part}>)
   endfunction()

@@ -1,4 +1,5 @@
-// A callable that is moved, never copied: what a Lane runs. (std::move_only_function is C++23.)
+// A callable that is moved, never copied: what a Lane runs.
+// std::move_only_function would allocate for one of more than 24 bytes, which many tasks are.
 //
 // Memory: owns the callable, which may itself own move-only things such as a Stream. Small ones lie
 // within it: most tasks hold a pointer or two, and would else cost an allocation each.

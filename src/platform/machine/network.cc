@@ -3,6 +3,7 @@
 #include <ifaddrs.h>
 #include <netinet/tcp.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <map>

@@ -189,7 +189,7 @@ Bytes route_by_host(const std::string& name, const std::vector<std::string>& clu
         port.empty() ? host.add_domains(domain + ":*") : void();
       }
     }
-    return host.domains_size() == 0 ? nullptr : &(*routes.add_virtual_hosts() = std::move(host));
+    return host.domains_size() == 0 ? nullptr : &(*routes.add_virtual_hosts() = host);
   };
   for (const std::string& app : clusters) {
     const core::Row* row = table.find_dotted(app);

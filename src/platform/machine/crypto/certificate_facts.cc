@@ -201,10 +201,11 @@ Status verify_chain(const std::string& chain, const std::string& roots, Expiry e
       input += begins_ms <= now_ms && now_ms < one.expires.millis ? '+' : '-';
     }
   }
-  SYNOD_TRY(cache->get(input, [&]() -> Result<bool> {
+  const auto verify = [&]() -> Result<bool> {
     SYNOD_TRY(verify_uncached(chain, roots, expiry));
     return true;
-  }));
+  };
+  SYNOD_TRY(cache->get(input, verify));
   return {};
 }
 
