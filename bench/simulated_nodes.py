@@ -33,7 +33,7 @@ AGENT_PATH, PROTOBUF = '/synod/v1/agent', 'application/x-protobuf'
 SUBSCRIBE, UPDATE, PONG, USAGE = 1, 2, 3, 5
 REGISTERED, LAUNCH, KILL, ACKNOWLEDGE, PING = 10, 12, 13, 14, 17
 TASK_RUNNING, TASK_KILLED, SOURCE_EXECUTOR, TEXT = 1, 4, 2, 3
-VERSIONS = encode({1: 4, 2: 1, 3: 'synod 0.8.0', 4: ['0.8.0', '0.7.0']})
+VERSIONS = encode({1: 4, 2: 1, 3: 'synod 0.9.0', 4: ['0.9.0', '0.8.0']})
 MACHINE = encode({1: {1: 4, 2: 100, 3: 8 << 30, 4: 4 << 30, 5: 100 << 30, 6: 90 << 30, 7: 100}})
 
 

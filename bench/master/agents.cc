@@ -5,6 +5,7 @@
 
 #include "orchestration/mesos/internal.h"
 #include "orchestration/mesos/internal.pb.h"
+#include "orchestration/operations/core/release.h"
 
 namespace synod::bench {
 
@@ -29,6 +30,7 @@ std::string subscription(std::size_t number) {
   call.set_type(AgentCall::SUBSCRIBE);
   call.mutable_versions()->set_protocol(mesos::internal_protocol);
   call.mutable_versions()->set_oldest(mesos::internal_protocol_oldest);
+  call.mutable_versions()->add_features(gated_release);
   auto& subscribe = *call.mutable_subscribe();
   auto& info = *subscribe.mutable_agent_info();
   info.set_hostname("agent-" + std::to_string(number) + ".example");

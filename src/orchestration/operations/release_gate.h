@@ -23,9 +23,6 @@ namespace synod::operations {
 // the agents that are not connected.
 inline constexpr char release_route[] = "/synod/v1/release";
 
-// Of a server that lists none of gated_releases, unless its version is lower.
-inline constexpr char previous_release[] = "0.6.0";
-
 struct LowestRelease {
   std::string release = gated_release;
   std::string outdated = {};  // "the agent at 10.0.0.2 runs ..."; empty: nothing is behind
@@ -57,8 +54,7 @@ class ReleaseWatch {
 
  private:
   void look();
-  void ask_schedulers(std::size_t step);
-  void ask(const ports::HostPort& master, std::size_t step);
+  void ask(const ports::HostPort& master);
   void look_again();
 
   ports::Lane& lane_;

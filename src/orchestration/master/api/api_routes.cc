@@ -330,14 +330,16 @@ void ApiServer::subscribe_agent(const mesos::internal::AgentCall& call,
     subscribers_.write(subscriber, agent_refusal(leader_status_.leadership, reason, why));
     subscribers_.close(subscriber.stream);
   };
+  const std::string release = release_of(call.versions());
+  if (release.empty()) {
+    refuse(Refused::VERSION, "the agent at " + request.peer.address.host + " is older than " +
+                                 previous_release +
+                                 ", the oldest release that this master works with; upgrade it");
+    return;
+  }
   if (call.versions().oldest() > mesos::internal_protocol ||
       call.versions().protocol() < mesos::internal_protocol_oldest) {
     refuse(Refused::VERSION, "no common version of the protocol between master and agent");
-    return;
-  }
-  if (doors_.are_on() && call.versions().protocol() < mesos::internal_protocol_of_rights) {
-    refuse(Refused::VERSION,
-           "access control is on in this cluster, and this agent's release does not support it");
     return;
   }
   auto event = agent_subscription_of(call, subscriber.stream, request.peer.address.host);
@@ -346,7 +348,7 @@ void ApiServer::subscribe_agent(const mesos::internal::AgentCall& call,
     return;
   }
   event->info.user_credential = http::user_credential_of(request);
-  event->info.release = release_of(call.versions());
+  event->info.release = release;
   event->needs_node_credential = needs_node_credential(options_, doors_.book().get());
   if (seen && seen->lineage != leader_status_.leadership.lineage) {
     // It may refuse our orders, and then hangs up: nobody is offered it before it has spoken.

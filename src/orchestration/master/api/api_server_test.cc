@@ -375,8 +375,9 @@ class AgentDoorTest : public ApiServerTest {
  protected:
   static mesos::internal::AgentCall subscription() {
     mesos::internal::AgentCall call;
-    call.mutable_versions()->set_protocol(1);
+    call.mutable_versions()->set_protocol(mesos::internal_protocol);
     call.mutable_versions()->set_oldest(1);
+    call.mutable_versions()->add_features("0.8.0");
     call.set_type(mesos::internal::AgentCall::SUBSCRIBE);
     call.mutable_subscribe()->mutable_agent_info()->set_hostname("h");
     return call;
@@ -408,6 +409,16 @@ TEST_F(AgentDoorTest, that_speaks_only_later_protocols_is_refused_in_words) {
   ASSERT_TRUE(mesos::decode_protobuf(records[0], event).ok());
   EXPECT_EQ(event.refused().reason(), mesos::internal::MasterEvent::Refused::VERSION);
   EXPECT_EQ(event.epoch().counter(), 3U);
+}
+
+TEST_F(AgentDoorTest, that_is_older_than_the_previous_release_is_refused_in_words) {
+  lead();
+  auto call = subscription();
+  call.mutable_versions()->set_features(0, "0.7.0");
+  Raw& raw = say(post_call(call));
+  ASSERT_TRUE(real.eventually([&] { return raw.heard.find("0\r\n\r\n") != Bytes::npos; }));
+  EXPECT_NE(raw.heard.find("the agent at 127.0.0.1 is older than 0.8.0"), Bytes::npos);
+  EXPECT_TRUE(told.empty());
 }
 
 TEST_F(AgentDoorTest, that_has_seen_a_later_master_is_sent_away) {
@@ -476,6 +487,7 @@ TEST_F(ApiServerTest, an_agent_is_reached_through_its_master_which_shows_who_it_
   call.set_type(mesos::internal::AgentCall::SUBSCRIBE);
   call.mutable_versions()->set_protocol(mesos::internal_protocol);
   call.mutable_versions()->set_oldest(mesos::internal_protocol_oldest);
+  call.mutable_versions()->add_features("0.8.0");
   call.mutable_subscribe()->mutable_agent_info()->set_hostname("h");
   call.mutable_subscribe()->mutable_agent_info()->set_port(agent->address().port);
   call.mutable_subscribe()->set_ip("127.0.0.1");

@@ -3,11 +3,8 @@
 #include <algorithm>
 
 #include "orchestration/mesos/internal.pb.h"
-#include "orchestration/operations/gated_features.h"
 
 namespace synod::master {
-
-using operations::previous_release;
 
 std::string release_of(const mesos::internal::Versions& versions) {
   for (const char* release : gated_releases) {
@@ -15,9 +12,7 @@ std::string release_of(const mesos::internal::Versions& versions) {
       return release;
     }
   }
-  const std::string& program = versions.program();  // "synod 0.5.0"
-  const std::string_view version = std::string_view(program).substr(program.find(' ') + 1);
-  return operations::is_earlier_release(version, previous_release) ? "0.5.0" : previous_release;
+  return "";
 }
 
 operations::LowestRelease lowest_release(const core::View& view) {

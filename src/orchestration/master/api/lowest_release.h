@@ -12,7 +12,7 @@ class Versions;
 
 namespace synod::master {
 
-// Of an agent that subscribes.
+// Of an agent that subscribes; empty if it is older than previous_release.
 std::string release_of(const mesos::internal::Versions& versions);
 
 // Unreachable agents count, with the release that they had last: they may return.

@@ -8,14 +8,12 @@
 namespace synod::master {
 namespace {
 
-TEST(LowestRelease, an_agent_shows_its_release_by_its_features_and_its_version) {
+TEST(LowestRelease, an_agent_shows_its_release_by_its_features) {
   mesos::internal::Versions versions;
-  versions.set_program("synod 0.5.0");
-  EXPECT_EQ(release_of(versions), "0.5.0");
-  versions.set_program("synod 0.7.0-dev");
-  EXPECT_EQ(release_of(versions), "0.6.0");
   versions.add_features("0.7.0");
-  EXPECT_EQ(release_of(versions), "0.7.0");
+  EXPECT_EQ(release_of(versions), "");
+  versions.add_features(previous_release);
+  EXPECT_EQ(release_of(versions), previous_release);
   versions.add_features(gated_release);
   EXPECT_EQ(release_of(versions), gated_release);
 }
@@ -26,7 +24,7 @@ TEST(LowestRelease, an_unreachable_agent_counts_with_its_last_release) {
   view.unreachable.push_back({.id = {"S1"}, .since = {}, .release = gated_release});
   EXPECT_EQ(lowest_release(view).outdated, "");
   view.unreachable.push_back({.id = {"S2"}, .since = {}, .ip = "10.0.0.2"});
-  EXPECT_EQ(lowest_release(view).release, "0.6.0");
+  EXPECT_EQ(lowest_release(view).release, previous_release);
   EXPECT_THAT(lowest_release(view).outdated, testing::HasSubstr("10.0.0.2 is unreachable"));
 
   core::AgentInfo info;
