@@ -50,7 +50,7 @@ struct TestMaster::Parts {
       event.set_type(MasterEvent::REGISTERED);
       event.mutable_registered()->mutable_agent_id()->set_value(agent_id);
       event.mutable_registered()->set_stream_id("s" + std::to_string(subscribes));
-      event.mutable_registered()->mutable_versions()->set_protocol(1);
+      event.mutable_registered()->mutable_versions()->set_protocol(mesos::internal_protocol);
       event.mutable_registered()->mutable_versions()->set_oldest(1);
       event.mutable_registered()->mutable_master()->set_id("m");
       event.mutable_registered()->mutable_master()->set_ip(0);

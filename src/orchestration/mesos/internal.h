@@ -11,13 +11,7 @@ namespace synod::mesos {
 // Protocol versions that this build speaks; two sides use the lower of their newest ones, which
 // must not be below the other's oldest.
 inline constexpr std::uint32_t internal_protocol = 4;
-// From which on agents leave it to their masters who may do what.
-inline constexpr std::uint32_t internal_protocol_of_rights = 2;
-// From which on agents keep what operations have made of their resources.
-inline constexpr std::uint32_t internal_protocol_of_operations = 3;
-// From this one on agents hand groups to executors of the framework's own.
-inline constexpr std::uint32_t internal_protocol_of_custom_groups = 4;
-inline constexpr std::uint32_t internal_protocol_oldest = 1;
+inline constexpr std::uint32_t internal_protocol_oldest = 4;
 
 inline constexpr char agent_path[] = "/synod/v1/agent";
 // Where agents ask for the values of secrets, and the header that tells which version it is.

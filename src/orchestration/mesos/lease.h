@@ -23,7 +23,7 @@ void request_lease(Duration length, ::mesos::v1::TaskInfo* task);
 // Its length; nullopt if the task has none.
 std::optional<Duration> lease_of(const ::mesos::v1::TaskInfo& task);
 
-// A PONG that answers no PING asks for a renewal. Agents of 0.6.0 send none.
+// A PONG that answers no PING asks for a renewal.
 inline constexpr std::uint64_t lease_request_number = 0;
 
 // Of a task whose agent is not registered: no master has renewed its leases for so long.

@@ -336,10 +336,6 @@ std::string ApiServer::why_no_rights() const {
            ", and access control authenticates every caller. Start it without this flag; for "
            "anonymous read access use `synod acl grant anyone see /`";
   }
-  if (const auto old = reports_.before(mesos::internal_protocol_of_rights); !old.empty()) {
-    return "The agent at " + old.front() +
-           " runs an earlier release without access control. Upgrade all agents first";
-  }
   return "";
 }
 

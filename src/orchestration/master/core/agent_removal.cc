@@ -73,8 +73,7 @@ void Core::removed(const Pending& done) {
     const auto before = lost_agents_.find(done.agent);
     Instant renewed = before == lost_agents_.end() ? recovered_at_ : before->second.leases_renewed;
     if (const Agent* agent = find(done.agent)) {
-      // An agent of 0.6.0 takes all that it hears for a renewal.
-      renewed = agent->asks_for_leases ? agent->heard : now_;
+      renewed = agent->heard;  // a lease counts from when the agent asked for it
       lost.name = shown_name(*agent->info);
       lost.hostname = agent->info->hostname;
       lost.ip = agent->info->ip;

@@ -226,12 +226,9 @@ void Core::registered(Agent& agent) {
   agent.state = AgentState::connected;
   agent.registered_by = report.stream;
   agent.heard = agent.pinged = now_;
-  agent.asks_for_leases = false;
   set_silent(agent, false);
   agent.accepts_tasks = report.accepts_tasks;
   agent.why_not = report.why_not;
-  agent.keeps_resources = report.keeps_resources;
-  agent.hands_groups_on = report.hands_groups_on;
   if (first) {
     agent.info = std::make_shared<const AgentInfo>(report.info);
     ledger_.add_agent(agent.key, report.info.total);
@@ -333,11 +330,7 @@ void Core::update_offerable(Agent& agent) {
   changed(agent);
 }
 
-void Core::on(const AgentPong& event) {
-  if (Agent* agent = speaking(event.stream); agent != nullptr && event.number == 0) {
-    agent->asks_for_leases = true;  // pings count from 1
-  }
-}
+void Core::on(const AgentPong& event) { speaking(event.stream); }
 
 void Core::on(const AgentAcceptsTasks& event) {
   Agent* agent = speaking(event.stream);

@@ -152,14 +152,11 @@ class Core {
     bool returns = false;
     bool accepts_tasks = true;
     std::string why_not;
-    bool keeps_resources = true;
-    bool hands_groups_on = true;
     WallTime registered_at;
     WallTime reregistered_at;
     std::uint64_t pings = 0;
-    bool asks_for_leases = false;  // so none of them counts from later than `heard`
-    Instant heard;                 // the last sign of life
-    Instant pinged;                // when the last ping was sent
+    Instant heard;   // the last sign of life
+    Instant pinged;  // when the last ping was sent
     // It has no stream, or left a ping unanswered: it gets nothing new. Counted in silent_.
     bool silent = false;
     Instant next_ping = Instant::max();    // of its timer

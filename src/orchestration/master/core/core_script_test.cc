@@ -555,7 +555,6 @@ class World : public script::Handler {
       event.executors.push_back(executor);
       add_framework(event, executor.framework, command);
     }
-    event.keeps_resources = !command.has("old");
     event.accepts_tasks = command.number("accepts", 1) != 0;
     event.why_not = event.accepts_tasks ? "" : "disk full";
     if (!command.has("fresh")) {

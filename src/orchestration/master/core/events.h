@@ -143,8 +143,6 @@ struct AgentSubscribe {
   std::vector<ReportedFramework> frameworks;
   bool accepts_tasks = true;
   std::string why_not;
-  bool keeps_resources = true;  // its release knows KEEP
-  bool hands_groups_on = true;  // and executors of type CUSTOM that take groups
   bool needs_node_credential = false;
 };
 struct AgentUpdate {

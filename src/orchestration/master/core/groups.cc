@@ -20,14 +20,7 @@ void Core::launch_group(Framework& framework, Agent& agent, const Accept& event,
         framework.tasks.contains(task.id) || framework.unreachable.contains(task.id);
     contexts.push_back({task, framework.id, agent.id, role, remaining, in_use, running});
   }
-  Violation broken = validate_group(contexts);
-  if (!broken && !agent.keeps_resources) {
-    broken = "the agent's release has no default executor: upgrade it first";
-  }
-  if (!broken && executor.type == ExecutorType::custom && !agent.hands_groups_on) {
-    broken = "the agent's release gives no groups to executors of type CUSTOM: upgrade it first";
-  }
-  if (broken) {
+  if (const Violation broken = validate_group(contexts)) {
     return refuse_tasks(framework, agent.id, operation, reason::task_group_invalid, *broken);
   }
   const auto forbidden =

@@ -39,9 +39,6 @@ Violation volume_taken(const Resources& total, const Resources& wanted) {
   return std::nullopt;
 }
 
-constexpr char too_old[] =
-    "the agent's release keeps no reservations and volumes: upgrade it first";
-
 }  // namespace
 
 // Why the framework may not have the operation carried out on what its offers still hold.
@@ -68,9 +65,6 @@ Violation Core::operation_violation(const Agent& agent, const std::string& role,
   const auto conversion = resources::conversion_of(*change, named, operation.beside.unallocated());
   if (!conversion.ok()) {
     return conversion.error().message;
-  }
-  if (!agent.keeps_resources) {
-    return too_old;
   }
   const Resources& from = conversion->from;
   const Resources& total = ledger_.find(agent.key)->total;
@@ -137,9 +131,6 @@ std::optional<Core::OperatorError> Core::change_refusal(const ChangeResources& e
   }
   if (agent->state != AgentState::connected) {
     return OperatorError{409, "Agent " + event.agent.value + " is not connected"};
-  }
-  if (!agent->keeps_resources) {
-    return OperatorError{409, too_old};
   }
   if (event.change != resources::Change::reserve && event.change != resources::Change::unreserve &&
       event.change != resources::Change::create) {

@@ -160,8 +160,6 @@ Result<core::AgentSubscribe> agent_subscription_of(const mesos::internal::AgentC
   }
   out.accepts_tasks = from.accepts_tasks();
   out.why_not = from.why_not();
-  out.keeps_resources = call.versions().protocol() >= mesos::internal_protocol_of_operations;
-  out.hands_groups_on = call.versions().protocol() >= mesos::internal_protocol_of_custom_groups;
   return out;
 }
 

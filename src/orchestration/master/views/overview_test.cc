@@ -175,19 +175,6 @@ TEST_F(OverviewTest, an_agent_that_gives_no_users_says_so_to_teams) {
   EXPECT_EQ(warning(), "only 5% of its disk is free");
 }
 
-// Rights are not switched on while there is one: it answers everybody.
-TEST_F(OverviewTest, an_agent_of_an_earlier_release_is_named) {
-  AgentReports reports;
-  for (const std::uint32_t protocol : {1U, mesos::internal_protocol_of_rights}) {
-    mesos::internal::AgentCall call;
-    call.mutable_versions()->set_protocol(protocol);
-    call.mutable_subscribe()->mutable_agent_info()->set_port(5050 + static_cast<int>(protocol));
-    reports.subscribed(core::Stream(protocol), call, {"10.0.0.1", 1});
-  }
-  EXPECT_EQ(reports.before(mesos::internal_protocol_of_rights),
-            std::vector<std::string>{"10.0.0.1:5051"});
-}
-
 TEST_F(OverviewTest, an_address_without_a_name_stands_for_itself) {
   picture_.failover->died = true;
   const json::Value json = page("m2=127.0.0.1:5051,,x,=");

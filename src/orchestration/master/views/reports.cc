@@ -113,7 +113,6 @@ void AgentReports::subscribed(core::Stream stream, const mesos::internal::AgentC
   report.one_user = call.subscribe().one_user();
   report.has_teams = has_teams_;
   report.task_hardening = call.subscribe().task_hardening();
-  report.protocol = call.versions().protocol();
   const std::string& program = call.versions().program();
   report.version = program.substr(program.find(' ') + 1);
   const auto& features = call.versions().features();
@@ -138,16 +137,6 @@ void AgentReports::set_teams(bool has_teams) {
   for (auto& [stream, kept] : reports_) {
     change(kept).has_teams = has_teams;
   }
-}
-
-std::vector<std::string> AgentReports::before(std::uint32_t protocol) const {
-  std::vector<std::string> found;
-  for (const auto& [stream, kept] : reports_) {
-    if (kept.report->protocol < protocol) {
-      found.push_back(to_string(ports::Address{kept.report->ip, kept.report->port}));
-    }
-  }
-  return found;
 }
 
 const AgentReport* AgentReports::any_outdated() const {

@@ -45,10 +45,9 @@ struct AgentReport {
   core::AgentId agent;  // once it is registered
   std::string ip;       // where it listens, as it says
   std::uint16_t port = 0;
-  std::uint32_t protocol = 0;  // between master and agent
-  bool is_outdated = false;    // operations/core/release.h
-  bool is_elsewhere = false;   // on another machine than this master, as far as can be told
-  std::string version;         // "0.7.0"
+  bool is_outdated = false;   // operations/core/release.h
+  bool is_elsewhere = false;  // on another machine than this master, as far as can be told
+  std::string version;        // "0.7.0"
   std::uint64_t pid = 0;
   std::string one_user;    // whom all its tasks run as; "": they have users of their own
   bool has_teams = false;  // whose tasks it runs: so that it matters
@@ -93,8 +92,6 @@ class AgentReports {
   const AgentReport* find(const core::AgentId& agent) const;
   // Its open stream; 0 if it has none.
   core::Stream stream_of(const core::AgentId& agent) const;
-  // The addresses of those that speak an earlier protocol.
-  std::vector<std::string> before(std::uint32_t protocol) const;
   // nullptr if there is none.
   const AgentReport* any_outdated() const;
   // For other Lanes.
