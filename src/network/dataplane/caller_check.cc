@@ -14,9 +14,7 @@ bool admits_container(const names::Directory& directory, const names::core::App&
   }
   const auto is_caller = [&](const auto& entry) {
     const names::core::Instance& instance = entry.second;
-    // A scheduler of 0.4.0 reports no addresses: any of this machine's containers may be that one.
-    return machine.contains(instance.address) &&
-           instance.container_address.value_or(source) == source;
+    return machine.contains(instance.address) && instance.container_address == source;
   };
   const names::core::Rows& rows = directory.table().rows();
   for (const std::string& name : *admitted) {

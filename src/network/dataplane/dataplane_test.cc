@@ -273,7 +273,7 @@ TEST_F(VirtualIpsTest, ContainersAreAdmittedByTheAppThatTheirAddressBelongsTo) {
     run("office/a/b", "10.0.0.1", "10.87.1.3");
     run("office/far", "10.0.0.2", "10.87.1.4");
     run("office/plain", "10.0.0.1", "");
-    run("old", "10.0.0.1", std::nullopt);
+    run("unknown", "10.0.0.1", std::nullopt);
     const auto admitted = [this](const std::map<std::string, std::string>& labels) {
       std::string digits;
       for (const char digit : {'1', '2', '3', '4'}) {
@@ -287,7 +287,7 @@ TEST_F(VirtualIpsTest, ContainersAreAdmittedByTheAppThatTheirAddressBelongsTo) {
     EXPECT_EQ(admitted({}), "1234");
     EXPECT_EQ(admitted({{"discovery.callers", "/shop/cart, /office/*"}}), "13");
     EXPECT_EQ(admitted({{"discovery.callers", ""}}), "");
-    EXPECT_EQ(admitted({{"discovery.callers", "/old"}}), "1234") << "nobody can tell yet";
+    EXPECT_EQ(admitted({{"discovery.callers", "/unknown"}}), "");
   });
 }
 

@@ -178,10 +178,6 @@ void VirtualIps::steer(const names::core::Row& row, const Target& target, Protoc
   layout->listeners[{listener, protocol}] = target;
   layout->translations[{target.dialed, protocol}] = listener;
   layout->translations[{{loopback_virtual_ips.at(row.app.place), number}, protocol}] = listener;
-  if (const auto& former = options_.former_container_addresses;
-      former && protocol == Protocol::tcp) {
-    layout->translations[{{former->at(2 + row.app.place % 253), number}, protocol}] = listener;
-  }
 }
 
 // Opens what is to be open of the app, and closes the rest.

@@ -50,9 +50,6 @@ struct CallerHandler {
 
 struct VirtualIpOptions {
   bool at_localhost = false;
-  // Release 0.4.0 gave containers other addresses for apps, at the start of this network.
-  // Containers that outlive an upgrade may remember them.
-  std::optional<names::core::IpRange> former_container_addresses = {};
   // Whether a port is given to tasks of this machine, which need it themselves.
   std::function<bool(std::uint32_t)> is_of_tasks = {};
   ServerAddresses reserved = {};

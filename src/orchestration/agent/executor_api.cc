@@ -307,9 +307,6 @@ void ExecutorApi::renew_lease(const core::ExecutorKey& key) {
     event.set_type(Event::MESSAGE);
     event.mutable_message()->set_data(mesos::lease_renewal_from(*master_heard_));
     send(key, event);
-    // For an executor of 0.6.0, which outlives the upgrade of its agent.
-    event.mutable_message()->set_data(mesos::lease_renewal(lane_.now() - *master_heard_));
-    send(key, event);
   }
 }
 

@@ -118,7 +118,6 @@ void Node::start() { link_.start(); }
 void Node::on_event(const v1::executor::Event& event) {
   switch (event.type()) {
     case v1::executor::Event::SUBSCRIBED:
-      agent_tells_start_ = false;
       restarter_.give_up();  // its question is lost
       for (const auto& capability : event.subscribed().framework_info().capabilities()) {
         wants_killing_ = wants_killing_ ||
@@ -270,10 +269,7 @@ void Node::renew_lease(const std::string& message) {
     watch_lease();  // after a pause this may come before the timer
   }
   if (const auto start = mesos::start_in_renewal(message)) {
-    agent_tells_start_ = true;
     master_heard_ = std::min(*start, lane_.now());
-  } else if (const auto age = mesos::age_in_renewal(message); age && !agent_tells_start_) {
-    master_heard_ = lane_.now() - *age;
   }
 }
 

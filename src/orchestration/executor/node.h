@@ -163,7 +163,6 @@ class Node {
   ports::TimerId kill_timer_;
   ports::TimerId overtime_timer_;
   std::optional<Instant> master_heard_;  // by the agent (mesos/lease.h)
-  bool agent_tells_start_ = false;       // of each renewal; one of 0.6.0 tells only its age
   ports::TimerId lease_timer_;
   std::string lease_expired_;  // in words; empty: it has not
   Restarter restarter_{lane_};

@@ -22,7 +22,7 @@ void Restarter::ask() {
   if (!handler_.ask()) {
     return give_up();
   }
-  // An agent of 0.7.0, after a rollback, never answers.
+  // The agent may hang, and never answer.
   lane_.after(mesos::master_absent_after + Duration::seconds(3),
               timeout_.wrap([this] { give_up(); }));
 }

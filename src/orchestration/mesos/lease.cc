@@ -10,7 +10,6 @@ namespace synod::mesos {
 namespace {
 
 constexpr char lease_label[] = "synod.lease";  // milliseconds
-constexpr std::string_view renewal_prefix = "synod.lease ";
 
 std::optional<Duration> lease_millis(std::string_view digits) {
   std::uint32_t millis = 0;
@@ -68,15 +67,6 @@ std::optional<Duration> lease_of(const ::mesos::v1::TaskInfo& task) {
     length = label.key() == lease_label ? lease_millis(label.value()) : length;
   }
   return length;
-}
-
-std::string lease_renewal(Duration age) {
-  return std::string(renewal_prefix) + std::to_string(age.millis());
-}
-
-std::optional<Duration> age_in_renewal(std::string_view data) {
-  return data.starts_with(renewal_prefix) ? lease_millis(data.substr(renewal_prefix.size()))
-                                          : std::nullopt;
 }
 
 }  // namespace synod::mesos

@@ -34,9 +34,4 @@ std::optional<Duration> lease_age_of(const ::mesos::v1::TaskStatus& status);
 std::string lease_renewal_from(Instant start);
 std::optional<Instant> start_in_renewal(std::string_view data);
 
-// The same as 0.6.0 has it, where a delay of the message extends the lease.
-std::string lease_renewal(Duration age);
-// nullopt for any other message.
-std::optional<Duration> age_in_renewal(std::string_view data);
-
 }  // namespace synod::mesos

@@ -290,8 +290,6 @@ core::Update update_from(const v1::TaskStatus& status, Instant now) {
   update.probe = mesos::probe_result_of(status);
   if (update.probe == mesos::no_check_result) {
     update.probe = unchecked_probe;
-  } else if (update.probe.empty() && update.healthy == false && !update.uuid.empty()) {
-    update.probe = update.message;  // all that an agent of release 0.4.0 says
   }
   for (const v1::NetworkInfo& network : status.container_status().network_infos()) {
     for (const v1::Label& label : network.labels().labels()) {

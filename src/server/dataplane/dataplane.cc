@@ -82,7 +82,7 @@ void add_dns_addresses(const DataplaneSettings& settings, const ports::Network& 
     options->resolvers_of_tasks = {{settings.resolver, resolver_port}};
   }
   if (!settings.container_resolver.empty()) {
-    // Containers that release 0.4.0 started ask their gateway.
+    // A container may also ask its gateway.
     options->resolvers_of_containers = {{settings.container_resolver, resolver_port},
                                         {options->container_gateway, resolver_port}};
   }
@@ -342,8 +342,6 @@ dataplane::DataplaneOptions DataplaneProcess::options() {
                                               work_dir_ + "/server_ports", lane_.now());
   dataplane::VirtualIpOptions& virtual_ips = options.virtual_ips.emplace();
   virtual_ips.at_localhost = settings_.service_ports == "all";
-  virtual_ips.former_container_addresses =
-      virtual_ips.at_localhost ? settings_.container_network : std::nullopt;
   virtual_ips.sockets_max = descriptors_ / 2;
   virtual_ips.reserved = reserved_->refresh(lane_.now());
   virtual_ips.is_of_tasks = [this](std::uint32_t port) {

@@ -50,7 +50,7 @@ struct Instance {
   std::uint32_t weight = 1;
   // The number of its version, while that is tried out on a share of the calls; else 0.
   std::uint64_t trial = 0;
-  // In a network of its own; "": it has none, or none yet. nullopt: from a scheduler of 0.4.0.
+  // In a network of its own; "": it has none, or none yet. nullopt: it is no task.
   std::optional<std::string> container_address = {};
   std::string exposed = {};  // by the image of a Compose service: "80/tcp,53/udp"
 

@@ -66,7 +66,7 @@ void TaskCertificates::answered(const std::string& container, const std::string&
   if (it == held_.end()) {
     return;
   }
-  // Masters of an earlier release know nothing of it, and some tasks belong to no app.
+  // Some tasks belong to no app.
   const bool is_refused = answer.ok() && answer->status / 100 == 4 && answer->status != 409;
   const auto told =
       answer.ok() && answer->status == 200 ? json::parse(answer->body) : Result<Value>(Value());
@@ -89,8 +89,7 @@ void TaskCertificates::answered(const std::string& container, const std::string&
 
 void TaskCertificates::write_files(const std::string& container, std::vector<File> files) {
   const Owner& owner = held_.at(container).owner;
-  // An agent that is rolled back to release 0.4.0 reads "user".
-  write(container, owner, Value::object({{"user", owner.user}}), std::move(files),
+  write(container, owner, Value::object(), std::move(files),
         [this, container](const Status& written) {
           if (!written.ok()) {
             ports_.lane.log().warning("agent", "cannot write the certificate of {}: {}", container,

@@ -108,11 +108,10 @@ void TaskCredentials::start(std::set<std::string> running) {
       const auto member = [&state](const char* name) {
         return std::string((*state)[name].as_string());
       };
-      // Release 0.4.0 calls the owner of certificates "user".
-      const char* user = state->find("owner") != nullptr ? "owner" : "user";
-      recover(container,
-              {member("framework"), member("task"), member(user), (*state)["in_image"].as_bool()},
-              *state);
+      recover(
+          container,
+          {member("framework"), member("task"), member("owner"), (*state)["in_image"].as_bool()},
+          *state);
     }
     renew_due();
   };

@@ -25,7 +25,7 @@ class TaskCredentialsTest : public testing::Test {
   void leave(const std::string& path) const {
     fs::create_directories(root.path() + "/" + path + "/files");
     std::ofstream(root.path() + "/" + path + "/held")
-        << R"({"framework":"f","task":"t","user":"","in_image":false})";
+        << R"({"framework":"f","task":"t","owner":"","in_image":false})";
   }
   bool has(const std::string& path) const { return fs::exists(root.path() + "/" + path); }
   // Twice: the result of work on files comes back in a turn of its own.
