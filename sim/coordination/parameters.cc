@@ -305,21 +305,12 @@ void aim_elders(Prng& prng, Parameters& p) {
   p.storm = Duration::seconds(prng.between(8, 20));
 }
 
-// Between peers, docs/formats/peer.md: without early commit notices; and the first that knows rules
-// 2.
-constexpr std::int64_t older_format_max = 5;
-constexpr std::int64_t format_of_changes = 3;
-
 // Upgraded one by one, or each there and back as it happens. Members change only on the way
 // forwards: behind the first change there is no way back (decision 0142).
 void draw_releases(Prng& prng, Parameters& p) {
   const int servers = p.servers + p.observers + p.spares;
   const bool forwards = p.spares != 0 || prng.chance(1, 2);
-  // Most releases speak the newest of them, so it is drawn most often.
-  const std::int64_t format =
-      prng.chance(1, 3) ? 1 : std::min(prng.between(2, older_format_max + 2), older_format_max);
-  p.releases.older_format = static_cast<std::uint16_t>(format);
-  p.releases.older_rules = format < format_of_changes ? 1 : 2;
+  p.releases.older_rules = prng.chance(1, 2) ? 1 : 2;
   for (int id = 1; id <= servers; ++id) {
     if (forwards || prng.chance(1, 2)) {
       p.releases.older.insert(id);
@@ -516,9 +507,8 @@ std::string show(const Parameters& p) {
   text += p.floods > 0 ? fmt::format(" floods={}", p.floods) : "";
   text += p.releases.older.empty() && p.releases.changes.empty()
               ? ""
-              : fmt::format(" older={} release_changes={} older_format={} older_rules={}",
-                            p.releases.older.size(), p.releases.changes.size(),
-                            p.releases.older_format, p.releases.older_rules);
+              : fmt::format(" older={} release_changes={} older_rules={}", p.releases.older.size(),
+                            p.releases.changes.size(), p.releases.older_rules);
   text += p.linearizable_reads ? " linearizable_reads" : "";
   text += p.early_commit ? " early_commit" : "";
   text += p.lease_ms != 0 ? fmt::format(" lease={}ms", p.lease_ms) : "";

@@ -23,7 +23,6 @@ struct Releases {
   std::set<int> older;  // at first
   // From then on the server's process is one of the other release: forwards, or back.
   std::vector<Change> changes;
-  std::uint16_t older_format = 1;  // between peers
   std::uint32_t older_rules = 1;
 };
 

@@ -149,7 +149,6 @@ class Run {
           plan.small_queues = parameters_.floods > 0;
           if (older_.count(plan.id) != 0) {
             plan.rules = parameters_.releases.older_rules;
-            plan.peer_format = parameters_.releases.older_format;
           }
           // One that runs other rules than the others is what that bug is about.
           const bool other = options_.planted == PlantedBug::other_rules && plan.id != 1;

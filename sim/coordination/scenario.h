@@ -64,7 +64,6 @@ struct ServerPlan {
   bool reconfig = false;      // members join and leave: by anybody, at any time
   // As if of an older release: what it says to know; 0: as this one does.
   std::uint32_t rules = 0;
-  std::uint16_t peer_format = 0;
   PlantedBug planted = PlantedBug::none;
 };
 

@@ -74,7 +74,7 @@ Program start_configured(SimProcess& process, coordinator::ZooConfig config,
   options.log.fill_step_size_bytes = 16 << 10;
   options.ballast_size_bytes = 256 << 10;
   if (plan.rules != 0) {
-    options.release = {RulesVersion(plan.rules), plan.peer_format};
+    options.release = {RulesVersion(plan.rules)};
   }
   if (plan.small_queues) {
     // So few commands a flush that what edges let through waits at the leader: for its turn there.

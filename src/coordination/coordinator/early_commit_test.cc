@@ -6,7 +6,6 @@ namespace synod::coordinator {
 namespace {
 
 constexpr Duration far_delay = Duration::millis(20);  // each way
-constexpr Release release_0_5_0{znode::rules_version_max, peer::format_of_leases};
 
 // A session at one server, on that server's machine.
 class NearClient final : public zk::ClientListener {
@@ -156,19 +155,6 @@ TEST_F(EarlyCommit, ItIsUsedWhileAVoterIsDown) {
   start();
   ensemble().machine(third()).power_off();
   EXPECT_EQ(round_trips(follower()), Counts{1});
-}
-
-TEST_F(EarlyCommit, ItIsUsedOnlyWhileAllVotersSupportIt) {
-  start();
-  const int changed = third();
-  for (const bool older : {true, false}) {
-    ensemble().releases[changed] = older ? release_0_5_0 : Release{};
-    ensemble().restart(changed);
-    await_leader();
-    ASSERT_EQ(third(), changed);
-    EXPECT_EQ(round_trips(follower()), Counts{older ? 2 : 1});
-    EXPECT_EQ(round_trips(third()), Counts{older ? 2 : 1});
-  }
 }
 
 TEST_F(EarlyCommit, SyncSeesAWriteThatTheLeaderDoesNotKnowAsChosen) {

@@ -38,7 +38,7 @@ TEST(LargeNodes, AreEverywhereAndOutliveRestarts) {
 TEST(LargeNodes, AreRefusedWhileAnOlderReleaseIsAMember) {
   RestartedEnsemble e(26, 3);
   e.more_config = config;
-  e.releases[2] = Release{znode::rules_version_of_changes, peer::format_newest};
+  e.releases[2] = Release{znode::rules_version_of_changes};
   e.start_all();
   e.start_client();
   ASSERT_TRUE(e.write_more(20));

@@ -8,8 +8,8 @@
 namespace synod::coordinator {
 namespace {
 
-// As released first: no changes of members, no digests compared, no snapshots that go on.
-constexpr Release first_release{RulesVersion(1), 1};
+// It knows no changes of members.
+constexpr Release first_release{RulesVersion(1)};
 constexpr const char* changeable = "reconfigEnabled=true\nstandaloneEnabled=false\nskipACL=yes\n";
 
 Bytes batch_of(std::uint32_t rules) {
@@ -122,7 +122,7 @@ TEST(Releases, MembersChangeOnceAllKnowHowAndThenThereIsNoWayBack) {
 TEST(Releases, QuotasAreEnforcedOnceAllKnowHow) {
   RestartedEnsemble e(24, 3);
   e.more_config = "enforceQuota=true\n";
-  e.releases[3] = Release{znode::rules_version_of_changes, peer::format_newest};
+  e.releases[3] = Release{znode::rules_version_of_changes};
   e.start_all();
   e.start_client();
   ASSERT_TRUE(e.write_more(20));
@@ -148,7 +148,7 @@ TEST(Releases, QuotasAreEnforcedOnceAllKnowHow) {
 
   e.writer().resume();
   ASSERT_TRUE(e.write_more(20));
-  e.releases[3] = Release{znode::rules_version_of_changes, peer::format_newest};
+  e.releases[3] = Release{znode::rules_version_of_changes};
   e.restart(3);
   EXPECT_TRUE(e.world().run_until(e.world().now() + Duration::seconds(20),
                                   [&] { return e.failures.count(3) != 0; }));
@@ -160,7 +160,7 @@ TEST(Releases, WhatNewerRulesWroteStopsAServerWithTheReason) {
   e.start_all();
   e.start_client();
   ASSERT_TRUE(e.write_more(20));
-  e.releases[3] = Release{RulesVersion(0), 1};
+  e.releases[3] = Release{RulesVersion(0)};
   e.restart(3);
   EXPECT_TRUE(e.world().run_until(e.world().now() + Duration::seconds(20),
                                   [&] { return e.failures.count(3) != 0; }));

@@ -190,7 +190,6 @@ void Engine::open_links() {
     links.introduction = own->second;
   }
   links.rules = options_.release.rules;
-  links.format = options_.release.peer_format;
   links.silence_max = options_.election_timeout * 4;
   links.tls = options_.peer_tls;
   peer::LinksEvents events;

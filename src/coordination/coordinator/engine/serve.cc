@@ -241,16 +241,9 @@ void Engine::forward_gathered() {
   while (!queue_.empty()) {
     peer::Forward forward;
     forward.commands = queue_.take(SIZE_MAX, forward_size_bytes_max);
-    const bool knows = options_.release.knows_changes() && links_->knows_changes(role_.leader);
-    if (forward.commands.empty() && knows) {
-      links_->send(role_.leader, peer::ChangeAsk{queue_.take_reconfig()});
-      continue;
-    }
     if (forward.commands.empty()) {
-      // Of which release the leader is, is known once there is a connection to it.
       if (links_->up(role_.leader)) {
-        fail_reconfig(zkwire::Code::unimplemented,
-                      "the leader runs a release that does not support this");
+        links_->send(role_.leader, peer::ChangeAsk{queue_.take_reconfig()});
       } else {
         fail_reconfig(zkwire::Code::new_config_no_quorum, "the leader is not connected yet");
       }

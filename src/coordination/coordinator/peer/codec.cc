@@ -309,26 +309,6 @@ Result<Frame> decode_consensus(ByteReader& in, std::size_t index) {
 
 }  // namespace
 
-std::uint16_t format_of(const PeerMessage& message) {
-  if (std::holds_alternative<Reach>(message) || std::holds_alternative<RelayOpen>(message) ||
-      std::holds_alternative<Relayed>(message) || std::holds_alternative<RelayBroken>(message)) {
-    return format_of_relays;
-  }
-  if (std::holds_alternative<Introduction>(message) || std::holds_alternative<ChangeAsk>(message)) {
-    return format_of_changes;
-  }
-  const auto* consensus = std::get_if<paxos::Message>(&message);
-  if (consensus != nullptr && std::holds_alternative<paxos::LeaseGranted>(*consensus)) {
-    return format_of_leases;
-  }
-  if (consensus != nullptr && std::holds_alternative<paxos::EarlyCommit>(*consensus)) {
-    return format_of_early_commits;
-  }
-  const bool second =
-      std::holds_alternative<DigestsSaid>(message) || std::holds_alternative<SnapshotFrom>(message);
-  return second ? 2 : 1;
-}
-
 Bytes encode_payload(const PeerMessage& message) {
   PayloadWriter payload;
   payload(message);

@@ -72,12 +72,6 @@ class Links::Incoming final : public ports::StreamHandler {
     } else if (std::holds_alternative<Ping>(frame)) {
       stream_->write(encode_frame(Pong{}));
     } else if (auto* message = std::get_if<PeerMessage>(&frame)) {
-      if (format_of(*message) > links_.options_.format) {
-        links_.lane_.log().warning("peer", "node {} sent a message that is not part of format {}",
-                                   from_.value(), links_.options_.format);
-        end();
-        return;
-      }
       if (!links_.relays_.take(from_, *message)) {
         links_.events_.on_message(from_, std::move(*message));
       }
@@ -124,7 +118,7 @@ Links::Links(ports::Lane& lane, ports::Network& network, LinksOptions options, L
 void Links::dial(NodeId node, const ports::HostPort& endpoint) {
   OutgoingOwner owner;
   owner.hello = [this, to = node] { return hello_to(to); };
-  owner.objection = [this](const Hello& hello) { return events_.objection(hello); };
+  owner.objection = [this](const Hello& hello) { return objection(hello); };
   owner.on_up = [this, to = node] { on_direct_up(to); };
   owner.on_down = [this, to = node](bool refused) { on_direct_down(to, refused); };
   owner.on_round_trip = [this, to = node](Duration took) { events_.on_round_trip(to, took); };
@@ -156,10 +150,7 @@ Links::~Links() = default;
 
 RelaysOwner Links::relays_owner() {
   RelaysOwner owner;
-  owner.reaches = [this](NodeId node) {
-    return direct(node) && options_.format >= format_of_relays &&
-           outgoing_.at(node)->format() >= format_of_relays;
-  };
+  owner.reaches = [this](NodeId node) { return direct(node); };
   owner.hears = [this](NodeId node) { return hears(node); };
   owner.send = [this](NodeId node, const PeerMessage& message) {
     return direct(node) && outgoing_.at(node)->send(message);
@@ -272,11 +263,16 @@ std::string Links::refusal(const Hello& hello) const {
   if (hello.to != options_.self) {
     return "this is not the server that was dialled";
   }
-  if (hello.format < 1) {
-    return "no common format";
-  }
   if (ours != ClusterId() && hello.cluster != ClusterId() && ours != hello.cluster) {
     return "another ensemble: the cluster ids differ";
+  }
+  return objection(hello);
+}
+
+std::string Links::objection(const Hello& hello) const {
+  if (hello.format < format_oldest) {
+    return "node " + std::to_string(hello.from.value()) +
+           " runs a release before 0.8.0; upgrade it";
   }
   return events_.objection(hello);
 }
@@ -323,13 +319,7 @@ bool Links::send(NodeId to, const PeerMessage& message) {
   return relays_.up(to) && relays_.send(to, message);
 }
 
-bool Links::knows_changes(NodeId peer) const {
-  return direct(peer) ? outgoing_.at(peer)->format() >= format_of_changes : relays_.up(peer);
-}
-
-bool Links::carries_early_commits(NodeId peer) const {
-  return direct(peer) && outgoing_.at(peer)->format() >= format_of_early_commits;
-}
+bool Links::carries_early_commits(NodeId peer) const { return direct(peer); }
 
 std::size_t Links::buffered(NodeId peer) const {
   const bool around = !direct(peer) && relays_.up(peer);

@@ -47,7 +47,7 @@ struct LinksOptions {
   PeerTls tls;
   Bytes introduction;  // of ourselves: where we can be dialled
   RulesVersion rules{1};
-  std::uint16_t format = format_newest;  // lowered by tests and the simulator only
+  std::uint16_t format = format_newest;  // lowered by tests only
   Duration redial_delay_min = Duration::millis(20);
   Duration redial_delay_max = Duration::millis(500);
   Duration dial_timeout = Duration::millis(1000);  // doubles when it expires
@@ -86,9 +86,7 @@ class Links {
   // Those to dial from now on; connections to others end, without on_down. Not to be called inside
   // an event.
   void connect(const std::map<NodeId, ports::HostPort>& others);
-  // Connected, and it knows Introduction and ChangeAsk.
-  bool knows_changes(NodeId peer) const;
-  // Connected directly, since relays do not pass it on, and both sides know EarlyCommit.
+  // Connected directly, since relays do not pass EarlyCommit on.
   bool carries_early_commits(NodeId peer) const;
   // False: not connected, the message is lost (on_down told or will tell).
   bool send(NodeId to, const PeerMessage& message);
@@ -107,6 +105,7 @@ class Links {
   std::vector<std::string> hosts_of_others() const;
   void accept(std::unique_ptr<ports::Stream> stream);
   std::string refusal(const Hello& hello) const;
+  std::string objection(const Hello& hello) const;
   Hello hello_to(NodeId to) const;
   void replace_incoming(Incoming* incoming, NodeId from);
   void forget(Incoming* incoming);

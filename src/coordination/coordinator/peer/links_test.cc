@@ -97,23 +97,16 @@ TEST(PeerFrames, every_type_comes_back_as_it_was) {
   }
 }
 
-std::uint16_t format_of_frame(const Frame& frame) {
-  const auto* message = std::get_if<PeerMessage>(&frame);
-  return message == nullptr ? std::uint16_t{1} : format_of(*message);
-}
-
-// Kept for each format: the frames that came with it, of what an older release may say.
+// Kept for each format: the frames that came with it.
 TEST(PeerFrames, the_bytes_of_each_type) {
+  std::multiset<std::string> written;
+  for (const Frame& frame : examples()) {
+    written.insert(to_hex(encode_frame(frame)));
+  }
+  std::multiset<std::string> read;
   for (std::uint16_t format = 1; format <= format_newest; ++format) {
-    Bytes written;
-    for (const Frame& frame : examples()) {
-      written += format_of_frame(frame) == format ? encode_frame(frame) : "";
-    }
-    ASSERT_FALSE(written.empty()) << format;
     const std::string kept =
         fmt::format("{}/testdata/format{}/peer_frames.hex", SYNOD_SOURCE_DIR, format);
-    script::expect_kept(kept, written);
-
     FrameReader reader;
     reader.feed(script::read_kept(kept));
     Bytes again;
@@ -121,11 +114,12 @@ TEST(PeerFrames, the_bytes_of_each_type) {
          payload = reader.next()) {
       const Result<Frame> frame = decode_payload(*payload);
       ASSERT_TRUE(frame.ok()) << frame.error().message;
-      EXPECT_EQ(format_of_frame(*frame), format);
+      read.insert(to_hex(encode_frame(*frame)));
       again += encode_frame(*frame);
     }
-    EXPECT_EQ(to_hex(again), to_hex(written));
+    EXPECT_EQ(to_hex(again), to_hex(script::read_kept(kept)));
   }
+  EXPECT_EQ(read, written);
 }
 
 TEST(PeerFrames, the_documented_example) {
@@ -428,24 +422,12 @@ TEST_F(PeerLinks, one_whose_own_name_is_not_known_yet_goes_on) {
   EXPECT_TRUE(heard(two, "1 up"));
 }
 
-// To a server of another version it would be a malformed frame.
-TEST_F(PeerLinks, what_the_other_does_not_know_is_not_sent) {
+TEST_F(PeerLinks, a_server_of_an_older_format_is_refused_in_both_directions) {
   sim::SimProcess& one = start(1, ClusterId(9));
-  sim::SimProcess& two = start(2, ClusterId(9), 1);
+  sim::SimProcess& two = start(2, ClusterId(9), format_oldest - 1);
   world_.run_for(Duration::seconds(2));
-  const auto tell = [](sim::SimProcess& from, NodeId to) {
-    Links& links = *from.program<Station>()->links;
-    EXPECT_TRUE(links.send(to, DigestsSaid{1, {{Slot(16), 17}}}));
-    EXPECT_TRUE(links.send(to, PeerMessage(paxos::Message(paxos::LeaseGranted{}))));
-    EXPECT_TRUE(links.send(to, SyncAsk{5}));
-  };
-  tell(one, NodeId(2));
-  tell(two, NodeId(1));
-  world_.run_for(Duration::seconds(1));
-  EXPECT_TRUE(heard(two, "1 says 5"));
-  EXPECT_FALSE(heard(two, "1 says digests"));
-  EXPECT_TRUE(heard(one, "2 says 5"));
-  EXPECT_FALSE(heard(one, "2 says digests")) << "a server of format 1 does not have them";
+  EXPECT_FALSE(heard(one, "2 up"));
+  EXPECT_FALSE(heard(two, "1 up"));
 }
 
 // Release 0.1.0 would take it for an entry without effect.

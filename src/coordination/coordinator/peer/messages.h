@@ -49,7 +49,7 @@ struct SnapshotEnd {
   paxos::Ballot ballot;
 };
 // The answer to a begin where a part of that very file is here, from an earlier attempt that broke
-// off, perhaps of another sender's: what lies before `offset` need not come again. Since format 2.
+// off, perhaps of another sender's: what lies before `offset` need not come again.
 struct SnapshotFrom {
   paxos::Ballot ballot;
   Slot slot;
@@ -79,7 +79,7 @@ struct RepairGive {
   std::vector<paxos::Entry> entries;
 };
 
-// Digests of the sender's state after some slots. Since format 2.
+// Digests of the sender's state after some slots.
 struct SlotDigest {
   Slot slot;
   std::uint64_t digest = 0;
@@ -130,12 +130,8 @@ SYNOD_ONE_OF(PeerMessage, paxos::Message, Forward, ForwardDropped, SyncAsk, Sync
              RelayBroken);
 
 inline constexpr std::uint16_t format_newest = 6;
-inline constexpr std::uint16_t format_of_changes = 3;
-inline constexpr std::uint16_t format_of_relays = 4;
-inline constexpr std::uint16_t format_of_leases = 5;
-inline constexpr std::uint16_t format_of_early_commits = 6;
-// Of a frame format that does not know it a message is not sent.
-std::uint16_t format_of(const PeerMessage& message);
+// A server that speaks only earlier ones is refused.
+inline constexpr std::uint16_t format_oldest = 6;
 
 // The first frame of the one who dialled, and of the other in answer.
 struct Hello {
@@ -154,8 +150,7 @@ struct Ping {};
 struct Pong {};
 
 // In place of a hello, from a new member of `synod etcd` that does not know its ID yet: empty. The
-// answer has the settings that describe the members. It is never sent on a link, so no format is
-// agreed for it: older releases close the connection.
+// answer has the settings that describe the members. It is never sent on a link.
 struct MemberSettings {
   std::vector<Bytes> names_and_values;
 };

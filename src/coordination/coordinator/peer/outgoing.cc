@@ -43,9 +43,6 @@ bool Links::Outgoing::send(const PeerMessage& message) {
   if (!up_) {
     return false;
   }
-  if (format_of(message) > format_) {
-    return true;  // nothing that it would miss
-  }
   stream_->write(encode_frame(message));
   if (stream_->buffered() > options_.unsent_bytes_max) {
     drop("the peer is not reading");
@@ -200,12 +197,9 @@ void Links::Outgoing::take(const Frame& frame) {
     }
     quick_redials_ = 0;
     reached_ = dialled_;
-    format_ = std::min(hello->format, options_.format);
     up_since_ = lane_.now();
     said_.clear();
-    if (format_ >= format_of_changes) {
-      stream_->write(encode_frame(PeerMessage(Introduction{options_.introduction})));
-    }
+    stream_->write(encode_frame(PeerMessage(Introduction{options_.introduction})));
     lane_.log().info("peer", "connected to node {}", peer_.value());
     owner_.on_up();
   }

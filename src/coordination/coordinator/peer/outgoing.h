@@ -36,7 +36,6 @@ class Links::Outgoing final : public ports::StreamHandler {
   // It has dialled us: no need to wait for the next attempt.
   void peer_is_there();
   bool up() const { return up_; }
-  std::uint16_t format() const { return format_; }  // newest that both sides speak
 
   std::size_t buffered() const { return stream_ == nullptr ? 0 : stream_->buffered(); }
 
@@ -74,7 +73,6 @@ class Links::Outgoing final : public ports::StreamHandler {
   std::unique_ptr<ports::Stream> ended_;  // until the next turn, and never beyond its handler
   FrameReader reader_;
   bool up_ = false;
-  std::uint16_t format_ = 1;  // the newest that both speak
   Instant heard_;
   Instant greeted_;
   std::deque<Instant> pings_;  // that are not answered yet

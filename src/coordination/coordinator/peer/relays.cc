@@ -6,6 +6,16 @@
 #include "platform/ports/entropy.h"
 
 namespace synod::coordinator::peer {
+
+// Relays do not nest, and leases and early commits need a direct link.
+static bool may_be_relayed(const PeerMessage& message) {
+  if (const auto* consensus = std::get_if<paxos::Message>(&message)) {
+    return !std::holds_alternative<paxos::LeaseGranted>(*consensus) &&
+           !std::holds_alternative<paxos::EarlyCommit>(*consensus);
+  }
+  return !std::holds_alternative<Reach>(message) && !std::holds_alternative<RelayOpen>(message) &&
+         !std::holds_alternative<Relayed>(message) && !std::holds_alternative<RelayBroken>(message);
+}
 namespace {
 
 // How long a connection is away before a way around is looked for: a process that is started again
@@ -162,7 +172,7 @@ void Relays::take_at_target(NodeId through, const Relayed& m) {
   }
   Result<Frame> frame = decode_payload(m.payload);
   auto* message = frame.ok() ? std::get_if<PeerMessage>(&*frame) : nullptr;
-  if (message == nullptr || format_of(*message) >= format_of_relays) {
+  if (message == nullptr || !may_be_relayed(*message)) {
     lane_.log().warning("peer", "node {} sent a malformed message through node {}", m.from.value(),
                         through.value());
     heard_.erase(path);
@@ -190,7 +200,7 @@ void Relays::take(NodeId from, const RelayBroken& m) {
 
 bool Relays::send(NodeId node, const PeerMessage& message) {
   const Path path = paths_.at(node);
-  if (format_of(message) >= format_of_relays) {
+  if (!may_be_relayed(message)) {
     return true;  // nothing that it would miss
   }
   return owner_.send(path.through, Relayed{self_, node, path.number, encode_payload(message)});

@@ -140,10 +140,9 @@ struct RelayStation {
   std::unique_ptr<Links> links;
   std::vector<std::string> heard;
 
-  RelayStation(sim::SimProcess& process, NodeId self, std::uint16_t format) {
+  RelayStation(sim::SimProcess& process, NodeId self) {
     LinksOptions options;
     options.self = self;
-    options.format = format;
     for (std::uint32_t node = 1; node <= 3; ++node) {
       const ports::HostPort at{"10.0.0." + std::to_string(node), 2888};
       if (NodeId(node) == self) {
@@ -171,15 +170,14 @@ struct RelayStation {
 
 class RelayLinks : public ::testing::Test {
  protected:
-  void start_all(std::uint16_t format_of_third = format_newest) {
+  void start_all() {
     for (std::uint32_t node = 1; node <= 3; ++node) {
       sim::MachineOptions options;
       options.name = "m" + std::to_string(node);
       options.address = "10.0.0." + std::to_string(node);
-      const std::uint16_t format = node == 3 ? format_of_third : format_newest;
       processes_.push_back(
-          &world_.add_machine(options).start("links", [node, format](sim::SimProcess& process) {
-            return sim::Program(std::make_shared<RelayStation>(process, NodeId(node), format));
+          &world_.add_machine(options).start("links", [node](sim::SimProcess& process) {
+            return sim::Program(std::make_shared<RelayStation>(process, NodeId(node)));
           }));
     }
     world_.run_for(Duration::seconds(2));
@@ -240,15 +238,6 @@ TEST_F(RelayLinks, the_way_ends_with_the_one_in_the_midst) {
   ASSERT_TRUE(wait([&] { return up(1, 2); }));
   processes_[2]->kill();
   EXPECT_TRUE(wait([&] { return !up(1, 2) && !up(1, 3); }));
-}
-
-TEST_F(RelayLinks, one_that_knows_no_relays_is_none) {
-  start_all(format_of_relays - 1);
-  world_.network().cut_both("m1", "m2");
-  ASSERT_TRUE(wait([&] { return !up(1, 2); }));
-  world_.run_for(Duration::seconds(10));
-  EXPECT_FALSE(up(1, 2));
-  EXPECT_TRUE(up(1, 3));
 }
 
 }  // namespace
