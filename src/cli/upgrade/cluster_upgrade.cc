@@ -46,8 +46,8 @@ class UpgradeCommand {
       return fail("cluster", begun.error().code != ErrorCode::not_found
                                  ? begun.error()
                                  : Error{ErrorCode::unsupported,
-                                         "only a cluster of `synod join --secure` upgrades itself, "
-                                         "from 0.7.0 on; see docs/upgrades.md"});
+                                         "only a cluster of `synod join --secure` upgrades itself; "
+                                         "see docs/upgrades.md"});
     }
     state_ = *begun;
     if (state_["id"].as_string().empty()) {
@@ -65,18 +65,12 @@ class UpgradeCommand {
       return ask_rights(session_, target_, flags_.cancel ? "DELETE" : "GET",
                         upgrade::upgrade_route);
     }
-    json::Value body = json::Value::object({{"batch", flags_.batch}});
+    json::Value body = json::Value::object(
+        {{"batch", flags_.batch}, {"rollback", flags_.rollback}, {"canary", flags_.canary}});
     if (!package_.empty()) {
       body.set("file", flags_.file.substr(flags_.file.rfind('/') + 1))
           .set("sha256", access::to_hex(access::sha256(package_)))
           .set("size", std::ssize(package_));
-    }
-    // A master of 0.7.0 rejects these fields.
-    if (flags_.rollback) {
-      body.set("rollback", true);
-    }
-    if (flags_.canary) {
-      body.set("canary", true);
     }
     return ask_rights(session_, target_, "POST", upgrade::upgrade_route, body);
   }

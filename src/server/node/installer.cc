@@ -29,6 +29,7 @@ Installer::Installer(machine::Machine& machine, ports::Lane& lane, http::Client&
       client_(client),
       has_package_(has_units && machine.disk().exists(upgrade_script).value_or(false)) {}
 
+// Without `can_roll_back`, a master of 0.8.0 skips the node in a rollback.
 json::Value Installer::report() const {
   if (!has_package_ || !failure_.empty()) {
     return json::Value::object(

@@ -21,39 +21,6 @@ operations::Claim voters_claim() {
   return {upgrade_node, "the upgrade of the cluster", {operations::cluster_voters_lock()}};
 }
 
-// Without an answer there are none: a broken app scheduler must not prevent its own rollback.
-std::string restricted_routes(const Result<Bytes>& listed) {
-  const json::Value routes = json::parse(listed.ok() ? *listed : "").value_or({});
-  std::string names;
-  for (const json::Value& route : routes["objects"].items()) {
-    if (!route["labels"]["restricted"].is_null()) {
-      names.append(names.empty() ? "" : ", ").append(route["name"].as_string());
-    }
-  }
-  return names;
-}
-
-Status check_fit_for_0_7(const Result<Bytes>& routes, const Result<Bytes>& replicas) {
-  if (const std::string names = restricted_routes(routes); !names.empty()) {
-    return Error{ErrorCode::refused,
-                 "0.7.0 cannot enforce allowFrom, and would close the hosts of these routes: " +
-                     names + ". Change or delete them first"};
-  }
-  const json::Value listed = json::parse(replicas.ok() ? *replicas : "").value_or({});
-  for (const json::Value& one : listed["objects"].items()) {
-    if (one["state"].as_string() != "Deleting" && one["state"].as_string() != "Superseded") {
-      return Error{ErrorCode::refused,
-                   "0.7.0 cannot keep replicated volumes. See `synod volume ls`, and first make "
-                   "each local with `synod volume replicate APP --off`"};
-    }
-  }
-  return {};
-}
-
-bool returns_to_0_7(const Upgrade& rollback, const Upgrade& last) {
-  return rollback.size == 0 ? last.replaces_0_7 : rollback.file.find("_0.7.") != std::string::npos;
-}
-
 }  // namespace
 
 Controller::Controller(const master::ExtensionHost& host, const master::Options& options,
@@ -80,20 +47,7 @@ void Controller::show(const Reply& reply) {
 }
 
 void Controller::begin(const Upgrade& wanted, const Reply& reply) {
-  const auto start = [wanted, reply, this](const Status& fit) {
-    const auto change = [wanted, fit, this](Upgrade& upgrade) {
-      return !fit.ok() && returns_to_0_7(wanted, upgrade) ? fit : check_start(wanted, upgrade);
-    };
-    submit({change, reply});
-  };
-  const auto list_replicas = [start, this](const Result<Bytes>& routes) {
-    host_.post_to_apps("/synod/v1/objects/replica", "",
-                       scope_.wrap([start, routes](const Result<Bytes>& replicas) {
-                         start(check_fit_for_0_7(routes, replicas));
-                       }));
-  };
-  wanted.is_rollback ? host_.post_to_apps("/synod/v1/objects/route", "", scope_.wrap(list_replicas))
-                     : start(Status());
+  submit({[wanted, this](Upgrade& upgrade) { return check_start(wanted, upgrade); }, reply});
 }
 
 Status Controller::check_start(const Upgrade& wanted, Upgrade& upgrade) const {
@@ -120,7 +74,6 @@ Status Controller::check_start(const Upgrade& wanted, Upgrade& upgrade) const {
     upgrade.sha256 = last.sha256;
     upgrade.file = last.size == 0 ? last.file : "the release before " + last.file;
   }
-  upgrade.replaces_0_7 = last.replaces_0_7 && upgrade.sha256 == last.sha256;
   auto& known = upgrade.known_conditions.emplace();
   for (const auto& [key, cause] : view_.conditions) {
     known.insert(key);
@@ -197,7 +150,9 @@ json::Value Controller::exchange(const std::string& host, const json::Value& rep
   if (!stored_.is_running() || node == stored_.nodes.end()) {
     return is_known_ ? json::Value::object({{"id", ""}}) : json::Value();
   }
-  reports_[host] = report;
+  if (!report.is_null()) {
+    reports_[host] = report;
+  }
   const NodeState state = node->second.state;
   const auto seen = view_.nodes.find(host);
   return json::Value::object(
@@ -312,17 +267,10 @@ void Controller::observe_nodes(const nodes::NodeRound& round) {
     }
     if (const auto report = reports_.find(host); report != reports_.end()) {
       const json::Value& said = report->second;
-      seen.state = said.is_null() ? NodeState::skipped
-                   : said["id"].as_string() != stored_.id
+      seen.state = said["id"].as_string() != stored_.id
                        ? NodeState::pending
                        : node_state_named(said["state"].as_string());
-      seen.note = said.is_null() ? "its release cannot upgrade itself; install the package there"
-                                 : said["note"].as_string().substr(0, note_size_max);
-      if (stored_.size == 0 && seen.state == NodeState::pending &&
-          !said["can_roll_back"].as_bool()) {
-        seen.state = NodeState::upgraded;
-        seen.note = "it still has 0.7.0";
-      }
+      seen.note = said["note"].as_string().substr(0, note_size_max);
     }
   }
 }

@@ -64,7 +64,7 @@ class Controller final : public operations::Controller, public master::Extension
   std::optional<std::int32_t> version_;
   View view_;
   std::map<std::string, std::string> names_;    // by host
-  std::map<std::string, json::Value> reports_;  // by host; null from an earlier release
+  std::map<std::string, json::Value> reports_;  // by host
   Timers timers_;
   std::string waits_for_;
   Bytes package_;

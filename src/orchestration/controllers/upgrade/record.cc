@@ -54,7 +54,6 @@ json::Value to_json(const Upgrade& upgrade) {
        {"known_conditions",
         known ? json::Value::Array(known->begin(), known->end()) : json::Value()},
        {"rollback", upgrade.is_rollback},
-       {"replaces_0_7", upgrade.replaces_0_7},
        {"canary", upgrade.is_canary},
        {"dismissed", upgrade.is_dismissed},
        {"nodes", nodes}});
@@ -84,9 +83,6 @@ Result<Upgrade> decode_upgrade(std::string_view text) {
     }
   }
   upgrade.is_rollback = stored["rollback"].as_bool();
-  // A master of 0.7.0 stores no conditions.
-  upgrade.replaces_0_7 =
-      stored["replaces_0_7"].as_bool() || (!upgrade.id.empty() && !upgrade.known_conditions);
   upgrade.is_canary = stored["canary"].as_bool();
   upgrade.is_dismissed = stored["dismissed"].as_bool();
   for (const json::Value& node : stored["nodes"].items()) {

@@ -62,7 +62,6 @@ struct Upgrade {
   bool is_canary = false;             // it ends after one node
   bool is_dismissed = false;          // its halt is no longer reported
   std::map<std::string, Node> nodes;  // by host
-  bool replaces_0_7 = false;          // the package sha256 does
 
   bool is_running() const { return step < Step::done; }
   friend bool operator==(const Upgrade&, const Upgrade&) = default;
