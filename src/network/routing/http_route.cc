@@ -267,8 +267,8 @@ std::set<std::string> restricted_paths(const json::Value& rules) {
   return paths;
 }
 
-// What 0.7.0 reads in place of a route with `allowFrom`, which it would ignore: rules without a
-// backend. It matches "//admin" at "/", so the parent paths are closed too. Null for other routes.
+// 0.8.0 derives these rules from a route with `allowFrom`, and cannot read the route if they exceed
+// the limits. Null for other routes.
 json::Value closed_form_of(const json::Value& object) {
   using Json = json::Value;
   const std::set<std::string> paths = restricted_paths(object["spec"]["rules"]);
@@ -356,14 +356,7 @@ json::Value essence_of(const json::Value& object) {
 }
 
 json::Value table_item(const json::Value& essence, std::int64_t number) {
-  const json::Value closed = closed_form_of(essence);
-  // With a negative number it takes precedence over labels, which have 0.
-  return closed.is_null()
-             ? json::Value::object({{"number", number}, {"route", essence}})
-             : json::Value::object(
-                   {{"number", -number},
-                    {"route", closed},
-                    {"restricted", json::Value::object({{"number", number}, {"route", essence}})}});
+  return json::Value::object({{"number", number}, {"route", essence}});
 }
 
 const json::Value& current_form_of(const json::Value& item) {
@@ -371,10 +364,7 @@ const json::Value& current_form_of(const json::Value& item) {
   return restricted == nullptr ? item : *restricted;
 }
 
-std::size_t stored_size_of(const json::Value& essence) {
-  const json::Value closed = closed_form_of(essence);
-  return json::to_string(essence).size() + (closed.is_null() ? 0 : json::to_string(closed).size());
-}
+std::size_t stored_size_of(const json::Value& essence) { return json::to_string(essence).size(); }
 
 std::vector<HttpRoute> routes_in(const names::core::App& row) {
   std::vector<HttpRoute> routes;

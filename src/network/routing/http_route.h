@@ -44,7 +44,7 @@ json::Value essence_of(const json::Value& object);
 // own.
 inline constexpr std::string_view route_row_prefix = "@_route/";
 json::Value table_item(const json::Value& essence, std::int64_t number);
-// The `number` and `route` that table_item() was given. The item's own are for 0.7.0.
+// What has its `number` and `route`: 0.8.0 wraps those of a route with `allowFrom`.
 const json::Value& current_form_of(const json::Value& item);
 const json::Value& current_form_of(json::Value&& item) = delete;
 std::size_t stored_size_of(const json::Value& essence);
