@@ -38,12 +38,12 @@ access::Rules rules_of(const NodeOptions& options) {
   return rules;
 }
 
+// A leader of 0.8.0 looks for the two named features before it plans a volume operation.
 Bytes candidate_of(const ports::HostPort& advertised) {
   return json::to_string(json::Value::object(
       {{"address", json::Value::object({{"ip", advertised.host},
                                         {"port", static_cast<std::int64_t>(advertised.port)}})},
-       {"features", operations::with_gated_releases(
-                        {volume_ops::suspensions_feature, volume_ops::catalog_feature})}}));
+       {"features", operations::with_gated_releases({"suspensions", "volume_catalog"})}}));
 }
 
 // What the core does in one step of what can wait, in looks at an offer: about two milliseconds.

@@ -200,7 +200,6 @@ class Node : public election::ElectionHandler {
       volumes_,
       std::bind_front(&AgentSnapshots::get, &snapshots_),
       [this] { return leader_status(); },
-      std::bind_front(&Node::all_know, this),
       std::bind_front(&projects::ProjectController::has_path, &projects_),
       [this](const core::App& app) {
         return why_no_secrets(doors_.book().get(), app, "/" + app.name);

@@ -153,7 +153,7 @@ TEST_F(ReplicationController, ARestoreCreatesNoVolumeBeforeItsSurvivorsAreListed
   pinned.claims = {{volumes::Kind::named, "pinned", true}};
   pinned.labels[core::pin_label] = "name=1";
   EXPECT_NE(cluster().controller->why_not(pinned), "");
-  cluster().agents["5"] = {.address = "10.0.0.5", .is_old = true};
+  cluster().agents["5"] = {.address = "10.0.0.5"};
   cluster().agents["new id"] = {.address = "10.0.0.6", .is_listed = false};
   lead_with_new_app(restored_epoch + 1);
   core::Offers offers;

@@ -29,7 +29,6 @@ struct FakeAgent {
   bool mounts = true;
   bool has_other_volume = false;  // of the same name
   bool is_listed = true;
-  bool is_old = false;
   std::int64_t free_cpus_milli = 0;
   std::set<std::string> directories = {};  // its local volumes
   bool is_cordoned = false;
@@ -198,9 +197,6 @@ class FakeCluster : public operations::Store {
       return http::text_response(503, "");
     }
     FakeAgent& agent = agents.at(self);
-    if (agent.is_old) {
-      return http::text_response(404, "");
-    }
     std::set<std::string> followed;
     for (const json::Value& one : request["records"].items()) {
       const Resource record = *replication::resource_from(one);

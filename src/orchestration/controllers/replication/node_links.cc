@@ -71,7 +71,6 @@ void NodeLinks::poll(const Polls& polls) {
         *master, std::move(request), {.timeout = poll_timeout},
         [this, &node, now](const Result<http::Response>& response) {
           const auto call = std::move(node.call);
-          node.lacks_route = response.ok() && response->status == 404;
           const auto page =
               json::parse(response.ok() && response->status == 200 ? response->body : "");
           if (!page.ok()) {
@@ -128,10 +127,6 @@ const NodeReport* NodeLinks::report(const std::string& agent) const {
   }
   const std::optional<NodeReport>& last = found->second.report;
   return last ? &*last : nullptr;
-}
-
-bool NodeLinks::is_too_old(const std::string& agent) const {
-  return nodes_.contains(agent) && nodes_.at(agent).lacks_route;
 }
 
 Duration NodeLinks::answering_for(const std::string& agent) const {

@@ -51,8 +51,6 @@ class NodeLinks {
 
   // nullptr unless its last request was answered.
   const NodeReport* report(const std::string& agent) const;
-  // It has answered, but its release has no replicated volumes.
-  bool is_too_old(const std::string& agent) const;
   // Without interruption; zero if it does not answer.
   Duration answering_for(const std::string& agent) const;
   Duration silent_for(const std::string& agent) const;
@@ -69,7 +67,6 @@ class NodeLinks {
     Instant answers_since = {};
     std::optional<Instant> asked_at = {};
     std::optional<NodeReport> report = {};
-    bool lacks_route = false;
     std::unique_ptr<http::Call> call = {};
     std::map<std::string, Pull> pulls = {};
   };

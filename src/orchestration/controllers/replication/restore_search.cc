@@ -85,7 +85,7 @@ std::vector<std::string> RestoreSearch::review(Instant now, Polls* polls) {
     if (has_report) {
       fresh.push_back(id);
     }
-    if ((has_report || links_.is_too_old(id)) && has_listed_(id)) {
+    if (has_report && has_listed_(id)) {
       answered_.insert(id);
       awaited_.erase(id);
       offered_at_.erase(id);

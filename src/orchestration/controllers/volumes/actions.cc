@@ -217,7 +217,7 @@ void Actions::keep_images(core::Accept* accept) {
   }
 }
 
-// Only for an operation that a scheduler of 0.6.0 has begun, or may have to finish.
+// Only to end an operation that 0.6.0 has stored.
 void Actions::scale(const Operation& operation, std::uint32_t instances,
                     const Agents::Answered& done) {
   core::Deploy change{lane_.now(), request(done), to_string(lane_.entropy().uuid()),

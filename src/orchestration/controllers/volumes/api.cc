@@ -380,25 +380,11 @@ void VolumeApi::choose_agents(const std::shared_ptr<Planning>& planning,
   planning->facts.has_sizes = planning->request.kind != Kind::backup;
   inventory_.list(planning->facts, ids, [this, planning](Facts facts) {
     planning->facts = std::move(facts);
-    ask_abilities(planning, Abilities::catalog);
+    finish_plan(planning);
   });
 }
 
-void VolumeApi::ask_abilities(const std::shared_ptr<Planning>& planning, Abilities hoped) {
-  const bool is_newest = hoped == Abilities::catalog;
-  all_know_(is_newest ? catalog_feature : suspensions_feature,
-            [=, this](const Result<bool>& known) {
-              if (!known.ok()) {
-                planning->to->respond(refusal(503, known.error().message));
-              } else if (!*known && is_newest) {
-                ask_abilities(planning, Abilities::suspensions);
-              } else {
-                finish_plan(planning, *known ? hoped : Abilities::scaling);
-              }
-            });
-}
-
-void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, Abilities abilities) {
+void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning) {
   const auto situation = situation_of(*planning);
   if (!situation.ok()) {
     return planning->to->respond(failure_response(situation.error()));
@@ -408,7 +394,7 @@ void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, Abilities
   }
   // Another operation may have ended while the agents were asked.
   auto operation = origins_of(*situation, planning->sites) == planning->origins
-                       ? plan(*situation, planning->sites, abilities)
+                       ? plan(*situation, planning->sites)
                        : Error{ErrorCode::busy, situation->target.name +
                                                     " has just been changed; repeat the command"};
   if (operation.ok()) {

@@ -10,7 +10,6 @@
 #include "orchestration/controllers/volumes/controller.h"
 #include "orchestration/controllers/volumes/inventory.h"
 #include "orchestration/controllers/volumes/plan.h"
-#include "orchestration/operations/features.h"
 #include "orchestration/services/forecast/snapshot.h"
 #include "orchestration/services/marathon/api.h"
 
@@ -18,19 +17,15 @@ namespace synod::services::volume_ops {
 
 class VolumeApi {
  public:
-  // Whether all app schedulers know this feature.
-  using AllKnow = std::function<void(const char* feature, const operations::FeatureKnown&)>;
-
   VolumeApi(const core::Core& core, Agents& agents, Inventory& inventory, Controller& controller,
             forecast::SnapshotSource snapshots, std::function<Api::LeaderStatus()> leader_status,
-            AllKnow all_know, IsInProject is_in_project, WhyNoSecrets why_no_secrets)
+            IsInProject is_in_project, WhyNoSecrets why_no_secrets)
       : core_(core),
         agents_(agents),
         inventory_(inventory),
         controller_(controller),
         snapshots_(std::move(snapshots)),
         leader_status_(std::move(leader_status)),
-        all_know_(std::move(all_know)),
         is_in_project_(std::move(is_in_project)),
         why_no_secrets_(std::move(why_no_secrets)) {}
 
@@ -63,8 +58,7 @@ class VolumeApi {
   // Whether an earlier copy of the request has begun an operation, which is then the answer.
   bool answer_repetition(const Planning& planning, const std::string& place);
   void choose_agents(const std::shared_ptr<Planning>& planning, const forecast::Snapshot* snapshot);
-  void ask_abilities(const std::shared_ptr<Planning>& planning, Abilities hoped);
-  void finish_plan(const std::shared_ptr<Planning>& planning, Abilities abilities);
+  void finish_plan(const std::shared_ptr<Planning>& planning);
   // nullptr: the request was answered.
   const Operation* find(const http::Request& request, const Reply& to);
 
@@ -74,7 +68,6 @@ class VolumeApi {
   Controller& controller_;
   const forecast::SnapshotSource snapshots_;
   const std::function<Api::LeaderStatus()> leader_status_;
-  const AllKnow all_know_;
   const IsInProject is_in_project_;
   const WhyNoSecrets why_no_secrets_;
 };

@@ -50,11 +50,11 @@ struct StoredVolume {
   std::string path;  // below the agent's work directory
   std::int64_t size_bytes = 0;
   std::string name_space = {};     // of a named volume, with access control on
-  std::string user = {};           // "UID:GID" of its directory; empty from an agent before 0.6.0
+  std::string user = {};           // "UID:GID" of its directory
   std::string owner = {};          // the Compose project's group
   std::string reservation = {};    // of a persistent volume of the app scheduler
-  std::int64_t changed_at_ms = 0;  // of any of its files; 0 from an agent before 0.6.0
-  std::string project_name = {};   // of an anonymous volume, since 0.7.0
+  std::int64_t changed_at_ms = 0;  // of any of its files
+  std::string project_name = {};   // of an anonymous volume
 };
 
 inline constexpr std::string_view named_directory = "volumes/";

@@ -14,11 +14,6 @@
 
 namespace synod::services::volume_ops {
 
-// In the candidate znode of each app scheduler that keeps suspended instances stopped.
-inline constexpr char suspensions_feature[] = "suspensions";
-// And of each that can finish an operation on several apps.
-inline constexpr char catalog_feature[] = "volume_catalog";
-
 class Controller final : public operations::Controller {
  public:
   Controller(const operations::Host& host, const core::Core& core, Agents& agents,

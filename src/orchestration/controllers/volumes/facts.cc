@@ -233,7 +233,7 @@ void Agents::list_next(const std::shared_ptr<Listing>& listing) {
       list_one(listing, agent);
       continue;
     }
-    // The listing itself has no short timeout: an agent of 0.6.0 always measures.
+    // The listing itself has no short timeout: an agent may have many volumes.
     ask_master("GET", "/synod/v1/agents/" + agent.id + "/synod/v1/agent", {}, "",
                [this, listing, &agent](const Result<Bytes>& about) {
                  if (about.ok()) {

@@ -25,7 +25,7 @@ struct AgentFacts {
   std::string state;  // as in /synod/v1/cluster
   // Not asked, or the reason why it has not answered, if it is an error.
   Result<std::vector<StoredVolume>> volumes = Error{ErrorCode::unreachable, "it cannot be reached"};
-  std::optional<Duration> registered_for = {};  // unknown to a master of 0.6.0
+  std::optional<Duration> registered_for = {};  // nullopt while it has not registered
   std::optional<bool> has_overlay = {};         // if it was probed, and has answered
   std::string machine = {};                     // its address
   std::string pin = {};                         // as a Compose service names it: "name=a1"

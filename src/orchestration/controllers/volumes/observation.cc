@@ -134,7 +134,6 @@ AppView app_view_of(const core::Core& core, const Operation& operation, const st
       is_stateful(entry) || (!entry.removed && (!entry.app.claims.empty() ||
                                                 entry.app.labels.contains(core::project_label)));
   view.instances = entry.removed ? 0 : entry.app.instances;
-  view.changed_ms = entry.app.changed_ms;
   if (const auto pin = entry.app.labels.find(core::pin_label);
       pin != entry.app.labels.end() && !entry.removed) {
     view.pin = pin->second;

@@ -106,7 +106,7 @@ json::Value encode_operation(const Operation& operation) {
   json.set("parts", std::move(parts));
   json.set("pins", encode_pairs(operation.pins))
       .set("left_behind", encode_pairs(operation.left_behind));
-  json.set("restricted", operation.is_restricted).set("stopped_ms", operation.stopped_ms);
+  json.set("restricted", operation.is_restricted);
   return json;
 }
 
@@ -131,7 +131,6 @@ Result<Operation> decode_operation(const json::Value& json) {
   operation.if_stopped = json["if_stopped"].as_bool();
   operation.stops = json["stops"].as_bool();
   operation.instances = static_cast<std::uint32_t>(json["instances"].as_int());
-  operation.stopped_ms = json["stopped_ms"].as_int();
   for (const json::Value& part : json["parts"].items()) {
     operation.parts.push_back(decode_part(part));
   }

@@ -24,16 +24,13 @@ using volumes::Kind::persistent;
 
 class Planner {
  public:
-  Planner(const Situation& situation, const std::vector<Site>& sites, Abilities abilities)
+  Planner(const Situation& situation, const std::vector<Site>& sites)
       : situation_(situation),
         request_(situation.request),
         target_(situation.target),
         facts_(situation.facts),
         sites_(sites),
-        has_catalog_(abilities == Abilities::catalog),
-        idle_(situation.idle_companions()) {
-    operation_.suspends = abilities != Abilities::scaling;
-  }
+        idle_(situation.idle_companions()) {}
 
   Result<Operation> run() {
     const Kind kind = request_.kind;
@@ -61,12 +58,6 @@ class Planner {
     }
     if (kind == Kind::remove && !request_.has_consent) {
       return needs_consent(request_, "this deletes the data of " + removed_);
-    }
-    if (!has_catalog_ && (!operation_.others.empty() || !operation_.pins.empty() ||
-                          !idle_.empty() || (target_.app.empty() && kind != Kind::import))) {
-      return Error{ErrorCode::unsupported,
-                   "these volumes do not belong to one app alone, and an app scheduler runs an "
-                   "earlier release. Nothing was changed; upgrade it first"};
     }
     note_unrestored();
     SYNOD_TRY(decide_stop());
@@ -128,7 +119,7 @@ class Planner {
     }
     if (kind == Kind::restore) {
       add_saved_anonymous(situation_, site_.instance, &set_);
-    } else if (kind == Kind::move && has_catalog_ && facts_.is_reachable(set_.agent_id)) {
+    } else if (kind == Kind::move && facts_.is_reachable(set_.agent_id)) {
       add_former_volumes();
     }
     std::ranges::stable_sort(set_.volumes, {}, [](const AppVolume& one) {
@@ -285,7 +276,7 @@ class Planner {
     const bool is_wanted = kind == Kind::restore
                                ? saved_volume(situation_, site_.instance, set_, volume) != nullptr
                                : rule.is_default || (request_.with_host_paths && volume.writes);
-    if (is_asked && is_wanted && rule.is_allowed && has_catalog_ && kind != Kind::remove) {
+    if (is_asked && is_wanted && rule.is_allowed && kind != Kind::remove) {
       return true;
     }
     if (!volume.writes && !rule.is_default) {
@@ -397,7 +388,7 @@ class Planner {
       if (relocates() && (!takes_away || !facts_.is_reachable(agent))) {
         warn(fmt::format("{} stays with the former {} on {}", shown_name(other), volume.name,
                          other.agent_name));
-      } else if (!takes_away && has_catalog_ && may_suspend(other)) {
+      } else if (!takes_away && may_suspend(other)) {
         suspend(other, {});
       } else if (request_.kind == Kind::move && other.is_global && !is_sibling &&
                  volume.is(volumes::Kind::named) && may_suspend(other)) {
@@ -537,7 +528,7 @@ class Planner {
                    "the backup is of " + saved_app + " in another namespace, and the user of " +
                        target_.place +
                        " is not known. Nothing was changed; start the app once "
-                       "with an empty volume, on an agent of this release"};
+                       "with an empty volume"};
     }
     return {};
   }
@@ -710,10 +701,9 @@ class Planner {
     const bool stays = std::ranges::all_of(operation_.after, [this](const Site& site) {
       return site.agent_id == situation_.set_of(site.instance).agent_id;
     });
-    const bool can_stop = !target_.is_pod && (!target_.is_global || (stays && operation_.suspends));
+    const bool can_stop = !target_.is_pod && (!target_.is_global || stays);
     operation_.stops = !request_.is_live && !target_.app.empty() &&
-                       (writes_ || request_.kind != Kind::backup) &&
-                       (!all_wait || (operation_.suspends && can_stop));
+                       (writes_ || request_.kind != Kind::backup) && (!all_wait || can_stop);
     operation_.instances = target_.instances;
     if (operation_.stops && target_.instances != 0 && !can_stop) {
       return Error{
@@ -729,7 +719,6 @@ class Planner {
   const Target& target_;
   const Facts& facts_;
   const std::vector<Site>& sites_;
-  const bool has_catalog_;
   const volumes::Catalog::Found idle_;
   Site site_;  // that is being planned
   VolumeSet set_;
@@ -769,10 +758,9 @@ Status check_replicated(const Situation& situation, const Operation& operation) 
 
 }  // namespace
 
-Result<Operation> plan(const Situation& situation, const std::vector<Site>& sites,
-                       Abilities abilities) {
+Result<Operation> plan(const Situation& situation, const std::vector<Site>& sites) {
   if (!sites.empty()) {
-    SYNOD_TRY_ASSIGN(Operation planned, Planner(situation, sites, abilities).run());
+    SYNOD_TRY_ASSIGN(Operation planned, Planner(situation, sites).run());
     SYNOD_TRY(check_replicated(situation, planned));
     return planned;
   }

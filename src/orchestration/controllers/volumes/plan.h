@@ -11,12 +11,8 @@
 
 namespace synod::services::volume_ops {
 
-// What all app schedulers could finish.
-enum class Abilities : std::uint8_t { scaling, suspensions, catalog };
-
 // Precondition: the facts have the volumes of the agents of these sites, and of their origins.
 // The situation has `why_no_secrets`.
-Result<Operation> plan(const Situation& situation, const std::vector<Site>& sites,
-                       Abilities abilities);
+Result<Operation> plan(const Situation& situation, const std::vector<Site>& sites);
 
 }  // namespace synod::services::volume_ops

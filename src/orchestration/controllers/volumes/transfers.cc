@@ -26,21 +26,15 @@ void Transfers::open(const Part& part, bool is_upload, const Piece& failed,
   query +=
       index.empty() || is_restricted_ ? "" : "&index=" + http::percent_encode(index.substr(0, 64));
   transfer.agent = is_upload ? part.to_agent : part.from_agent;
-  agents_.ask(
-      transfer.agent, "POST", query, {}, scope_.wrap([=, &transfer](const Result<Bytes>& answer) {
-        if (!answer.ok()) {
-          return failed(answer.error());
-        }
-        const json::Value begun = json::parse(*answer).value_or({});
-        transfer.id = begun["id"].as_string();
-        if ((is_upload && part.needs_user && begun["owner"].as_string() != part.user) ||
-            begun["untrusted"].as_bool() != is_untrusted) {
-          return failed(Error{ErrorCode::unsupported,
-                              "the agent runs an earlier release, which cannot give this "
-                              "data to the namespace. Nothing was changed; upgrade it first"});
-        }
-        then();
-      }));
+  agents_.ask(transfer.agent, "POST", query, {},
+              scope_.wrap([=, &transfer](const Result<Bytes>& answer) {
+                if (!answer.ok()) {
+                  return failed(answer.error());
+                }
+                const json::Value begun = json::parse(*answer).value_or({});
+                transfer.id = begun["id"].as_string();
+                then();
+              }));
 }
 
 void Transfers::read(const Part& part, const Piece& done, ByteView index) {

@@ -175,18 +175,7 @@ class Decider {
     if (!app_.suspended && !may_begin()) {
       return false;
     }
-    return operation_.suspends ? ensure(app_.suspended.has_value(), {Do::suspend}) : scale_down();
-  }
-
-  // The count to return to is stored before the app loses it. It may have changed during an upload.
-  bool scale_down() {
-    if (app_.instances != 0 && app_.instances != operation_.instances) {
-      operation_.instances = app_.instances;
-      decision_.store = operation_;
-      return false;
-    }
-    operation_.stopped_ms = app_.changed_ms;
-    return ensure(app_.instances == 0, {Do::scale, 0});
+    return ensure(app_.suspended.has_value(), {Do::suspend});
   }
 
   bool copy() {
@@ -339,7 +328,7 @@ Instances instances_to_stop(const Operation& operation, const AppView& app) {
       }
     }
   }
-  return operation.suspends ? instances : Instances();
+  return instances;
 }
 
 Instances other_instances(const Operation& operation, const std::string& app) {
@@ -405,10 +394,7 @@ Status check_stayed_stopped(const Operation& operation, const View& view) {
         const Instances instances = other_instances(operation, other.first);
         return instances.empty() || (other.second.suspended && !has_task(other.second, instances));
       });
-  const bool is_stopped =
-      operation.suspends
-          ? app.suspended && !has_task(app, *app.suspended)
-          : app.instances == 0 && app.changed_ms == operation.stopped_ms && app.with_task.empty();
+  const bool is_stopped = app.suspended && !has_task(app, *app.suspended);
   if (others_are_stopped && (!operation.stops || (app.is_stateful && is_stopped))) {
     return {};
   }

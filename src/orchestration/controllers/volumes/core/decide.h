@@ -17,7 +17,6 @@ struct AppView {
   bool is_stateful = false;  // false also if it was deleted
   bool is_changing = false;  // a change that is being taken may replace it
   std::uint32_t instances = 0;
-  std::int64_t changed_ms = 0;
   std::map<std::uint32_t, std::string> homes;  // agents, by instance
   std::set<std::uint32_t> with_task;
   std::optional<Instances> suspended;  // by this operation

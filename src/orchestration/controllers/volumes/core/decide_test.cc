@@ -13,7 +13,7 @@ class VolumeSteps : public testing::Test {
   VolumeSteps() {
     operation_.kind = Kind::move;
     operation_.app = "db";
-    operation_.stops = operation_.suspends = view_.holds_locks = app_.is_stateful = true;
+    operation_.stops = view_.holds_locks = app_.is_stateful = true;
     operation_.instances = app_.instances = 2;
     operation_.parts = {{.instance = 2, .from_agent = "a2", .left_path = "v", .to_agent = "a3"}};
     operation_.after = {{2, "a3", "a3"}};
@@ -78,10 +78,11 @@ TEST_F(VolumeSteps, instances_that_could_mount_its_named_volume_stop_too) {
   EXPECT_EQ(instances_to_stop(operation_, app_), (Instances{2, 3, 4}));
 }
 
-TEST_F(VolumeSteps, one_of_the_last_release_scales_its_app) {
+TEST_F(VolumeSteps, one_that_was_stored_with_its_app_scaled_to_0_restores_the_count) {
   operation_.suspends = false;
-  EXPECT_EQ(run(), (std::vector{Do::check_agents, Do::scale, Do::copy, Do::commit, Do::place,
-                                Do::clean, Do::scale}));
+  app_.instances = 0;
+  EXPECT_EQ(run(), (std::vector{Do::check_agents, Do::suspend, Do::copy, Do::commit, Do::place,
+                                Do::clean, Do::resume, Do::scale}));
   EXPECT_EQ(app_.instances, 2U);
 }
 

@@ -80,11 +80,10 @@ struct Operation {
   bool is_live = false;
   bool is_restricted = false;   // its caller is not trusted with root on the agents
   bool stops = false;           // its instances must have no task
-  bool suspends = false;        // else it scales the app to 0, which schedulers of 0.6.0 understand
+  bool suspends = true;         // false if stored by 0.6.0, which may have scaled the app to 0
   bool force = false;           // the app may go below its minAvailable
   bool if_stopped = false;      // it fails if its volume has changed, or an app with it is to run
   std::uint32_t instances = 0;  // that run afterwards
-  std::int64_t stopped_ms = 0;  // names the version that was scaled to 0
   std::vector<Part> parts;
   std::vector<Site> after;
   std::vector<Site> others;  // that it suspends too; without an agent they stay where they are
