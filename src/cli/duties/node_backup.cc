@@ -46,7 +46,7 @@ class BackupRun {
     for (const auto& [path, what] : content.problems) {
       plan.set("unprotected", json::Value(plan["unprotected"]).set(path, what));
     }
-    return order["plans"].as_bool() ? plan : run_without_jobs(order, plan);
+    return plan;
   }
 
   Result<json::Value> run_job(const json::Value& order, const json::Value& job) {
@@ -63,28 +63,6 @@ class BackupRun {
   }
 
  private:
-  // While the leader or another node runs 0.7.0.
-  json::Value run_without_jobs(const json::Value& order, const json::Value& plan) {
-    const std::int64_t cycle = order["cycle"].as_int(session_.lane().wall().millis);
-    json::Value problems = json::Value::object();
-    json::Value resumed = json::Value::array();
-    for (json::Value job : plan["planned"].items()) {
-      job.set("cycle", cycle).set("attempt", 1).set("quotas", order["quotas"]);
-      const auto saved =
-          std::ranges::count(order["skip"].items(), job["path"]) != 0
-              ? Result<bool>(false)
-              : back_up_app(session_, target_, paths_.master_socket, repository_, job);
-      problems.set(job["path"].as_string(), saved.ok() ? "" : problem_line(saved.error()));
-      if (saved.ok() && *saved) {
-        resumed.push(job["path"]);
-      }
-    }
-    return json::Value::object(
-        {{"apps", problems},
-         {"resumed", resumed},
-         {"retention_problem", problem_line(repository_.prune(order["keep_s"].as_int()))}});
-  }
-
   // The super user's password. Only the first node has it, so each snapshot takes it from the one
   // before. That also tells this cluster's repository from another's.
   Status stage_password(const std::vector<Repository::Snapshot>& snapshots) {

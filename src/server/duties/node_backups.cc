@@ -83,7 +83,7 @@ class NodeBackups final : public NodeDuty {
     return json::Value::object(
         {{"restic", is_installed("restic")},
          {"super", node_.machine.disk().exists(node_.super_file).value_or(false)},
-         {"checks", true},
+         {"checks", true},  // for a leader of 0.8.0
          {"process", process_},
          {"hostname", node_.machine.host().name()},
          {"jobs", std::move(jobs)},

@@ -49,7 +49,6 @@ BackupOutcome outcome_from(const json::Value& said) {
   for (const auto& [id, problem] : said["apps"].members()) {
     outcome.apps[id] = problem.as_string();
   }
-  outcome.retention_problem = said["retention_problem"].as_string();
   for (const json::Value& id : said["resumed"].items()) {
     outcome.resumed.emplace(id.as_string());
   }
@@ -118,9 +117,8 @@ Result<json::Value> BackupDuty::request_job(const access::Pass& pass, const json
   if (stored["sealed"].is_null() || schedule.is_untried) {
     return Error{ErrorCode::refused, "the cluster has no repository: synod backups enable"};
   }
-  if (std::ranges::none_of(view_of(round).nodes, [](const auto& one) {
-        return one.second.has_restic && !one.second.process.empty();
-      })) {
+  if (std::ranges::none_of(view_of(round).nodes,
+                           [](const auto& one) { return one.second.has_restic; })) {
     return Error{ErrorCode::refused, "no control plane node with restic has reported; try again"};
   }
   return with_schedule(stored, schedule);
@@ -198,7 +196,7 @@ BackupView BackupDuty::view_of(const nodes::NodeRound& round) const {
     if (said.is_null() || !nodes::works(round.view, host)) {
       continue;
     }
-    view.nodes[host] = {said["restic"].as_bool(), said["super"].as_bool(), said["checks"].as_bool(),
+    view.nodes[host] = {said["restic"].as_bool(), said["super"].as_bool(),
                         std::string(said["process"].as_string()),
                         std::string(said["hostname"].as_string())};
     for (const auto& [id, outcome] : said["jobs"].members()) {
@@ -270,15 +268,13 @@ json::Value BackupDuty::order_for(const std::string& host) const {
     return json::Value::object({{"run", 0}});
   }
   const BackupSchedule schedule = schedule_from(record());
-  const std::vector<std::string> skipped =
-      schedule.plans_jobs ? std::vector<std::string>() : skipped_apps(schedule);
   const std::vector<std::string> abandoned = abandoned_locks(schedule, lane().wall());
   const auto secret = access::decrypted(
       key_, backups_name, access::from_base64url(record()["sealed"].as_string()).value_or(""));
   return json::parse(secret.value_or(""))
       .value_or({})
       .set("run", has_run ? schedule.order_number() : 0)
-      .set("plans", schedule.plans_jobs)
+      .set("plans", true)  // or a node of 0.8.0 saves the volumes itself
       .set("jobs", std::move(jobs))
       .set("lease_ms", lease_.millis())
       .set("abandoned", json::Value::Array(abandoned.begin(), abandoned.end()))
@@ -286,8 +282,7 @@ json::Value BackupDuty::order_for(const std::string& host) const {
       .set("cycle", schedule.cycle_at.millis)
       .set("keep_s", record()["keep_s"])
       .set("quotas", record()["quotas"])
-      .set("create", !schedule.has_repository() && host == schedule.host)
-      .set("skip", json::Value::Array(skipped.begin(), skipped.end()));
+      .set("create", !schedule.has_repository() && host == schedule.host);
 }
 
 json::Value BackupDuty::requested_jobs(const BackupSchedule& schedule,

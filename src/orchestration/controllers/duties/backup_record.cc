@@ -111,7 +111,6 @@ BackupSchedule schedule_from(const json::Value& record) {
   for (const auto& [host, problem] : record["node_problems"].members()) {
     schedule.node_problems[host] = problem.as_string();
   }
-  schedule.plans_jobs = record["plans"].as_bool();
   for (const json::Value& job : record["jobs"].items()) {
     schedule.jobs[job["id"].as_int()] = job_from(job);
   }
@@ -150,7 +149,7 @@ json::Value with_schedule(json::Value record, const BackupSchedule& schedule) {
     unprotected.append_member(path, what);
   }
   return record.set("format", 1)
-      .set("plans", schedule.plans_jobs)
+      .set("plans", true)  // for a leader of 0.8.0
       .set("jobs", std::move(jobs))
       .set("last_job", schedule.last_job)
       .set("abandoned", std::move(abandoned))

@@ -18,7 +18,7 @@ Result<jobs::Zone> backup_zone(const json::Value& record) {
   return rule.empty() ? jobs::Zone() : jobs::Zone::from_rule(rule);
 }
 
-// This is the interval by which a backup is late, and that 0.7.0 follows.
+// This is the interval by which a backup is late.
 Result<std::int64_t> longest_gap_s(const json::Value& record, WallTime now) {
   constexpr int samples = 2000;
   SYNOD_TRY_ASSIGN(const jobs::Cron cron, jobs::Cron::parse(record["cron"].as_string()));

@@ -111,8 +111,8 @@ std::string host_for_job(const BackupSchedule& schedule, const BackupView& view,
       all += job->host == host ? 1 : 0;
       recent += job->host == host && view.now.millis - job->since.millis < new_job_ms ? 1 : 0;
     }
-    if (node.has_restic && !node.process.empty() && recent < new_jobs_per_node &&
-        all < jobs_per_node && (all_fail || !schedule.node_problems.contains(host)) &&
+    if (node.has_restic && recent < new_jobs_per_node && all < jobs_per_node &&
+        (all_fail || !schedule.node_problems.contains(host)) &&
         (all < lowest || (all == lowest && host == schedule.host))) {
       best = host;
       lowest = all;

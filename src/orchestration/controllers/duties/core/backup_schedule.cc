@@ -48,29 +48,15 @@ void queue_planned(BackupSchedule& schedule, const std::vector<BackupJob>& plann
 }
 
 void end_run(BackupSchedule& schedule, const BackupOutcome& outcome, WallTime now) {
-  bool has_failed = false;
-  const auto note = [&](BackupItem& item, const std::string& problem) {
-    item = {problem.empty() ? schedule.run_at : item.saved_at, problem, item.damage};
-    has_failed |= !problem.empty();
-  };
-  note(schedule.cluster, outcome.problem);
+  if (outcome.problem.empty()) {
+    schedule.cluster.saved_at = schedule.run_at;
+  }
+  schedule.cluster.problem = outcome.problem;
   if (outcome.planned) {
     queue_planned(schedule, *outcome.planned, now);
     schedule.unprotected = outcome.unprotected;
-  } else if (outcome.problem.empty()) {
-    std::erase_if(schedule.apps,
-                  [&](const auto& app) { return !outcome.apps.contains(app.first); });
-    for (const auto& [id, problem] : outcome.apps) {
-      if (BackupItem& app = schedule.apps[id]; !is_saved(schedule, app)) {
-        note(app, problem);
-        if (problem.empty() && outcome.resumed.contains(id)) {
-          app.saved_at = schedule.cycle_at;  // as old as its oldest part
-        }
-      }
-    }
-    schedule.retention_problem = outcome.retention_problem;
   }
-  schedule.failures = has_failed ? schedule.failures + 1 : outcome.planned ? schedule.failures : 0;
+  schedule.failures += outcome.problem.empty() ? 0 : 1;
   schedule.is_running = false;
   schedule.to_check.clear();
   schedule.run_at = now;
@@ -89,10 +75,6 @@ void note_node(BackupSchedule& schedule, const std::string& problem) {
 void begin_checks(BackupSchedule& schedule, const BackupView& view) {
   schedule.to_check.clear();
   schedule.repository_id.clear();
-  if (!std::ranges::all_of(view.nodes, [](const auto& one) { return one.second.can_check; })) {
-    schedule.is_untried = false;
-    return;
-  }
   if (schedule.is_untried) {
     schedule.to_check.push_back(schedule.host);
   }
@@ -176,11 +158,6 @@ BackupSchedule advance_run(BackupSchedule schedule, const BackupView& view) {
   schedule.is_running = true;
   schedule.host = host;
   schedule.run_at = view.now;
-  schedule.plans_jobs =
-      std::ranges::none_of(view.nodes, [](const auto& one) { return one.second.process.empty(); });
-  if (!schedule.plans_jobs) {
-    cancel_jobs(schedule, view);
-  }
   begin_checks(schedule, view);
   if (host.empty()) {
     end_run(schedule,
@@ -240,16 +217,6 @@ BackupSchedule resumed_schedule(BackupSchedule previous, const BackupSchedule& f
   end_run(previous, {"the previous setting stays, because " + failed.cluster.problem},
           failed.run_at);
   return previous;
-}
-
-std::vector<std::string> skipped_apps(const BackupSchedule& schedule) {
-  std::vector<std::string> ids;
-  for (const auto& [id, app] : schedule.apps) {
-    if (is_saved(schedule, app)) {
-      ids.push_back(id);
-    }
-  }
-  return ids;
 }
 
 std::map<std::string, std::string> unprotected_data(const BackupSchedule& schedule) {

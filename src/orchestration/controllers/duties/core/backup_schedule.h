@@ -1,5 +1,5 @@
 // When the next run begins, and on which node. A run saves the cluster and plans a job for each
-// group of volumes (backup_jobs.h). While a node of 0.7.0 takes turns, it saves the volumes itself.
+// group of volumes (backup_jobs.h).
 //
 // Invariants  B1 One run is ordered at a time.
 //             B2 A time of success is recorded only once the data is in the repository.
@@ -73,7 +73,6 @@ struct BackupSchedule {
   std::vector<std::string> to_check = {};  // hosts that open the repository before this run
   std::string repository_id = {};          // that the first of them has found
   std::map<std::string, std::string> node_problems = {};  // by host, until it succeeds
-  bool plans_jobs = false;                                // the current run
   std::map<std::int64_t, BackupJob> jobs = {};
   std::int64_t last_job = 0;
   std::map<std::string, WallTime> abandoned = {};  // by host name: when its lost jobs have ended
@@ -91,11 +90,10 @@ struct BackupSchedule {
 
 struct BackupOutcome {
   std::string problem;                           // of the cluster's backup; no app was tried then
-  std::map<std::string, std::string> apps = {};  // each one's problem
-  std::string retention_problem = {};
+  std::map<std::string, std::string> apps = {};  // of a verification: each one's damage
   std::set<std::string> resumed = {};  // apps with a copy from an earlier run of the cycle
   std::string repository_id = {};      // of a check
-  std::optional<std::vector<BackupJob>> planned = {};  // in place of `apps`
+  std::optional<std::vector<BackupJob>> planned = {};  // of a run that has saved the cluster
   std::map<std::string, std::string> unprotected = {};
 };
 
@@ -103,8 +101,7 @@ struct BackupOutcome {
 struct BackupNode {
   bool has_restic = false;
   bool has_super = false;            // the password that opens the cluster's backup
-  bool can_check = false;            // since 0.8.0
-  std::string process = {};          // changes when its agent restarts; empty: it runs no jobs
+  std::string process = {};          // changes when its agent restarts
   std::string hostname = {};         // as in its locks
   std::set<std::int64_t> jobs = {};  // that it is running
 };
@@ -125,7 +122,6 @@ BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view)
 BackupSchedule resumed_schedule(BackupSchedule previous, const BackupSchedule& failed);
 // Empty if no node can make the next backup.
 std::string next_host(const BackupSchedule& schedule, const BackupView& view);
-std::vector<std::string> skipped_apps(const BackupSchedule& schedule);
 // By path: the data that has no backup, or none of one moment.
 std::map<std::string, std::string> unprotected_data(const BackupSchedule& schedule);
 // Its failure, or that it is late; empty if all is well.

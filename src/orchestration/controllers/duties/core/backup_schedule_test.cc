@@ -15,6 +15,27 @@ struct Backups : testing::Test {
     view.outcome = std::move(outcome);
     schedule = advance_schedule(schedule, view);
   }
+  // Ends the run with a job for each app, and the jobs with these problems. Returns those that ran.
+  std::set<std::string> saves(const std::map<std::string, std::string>& problems) {
+    BackupOutcome outcome{.planned = std::vector<BackupJob>()};
+    for (const auto& [path, problem] : problems) {
+      outcome.planned->push_back({.path = path});
+    }
+    pass(0, outcome);
+    std::set<std::string> ran;
+    for (std::size_t round = 0; round <= problems.size(); ++round) {
+      for (const auto& [id, job] : schedule.jobs) {
+        if (job.state == BackupJob::State::running && problems.contains(job.path)) {
+          view.job_outcomes[id] = {problems.at(job.path)};
+          ran.insert(job.path);
+        } else if (job.state == BackupJob::State::running) {
+          view.job_outcomes[id] = {};
+        }
+      }
+      pass(0);
+    }
+    return ran;
+  }
   std::string runs_on() const { return schedule.is_running ? schedule.host : ""; }
 
   BackupSchedule schedule{.is_enabled = true, .every = Duration::seconds(3600)};
@@ -34,21 +55,21 @@ TEST_F(Backups, BeginWhereThePasswordIsAndThenTakeTurns) {
 TEST_F(Backups, ARetryLeavesSavedAppsAlone) {
   pass(0);
   const WallTime first = view.now;
-  pass(5, {{"", {{"/good", ""}, {"/bad", "why"}}}});
+  saves({{"/good", ""}, {"/bad", "why"}});
   EXPECT_EQ(schedule.apps["/bad"].saved_at, WallTime());
   EXPECT_EQ(problem_of(schedule, schedule.apps["/bad"], view.now), "failed: why");
   pass(30);
-  EXPECT_THAT(skipped_apps(schedule), testing::ElementsAre("/good"));
-  pass(0, {{"", {{"/good", ""}, {"/bad", ""}}}});
+  EXPECT_THAT(saves({{"/good", ""}, {"/bad", ""}}), testing::ElementsAre("/bad"));
   EXPECT_EQ(schedule.apps["/good"].saved_at, first);
   EXPECT_EQ(schedule.apps["/bad"].saved_at, view.now);
   pass(3600);
-  EXPECT_THAT(skipped_apps(schedule), testing::IsEmpty());
+  EXPECT_THAT(saves({{"/good", ""}, {"/bad", ""}}), testing::ElementsAre("/bad", "/good"));
 }
 
 TEST_F(Backups, ARunThatHangsIsLateAndOneThatLosesItsNodeMoves) {
   pass(0);
-  pass(1, {{"", {{"/db", ""}}}});
+  saves({{"/db", ""}});
+  pass(1);
   pass(3600);
   pass(3600);
   EXPECT_EQ(runs_on(), "a");
@@ -77,7 +98,7 @@ TEST_F(Backups, ANewLeaderWaitsForReports) {
 }
 
 struct CheckedBackups : Backups {
-  CheckedBackups() { view.nodes = {{"a", {true, false, true}}, {"b", {true, true, true}}}; }
+  CheckedBackups() { view.nodes = {{"a", {true, false}}, {"b", {true, true}}}; }
   void finds(const char* host, const char* repository) {
     EXPECT_EQ(schedule.active_host(), host);
     EXPECT_LT(schedule.order_number(), 0);
@@ -100,11 +121,11 @@ TEST_F(CheckedBackups, AllNodesMustFindTheSameRepository) {
 
 TEST_F(CheckedBackups, ARejectedSettingSuspendsNoSavedAppAgain) {
   pass(0);
-  pass(1, {{"", {{"/db", ""}}}});
+  saves({{"/db", ""}});
   schedule = resumed_schedule(schedule, {.runs = 2, .run_at = view.now});
   pass(30);
   EXPECT_EQ(schedule.order_number(), 3);
-  EXPECT_THAT(skipped_apps(schedule), testing::ElementsAre("/db"));
+  EXPECT_THAT(saves({{"/db", ""}}), testing::IsEmpty());
 }
 
 TEST_F(CheckedBackups, ASuccessOnOneNodeDoesNotHideTheFailureOfAnother) {
@@ -122,9 +143,7 @@ TEST_F(CheckedBackups, ASuccessOnOneNodeDoesNotHideTheFailureOfAnother) {
 
 struct BackupJobs : Backups {
   using Kind = BackupJob::Kind;
-  BackupJobs() {
-    view.nodes = {{"a", {true, true, true, "1", "ha"}}, {"b", {true, true, true, "1", "hb"}}};
-  }
+  BackupJobs() { view.nodes = {{"a", {true, true, "1", "ha"}}, {"b", {true, true, "1", "hb"}}}; }
 
   void saves_the_cluster() {
     ASSERT_NE(runs_on(), "");

@@ -129,7 +129,7 @@ class BackupWorld {
       if (now_ < node.cut_until) {
         continue;
       }
-      view.nodes[host] = {true, true, true, std::to_string(node.boots), host};
+      view.nodes[host] = {true, true, std::to_string(node.boots), host};
       for (const auto& [id, process] : node.jobs) {
         if (process.outcome) {
           view.job_outcomes[id] = *process.outcome;

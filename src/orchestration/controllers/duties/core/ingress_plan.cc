@@ -110,7 +110,7 @@ std::string why_refused(const IngressSetting& setting, const IngressNodes& nodes
       return fmt::format("{} belongs to {}: choose an unused address", setting.address, node.name);
     }
     const std::string why = !setting.hosts.contains(host) ? ""
-                            : !node.report                ? "is down or runs an earlier release"
+                            : !node.report                ? "is down"
                             : !report.has_units           ? "was not installed from the package"
                             : setting.address.empty()     ? ""
                                                       : why_cannot_hold(setting.address, report);

@@ -39,7 +39,7 @@ struct IngressReport {
   bool holds_address = false;
   std::vector<std::string> networks = {};  // "10.0.0.1/24"
   std::string problem = {};
-  std::set<std::string> macs = {};  // none from 0.7.0, which does not probe
+  std::set<std::string> macs = {};
   std::optional<AddressProbe> probe = {};
 };
 
