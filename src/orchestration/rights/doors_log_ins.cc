@@ -13,26 +13,7 @@ using access::Who;
 
 namespace {
 
-constexpr char by_name[] = "name ";
 constexpr std::size_t session_depth_max = 4;
-constexpr std::size_t session_id_size = 32;
-
-// What release 0.4.0 looks at in place of a session's Authentication.
-std::string mark_of(const access::Name& name) {
-  return by_name +
-         access::to_hex(access::sha256(name.password + "\n" + name.subject)).substr(0, 16);
-}
-
-// Of a session that release 0.4.0 began. Its age is not known, so it counts as old.
-access::Authentication of_older_session(const Who& kept, const access::Name& name,
-                                        std::string_view cookie, std::int64_t now_ms) {
-  const bool is_by_account = kept.proof == mark_of(name);
-  return {.token = is_by_account ? "" : kept.proof,
-          .account = kept.name,
-          .fingerprint = is_by_account ? access::fingerprint_of(name) : "",
-          .sessions = {access::to_hex(access::sha256(cookie)).substr(0, session_id_size)},
-          .until_ms = now_ms + login_life_ms};
-}
 
 }  // namespace
 
@@ -54,7 +35,6 @@ Result<std::string> Doors::begin_session(const std::string& name,
   shown.sessions.push_back(access::to_hex(id.bytes()));
   Who kept;
   kept.name = name;
-  kept.proof = shown.token.empty() ? mark_of(known->second) : shown.token;
   kept.authentication = std::move(shown);
   return access::sealed(kept, kept.authentication.until_ms, key_for("login"));
 }
@@ -107,13 +87,8 @@ std::optional<access::Authentication> Doors::session_in(std::string_view cookie)
   if (!kept && !former.empty()) {
     kept = access::unsealed(cookie, now_ms(), access::hmac_sha256(former, "login"));
   }
-  if (!kept || !kept->authentication.sessions.empty()) {
-    return kept ? std::optional(kept->authentication) : std::nullopt;
-  }
-  const auto name = book_->names.find(kept->name);
-  return name == book_->names.end()
-             ? std::nullopt
-             : std::optional(of_older_session(*kept, name->second, cookie, now_ms()));
+  return kept && !kept->authentication.sessions.empty() ? std::optional(kept->authentication)
+                                                        : std::nullopt;
 }
 
 // Terminals show theirs as a token.

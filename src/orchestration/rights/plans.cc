@@ -129,7 +129,7 @@ Error last_owner(const std::string& who) {
 }
 
 // The writes, and the deletion of all tokens whose parent they revoke. Servers would reject these
-// anyway, but lists would show them, and servers of release 0.4.0 know no parents.
+// anyway, but lists would show them.
 Writes with_descendants(const Book& book, Writes writes) {
   Book after = book;
   for (const auto& [node, record] : writes) {

@@ -307,22 +307,6 @@ TEST_F(RightsTest, an_old_hash_is_upgraded_at_login_and_sessions_stay) {
   EXPECT_EQ(ask(second, request("Bearer " + session), {Right::own, Where::root}), "may");
 }
 
-TEST_F(RightsTest, a_session_of_release_0_4_0_counts_until_it_is_logged_out) {
-  ASSERT_EQ(grant("olga", Right::own, "/"), "");
-  const std::string token = token_for("olga");
-  ASSERT_EQ(change(first, to_state(State::on, "", "", 0, root())), "");
-  const std::int64_t now_ms = service.lane().wall().millis;
-  const std::string of_name = "name " + access::to_hex(access::sha256("\n")).substr(0, 16);
-  for (const std::string& proof : {access::hash_of_token(token), of_name}) {
-    const http::Request shown =
-        request("Bearer " + access::sealed({.name = "olga", .proof = proof}, now_ms + 100'000,
-                                           first.doors->key_for("login")));
-    EXPECT_EQ(ask(first, shown, {Right::own, Where::root}), "may");
-    ASSERT_EQ(change(first, to_log_out(first.doors->session_shown(shown).value(), now_ms)), "");
-    EXPECT_THAT(ask(first, shown, {Right::own, Where::root}), HasSubstr("401"));
-  }
-}
-
 TEST_F(RightsTest, too_many_logouts_end_all_sessions_of_the_name_and_revive_none) {
   ASSERT_EQ(grant("olga", Right::own, "/"), "");
   const std::string token = token_for("olga");
