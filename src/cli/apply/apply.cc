@@ -135,8 +135,7 @@ class Applier {
     }
     const auto apply = call_applies(session_, target_, "POST", "", body);
     if (!apply.ok()) {
-      return fail("apply", apply.error().code == ErrorCode::not_found ? scheduler_is_too_old()
-                                                                      : apply.error());
+      return fail("apply", apply.error());
     }
     const std::string id((*apply)["id"].as_string());
     if (!flags_.detaches) {

@@ -34,9 +34,6 @@ Result<Json> post_to_scheduler(Session& session, const Target& target, const std
   if (response.status == 200) {
     return answer;
   }
-  if (response.status == 404) {
-    return scheduler_is_too_old();
-  }
   const std::uint64_t index = std::move(answer).value_or({})["index"].as_unsigned(UINT64_MAX);
   return Error{code_of_rejection(response), index < specs.size()
                                                 ? rejection_of_app(response, specs[index])

@@ -1,7 +1,6 @@
 // The scheduler's routes for files: /synod/v1/plan and /synod/v1/prune.
 //
-// Errors  unsupported: the scheduler is older than 0.7.0. invalid_argument: it would
-//         reject a definition; the message has the file and line.
+// Errors  invalid_argument: it would reject a definition; the message has the file and line.
 #pragma once
 
 #include <string>

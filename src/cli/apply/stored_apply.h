@@ -12,7 +12,7 @@ namespace synod::cli {
 // No app's name has a colon.
 inline bool names_apply(const std::string& word) { return word.starts_with("apply:"); }
 
-// `rest`: "" or "/ID". not_found also if the scheduler is of 0.6.0 or earlier.
+// `rest`: "" or "/ID".
 Result<json::Value> call_applies(Session& session, const Target& target, const char* method,
                                  const std::string& rest, const json::Value& body = {});
 

@@ -115,7 +115,8 @@ Awaited awaited_app(Session& session, const Target& target, const Json& app) {
                  "/synod/v1/objects/app?name=" + http::percent_encode(app["name"].as_string()))
           .value_or({});
   const Json::Array& objects = listed["objects"].items();
-  const Json& object = objects.empty() ? app["status"] : objects.front();  // 0.7.0 lists none
+  const Json& object =
+      objects.empty() ? app["status"] : objects.front();  // the master may not answer
   Awaited now = awaited_object(object);
   // Programs read these two as the app's status.
   now.state = object["state"].as_string();

@@ -117,8 +117,7 @@ int submit_and_follow(Session& session, const Target& target, const ChangeOption
   }
   return fail(options.command,
               Error{ErrorCode::internal,
-                    "the change was accepted, but cannot be followed: its app was deleted, or the "
-                    "app scheduler is older than 0.7.0"},
+                    "the change was accepted, but cannot be followed: its app was deleted"},
               "synod ps");
 }
 

@@ -54,21 +54,10 @@ std::string state_in_words(const Json& status) {
   return fmt::format("{} ({})", status["state"].as_string(), status["reason"].as_string());
 }
 
-// A scheduler of 0.4.0 has no status, only `why`. A rolling upgrade from it needs `synod status`.
-std::string state_or_guess(const Json& app) {
-  if (const Json* status = app.find("status")) {
-    return std::string((*status)["state"].as_string());
-  }
-  return app["why"]["level"].as_string() == "bad" ? "Degraded" : "Healthy";
-}
-
 std::string app_status_line(const Json& app, std::int64_t now_ms) {
-  const Json* status = app.find("status");
-  const std::string counts =
-      status != nullptr
-          ? fmt::format("{}, {}/{} ready", state_in_words(*status), (*status)["ready"].as_int(),
-                        (*status)["desired"].as_int())
-          : fmt::format("{}/{} running", app["running"].as_int(), app["instances"].as_int());
+  const Json& status = app["status"];
+  const std::string counts = fmt::format("{}, {}/{} ready", state_in_words(status),
+                                         status["ready"].as_int(), status["desired"].as_int());
   return fmt::format(" app      {}: {}{}: {}\n", app["name"].as_string(), counts,
                      after_failures(app), cause_of(app, now_ms));
 }
@@ -109,12 +98,13 @@ AppsHealth apps_health(Session& session, const Target& target, const ClusterView
   }
   std::vector<const Json*> listed;
   for (const Json& app : (*services)["apps"].items()) {
-    if (const std::string state = state_or_guess(app); state != "Healthy" && state != "Stopped") {
+    if (const std::string_view state = app["status"]["state"].as_string();
+        state != "Healthy" && state != "Stopped") {
       listed.push_back(&app);
     }
   }
   const auto progressing = std::stable_partition(listed.begin(), listed.end(), [](const Json* app) {
-    return state_or_guess(*app) != "Progressing";
+    return (*app)["status"]["state"].as_string() != "Progressing";
   });
   AppsHealth health{progressing == listed.begin(), "", all_ensembles(session, target)};
   health.lines = ensemble_lines(health.ensembles);

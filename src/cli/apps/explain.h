@@ -27,7 +27,7 @@ struct AppsHealth {
 AppsHealth apps_health(Session& session, const Target& target, const ClusterView& view);
 
 // The master's {"ok", "text", ...}. It is never ok while `apps` is not, of which a master learns a
-// moment later, and one of 0.4.0 never.
+// moment later.
 json::Value cluster_health(const ClusterView& view, const AppsHealth& apps);
 
 // The last one; null unless the app has `autoscale`.

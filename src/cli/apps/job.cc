@@ -334,11 +334,6 @@ int JobCommand::start() {
   if (!run.ok()) {
     return told(run.error());
   }
-  if (has_overrides && !(*run)["overridden"].as_bool()) {
-    std::fputs(
-        "warning: the app scheduler is older than 0.6.0 and ignores --env, --cpus and --mem\n",
-        stderr);
-  }
   const std::string id = text_in(*run, "id");
   add_to_summary("job", name());
   add_to_summary("run", id);

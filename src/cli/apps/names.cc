@@ -150,11 +150,6 @@ Result<Json> ask_names(Session& session, const Target& target, const std::string
   request.target = "/synod/v1/" + list;
   SYNOD_TRY_ASSIGN(const http::Response response,
                    call_services(session, target, std::move(request)));
-  if (response.status == 404) {
-    return Error{
-        ErrorCode::unsupported,
-        "this cluster's app schedulers are of an earlier release, which does not support this"};
-  }
   if (response.status != 200) {
     return Error{response.status == 503 ? ErrorCode::unreachable : ErrorCode::internal,
                  message_of(response)};

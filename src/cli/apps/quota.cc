@@ -157,7 +157,7 @@ Status send_state_settings(Session& session, const Target& target, const std::st
   // A follower may be a moment behind.
   if (sets_any && lacking() > 0 && session.wait(Duration::seconds(1)) && lacking() > 0) {
     std::fputs(
-        " warning: not every coordinator enforces them: that needs Synod 0.8.0 or later, with "
+        " warning: not every coordinator enforces them: that needs "
         "synod.rights in zoo.cfg\n",
         stderr);
   }

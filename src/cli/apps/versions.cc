@@ -104,9 +104,6 @@ std::string mark_in_words(const Json& version) {
 Result<std::string> version_of(const Json& app, const std::string& typed) {
   const auto& versions = app["versions"].items();
   const std::string name(app["name"].as_string());
-  if (!versions.empty() && versions[0].find("rollback_instances") == nullptr) {
-    return scheduler_is_too_old();  // it would restore the count too
-  }
   if (typed.empty() && versions.size() > 1 && versions[0]["by"].as_string() == "synod") {
     return Error{ErrorCode::invalid_argument,
                  fmt::format("{0} was already rolled back automatically, because version {1} "

@@ -19,7 +19,7 @@ namespace {
 
 using Json = json::Value;
 
-// Of one server; an older release has no such lines.
+// Of one server.
 Result<std::vector<Json>> lines_of(Session& session, const std::string& server,
                                    const std::string& place) {
   http::Request request;
@@ -59,7 +59,7 @@ std::vector<std::string> servers_of(Session& session, const Target& target) {
       }
     }
   }
-  // Older masters list no schedulers.
+  // The master may not list the leader yet.
   if (const auto leader = leading_services(session, target); leader.ok()) {
     all.insert(*leader);
   }

@@ -162,7 +162,7 @@ int set_limits(Session& session, const Target& target, const std::vector<std::st
   const auto earlier = ask_rights(session, target, "GET", "/synod/v1/rights");
   const Json before = earlier.ok() ? limits_at(*earlier, place) : Json();
   const auto whole = earlier.ok() ? with_additions(*wish, before) : earlier;
-  std::string route = "/synod/v1/rights/limits?add=";  // masters of 0.5.0 ignore the query
+  std::string route = "/synod/v1/rights/limits?add=";
   for (const auto& [key, value] : wish->members()) {
     const std::string name = key.substr(0, key.size() - 1);
     route += key.ends_with('+') && wish->find(name) == nullptr ? name + "," : "";

@@ -129,11 +129,6 @@ int set_secret(Session& session, const Target& target, const SecretFlags& flags)
 // 0: unknown.
 int go_back(Session& session, const Target& target, const SecretFlags& flags) {
   const std::string place = access::place_of_app(flags.words[1]);
-  // Older masters recognize no repetition, and a second rollback undoes the first.
-  const auto release = ask_rights(session, target, "GET", "/synod/v1/release");
-  if (!release.ok() && release.error().code == ErrorCode::not_found) {
-    return fail("secret", master_is_too_old());
-  }
   const auto answer = ask_rights(session, target, "POST", secrets_path + place, Json::object());
   if (!answer.ok()) {
     return fail("secret", answer.error());

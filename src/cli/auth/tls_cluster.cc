@@ -83,8 +83,7 @@ Result<json::Value> ClusterCertificates::ask(const json::Value& change) {
   auto answer =
       ask_rights(session_, target_, change.is_null() ? "GET" : "POST", "/synod/v1/tls", change);
   if (!answer.ok() && answer.error().code == ErrorCode::not_found) {
-    return Error{ErrorCode::unsupported,
-                 "the leading master does not use TLS, or runs an earlier release"};
+    return Error{ErrorCode::unsupported, "the leading master does not use TLS"};
   }
   if (answer.ok() && change.is_null()) {
     if (const Status kept = remember_revocations(*answer); !kept.ok()) {
@@ -157,9 +156,8 @@ Status ClusterCertificates::await(const Confirmation& wanted) {
                                                 agent["state"].as_string() != "gone");
       if (!has_it && counts && agent["address"].as_string() != wanted.except) {
         const std::string_view problem = node["problem"].as_string();
-        missing +=
-            fmt::format("\n  {}: {}", agent["name"].as_string(),
-                        problem.empty() ? "it is down, or runs an earlier release" : problem);
+        missing += fmt::format("\n  {}: {}", agent["name"].as_string(),
+                               problem.empty() ? "it is down" : problem);
       }
     }
     if (missing.empty()) {
@@ -209,10 +207,7 @@ Status ClusterCertificates::automate() {
 }
 
 Status ClusterCertificates::change_name(const char* change, const std::string& name) {
-  SYNOD_TRY_ASSIGN(const json::Value state, ask());
-  if (state.find("cluster_names") == nullptr) {
-    return Error{ErrorCode::unsupported, "the leading master runs an earlier release"};
-  }
+  SYNOD_TRY(ask());
   SYNOD_TRY_ASSIGN(const json::Value answer, ask(json::Value::object({{change, name}})));
   SYNOD_TRY(await({.revision = answer["revision"].as_int(), .named = true}));
   std::puts(" all running control plane nodes have their new certificates");
@@ -238,7 +233,7 @@ Status ClusterCertificates::issue_user(const std::string& name) {
   if (!answer.ok()) {
     return answer.error().code != ErrorCode::not_found
                ? answer.error()
-               : Error{ErrorCode::unsupported, "the leading master runs an earlier release"};
+               : Error{ErrorCode::unsupported, "the leading master does not use TLS"};
   }
   const std::string issued((*answer)["certificates"].as_string());
   const auto chain = machine::certificates_in(issued);

@@ -84,7 +84,6 @@ Result<Json> change_jobs(Session& session, const Target& target, const std::stri
   }
   const ErrorCode code = response.status == 404       ? ErrorCode::not_found
                          : response.status == 409     ? ErrorCode::already_exists
-                         : response.status == 405     ? ErrorCode::unsupported
                          : response.status / 100 == 4 ? ErrorCode::invalid_argument
                                                       : ErrorCode::internal;
   return Error{code, message_of(response, body)};
@@ -109,10 +108,7 @@ Result<Json> put_job(Session& session, const Target& target, const std::string& 
 Result<Json> start_run(Session& session, const Target& target, const std::string& id,
                        const Json& body) {
   const std::string path = "/v1/jobs/" + http::percent_encode(id) + "/runs";
-  auto run = change_jobs(session, target, "PUT", path, body);
-  return !run.ok() && run.error().code == ErrorCode::unsupported
-             ? change_jobs(session, target, "POST", path, body)
-             : run;
+  return change_jobs(session, target, "PUT", path, body);
 }
 
 Status enable_schedule(Session& session, const Target& target, const std::string& id,

@@ -99,7 +99,6 @@ Result<LogTail::Piece> LogTail::read() {
     return error_of_log(answer);
   }
   Piece piece;
-  // Agents of older releases know JSON alone.
   if (answer.headers.get("content-type") == "application/octet-stream") {
     piece.data = answer.body;
     piece.offset = number_in_header(answer.headers.get("x-synod-offset"));

@@ -53,9 +53,6 @@ Result<std::set<std::string>> namespaces_with_images(Session& session, const Tar
 Status keep_namespace_users(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(const json::Value used,
                    read_from_scheduler(session, target, "/synod/v1/rights/beyond"));
-  if (used["user"].as_string().empty()) {
-    return scheduler_is_too_old();
-  }
   std::set<std::string> namespaces;
   for (const json::Value& one : used["namespaces"].items()) {
     namespaces.emplace(one.as_string());
@@ -102,9 +99,6 @@ Status keep_users_of_idle_volumes(Session& session, const Target& target) {
   }
   SYNOD_TRY_ASSIGN(const json::Value used,
                    read_from_scheduler(session, target, "/synod/v1/rights/beyond"));
-  if (used["user"].as_string().empty()) {
-    return scheduler_is_too_old();
-  }
   SYNOD_TRY_ASSIGN(const json::Value stored,
                    read_from_scheduler(session, target, "/synod/v1/stored-volumes"));
   std::map<std::string, json::Value> users;

@@ -71,11 +71,9 @@ int delete_route(Session& session, const Target& target, const std::string& type
 }
 
 Result<json::Value> list_routes(Session& session, const Target& target) {
-  auto all = change_jobs(session, target, "GET", "/synod/v1/routes", {});
-  if (!all.ok()) {
-    return all.error().code == ErrorCode::not_found ? scheduler_is_too_old() : all.error();
-  }
-  return (*all)["routes"];
+  SYNOD_TRY_ASSIGN(const json::Value all,
+                   change_jobs(session, target, "GET", "/synod/v1/routes", {}));
+  return all["routes"];
 }
 
 std::string route_table(const json::Value& routes) {

@@ -1,7 +1,7 @@
 // A task by the name that people give it, and the agent that runs it.
 //
 // The agent's operator API is reached by way of the leading master; where that refuses (it answers
-// programs of its own machine only) or is of an older release, straight.
+// programs of its own machine only), straight.
 //
 // Threads  The main thread only: they block, as all of Session does.
 #pragma once

@@ -32,21 +32,19 @@ void examine_agent(Session& session, const ClusterView& view, const json::Value&
       session.get(view.master_leader(),
                   fmt::format("/synod/v1/agents/{}/synod/v1/node", agent["id"].as_string()));
   const std::int64_t after = session.lane().wall().millis;
-  if (!node.ok() && node.error().code != ErrorCode::not_found) {
+  if (!node.ok()) {
     facts->unanswered.push_back(server.name + ": " + node.error().message);
     return;
   }
-  server.version = node.ok() ? (*node)["version"].as_string() : "0.4.0 or earlier";
-  if (node.ok()) {
-    server.agent_id = agent["id"].as_string();
-    server.is_root = (*node)["is_root"].as_bool();
-    server.has_disk_guard = (*node)["disk_guard"].as_bool();
-    server.descriptors_max = (*node)["descriptors_max"].as_int(INT64_MAX);
-    server.clock_offset_ms = (*node)["now_at_ms"].as_int() - (before + after) / 2;
-    server.clock_error_ms = (after - before) / 2;
-    server.disk_total_bytes = (*node)["disk_total_bytes"].as_int();
-    server.disk_available_bytes = (*node)["disk_available_bytes"].as_int();
-  }
+  server.version = (*node)["version"].as_string();
+  server.agent_id = agent["id"].as_string();
+  server.is_root = (*node)["is_root"].as_bool();
+  server.has_disk_guard = (*node)["disk_guard"].as_bool();
+  server.descriptors_max = (*node)["descriptors_max"].as_int(INT64_MAX);
+  server.clock_offset_ms = (*node)["now_at_ms"].as_int() - (before + after) / 2;
+  server.clock_error_ms = (after - before) / 2;
+  server.disk_total_bytes = (*node)["disk_total_bytes"].as_int();
+  server.disk_available_bytes = (*node)["disk_available_bytes"].as_int();
   facts->agents.push_back(std::move(server));
 }
 

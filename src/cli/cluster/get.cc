@@ -29,9 +29,7 @@ Result<json::Value::Array> read_objects(Session& session, const Target& target,
       fmt::format("/synod/v1/objects/{}?selector={}", http::percent_encode(flags.words.front()),
                   http::percent_encode(flags.selector)));
   if (!listed.ok()) {
-    return listed.error().code == ErrorCode::not_found
-               ? Error{ErrorCode::unsupported, "the leading master runs an earlier release"}
-               : listed.error();
+    return listed.error();
   }
   json::Value::Array objects = (*listed)["objects"].items();
   std::erase_if(objects, [&flags, name = plain_name(flags.words.back())](const json::Value& one) {

@@ -128,11 +128,6 @@ Result<json::Value> put_content(Session& session, const Target& target, const st
     if (answer.ok() && answer->status == 200) {
       return json::parse(answer->body, {.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX});
     }
-    if (answer.ok() && answer->status == 404) {
-      return Error{ErrorCode::unsupported,
-                   "uploads need a cluster of release 0.8.0 or later; upgrade it, or run this "
-                   "command on a node"};
-    }
     const bool may_pass = answer.ok() ? answer->status == 409 || answer->status == 429
                                       : answer.error().code == ErrorCode::unreachable;
     if (!may_pass || session.lane().now() >= end || !session.wait(Duration::millis(300))) {

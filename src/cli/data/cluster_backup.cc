@@ -386,9 +386,7 @@ class ClusterBackup {
       return Error{ErrorCode::closed, "interrupted"};
     }
     if (head.status != 200) {
-      const bool is_older = head.status == 404 || head.status == 307;
-      return Error{ErrorCode::refused,
-                   is_older ? "this master runs an earlier release" : sentence_of(head)};
+      return Error{ErrorCode::refused, sentence_of(head)};
     }
     return ended->ok() ? written : *ended;
   }

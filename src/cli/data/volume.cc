@@ -213,7 +213,7 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
     SYNOD_TRY_ASSIGN(const std::string id, agent_id_of(session, target, agent));
     request.set("agent_id", id);
   }
-  if (flags.force) {  // 0.6.0 rejects the field
+  if (flags.force) {
     request.set("force", true);
   }
   if (flags.host_paths) {

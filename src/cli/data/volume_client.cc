@@ -42,8 +42,6 @@ Result<Bytes> call_volumes(Session& session, const Target& target, const char* m
   }
   const json::Value failure = json::parse(answer.body).value_or({});
   return !failure["kind"].is_null() ? failure_of(failure)
-         : answer.status == 404     ? Error{ErrorCode::unsupported,
-                                        "the app scheduler runs an earlier release: upgrade it"}
                                     : Error{ErrorCode::io, message_of(answer)};
 }
 

@@ -24,9 +24,6 @@ Result<json::Value> call_replicated(Session& session, const Target& target, cons
   SYNOD_TRY_ASSIGN(const http::Response answer,
                    call_services(session, target, std::move(request), Duration::seconds(30)));
   const json::Value page = json::parse(answer.body).value_or({});
-  if (answer.status == 404 || answer.status == 405) {
-    return Error{ErrorCode::unsupported, "the app scheduler runs an earlier release: upgrade it"};
-  }
   if (answer.status != 200) {
     return Error{answer.status == 409   ? ErrorCode::busy
                  : answer.status == 503 ? ErrorCode::unreachable
@@ -59,8 +56,7 @@ bool has_taken_effect(const json::Value& request, const json::Value& row) {
 
 Result<json::Value> list_replicated(Session& session, const Target& target,
                                     const std::string& only) {
-  Result<json::Value> rows = call_replicated(session, target, only, {});
-  return !rows.ok() && rows.error().code == ErrorCode::unsupported ? json::Value::array() : rows;
+  return call_replicated(session, target, only, {});
 }
 
 void print_replicated(const json::Value& rows) {

@@ -5,7 +5,6 @@
 
 namespace synod::cli {
 
-// None from a server of an earlier release.
 Result<json::Value> list_replicated(Session& session, const Target& target,
                                     const std::string& only);
 void print_replicated(const json::Value& rows);

@@ -48,22 +48,17 @@ Result<Bytes> get_content(Session& session, const Target& target, const std::str
   SYNOD_TRY_ASSIGN(http::Response answer,
                    call_services(session, target, request, Duration::seconds(60)));
   if (answer.status != 200) {
-    return Error{answer.status == 404 ? ErrorCode::unsupported : ErrorCode::refused,
-                 message_of(answer)};
+    return Error{ErrorCode::refused, message_of(answer)};
   }
   return std::move(answer.body);
 }
 
-// Whether a node has each. An app scheduler of 0.7.0 has no objects.
+// Whether a node has each.
 using NamedObjects = std::map<content::Reference, bool>;
 Result<NamedObjects> list_named_objects(Session& session, const Target& target) {
-  const auto listed = parse_own_json(get_content(session, target, ""));
+  SYNOD_TRY_ASSIGN(const json::Value listed, parse_own_json(get_content(session, target, "")));
   NamedObjects objects;
-  if (!listed.ok()) {
-    return listed.error().code == ErrorCode::unsupported ? Result<NamedObjects>(objects)
-                                                         : listed.error();
-  }
-  for (const auto& [name, copies] : (*listed)["copies"].members()) {
+  for (const auto& [name, copies] : listed["copies"].members()) {
     if (const auto object = content::parse_reference(name)) {
       objects[*object] = copies.as_int() != 0;
     }

@@ -15,7 +15,7 @@ namespace synod::cli {
 namespace {
 
 constexpr std::size_t utc_time_size = 19;
-// Not `synod`, so that 0.7.0 does not take a stream for a backup of the cluster.
+// Not `synod`, so that a stream is not taken for a backup of the cluster.
 constexpr char stream_tag[] = "synod-stream";
 constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
 constexpr Duration probe_time_max = Duration::seconds(45);

@@ -696,7 +696,7 @@ class VolumeRestore {
   // It does not wait for the instance, which may need one that is restored later.
   Status restore(json::Value request, const Restoration& what) {
     json::Value manifest = what.copy.manifest;
-    // In the manifest, because 0.7.0 rejects unknown fields of the request.
+    // In the manifest, because 0.8.0 rejects unknown fields of the request.
     manifest.set("state", {}).set("sharers", {}).set("only_lost", !replaces());
     request.set("yes", choice_.yes).set("manifest", manifest);
     if (choice_.is_restricted) {

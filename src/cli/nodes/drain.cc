@@ -360,11 +360,6 @@ std::optional<int> drain_by_controller(Session& session, const Target& target,
   const auto begun = ask_rights(session, target, "POST", nodes::drains_route, body);
   if (!begun.ok()) {
     const bool is_unknown = begun.error().code == ErrorCode::not_found;
-    if (is_unknown && !ask_master(session, target, nodes::nodes_route).ok()) {
-      return fail("drain", Error{ErrorCode::unsupported,
-                                 "this cluster's master is older than 0.7.0. Upgrade it, or use a "
-                                 "synod of its own release"});
-    }
     return is_unknown && options.deadline.empty()
                ? std::nullopt
                : std::optional(not_drained(session, view, begun.error()));

@@ -250,8 +250,8 @@ class TokenJoin {
     const auto chain = machine::certificates_in(pem);
     if (!chain.empty() && machine::is_revoked(machine::revocations_in(pem), chain.front())) {
       return Error{ErrorCode::refused,
-                   "the master has issued a revoked certificate. It is older than 0.7.0, or its "
-                   "clock is wrong; repeat the command"};
+                   "the master has issued a revoked certificate. Its clock may be wrong; repeat "
+                   "the command"};
     }
     return answer;
   }
@@ -287,9 +287,7 @@ class TokenJoin {
                            paths_.user()));
     session_.reach_members_by(paths_.certificate);
     const auto own = machine::certificates_in(own_certificates());
-    // A master of an earlier release certifies only the address.
-    if (!own.empty() && own.front().hosts.size() > 1 &&
-        std::ranges::count(own.front().hosts, names.front()) == 0) {
+    if (!own.empty() && std::ranges::count(own.front().hosts, names.front()) == 0) {
       fmt::print(" note     its certificate lacks the host name {}, which is taken or not valid\n",
                  names.front());
       const bool is_valid = CertifiedNames().claim(host_, {names.front()});

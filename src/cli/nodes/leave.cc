@@ -245,10 +245,6 @@ class Leave {
     request.headers.set("content-type", "application/json");
     request.body = json::to_string(Json::object({{"data_on", agent_["id"]}}));
     SYNOD_TRY_ASSIGN(const auto answer, call_services(session_, target_, std::move(request)));
-    if (answer.status == 404 || answer.status == 422) {
-      return Error{ErrorCode::unsupported,
-                   "it is older than 0.7.0. Upgrade it, or use a synod of its own release"};
-    }
     if (answer.status != 200) {
       return Error{ErrorCode::refused, message_of(answer)};
     }
@@ -278,8 +274,8 @@ class Leave {
     request.headers.set("content-type", "application/json");
     request.body = json::to_string(Json::object({{"agent_id", agent_["id"]}}));
     SYNOD_TRY_ASSIGN(const auto answer, call_services(session_, target_, std::move(request)));
-    if (answer.status != 200) {  // 404: a scheduler of 0.7.0, which replicates nothing
-      return answer.status == 404 ? Status() : Error{ErrorCode::refused, message_of(answer)};
+    if (answer.status != 200) {
+      return Error{ErrorCode::refused, message_of(answer)};
     }
     const Json view = json::parse(answer.body).value_or({});
     if (const Json& why = view[view["refusal"].is_null() ? "unknown" : "refusal"]; !why.is_null()) {

@@ -78,9 +78,6 @@ Status await_end_of_removal(Session& session, const NodePaths& paths, const Targ
                             const std::string& pem) {
   std::string roots;
   for (const machine::CertificateFacts& one : machine::certificates_in(pem)) {
-    if (one.is_node && one.hosts.size() == 1) {
-      return {};  // issued by masters of 0.6.0, which cannot be asked
-    }
     roots += one.is_root ? one.pem : "";
   }
   std::vector<std::string> hosts;

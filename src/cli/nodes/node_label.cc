@@ -21,8 +21,7 @@ Status label_node(Session& session, const Target& target, const std::vector<std:
     SYNOD_TRY_ASSIGN(const http::Response answer, call_master(session, target, request));
     if (answer.status != 200) {
       return Error{answer.status == 400 ? ErrorCode::invalid_argument : ErrorCode::refused,
-                   answer.status == 404 ? words[1] + " is unreachable, or older than 0.8.0"
-                                        : message_of(answer)};
+                   answer.status == 404 ? words[1] + " is unreachable" : message_of(answer)};
     }
     shown = json::Value::object({{"changed", words[1]}});
   }

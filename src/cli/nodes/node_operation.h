@@ -8,7 +8,7 @@
 
 namespace synod::cli {
 
-// GET /synod/v1/nodes. Null if the masters run an earlier release, or the caller may not see it.
+// GET /synod/v1/nodes. Null if the masters do not answer, or the caller may not see it.
 json::Value read_node_controller(Session& session, const Target& target);
 
 // What a drain does not move off the agent, one line each.

@@ -12,7 +12,6 @@
 #include "cli/projects/pause.h"
 #include "cli/projects/portable_files.h"
 #include "cli/projects/preflight.h"
-#include "cli/projects/previous_release.h"
 #include "cli/projects/project_secrets.h"
 #include "cli/projects/project_volumes.h"
 #include "cli/projects/published_ports.h"
@@ -145,7 +144,6 @@ class Deployer {
   Result<Json> check() {
     SYNOD_TRY(locate());
     SYNOD_TRY(check_data_stays());
-    SYNOD_TRY(survey_.is_of_previous_release ? reject_newer_keys(translation_) : Status());
     SYNOD_TRY(check_conversion_is_whole());
     SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
     files_.describe(&site_);

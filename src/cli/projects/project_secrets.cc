@@ -21,9 +21,6 @@ Result<StoredSecret> compare_secret(Session& session, const Target& target, cons
                                     const std::string& value) {
   const auto request = request_with_secret("POST", "/synod/v1/secrets-compare" + path, value);
   SYNOD_TRY_ASSIGN(const http::Response answer, call_master(session, target, request));
-  if (answer.status == 404) {
-    return master_is_too_old();
-  }
   if (answer.status != 200) {
     return Error{ErrorCode::refused, "secret " + path + ": " + sentence_of(answer)};
   }

@@ -6,9 +6,10 @@
 #include <set>
 
 #include "cli/client/waiting.h"
+#include "cli/data/volume_client.h"
 #include "cli/projects/portable_files.h"
-#include "cli/projects/previous_release.h"
 #include "orchestration/compose/deployed/identity.h"
+#include "orchestration/compose/scalars.h"
 #include "orchestration/controllers/projects/core/planning_json.h"
 #include "server/calls/services_client.h"
 #include "server/session/cluster_view.h"
@@ -44,8 +45,33 @@ projects::Names own_addresses(Session& session) {
   return hosts;
 }
 
+Result<projects::Plan> plan_in_client(Session& session, const Target& target,
+                                      const OpenProject& open, const Survey& survey,
+                                      const projects::PlanRequest& request) {
+  projects::ClusterState state{survey.apps, survey.view.json, {}, {}, open.directories, open.spans};
+  if (projects::needs_volumes(request, state)) {
+    auto listed = list_stored_volumes(session, target, "", false);
+    if (!listed.ok() && listed.error().code != ErrorCode::permission_denied) {
+      return with_context("the volumes are not known", listed.error());
+    }
+    state.volumes = std::move(listed).value_or({});
+  }
+  SYNOD_TRY_ASSIGN(const json::Value live, ask_services(session, target, ""));
+  for (const json::Value& app : live["apps"].items()) {
+    for (const json::Value& instance : app["tasks"].items()) {
+      if (const std::string_view name = instance["name"].as_string(); instance["stays"].as_bool()) {
+        const std::int64_t replica =
+            compose::read_integer(name.substr(name.rfind('.') + 1)).value_or(1);
+        state.homes["/" + std::string(app["name"].as_string())][replica] =
+            instance["agent_id"].as_string();
+      }
+    }
+  }
+  return projects::plan_placement(request, state);
+}
+
 Result<projects::Plan> ask_for_placement(Session& session, const Target& target,
-                                         const OpenProject& open, Survey& survey) {
+                                         const OpenProject& open, const Survey& survey) {
   const projects::PlanRequest asked{
       open.group,         open.project,           open.site().is_stack,
       open.flags.spreads, open.flags.leaves_data, own_addresses(session)};
@@ -62,14 +88,8 @@ Result<projects::Plan> ask_for_placement(Session& session, const Target& target,
       break;
     }
   }
-  survey.is_of_previous_release = answer.status == 404;
-  if (answer.status == 404 && open.project.is_portable) {
-    return Error{ErrorCode::unsupported,
-                 "a portable project needs a cluster of release 0.8.0 or later; upgrade it, or run "
-                 "this command on a node"};
-  }
-  // The scheduler limits the time that a team's plan takes, but 0.7.0 deployed any size.
-  if (answer.status == 404 || answer.status == 413) {
+  // The scheduler limits the time that a team's plan takes.
+  if (answer.status == 413) {
     return plan_in_client(session, target, open, survey, asked);
   }
   if (answer.status != 200) {
@@ -110,13 +130,11 @@ bool is_of_project(const Json& app, const OpenProject& open) {
 Result<Json::Array> identify_project(Session& session, const Target& target, OpenProject* open) {
   SYNOD_TRY_ASSIGN(Json::Array all, list_apps(session, target));
   const std::string& name = open->project.name;
-  const auto stored = ask_scheduler(session, target, "GET",
-                                    "/synod/v1/projects?like=" + http::percent_encode(name));
-  if (!stored.ok()) {
-    return stored.error().code == ErrorCode::not_found ? scheduler_is_too_old() : stored.error();
-  }
+  SYNOD_TRY_ASSIGN(const Json stored,
+                   ask_scheduler(session, target, "GET",
+                                 "/synod/v1/projects?like=" + http::percent_encode(name)));
   projects::Projects known;
-  for (const Json& row : (*stored)["projects"].items()) {
+  for (const Json& row : stored["projects"].items()) {
     known.insert(projects::project_from(row));
   }
   projects::adopt(all, &known);
@@ -124,7 +142,7 @@ Result<Json::Array> identify_project(Session& session, const Target& target, Ope
   open->spans = known[{open->group, name}].spans;
   open->was_portable = known[open->key()].is_portable;
   open->volume_paths = known[open->key()].volume_paths;
-  for (const Json& row : (*stored)["projects"].items()) {
+  for (const Json& row : stored["projects"].items()) {
     if (projects::project_from(row).first == open->key()) {
       open->directories = row["directories"];
     }

@@ -26,7 +26,6 @@ struct Survey {
   ClusterView view;
   std::vector<compose::Agent> agents;
   projects::Plan plan;
-  bool is_of_previous_release = false;
 };
 
 // Identifies the project first, and gives its volumes the names that they have in this cluster.

@@ -158,9 +158,8 @@ class Proposal {
     request.target = securing_route;
     const auto answer = session_.call(address, request, Duration::seconds(10));
     if (!answer.ok() || answer->status != 200) {
-      return not_convertible(host + (answer.ok()
-                                         ? " needs 0.7.0 or later, and an agent of `synod join`"
-                                         : ": " + answer.error().message));
+      return not_convertible(
+          host + (answer.ok() ? " needs an agent of `synod join`" : ": " + answer.error().message));
     }
     const json::Value report = json::parse(answer->body).value_or({});
     if (report["id"].as_string() != id_) {

@@ -75,8 +75,7 @@ class PortForwarder {
                      Conversation(session_, agent_, container_)
                          .run({{containerizer::connect_command, port, "check"}, false, false, {}}));
     if (checked != 0) {
-      return Error{ErrorCode::unsupported,
-                   "its agent cannot forward ports; that needs release 0.8.0"};
+      return Error{ErrorCode::unsupported, "its agent cannot forward ports"};
     }
     SYNOD_TRY_ASSIGN(auto listener, session_.machine().network().listen(
                                         session_.lane(), at, {},

@@ -63,7 +63,7 @@ Result<Target> TicketNetwork::open() {
                                                            : cluster_.tls);
   if (!known.ok() || (*known)["ticket_servers"].items().empty() || !tls.enabled()) {
     return Error{ErrorCode::invalid_argument,
-                 std::string("a login reaches only coordinators of 0.8.0 or later that admit "
+                 std::string("a login reaches only coordinators that admit "
                              "tasks, as those of `join --secure` do; ") +
                      (protocol_ == "etcd" ? "use etcdctl at synod.etcd.port"
                                           : "give them with --zk zk://host:port,...")};

@@ -50,9 +50,8 @@ Error to_error(const zkclient::Failure& failure, const std::string& path) {
       return {ErrorCode::internal,
               "reconfiguration is disabled: set reconfigEnabled=true in the servers' zoo.cfg"};
     case zkwire::Code::unimplemented:
-      return {ErrorCode::internal, path +
-                                       ": not supported by a server of the ensemble (it may run an "
-                                       "older release; see its log)"};
+      return {ErrorCode::internal,
+              path + ": not supported by a server of the ensemble; see its log"};
     case zkwire::Code::new_config_no_quorum:
       return {ErrorCode::internal,
               "no quorum of the new members is connected and up to date: check that the joining "

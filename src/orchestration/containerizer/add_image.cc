@@ -326,7 +326,7 @@ std::string apparmor_lines(const Options& options, const HostFiles& host,
              : "";
 }
 
-// For connect_script. It travels as a label, which agents of release 0.5.0 accept too.
+// For connect_script. It travels as a label.
 std::string wanted_mtu(const Container& container) {
   const auto label = container.labels.find("com.docker.network.driver.mtu");
   return label == container.labels.end() ? "" : "wanted_mtu=" + quoted(label->second) + "\n";

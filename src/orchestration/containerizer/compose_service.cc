@@ -235,7 +235,7 @@ void add_service_files(const Options& options, const ImageFiles& image, const Bu
     return;
   }
   plan.process.env["SYNOD_EXPOSED"] = exposed_by(image);
-  // It travels as a label, which agents of release 0.5.0 accept too.
+  // It travels as a label.
   const auto key = container.labels.find("synod.layer");
   if (key != container.labels.end() && !labels.instance.empty()) {
     const std::string layer = kept_layer(options, container.volumes_namespace, labels.instance);

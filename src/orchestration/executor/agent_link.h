@@ -37,7 +37,7 @@ struct AgentLinkOptions {
   std::string agent_endpoint;  // host:port
   // Holds the present host:port of an agent that may come back elsewhere; empty or absent: none.
   std::string endpoint_file;
-  std::string token;  // by which the agent knows us; empty: an earlier release started us
+  std::string token;  // by which the agent knows us; empty: it gave us none
   Duration backoff_max = Duration::seconds(2);
   Duration recovery_timeout = Duration::seconds(15 * 60);
 };

@@ -7,7 +7,7 @@
 
 namespace synod::mesos {
 
-// In `data`, which executors of earlier releases ignore and no API shows.
+// In `data`, which no API shows.
 void request_local_restart(const LocalRestart& policy, ::mesos::v1::TaskInfo* task) {
   const json::Value fields = json::Value::object({{"after_success", policy.after_success},
                                                   {"first_ms", policy.backoff_first.millis()},

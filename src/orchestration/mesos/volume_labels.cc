@@ -13,7 +13,6 @@ namespace {
 
 constexpr char volumes_app_label[] = "synod.volumes.app";
 constexpr char volumes_instance_label[] = "synod.volumes.instance";
-// An agent of 0.6.0 ignores it: it would let two containers use the same files.
 constexpr char overlapping_instance_label[] = "synod.volumes.overlapping_instance";
 constexpr char has_volumes_label[] = "synod.volumes.anonymous";
 constexpr char anonymous_mark[] = ".anonymous.";

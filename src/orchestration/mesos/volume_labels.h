@@ -1,5 +1,4 @@
-// Labels by which a task of a Compose service tells its agent whose volumes it mounts. An agent of
-// 0.5.0 ignores them.
+// Labels by which a task of a Compose service tells its agent whose volumes it mounts.
 //
 // Source   docs/decisions/1710-volumes-of-compose-projects.md.
 // Threads  plain functions.

@@ -270,8 +270,8 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
         scope_.wrap(
             [this, agent, is_first = id.empty(), pause](const Result<http::Response>& response) {
               const int status = response.ok() ? response->status : 0;
-              const bool is_old_agent = is_first && status == 404;
-              if (status != 200 && !is_old_agent && ++unanswered_ <= unanswered_pulls_max) {
+              const bool is_unknown = is_first && status == 404;
+              if (status != 200 && !is_unknown && ++unanswered_ <= unanswered_pulls_max) {
                 return begin_after(pull_poll_max);
               }
               hear(agent, status == 200 ? json::parse(response->body).value_or({}) : json::Value(),

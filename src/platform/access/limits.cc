@@ -32,7 +32,7 @@ bool is_read_only(std::string_view host_path) { return host_path.ends_with(read_
 
 bool is_owned(std::string_view host_path) { return host_path.ends_with(owned_mark); }
 
-// As an agent of 0.7.0 understands them.
+// Agents get the marked ones in a list of their own.
 std::vector<std::string> without_owned_marks(std::vector<std::string> host_paths) {
   for (std::string& entry : host_paths) {
     entry.resize(is_owned(entry) ? path_in(entry).size() : entry.size());
@@ -40,7 +40,7 @@ std::vector<std::string> without_owned_marks(std::vector<std::string> host_paths
   return host_paths;
 }
 
-// A master of 0.7.0 takes the mark for part of a name, which a team may choose.
+// Only that list may mark a path: a team may choose a name that ends like the mark.
 std::vector<std::string> host_paths_in(const json::Value& walls) {
   std::vector<std::string> entries = texts_in(walls["host_paths"]);
   std::erase_if(entries, is_owned);

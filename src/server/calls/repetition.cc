@@ -4,8 +4,6 @@ namespace synod::cli {
 
 Repetition::Repetition(const http::Request& request)
     : method_(request.method),
-      starts_run_(method_ != "GET" && request.target.starts_with("/v1/jobs/") &&
-                  request.target.ends_with("/runs")),
       is_idempotent_(method_ != "POST" || request.target == "/synod/v1/volume-operations") {
   for (const char* route : {"/v2/", "/v0/", "/synod/v1/applies", "/synod/v1/plan",
                             "/synod/v1/prune", "/synod/v1/projects"}) {
@@ -31,11 +29,6 @@ std::optional<Result<http::Response>> Repetition::judge(const Result<http::Respo
       may_have_acted_ ||
       (response.ok() ? status == 502 || response->headers.get("synod-error-code") == "NotStoredYet"
                      : !failed_with(ErrorCode::refused) && !failed_with(ErrorCode::unreachable));
-  // A scheduler of 0.6.0 would start a second one.
-  if (may_have_acted_ && starts_run_ && (method_ == "POST" || status == 405)) {
-    return Error{ErrorCode::unreachable,
-                 "the app scheduler did not answer; the run may have started: synod job ls"};
-  }
   if (may_have_acted_ && method_ == "DELETE" && status == 404) {
     return http::json_response(200, "{}");
   }

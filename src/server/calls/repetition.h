@@ -20,7 +20,6 @@ class Repetition {
 
  private:
   std::string method_;
-  bool starts_run_;
   bool is_idempotent_;
   bool may_have_acted_ = false;
   std::optional<Error> timeout_;

@@ -162,19 +162,10 @@ std::string message_of(const http::Response& response, const Json& sent) {
   return text.empty() ? sentence_of(response) : text;
 }
 
-static Error is_too_old(const std::string& server) {
-  return {ErrorCode::unsupported, "this cluster's " + server +
-                                      " is older than 0.7.0. Upgrade the cluster, or use a synod "
-                                      "of its own release"};
-}
-
-Error scheduler_is_too_old() { return is_too_old("app scheduler"); }
-Error master_is_too_old() { return is_too_old("master"); }
-
 namespace {
 
-Result<Json> ask_new_route(Session& session, const Target& target, const char* method,
-                           const std::string& path, const Json& body) {
+Result<Json> ask_scheduler_route(Session& session, const Target& target, const char* method,
+                                 const std::string& path, const Json& body) {
   http::Request request;
   request.method = method;
   request.target = path;
@@ -183,9 +174,6 @@ Result<Json> ask_new_route(Session& session, const Target& target, const char* m
     request.body = json::to_string(body);
   }
   SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
-  if (answer.status == 404) {
-    return scheduler_is_too_old();
-  }
   if (answer.status != 200) {
     return Error{ErrorCode::io, message_of(answer)};
   }
@@ -196,12 +184,12 @@ Result<Json> ask_new_route(Session& session, const Target& target, const char* m
 
 Result<Json> ask_about_loss(Session& session, const Target& target, const std::string& lost) {
   const std::string query = lost.empty() ? "" : "?of=" + http::percent_encode(lost);
-  return ask_new_route(session, target, "GET", "/synod/v1/plan/loss" + query, {});
+  return ask_scheduler_route(session, target, "GET", "/synod/v1/plan/loss" + query, {});
 }
 
 Result<Json> ask_rebalancer(Session& session, const Target& target, const char* method,
                             const std::string& query, const Json& body) {
-  return ask_new_route(session, target, method, "/synod/v1/rebalance" + query, body);
+  return ask_scheduler_route(session, target, method, "/synod/v1/rebalance" + query, body);
 }
 
 std::string why_waiting(Session& session, const Target& target, const Json& app) {

@@ -10,7 +10,7 @@ namespace synod::cli {
 
 // GET /synod/v1/services of whoever leads; `app` empty: all.
 Result<json::Value> ask_services(Session& session, const Target& target, const std::string& app);
-// All apps, with empty `tasks` unless the scheduler is of 0.7.0.
+// All apps, with empty `tasks`.
 Result<json::Value> ask_app_summaries(Session& session, const Target& target);
 
 // One app's entry with `now_at_ms` added; not_found if it is not wanted (any more).
@@ -27,12 +27,7 @@ std::int64_t count_of_tasks(const json::Value& app);
 Result<http::Response> call_services(Session& session, const Target& target, http::Request request,
                                      Duration timeout = Duration::seconds(5));
 
-// For a route or a field that every supported release has.
-Error scheduler_is_too_old();
-Error master_is_too_old();
-
-// /synod/v1/plan/loss. `lost`: a node or zone; "": each node in turn. unsupported: the app
-// scheduler is of an earlier release.
+// /synod/v1/plan/loss. `lost`: a node or zone; "": each node in turn.
 Result<json::Value> ask_about_loss(Session& session, const Target& target, const std::string& lost);
 
 // /synod/v1/rebalance.

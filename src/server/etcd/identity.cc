@@ -134,7 +134,7 @@ Finding judge_answers(const EtcdPeers& initial, const std::vector<ports::HostPor
 }
 
 // nullopt: ask again. With a wrong ID it would displace another member, so after `member add` the
-// flags decide only if a majority runs and cannot: it is of release 0.5.0, or empty as well.
+// flags decide only if a majority runs and cannot: it is empty as well.
 std::optional<Result<EtcdPeers>> decide_joining(const EtcdPeers& initial, const Finding& found,
                                                 bool is_existing, bool is_patient) {
   if (found.id != NodeId()) {

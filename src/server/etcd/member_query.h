@@ -14,7 +14,7 @@ namespace synod::cli {
 
 struct MemberAnswer {
   bool has_connected = false;
-  coordinator::EnsembleSettings settings;  // empty at release 0.5.0, and before the bootstrap
+  coordinator::EnsembleSettings settings;  // empty before the bootstrap
   std::string trouble = "no answer";
 };
 

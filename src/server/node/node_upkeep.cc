@@ -22,7 +22,7 @@ namespace synod::cli {
 namespace {
 
 constexpr Duration renewal_retry = Duration::seconds(2);
-// A master of an earlier release has no such route.
+// The master has no such route, or refuses this node.
 constexpr Duration renewal_retry_unsupported = Duration::seconds(60);
 // A name becomes free when its node is removed.
 constexpr Duration name_claim_interval = Duration::seconds(20);

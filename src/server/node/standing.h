@@ -25,7 +25,7 @@ inline constexpr char successor_marker_prefix[] = "replaced-";
 struct Standing {
   enum class Kind : std::uint8_t {
     unknown,     // no leading master was reached
-    unanswered,  // it runs an earlier release, or refuses the question
+    unanswered,  // it lacks the route, or refuses the question
     member,
     expired,  // and not renewable
     revoked,

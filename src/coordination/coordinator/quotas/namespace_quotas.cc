@@ -12,7 +12,7 @@
 namespace synod::coordinator {
 namespace {
 
-// Masters of 0.7.0 read no more than 64 KiB of mntr.
+// So that mntr stays below 64 KiB.
 constexpr std::size_t report_size_max = 48 << 10;
 
 template <typename Visit>

@@ -30,7 +30,7 @@ enum class State : std::uint8_t {
   healthy,    // to be asked
   unhealthy,  // its checks fail
   draining,   // it ends soon: no new requests
-  replica,    // healthy, but not the primary of its app. 0.6.0 reads that as `starting`
+  replica,    // healthy, but not the primary of its app
 };
 const char* to_string(State state);
 // starting for any other word.

@@ -84,9 +84,8 @@ class ContentRoutes {
     const auto send = [this, object, chunk, respond, body = std::move(request.body)] {
       const std::vector<std::string> homes = homes_of(object, keeper_.nodes());
       if (homes.empty()) {
-        return respond(refusal(409,
-                               "No agent can store it: each is unreachable, drained, short of disk "
-                               "space, or older than 0.8.0"));
+        return respond(refusal(
+            409, "No agent can store it: each is unreachable, drained or short of disk space"));
       }
       const auto answered =
           gather(homes.size(), [respond](const Answers& all) { respond(upload_response(all)); });

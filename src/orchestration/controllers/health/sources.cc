@@ -37,9 +37,7 @@ void Sources::of_scheduler(const std::string& path, const Done& done) {
   host_.post_to_apps(path, {}, scope_.wrap([done](const Result<Bytes>& answer) {
     done(answer.ok() ? parse_document(*answer)
                      : Error{ErrorCode::unreachable,
-                             answer.error().code == ErrorCode::not_found
-                                 ? "the leading app scheduler runs an earlier release"
-                                 : "the app scheduler does not answer: " + answer.error().message});
+                             "the app scheduler does not answer: " + answer.error().message});
   }));
 }
 

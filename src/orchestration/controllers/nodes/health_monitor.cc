@@ -166,7 +166,7 @@ void HealthMonitor::ask(const std::string& host) {
     if (!answer.ok()) {
       return probe_agent(agent);
     }
-    // An agent of 0.6.0 lacks the route, and so is no witness.
+    // An agent that refuses the request is no witness.
     const json::Value body = json::parse(answer->status == 200 ? answer->body : "").value_or({});
     const auto& results = body["tcp"].items();
     for (std::size_t i = 0; i < std::min(targets.size(), results.size()); ++i) {

@@ -30,7 +30,7 @@ std::set<std::string> taken_subnets(const Records& records) {
   return taken;
 }
 
-// If possible the one that follows from its address: release 0.6.0 routes no other.
+// If possible the one that follows from its address.
 std::string free_subnet(const StoredNodes& stored, const std::string& host) {
   std::set<std::string> taken = taken_subnets(stored.records);
   std::string usual = subnet_at(stored, host);

@@ -38,7 +38,7 @@ json::Value encode_operation(const Operation& one) {
        {"now", one.now},
        {"grace_ms", one.grace ? json::Value(one.grace->millis()) : json::Value()},
        {"step", name_of(one.step)}});
-  // Since 0.7.0; absent unless they are set.
+  // Absent unless they are set.
   const auto add = [&json](const char* name, const auto& value) {
     if (value != std::remove_cvref_t<decltype(value)>()) {
       json.set(name, value);

@@ -263,7 +263,7 @@ Status ProjectController::begin(const std::string& id, Request request, const ht
     const Json::Array apps = apps_for(request, from.pass);
     Projects changed = in_group(projects_, key.group);
     SYNOD_TRY_ASSIGN(Operation operation, projects::begin(std::move(request), apps, &changed));
-    // In the query, because 0.7.0 rejects a field that it does not know.
+    // In the query, because 0.8.0 rejects a field that it does not know.
     if (const std::string directory = services::query_of(from, "directory"); directory.size() > 1) {
       changed[key].directory = directory;
     }

@@ -9,7 +9,7 @@ namespace {
 constexpr Duration apps_rows_age_max = Duration::millis(900);
 constexpr Duration apps_rows_patience = Duration::seconds(1);
 constexpr Duration apps_change_timeout = Duration::seconds(30);
-// Of an answer to us; a scheduler of an earlier release tells everything at once.
+// Of an answer to us.
 constexpr std::size_t apps_piece_size_max = 256 << 10;
 constexpr std::size_t apps_answer_size_max = 64 << 20;
 

@@ -53,7 +53,6 @@ double decimal(const std::string& text) {
 
 bool read_mntr(const std::string& answer, CoordinatorView& out) {
   auto lines = lines_of(answer, "\t");
-  // Releases up to 0.6.0 name a role even without a quorum.
   const bool elects = lines["zk_synod_serving"] == "0" && lines["zk_server_state"] != "read-only";
   if (!elects && lines["zk_server_state"].empty()) {
     return false;

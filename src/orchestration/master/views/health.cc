@@ -233,10 +233,8 @@ AppHealth app_health_from(const Result<Bytes>& response) {
           ? json::parse(*response, {.size_bytes_max = response->size(), .values_max = SIZE_MAX})
           : Result<json::Value>(response.error());
   if (!page.ok()) {
-    if (page.error().code != ErrorCode::not_found) {  // which release 0.4.0 answers
-      health.trouble =
-          "the app scheduler does not report the health of apps: " + page.error().message;
-    }
+    health.trouble =
+        "the app scheduler does not report the health of apps: " + page.error().message;
     return health;
   }
   health.is_known = true;

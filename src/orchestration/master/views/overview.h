@@ -32,7 +32,7 @@ struct AppHealth {
     std::string message;
     bool is_down = false;  // no instance is ready
   };
-  bool is_known = false;  // not without a scheduler, or with one of release 0.4.0
+  bool is_known = false;  // not without a scheduler
   std::vector<App> apps;  // those that are neither Healthy nor Stopped
   std::string trouble;    // why the scheduler could not be asked
   std::string overlay_failure = {};

@@ -130,7 +130,7 @@ TEST_F(OverviewTest, health_is_what_the_scheduler_reports_of_apps) {
   EXPECT_EQ(state(), "Progressing");
   apps_ = app_health_from(Error{ErrorCode::timed_out, "timed out"});
   EXPECT_EQ(state(), "Degraded");
-  apps_ = app_health_from(Error{ErrorCode::not_found, "a scheduler without that route"});
+  apps_ = AppHealth();  // without a scheduler
   EXPECT_EQ(state(), "Healthy");
   EXPECT_TRUE(page("")["apps"].is_null());
 }

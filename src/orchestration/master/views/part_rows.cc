@@ -33,7 +33,7 @@ std::string app_without_output(const std::string& row) {
     app.set("status", Json(*status).set("last_line", ""));
   }
   if (const Json& why = (*read)["why"]; why.is_object()) {
-    // App schedulers up to 0.5.0 send no summary, and their text may hold output.
+    // The text may hold output, so it is never shown unless a summary says that it has none.
     if (const Json* summary = why.find("summary"); summary == nullptr) {
       app.set("why", Json(why).set("text", why["kind"]));
     } else if (!summary->as_string().empty()) {

@@ -480,7 +480,7 @@ std::optional<Why> why_at_present(const Entry& entry, const Surroundings& around
   return Why{"changing", false, "a rolling update is in progress: " + far, why ? why->text : ""};
 }
 
-// Without "last_line": masters up to 0.5.0 would pass that member on to every caller.
+// Without "last_line": masters would pass that member on to every caller.
 Json why_with_output(const Json& why) {
   Json whole = Json::object();
   for (const auto& [name, value] : why.members()) {

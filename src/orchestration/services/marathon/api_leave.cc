@@ -231,7 +231,7 @@ void Api::place_volumes(const http::Request& request, http::Responder responder)
 
 // Answers which apps do. The agent is expected to be kept free of new tasks. {"data_on": AGENT}
 // answers which apps have data there, and which a drain does not move or waits for. It changes
-// nothing without "evict", which release 0.6.0 ignores.
+// nothing without "evict".
 void Api::leave(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto json = body_of(request, &refused);

@@ -95,7 +95,7 @@ void JobApi::serve(http::Router& router) {
   on("DELETE", "/v1/jobs/{job}/schedules/{schedule}", &JobApi::delete_schedule);
   on("GET", "/v1/jobs/{job}/runs", &JobApi::list_runs);
   on("POST", "/v1/jobs/{job}/runs", &JobApi::start_run);
-  // Earlier releases would ignore an idempotency key; they reject this method.
+  // Commands use this method, because they repeat the request with an idempotency key.
   on("PUT", "/v1/jobs/{job}/runs", &JobApi::start_run);
   on("GET", "/v1/jobs/{job}/runs/{run}", &JobApi::get_run);
   on("POST", "/v1/jobs/{job}/runs/{run}/actions/stop", &JobApi::stop_run);

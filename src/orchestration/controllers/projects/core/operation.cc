@@ -240,7 +240,7 @@ Result<Operation> begin(Request request, const Json::Array& apps, Projects* proj
   if (project.is_portable && !asked.deploy.empty() && asked.volume_paths.is_null()) {
     return Error{ErrorCode::busy,
                  "the project is portable, so its data is in volumes and not in bind mounts; "
-                 "deploy it with synod 0.8.0 or later"};
+                 "the request lacks volume_paths"};
   }
   project.secrets.insert(asked.secrets.begin(), asked.secrets.end());
   std::erase_if(project.secrets,

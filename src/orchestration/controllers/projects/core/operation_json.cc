@@ -85,7 +85,6 @@ Json to_json(const Request& request) {
                             {"grace_seconds", request.grace_seconds},
                             {"moves", request.moves},
                             {"no_deps", request.no_dependencies}});
-  // 0.7.0 rejects a field that it does not know.
   if (request.pause_seconds != 0) {
     json.set("pause_seconds", request.pause_seconds).set("suspends", request.suspends);
   }

@@ -49,7 +49,7 @@ Duration time_until_stopped(const App& app, const Instance& instance, const Upda
   if (event.lease_age) {
     return needed - *event.lease_age;
   }
-  // A master of 0.6.0 tells no age, and no master knows a pod's instance by its own id.
+  // Mesos tells no age, and no master knows a pod's instance by its own id.
   const bool is_unsure = event.agent_gone || event.unknown;
   return is_unsure ? needed - (event.now - instance.home_watch.since) : Duration();
 }
