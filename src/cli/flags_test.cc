@@ -132,11 +132,6 @@ TEST(Flags, masters_and_agents_take_what_mesos_takes_from_the_environment) {
     EXPECT_EQ(complaint_of("master"),
               "synod master: MESOS_ZK must end with a path, such as /mesos\n");
   }
-  {
-    const Variable zk("MESOSZK", "zk://127.0.0.1:1");
-    EXPECT_EQ(complaint_of("master"),
-              "synod master: MESOSZK must end with a path, such as /mesos\n");
-  }
   const Variable master("MESOS_MASTER", "127.0.0.1:1");
   const Variable work_dir("MESOS_WORK_DIR", "/nowhere");
   const Variable port("MESOS_PORT", "70000");

@@ -83,7 +83,7 @@ def logs_tail(cluster):
             raise Failed(f'logs --tail {count}: {len(got.splitlines())} lines: {got[:40]!r}')
     expect(cluster, 'logs -f -n 1 shop/report', r'\A30000\n\Z')
     expect(cluster, 'logs --prefix -n 2 shop/report', r'\A(\S+) \| 29999\n\1 \| 30000\n\Z')
-    expect(cluster, 'job show shop/report surplus', 'ignored the argument "surplus"')
+    expect(cluster, 'job show shop/report surplus', 'unexpected argument "surplus"', code=2)
     expect(cluster, 'job remove shop/report', 'removed')
 
 

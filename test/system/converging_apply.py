@@ -213,7 +213,8 @@ def variables(cluster: Cluster, _: str) -> None:
 
 
 def attempts_of_a_job(cluster: Cluster, shared: str) -> None:
-    demand('takes no count' in cluster.run('job', 'run', 'once', '--retry=3', '--', 'true').stderr, 'no warning')
+    out = cluster.run('job', 'run', 'once', '--retry=3', '--', 'true', check=False)
+    demand(out.returncode == 2 and '--retry is a switch and takes no count' in out.stderr, out)
     out = cluster.run('job', 'run', 'thrice', '--max-attempts=3', '--', f'echo >>{shared}/tries; exit 1', check=False)
     demand(out.returncode == 1 and os.path.getsize(f'{shared}/tries') == 3, out)
 

@@ -146,12 +146,11 @@ struct Flags::Impl {
     return exit_usage;
   }
 
-  // CLI11 takes any positive number for true, and programs for 0.7.0 may rely on that.
-  static void warn_of_counted_switch(const Known& flag, const std::string& value) {
+  // CLI11 takes any positive number for true.
+  static void reject_counted_switch(const Known& flag, const std::string& value) {
     if (flag.option->get_expected_max() == 0 && !value.empty() && value != "0" && value != "1" &&
         value.find_first_not_of("0123456789") == std::string::npos) {
-      std::fprintf(stderr, "warning: --%s is a switch and takes no count: %s only turns it on\n",
-                   flag.name.c_str(), value.c_str());
+      throw CLI::ValidationError("--" + flag.name + " is a switch and takes no count");
     }
   }
 
@@ -162,7 +161,7 @@ struct Flags::Impl {
       if (flag.option->count() > 0) {
         const std::vector<std::string>& values = flag.option->results();
         given[flag.name] = values.empty() ? "" : values.back();
-        warn_of_counted_switch(flag, given[flag.name]);
+        reject_counted_switch(flag, given[flag.name]);
         continue;
       }
       for (const std::string& prefix : prefixes) {

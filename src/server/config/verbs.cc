@@ -28,14 +28,6 @@ UsageError no_such_verb(const CommandInfo& command, const std::vector<std::strin
           advice};
 }
 
-// These change nothing, and scripts written for 0.4.0 may pass them more than they read.
-bool ignores_surplus(const CommandInfo& command, const VerbInfo& verb) {
-  constexpr std::array<std::string_view, 7> tolerant = {
-      "job ls", "job show", "job history", "zk ls", "zk get", "zk stat", "zk watch"};
-  return std::ranges::count(tolerant, first_name(command.names) + " " + first_name(verb.names)) !=
-         0;
-}
-
 }  // namespace
 
 std::optional<UsageError> resolve_verb(const CommandInfo& command,
@@ -59,11 +51,7 @@ std::optional<UsageError> resolve_verb(const CommandInfo& command,
   const std::size_t most =
       split_words(verb->arguments.substr(0, verb->arguments.find(" [--"))).size();
   const bool repeats = most > 0 && expected[most - 1].find("...") != std::string::npos;
-  if (given > most && ignores_surplus(command, *verb)) {
-    fmt::print(stderr, "synod {}: ignored the argument \"{}\"\n", first_name(command.names),
-               (*words)[most + 1]);
-    words->resize(most + 1);
-  } else if (given > most && !repeats) {
+  if (given > most && !repeats) {
     return UsageError{"unexpected argument \"" + (*words)[most + 1] + "\"", form};
   }
   words->front() = first_name(verb->names);

@@ -418,7 +418,6 @@ int master_main(const std::vector<std::string>& arguments) {
   declare(flags, parsed);
   declare_without_meaning(flags);
   flags.environment_prefix("MESOS_");
-  flags.environment_prefix("MESOS");  // MESOSZK, as 0.1.0 and 0.2.0 read it
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
