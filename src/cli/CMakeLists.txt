@@ -27,7 +27,7 @@ target_include_directories(synod_cli PUBLIC "${PROJECT_SOURCE_DIR}/src")
 target_link_libraries(synod_cli PUBLIC synod_options synod_base synod_ports
   synod_server_config synod_cli_client synod_cli_apps synod_server_main synod_cli_tasks synod_cli_auth synod_cli_zk
   synod_cli_data synod_cli_cluster synod_cli_nodes synod_server_dataplane synod_cli_compose synod_cli_apply
-  synod_cli_duties synod_cli_projects)
+  synod_cli_duties synod_cli_projects synod_cli_upgrade)
 foreach(folder machine http coordinator zkdata mirror election zkclient master agent services executor names ingress)
   if(TARGET synod_${folder})
     target_link_libraries(synod_cli PUBLIC synod_${folder})

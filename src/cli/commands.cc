@@ -2,6 +2,7 @@
 #include "cli/duties/ingress_setting.h"
 
 #include "cli/apps/ingress_hosts.h"
+#include "cli/upgrade/fitness.h"
 #include "server/config/catalog.h"
 
 namespace synod::cli {
@@ -110,6 +111,10 @@ int ingress_command(const std::vector<std::string>& arguments) {
   return exit ? *exit : ingress_main(arguments);
 }
 
+int version_command(const std::vector<std::string>& arguments) {
+  return staged_package_fits() ? version_main(arguments) : exit_failed;
+}
+
 }  // namespace
 
 constexpr Command all_commands[] = {
@@ -199,7 +204,7 @@ constexpr Command all_commands[] = {
     {"user", user_main},
     {"userns", userns_main},
     {"validate", validate_main},
-    {"version", version_main},
+    {"version", version_command},
     {"volume", volume_main},
     {"wait", wait_main},
     {"whoami", whoami_main},

@@ -8,6 +8,7 @@
 
 #include "cli/client/json_summary.h"
 #include "cli/client/waiting.h"
+#include "cli/upgrade/fitness.h"
 #include "orchestration/controllers/upgrade/record.h"
 #include "platform/access/digest.h"
 #include "server/calls/rights_client.h"
@@ -65,6 +66,7 @@ class UpgradeCommand {
       return ask_rights(session_, target_, flags_.cancel ? "DELETE" : "GET",
                         upgrade::upgrade_route);
     }
+    SYNOD_TRY(flags_.rollback ? Status() : check_node_releases(session_, target_));
     json::Value body = json::Value::object(
         {{"batch", flags_.batch}, {"rollback", flags_.rollback}, {"canary", flags_.canary}});
     if (!package_.empty()) {
