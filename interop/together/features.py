@@ -1,4 +1,4 @@
-"""What release 0.6 has added, used by the teams on a cluster that was upgraded to it."""
+"""Features that the teams use after the upgrade, on what the previous release has deployed."""
 import contextlib
 import json
 import subprocess

@@ -9,16 +9,15 @@ from typing import Any
 
 from cluster import Failed
 from machines.sandbox import alone
-from machines.software import make_root, told
+from machines.software import make_root, old_package, told
 from image_registry import Registry
 from namespaces import Switch, Unavailable, enter
-from one_year import Host, old_package
+from one_year import Host
 from roots import with_workload_packages
 from stand_ins import StandIns
 from three_machines import MAKE_PACKAGE, SKIPPED
-from upgrade import ROOT, released_program
+from upgrade import ROOT
 
-OLD_RELEASE = ('0.5.0', 'a7eb6db7')
 KEPT = os.environ['SYNOD_TOGETHER']
 PROGRAMS = {'spark': os.environ['SYNOD_SPARK_ON_MESOS'], 'kubernetes': os.environ['SYNOD_KUBERNETES'],
             'prometheus': os.environ['SYNOD_PROMETHEUS'], 'classes': f'{KEPT}/classes', 'examples': f'{ROOT}/examples'}
@@ -82,7 +81,7 @@ def main(kind: Any) -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
     parser.add_argument('--roots', required=True)
-    parser.add_argument('--old')
+    parser.add_argument('--old', default='last')
     parser.add_argument('--base', help=argparse.SUPPRESS)  # how it calls itself
     parser.add_argument('--packages', nargs=2, help=argparse.SUPPRESS)
     options = parser.parse_args()
@@ -95,8 +94,7 @@ def main(kind: Any) -> int:
             old = new = told(MAKE_PACKAGE, program, '9.8.7', directory).strip()
             base = with_workload_packages(make_root('bookworm', new, os.path.abspath(options.roots)), KEPT)
             if kind.size > 1:
-                old = old_package(options.old or released_program(OLD_RELEASE[1]),
-                                  os.path.join(os.path.dirname(program), 'libmesos.so'), directory, OLD_RELEASE)
+                old = old_package(options.old, directory)
             return alone(*sys.argv[1:], '--base', base, '--packages', old, new)
     except Unavailable as error:
         print(f'skipped: {error}')

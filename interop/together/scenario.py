@@ -3,8 +3,8 @@ project with PostgreSQL behind the ingress, Curator on a team's managed ensemble
 cron job and Prometheus. Under steady load it gets bad versions, renews its certificates, loses a machine, and is
 restored from backups. After each step every workload is checked.
 
-It begins with release 0.5.0, and is upgraded while its containers, its ensemble and its ZooKeeper client work. Then it
-uses the features of 0.6 (features.py), and its operators make the mistakes of test/system/mistakes.py.
+It begins with the previous release, and is upgraded while its containers, its ensemble and its ZooKeeper client work.
+Then it uses more features (features.py), and its operators make the mistakes of test/system/mistakes.py.
 
 h1, h2 and h3 begin the cluster, h4 replaces one of them, and h5 is the operator's. The images are those of
 interop/company. Ends with 77 where it cannot run.
@@ -137,7 +137,7 @@ class Together(Year):
             self.site.upgrading = None
         self.keeping_tasks(upgrade)
 
-    def uses_the_new_features(self) -> None:
+    def uses_more_features(self) -> None:
         self.at_once({one.__name__.replace('_', ' '): functools.partial(one, self.site) for one in FEATURES})
 
     def restarts_what_the_old_release_started(self) -> None:
@@ -244,7 +244,7 @@ class Together(Year):
     def passes(self) -> None:
         self.step(self.runs_the_old_release)
         self.step(self.is_upgraded)
-        self.step(self.uses_the_new_features)
+        self.step(self.uses_more_features)
         self.step(self.restarts_what_the_old_release_started, requests_may_fail=True)
         self.step(self.suffers_mistakes, requests_may_fail=True)  # in the partition
         self.step(self.gets_all_workloads)

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""A plaintext cluster of an earlier release (--old DEB) is upgraded, secured, upgraded again and recovered from a lost
-quorum, by the manual's commands and under writes."""
+"""A plaintext cluster of the previous release (--old DEB) is upgraded, secured, upgraded again and recovered from a
+lost quorum, by the manual's commands and under writes."""
 import dataclasses
-import re
 import sys
 import time
 
@@ -15,13 +14,6 @@ from machines.manual.page import Page
 from machines.manual.upgrades import install
 
 
-def a_new_feature_waits(rig):
-    rig[1].write('/srv/later.json', '{"id": "later", "cmd": "sleep 9", "instances": 0, "minAvailable": 1}')
-    said = rig[1].shell('synod apply /srv/later.json --timeout 12s', code=4)
-    demand(f'the agent at {rig[4].address} runs' in said, said)
-    return re.search(r'apply:\w+', said)[0]
-
-
 def life(rig):
     new, upgrades, nodes = rig.software.package, Page('upgrades'), Page('nodes')
     rig.software = dataclasses.replace(rig.software, package=rig.software.old_package or new)
@@ -30,14 +22,10 @@ def life(rig):
     securing.deploy(rig)
     plain, before = Client(ZooKeeper(rig, by_tls=False).put, 0.05), securing.tasks(rig[1])
     for machine in [*rig.nodes, rig.laptop]:
-        if machine is rig[4] and rig.software.old_package:
-            waiting = a_new_feature_waits(rig)
         install(upgrades, machine, new)
         machine.shell('mv next.deb synod_new.deb')
         eventually(lambda: demand(securing.tasks(rig[1]) == before, 'the tasks have changed'))
     eventually(lambda: rig[1].shell('synod status -q health.state | grep Healthy'))
-    if rig.software.old_package:
-        rig[1].shell(f'synod wait {waiting}; synod inspect later | grep minAvailable')
     said = securing.obstacles_change_nothing(rig, nodes)
     demand('ZooKeeper: 192.168.' in said, said)
     securing.secure(rig, nodes)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A secure cluster of an earlier release (--old DEB) is upgraded under a team's Compose projects. Its laptop comes
+"""A secure cluster of the previous release (--old DEB) is upgraded under a team's Compose projects. Its laptop comes
 first, so the new command also meets the old servers."""
 import dataclasses
 import json
@@ -58,12 +58,9 @@ def all_verbs_work(rig):
     demand('late' not in rig.synod('volume ls'), 'volumes are left')
 
 
-def no_port_opens_until_the_node_opts_in(rig, before):
+def the_same_ports_are_open(rig, before):
     replicas_answer_on_the_nodes(rig)
     demand(open_nodes(rig) == before, f'the port was open on {before}')
-    rig[2].shell("sed -i 's/^SYNOD_AGENT_FLAGS=.*/& --firewall_bypass=on/' /etc/synod/synod.conf; "
-                 'systemctl restart synod-agent')
-    eventually(lambda: demand(open_nodes(rig) == sorted({2, *before}), 'the port is closed'))
 
 
 def all_returns_after_a_reboot(rig):
@@ -93,7 +90,7 @@ def test(rig, check):
     for node in rig.nodes:
         upgrade(rig, page, node, new)
     check('the upgrade and the next up replace nothing', up_replaces_nothing, rig, containers)
-    check('no port opens until its node opts in', no_port_opens_until_the_node_opts_in, rig, was_open)
+    check('the same ports are open', the_same_ports_are_open, rig, was_open)
     check('running and stopped services have their files after a reboot', all_returns_after_a_reboot, rig)
 
 

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""etcd's API at real coordinators, through the JSON gateway. --old PROGRAM: upgrade from that release and back."""
+"""etcd's API at real coordinators, through the JSON gateway."""
 import argparse
 import concurrent.futures
 import json
-import os
 import ssl
 import subprocess
 import threading
@@ -188,46 +187,10 @@ def check_certificates(synod):
         assert isinstance(tls, ssl.SSLContext) and Gateway(servers.ports[0], tls=tls).get('a') == '2'
 
 
-def check_upgrade(synod, old):
-    def switch(i, program):
-        servers.stop(i)
-        servers.programs[i] = os.path.abspath(program)
-        servers.relaunch(i)
-        servers.wait()
-    with EtcdServers(old, 3, extra='snapCount=2\n') as servers:
-        for i in (0, 1):
-            switch(i, synod)
-            refused(14, 'upgrade all of them first', servers.gateway(i).put, 'a', 'b')
-        switch(2, synod)
-        assert servers.gateway(2).get('a') is None
-        for program in (old, synod):  # no key was written: the way back is open
-            for i in range(3):
-                switch(i, program)
-        assert servers.gateway(0).put('a', 'b') == 2
-        assert servers.gateway(2).get('a') == 'b'
-        servers.stop(2)
-        servers.programs[2] = os.path.abspath(old)
-        servers.relaunch(2)
-        try:
-            assert servers.processes[2].wait(10) != 0
-        except subprocess.TimeoutExpired:  # 0.1.0 keeps running, and the others reject it
-            assert not servers.mode(2)
-            servers.stop(2)
-        servers.gateway(0).put('a', 'c')
-        servers.programs[2] = os.path.abspath(synod)
-        servers.relaunch(2)
-        servers.wait()
-        assert servers.gateway(2).get('a') == 'c'
-        assert servers.gateway(2).get('a', revision=2) == 'b'
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('--synod', required=True)
-    parser.add_argument('--old')
     options = parser.parse_args()
-    if options.old:
-        return check_upgrade(options.synod, options.old)
     with EtcdServers(options.synod, 3, extra='synod.etcd.quota=4M\nsnapCount=100\n') as servers:
         for check in (check_keys, check_pages_and_members, check_leases_and_locks, check_leader_kills, check_quota,
                       check_users, check_backup):

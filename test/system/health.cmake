@@ -7,8 +7,6 @@ endforeach()
 foreach(name alerts_machines alerts_control_plane daily_tools local_restarts node_features upgrade_rollback)
   synod_machines_test(${name} 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py")
 endforeach()
-synod_machines_test(route_downgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/route_downgrade.py" --old 0.7.0)
-set_tests_properties(system_route_downgrade PROPERTIES RESOURCE_LOCK last_release)
 synod_machines_test(console_upgrade 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/console/upgrade_view.py")
 synod_system_test(system_autoscaling_speed 300 TIMED ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/autoscaling.py"
   --synod $<TARGET_FILE:synod> --timed)

@@ -94,10 +94,6 @@ def during_an_upgrade(machines, old, new, upgraded):
         os.makedirs(os.path.join(volume, 'table'))
         expect('leave with data', machines.on(2, *leave, code=1), 'volumes/rows')
         shutil.rmtree(volume)
-        if subprocess.run([old, 'ensemble', '--help'], capture_output=True, check=False).returncode:
-            # The scheduler of 0.4.0 cannot say which apps have data here.
-            expect('leave without the scheduler\'s answer', machines.on(2, *leave, code=3), 'of its own release')
-            install(old, programs[2])
     expect('leave', machines.on(2, *leave), 'has left')
     await_all_on_the_first(machines)
 
@@ -122,7 +118,7 @@ def is_healthy(machines):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
-    parser.add_argument('--old', help='a program of release 0.4.0 or later')
+    parser.add_argument('--old', help='a program of the previous release')
     parser.add_argument('--upgraded', type=int, choices=(1, 2), default=2, help='which machine; 2 leaves')
     options = parser.parse_args()
     try:

@@ -1,9 +1,7 @@
 #!/usr/bin/env python3
 """Only node certificates register agents and read the table of services; those of users do not.
 
-    node_certificates.py --synod build/synod [--old PROGRAM]
-
-With --old (release 0.4.0 or earlier) a cluster is upgraded whose second agent has a user's certificate.
+    node_certificates.py --synod build/synod
 """
 import argparse
 import contextlib
@@ -11,7 +9,6 @@ import http.client
 import os
 import pwd
 import shutil
-import signal
 import ssl
 import subprocess
 import sys
@@ -85,10 +82,6 @@ class Story(Company):
             wait_for('the master to decide',
                      lambda: 'master rejected' in read(self.log) or 'registered' in read(self.log))
             return 'node certificate' in read(self.log)
-
-    def notices(self) -> list[str]:
-        return [one['id'] for one in self.olga.told('status').get('notices', []) if 'certificate' in one['id']
-                or one['id'] == 'agent_unverified']
 
 
 def read(path: str) -> str:
@@ -176,64 +169,13 @@ def without_tls(synod: str, folder: str) -> None:
     print(' without TLS other Unix users are no machines')
 
 
-def restart(story: Story, role: str) -> None:
-    """The supervisor starts the program that lies there now."""
-    before = story.c.of_role(role)[0]['pid']
-    os.kill(before, signal.SIGTERM)
-    wait_for(f'another {role}', lambda: story.c.of_role(role)[0]['pid'] not in (0, before))
-    wait_for('both agents', lambda: story.is_active('a1') and story.is_active('extra'), 60, 0.2)
-
-
-def upgraded(old: str, new: str, folder: str) -> None:
-    program = shutil.copy(old, os.path.join(folder, 'synod'))
-    with Cluster(program, **SMALL) as cluster:
-        story = Story(cluster, folder)
-
-        def running() -> set[tuple[str, int]]:
-            return {(task['id'], task['pid']) for task in story.olga.told('status')['tasks']
-                    if task['state'] == 'TASK_RUNNING'}
-        story.olga.run('tls', 'client', 'ann', f'--dir={story.tls}')
-        story.olga_turns_rights_on()
-        with story.agent('client'):
-            wait_for('the second agent', lambda: story.is_active('extra'))
-            for name in ('a1', 'extra'):
-                story.ask('services', 'PUT', f'/v2/apps/shop/{name}', story.as_bearer('olga'), {
-                    'cmd': 'exec sleep 1000', 'cpus': 0.1, 'mem': 32, 'portDefinitions': [],
-                    'constraints': [['name', 'IS', name]]})
-            wait_for('a task on each agent', lambda: len({pid for _, pid in running() if pid}) == 2)
-            before = running()
-            os.replace(shutil.copy(new, program + '.new'), program)
-            for role in ('coordinator', 'master', 'services', 'agent', 'master'):
-                restart(story, role)
-            wait_for('the same tasks', lambda: running() == before)
-            wait_for('the table for that agent', lambda: story.asks('client') == 200)
-            demand(story.notices() == ['agent_certificate'], f'notices: {story.notices()}')
-            said = story.olga.run('status').stdout
-            demand('agent extra' in said and 'tls init' in said, f'status names no step: {said}')
-            demand(story.asks('ann') == 403, 'another user reads the table')
-        demand(story.is_refused('ann', 'extra'), 'another user registers as that agent')
-        with story.agent('client'):
-            wait_for('the agent of this build with its old certificate', lambda: 'registered' in read(story.log))
-        with story.agent('server'):
-            wait_for('the notice to go', lambda: 'agent_certificate' not in story.notices())
-            restart(story, 'master')
-            wait_for('the same tasks', lambda: running() == before)
-            wait_for('the table to close', lambda: story.asks('client') == 403)
-        demand(story.is_refused('client', 'extra'), 'the old certificate still registers the agent')
-    print(' an upgraded cluster keeps its agents and apps, and status names the step')
-
-
 def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or '').split('\n', maxsplit=1)[0])
     parser.add_argument('--synod', default='build/synod')
-    parser.add_argument('--old', default='')
     options = parser.parse_args()
     try:
         with tempfile.TemporaryDirectory() as folder:
             os.chmod(folder, 0o755)  # tasks of other users start the program there
-            if options.old:
-                upgraded(options.old, options.synod, folder)
-                return 0
             code = fresh(options.synod, folder)
             if os.geteuid() == 0:
                 without_tls(options.synod, folder)

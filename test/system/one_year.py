@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""A year of a cluster with systemd, TLS and access control, by the steps of the manual: it is upgraded from release
-0.4.0, its certificates and keys are replaced, the database's machine is lost for good and replaced, and then all is
-lost but the backups. A ZooKeeper client writes meanwhile, and a database counts.
+"""A year of a cluster with systemd, TLS and access control, by the steps of the manual: it is upgraded from the
+previous release, its certificates and keys are replaced, the database's machine is lost for good and replaced, and then
+all is lost but the backups. A ZooKeeper client writes meanwhile, and a database counts.
 
-    one_year.py --synod build/synod [--old PROGRAM] [--roots DIR]
+    one_year.py --synod build/synod [--old DEB] [--roots DIR]
 
 h1, h2 and h3 begin the cluster, h4 replaces one of them, and h5 is the operator's, which keeps the CA and the backups.
 Ends with 77 where it cannot run.
@@ -21,13 +21,11 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Failed, wait_for  # noqa: E402
 from machines.machine import Machine  # noqa: E402
 from machines.sandbox import alone  # noqa: E402
-from machines.software import make_root, told  # noqa: E402
+from machines.software import make_root, old_package, told  # noqa: E402
 from namespaces import Switch, Unavailable, enter  # noqa: E402
 from three_machines import MAKE_PACKAGE, SKIPPED, Story, install, shows, synod  # noqa: E402
 from three_machines_clients import Witness, demand  # noqa: E402
-from upgrade import ROOT, released_program  # noqa: E402
 
-OLD_RELEASE = ('0.4.0', '3b2f54f7')
 # It starts only with its secret, and goes on from the last number in its volume.
 DATABASE = {'id': '/shop/db', 'cpus': 0.1, 'mem': 64, 'env': {'PW': {'secret': 'pw'}},
             'secrets': {'pw': {'source': '/shop/pw'}},
@@ -224,20 +222,10 @@ def play(options: argparse.Namespace) -> int:
     return 0
 
 
-def old_package(program: str, library: str, directory: str, release: tuple[str, str] = OLD_RELEASE) -> str:
-    """With the units and scripts of its release. No test here loads the library."""
-    version, commit = release
-    source = os.path.join(directory, 'old')
-    os.mkdir(source)
-    told('sh', '-c', 'git -C "$0" archive "$1" | tar -x -C "$2"', ROOT, commit, source)
-    shutil.copy(library, source)
-    return told(f'{source}/package/deb', shutil.copy(program, f'{source}/synod'), version, directory).strip()
-
-
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
-    parser.add_argument('--old')
+    parser.add_argument('--old', default='last')
     parser.add_argument('--roots')
     parser.add_argument('--base', help=argparse.SUPPRESS)  # how it calls itself
     parser.add_argument('--packages', nargs=2, help=argparse.SUPPRESS)
@@ -250,8 +238,7 @@ def main() -> int:
             program = os.path.abspath(options.synod)
             new = told(MAKE_PACKAGE, program, '9.8.7', directory).strip()
             base = make_root('bookworm', new, os.path.abspath(options.roots or directory))
-            old = old_package(options.old or released_program(OLD_RELEASE[1]),
-                              os.path.join(os.path.dirname(program), 'libmesos.so'), directory)
+            old = old_package(options.old, directory)
             return alone(*sys.argv[1:], '--base', base, '--packages', old, new)
     except Unavailable as error:
         print(f'skipped: {error}')

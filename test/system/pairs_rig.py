@@ -128,10 +128,9 @@ class Shop:
             'networks': [{'mode': 'container/bridge'}], 'labels': {'ingress': f'{name}.test', 'discovery.drain': '0s'},
             'healthChecks': [{'protocol': 'MESOS_HTTP', 'path': '/', 'intervalSeconds': 1, 'delaySeconds': 0}], **more})
 
-    def web(self, edition: str, has_files: bool, **more: object) -> str:
-        if has_files:
-            more['files'] = [{'path': '/page', 'template': edition + ' {{ secret.pw }}'}]
-        return self.app('web', '$(cat /page)' if has_files else f'{edition} $PW', instances=2, **more)
+    def web(self, edition: str, **more: object) -> str:
+        files = [{'path': '/page', 'template': edition + ' {{ secret.pw }}'}]
+        return self.app('web', '$(cat /page)', instances=2, files=files, **more)
 
     def pod(self, name: str, text: str, mounts: tuple[object, ...] = (), **more: object) -> object:
         return {'id': f'/shop/{name}', **SECRETS, 'environment': ENV, 'networks': [{'mode': 'host'}], **more,
@@ -140,19 +139,17 @@ class Shop:
                                 'exec': {'command': {'shell': serving(text, '$ENDPOINT_HTTP')}},
                                 'endpoints': [{'name': 'http', 'hostPort': 0}], 'volumeMounts': mounts}]}
 
-    def deploy(self, is_current: bool = True) -> None:
-        """Not `is_current`: only what release 0.4.0 has."""
+    def deploy(self) -> None:
         os.chmod(self.directory, 0o755)
-        self.run('apply', self.web('one', is_current))
+        self.run('apply', self.web('one'))
         volume = {'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 16}}
-        files = {'files': [{'path': '/pw', 'secret': 'pw'}]} if is_current else {}
-        self.run('apply', self.app('db', '$(cat $MESOS_SANDBOX/data/row) $PW', (volume,), **files))
+        files = [{'path': '/pw', 'secret': 'pw'}]
+        self.run('apply', self.app('db', '$(cat $MESOS_SANDBOX/data/row) $PW', (volume,), files=files))
         self.run('exec', 'shop/db', '--', 'sh', '-c', 'echo row >$MESOS_SANDBOX/data/row')
         self.run('restart', 'shop/db')
         self.api('/v2/pods', self.pod('pod', 'pod $PW'))
         self.job('shop.report', 'shop/pw')
-        if is_current:
-            self.deploy_the_rest()
+        self.deploy_the_rest()
         self.start_ingress()
 
     def job(self, name: str, secret: str) -> None:
@@ -169,8 +166,8 @@ class Shop:
     def ensemble(self) -> str:
         return 'zk://' + str(json.loads(self.run('ensemble', 'show', 'shop/zk', '--output', 'json'))['connect'])
 
-    def hold_a_canary(self, has_files: bool = True) -> None:
-        self.run('apply', self.web('two', has_files, upgradeStrategy=CANARY))
+    def hold_a_canary(self) -> None:
+        self.run('apply', self.web('two', upgradeStrategy=CANARY))
 
     def both_answer(self, name: str, *editions: str) -> None:
         missing = {f'{edition} {PASSWORD}' for edition in editions}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A node is purged, and joins again at once with this release, while the others run an earlier one (--old DEB)."""
+"""A node is purged, and joins again at once with this release, while the others run the previous one (--old DEB)."""
 import dataclasses
 import sys
 

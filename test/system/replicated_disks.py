@@ -6,7 +6,6 @@ import sys
 from machines import sandbox
 from machines.checks import demand, eventually
 from machines.ledger import Ledger
-from machines.manual.cluster_upgrade import release
 
 FOLDER = '/var/lib/synod/agent/volumes/shop_db__data/'
 FILLER = '/var/lib/synod/filler'
@@ -28,8 +27,6 @@ def harmful_changes(rig, db):
         rig.laptop.write('/srv/changed.json', changed)
         demand('without its data' in (said := rig.synod('apply /srv/changed.json', user='ann', code=2)), said)
     rig.laptop.shell('! synod scale shop/db 2', 'ann')
-    said = rig.synod(f'cluster upgrade --rollback {release(rig.laptop, "0.7.0")}', code=1)
-    demand('cannot keep replicated volumes' in said, said)
 
 
 def growth(rig, db):

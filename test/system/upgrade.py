@@ -1,17 +1,16 @@
 #!/usr/bin/env python3
-"""From each release to this build and back, one server after the other, while ordinary clients write and watch.
+"""From the previous release to this build and back, one server after the other, while ordinary clients write and watch.
 
     upgrade.py --synod build/synod (--old BINARY | --from COMMIT) [--seed N]
 
 Three servers of the released program; each is replaced by this build, with the phases between held: this build under a leader
 of the release, the release under a leader of this build, each taught by the other after a lost disk. Then back, and forth again.
-A release without changes of members (0.1.0): one is refused as long as a server of it is there, and made afterwards; from then on
-the release refuses the data in words, and the others refuse it. Any other: members change beside it, and it goes on with the result.
+Members change beside it, and it goes on with the result.
 No session is lost, what clients were told fits together, states are equal. Then a whole cluster with apps and jobs:
 upgrade_cluster.py.
 
-The releases are the commits that the headings of CHANGELOG.md name, or the one of --from. Each is built once, from a git worktree,
-into build/released/COMMIT/.
+The release is the newest of CHANGELOG.md before this version, or the commit of --from. It is built once, by its own ./dev in a git
+worktree, into build/released/COMMIT/.
 """
 import argparse
 import base64
@@ -38,7 +37,6 @@ PATIENCE_SECONDS = 60.0
 # More than this is no hand-over, even on a machine that is busy with other things.
 GAP_SECONDS_MAX = 6.0
 SNAPSHOTS = 2000  # slots or writes between them
-RULES_WITH_MEMBERS = 2  # the first rules that know a change of members
 DIGEST = base64.b64encode(hashlib.sha1(b'super:secret').digest()).decode()
 KEYS = f'reconfigEnabled=true\nDigestAuthenticationProvider.superDigest=super:{DIGEST}\n'
 
@@ -52,24 +50,16 @@ def git(*words):
     return done.stdout.strip()
 
 
-def releases():
-    """Commits by version, the newest first. A heading of CHANGELOG.md is `## X.Y.Z, NAME (DATE, commit COMMIT)`."""
-    with open(os.path.join(ROOT, 'CHANGELOG.md')) as f:
-        headings = [line for line in f if re.match(r'## \d', line)]
-    commits = {}
-    for heading in headings:
-        named = re.match(r'## ([\d.]+),.*, commit ([0-9a-f]{7,40})\)$', heading.rstrip())
-        if not named:
-            raise Failed(f'CHANGELOG.md names no commit in "{heading.strip()}"')
-        commits[named.group(1)] = whole_name(named.group(2))
-    return commits
-
-
-def released_commits():
-    """Of the releases before this version."""
+def previous_release():
+    """Its version and commit. A heading of CHANGELOG.md is `## X.Y.Z, NAME (DATE, commit COMMIT)`, the newest first."""
     with open(os.path.join(ROOT, 'CMakeLists.txt')) as f:
         own = re.search(r'project\(synod VERSION (\S+)', f.read()).group(1)
-    return [commit for version, commit in releases().items() if version != own]
+    with open(os.path.join(ROOT, 'CHANGELOG.md')) as f:
+        heading = next(line.rstrip() for line in f if re.match(r'## \d', line) and not line.startswith(f'## {own},'))
+    named = re.match(r'## ([\d.]+),.*, commit ([0-9a-f]{7,40})\)$', heading)
+    if not named:
+        raise Failed(f'CHANGELOG.md names no commit in "{heading}"')
+    return named.group(1), whole_name(named.group(2))
 
 
 def whole_name(commit):
@@ -91,10 +81,11 @@ def released_program(commit):
         git('worktree', 'prune')
         git('worktree', 'add', '--detach', source, commit)
     print(f'builds {git("log", "-1", "--format=%h %s", commit)} in {source} (once)', flush=True)
+    # Its ./dev installs and chooses the compiler that it was released with.
+    environment = {name: value for name, value in os.environ.items() if name not in ('CC', 'CXX')}
     with open(os.path.join(place, 'build.log'), 'w') as log:
-        for command in (['cmake', '--preset', 'release'], ['ninja', '-C', 'build', 'synod']):
-            if subprocess.run(command, cwd=source, stdout=log, stderr=log).returncode != 0:
-                raise Failed(f'{" ".join(command)} failed: {place}/build.log')
+        if subprocess.run(['./dev', 'build', 'release', 'synod'], cwd=source, env=environment, stdout=log, stderr=log).returncode != 0:
+            raise Failed(f'its ./dev build failed: {place}/build.log')
     shutil.copy(os.path.join(source, 'build', 'synod'), program + '.new')
     os.rename(program + '.new', program)
     git('worktree', 'remove', '--force', source)
@@ -195,7 +186,7 @@ class Scene:
         for server in self.servers:
             server.start()
         wait_until_served(self.servers)
-        self.old_rules = int(self.servers[0].mntr().get('zk_synod_rules', 1))
+        self.old_rules = int(self.servers[0].mntr()['zk_synod_rules'])
         self.load = Load(self.servers, self.seed, pause=0.002)
         self.watched = Watched(self.servers)
         self.client = connect(self.servers, auth_data=[('digest', 'super:secret')])
@@ -210,10 +201,7 @@ class Scene:
             for server in in_order(self.servers):
                 self.replace(server, self.new)
             self.whole('everything new again')
-            if self.old_rules < RULES_WITH_MEMBERS:
-                self.no_way_back()
-            else:
-                self.members_change_beside_the_release()
+            self.members_change_beside_the_release()
             print(f' {self.watched.check()}')
             print(f' {self.load.judge()}; {self.load.lost()} sessions lost', flush=True)
             self.digests_agree()
@@ -238,13 +226,11 @@ class Scene:
         server.synod = program
         server.start()
         wait_until_served([server], timeout=PATIENCE_SECONDS)
-        if program == self.new or self.old_rules >= RULES_WITH_MEMBERS:
-            wait_for(f'server {server.number} votes', server.votes, timeout=PATIENCE_SECONDS)
+        wait_for(f'server {server.number} votes', server.votes, timeout=PATIENCE_SECONDS)
 
     def end(self, server):
-        """SIGTERM. Release 0.1.0 just dies of it."""
         code = server.stop()
-        demand(code == 0 or server.synod == self.old, f'server {server.number} ended with {code}')
+        demand(code == 0, f'server {server.number} ended with {code}')
 
     def replace(self, server, program):
         led = server.leads()
@@ -282,22 +268,11 @@ class Scene:
                 return None
         return wait_for('reconfig', done, timeout=PATIENCE_SECONDS, interval=0.1)
 
-    def reconfig_is_refused(self, said_by, words):
-        """Through a server of this build; `said_by` tells why. Nothing to see where the release knows reconfig."""
-        if self.old_rules >= RULES_WITH_MEMBERS:
-            return
-        through = next(s for s in self.servers if s.synod == self.new)
-        answer = subprocess.run([self.new, 'zk', 'reconfig', '--remove', '3', '--auth', 'digest:super:secret', '--zk',
-                                 f'zk://{through.client}'], capture_output=True, text=True, timeout=60)
-        demand(answer.returncode != 0 and 'older release' in answer.stderr, f'reconfig said: {answer.stdout}{answer.stderr}')
-        demand(self.said(said_by, words, 0), f'server {said_by.number} does not say "{words}"')
-
     def forth(self):
         """The leader of the release stays the leader to the end; then one of this build leads with one of the release below."""
         one, two, last = in_order(self.servers)
         self.replace(one, self.new)
         demand(self.leader().synod == self.old, 'the leader is of the release')
-        self.reconfig_is_refused(one, 'the leader runs a release that does not support this')
         self.lose_disk(one)
         self.replace(two, self.new)
         demand(last.synod == self.old, 'one is of the release')
@@ -309,7 +284,6 @@ class Scene:
         leader = self.leader()
         demand(leader.synod == self.new, 'a leader of this build')
         demand(leader.mntr()['zk_synod_rules_agreed'] == str(self.old_rules), 'the rules of the release')
-        self.reconfig_is_refused(leader, 'upgrade it first')
         self.lose_disk(last)
         self.replace(last, self.new)
 
@@ -362,71 +336,6 @@ class Scene:
         for server in in_order(self.servers):
             self.replace(server, self.new)
 
-    def no_way_back(self):
-        began = time.time()
-        line = self.line_of_third()
-
-        def has_snapshot(server):
-            return any(os.path.getmtime(p) > began for p in server.files('snapshots/snapshot-*[0-9a-f]'))
-        self.reconfig(joining=line)  # the same members, and the log names their addresses now
-        follower = next(s for s in self.servers if not s.leads())
-        self.end(follower)
-        if has_snapshot(follower):
-            self.old_refuses(follower, 'its snapshot holds the change', 'the snapshot names no members')
-        else:
-            self.old_refuses(follower, 'its log holds the change', 'a slot holds no entry of a known kind')
-        self.leave_and_join()
-        self.goes_on('a member left and joined')
-        wait_for('a snapshot behind the change', lambda: has_snapshot(follower), timeout=2 * PATIENCE_SECONDS, interval=0.2)
-        self.end(follower)
-        self.old_refuses(follower, 'its snapshot holds the change', 'the snapshot names no members')
-        self.old_is_refused(follower)
-        self.all_old_at_once()
-
-    def old_refuses(self, server, what, words):
-        """It ends with a reason, and has changed nothing that would matter to this build."""
-        before = os.path.getsize(server.log)
-        server.synod = self.old
-        server.start()
-        wait_for(f'server {server.number} ends', lambda: server.process.poll() is not None, timeout=PATIENCE_SECONDS)
-        demand(server.process.returncode != 0, 'an error')
-        demand(self.said(server, words, before), f'the release did not say "{words}"')
-        self.start(server, self.new)
-        self.goes_on(f'the release refused server {server.number}: {what}')
-
-    def old_is_refused(self, server):
-        """With an empty disk there is nothing to misread, but for what others would say."""
-        server.kill()
-        aside = server.directory + '.aside'
-        os.rename(server.directory, aside)
-        os.makedirs(server.directory)
-        server.write_id()
-        before = os.path.getsize(server.log)
-        server.synod = self.old
-        server.start()
-        wait_for('the reason', lambda: self.said(server, "cannot read this ensemble's log", before),
-                 timeout=PATIENCE_SECONDS)
-        demand(not server.serves(), 'it does not serve')
-        server.kill()
-        shutil.rmtree(server.directory)
-        os.rename(aside, server.directory)
-        self.start(server, self.new)
-        self.goes_on(f'the release with an empty disk was refused as server {server.number}')
-
-    def all_old_at_once(self):
-        for server in self.servers:
-            server.kill()
-            server.synod = self.old
-            server.start()
-        for server in self.servers:
-            wait_for(f'server {server.number} ends', lambda s=server: s.process.poll() is not None, timeout=PATIENCE_SECONDS)
-            demand(server.process.returncode != 0, 'an error')
-        for server in self.servers:
-            server.synod = self.new
-            server.start()
-        wait_until_served(self.servers)
-        self.goes_on('all three were started as of the release, and then as of this build')
-
 
 def in_order(servers):
     """Followers first, the leader last: the fewest hand-overs."""
@@ -437,40 +346,30 @@ def upgrade_from(name, program, options):
     print(f'from {name} to {options.synod}, --seed {options.seed}', flush=True)
     new = os.path.abspath(options.synod)
 
-    def knows(command):
-        return subprocess.run([program, command, '--help'], capture_output=True, check=False).returncode == 0
-
     def run(script, *flags):
         code = subprocess.run([sys.executable, '-B', os.path.join(ROOT, 'test/system', script), '--synod', new,
                                '--old', program, *flags], check=False).returncode
         return 0 if code == 77 else code  # skipped without root
-    # The first two releases know too little of apps and jobs for the scene of a whole cluster.
-    codes = [play(Scene(program, new, options.seed)), upgrade_clusters(program, new) if knows('job') else 0]
-    if knows('rights'):
-        codes += [run('leave_midway.py', '--upgraded', number) for number in '12']
-    if not knows('ensemble'):  # these expect a release that lacks what 0.5.0 added
-        codes.append(run('etcd_api.py'))
-        if knows('rights'):
-            codes += [run('node_certificates.py'), run('pairs.py')]
-    return max(codes)
+    return max(play(Scene(program, new, options.seed)), upgrade_clusters(program, new),
+               *(run('leave_midway.py', '--upgraded', number) for number in '12'), run('pairs.py'))
 
 
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
     parser.add_argument('--old', help='a program of the release')
-    parser.add_argument('--from', dest='commit', help='a commit to build it from; else all releases of CHANGELOG.md, one by one')
+    parser.add_argument('--from', dest='commit', help='a commit to build it from; else that of the previous release')
     parser.add_argument('--seed', type=int, default=int.from_bytes(os.urandom(4), 'little'))
     options = parser.parse_args()
     if options.old:
         return upgrade_from(options.old, os.path.abspath(options.old), options)
     try:
-        commits = [options.commit] if options.commit else released_commits()
-        releases = [(commit[:12], released_program(commit)) for commit in commits]
+        commit = options.commit or previous_release()[1]
+        program = released_program(commit)
     except Failed as error:
         print(f'FAILED: {error}')
         return 1
-    return max([upgrade_from(name, program, options) for name, program in releases])
+    return upgrade_from(commit[:12], program, options)
 
 
 if __name__ == '__main__':

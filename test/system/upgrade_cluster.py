@@ -1,8 +1,8 @@
 """A whole cluster of a release becomes one of this build, and behaves as it did. `upgrade.py` runs this.
 
 First server by server, with the command lines that they had, while the tasks run on; then by `down` and `up`. Each
-time what was stored is there, no answer lacks a field, the release's own commands work, and whoever could change things
-still can.
+time what was stored is there, no answer lacks a field, the release's own commands work, and other users still cannot
+change anything.
 """
 import json
 import os
@@ -45,8 +45,6 @@ class Upgrade:
     def __init__(self, cluster: Cluster, old: str, new: str) -> None:
         self.c, self.old, self.new = cluster, old, new
         self.tls: ssl.SSLContext | None = None
-        self.changes = 0
-        self.was_open = subprocess.run([old, 'rights', '--help'], capture_output=True, check=False).returncode != 0
         if cluster.options.get('secure'):
             certificate = cluster.file()['tls']
             self.tls = ssl.create_default_context(cafile=certificate)
@@ -115,16 +113,14 @@ class Upgrade:
             return now['pid'] not in (0, process['pid']) and bool(health.get('ok'))
         wait_for(f'{process["id"]} of this build', is_back, 60, 0.5)
 
-    def another_user_changes(self) -> None:
-        """Without any proof: allowed up to 0.3.0 and denied since, and the upgrade changes neither."""
+    def another_user_is_denied(self) -> None:
         if self.tls or os.geteuid() != 0:
             return
-        self.changes += 1
         said = subprocess.run(['curl', '-sS', '--fail-with-body', '-X', 'PUT', '-H', 'Content-Type: application/json',
-                               '-d', json.dumps({'instances': 2 + self.changes % 2}),
+                               '-d', json.dumps({'instances': 3}),
                                self.url('services', '/v2/apps/web')], user=pwd.getpwnam('nobody').pw_uid,
                               capture_output=True, text=True, timeout=30, check=False)
-        demand((said.returncode == 0) == self.was_open, f'another user: {said.stdout}{said.stderr}')
+        demand(said.returncode != 0, f'another user: {said.stdout}{said.stderr}')
         self.tasks()
 
     def is_as_it_was(self, stored: list[object], answers: set[str]) -> None:
@@ -139,11 +135,11 @@ class Upgrade:
             output = self.c.run('logs', 'shop/api')
             demand('GET /' in output.stdout + output.stderr, 'the output of an app')
             demand('/' in self.c.run('exec', 'shop/api', '--', 'pwd').stdout, 'a command beside a task')
-            self.another_user_changes()
+            self.another_user_is_denied()
 
     def play(self) -> None:
         self.fill()
-        self.another_user_changes()
+        self.another_user_is_denied()
         tasks, stored, answers = self.tasks(), self.stored(), self.answers()
         install(self.new, self.c.synod)
         for process in self.c.file()['processes']:
@@ -155,9 +151,6 @@ class Upgrade:
         self.c.up()
         self.tasks()
         self.is_as_it_was(stored, answers)
-        status = self.c.run('status').stdout
-        demand(self.tls or not self.was_open or 'synod acl' in status or '--local' in status,
-               f'how to close it: {status}')
         print(' by down and up: the same', flush=True)
 
 

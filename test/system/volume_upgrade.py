@@ -1,5 +1,5 @@
-"""A secure cluster of 0.7.0 (--old DEB), with each kind of local volume and a backup repository, is upgraded,
-rolled back and upgraded again. Each release writes and moves data that the next one must find."""
+"""A secure cluster of the previous release (--old DEB), with each kind of local volume and a backup repository, is
+upgraded, rolled back and upgraded again. Each release writes and moves data that the next one must find."""
 import dataclasses
 import json
 import shutil
@@ -22,12 +22,6 @@ FILES = {'shop/db.1': 'data/f', 'shop/db.2': 'data/f', 'shop/named': '/data/f', 
          'site/main': '/data/f /anonymous/f /image/f /uploads/f'}
 
 
-def is_old(rig):
-    found = {one.startswith('0.7.') for one in versions(rig)}
-    demand(len(found) == 1, versions(rig))
-    return found.pop()
-
-
 class Data:
     """What was last written to all volumes."""
 
@@ -45,9 +39,7 @@ class Data:
 
     def renew(self, word):
         """Idle volumes get a user for that time."""
-        # 0.7.0 forgets where the volume of a deleted app is.
-        pin = [['hostname', 'IS', 'h3']] if is_old(self.rig) else []
-        self.rig.apply({**DELETED, 'constraints': pin}, user='ann')
+        self.rig.apply(DELETED, user='ann')
         self.compose('down', 'up -d')
         everything = {**FILES, 'shop/deleted': '/data/f', 'down/main': '/data/f'}
         for name, files in everything.items():
@@ -87,7 +79,7 @@ def set_up(rig, data):
 def change_release(rig, words, wanted):
     before = tasks(rig)
     rig.synod(f'cluster upgrade {words}', timeout=900)
-    demand(is_old(rig) == (wanted == 'old'), versions(rig))
+    demand(set(versions(rig)) == {wanted}, versions(rig))
     eventually(lambda: demand(tasks(rig) == before, f'the tasks were {before}, and are {tasks(rig)}'), 20)
 
 
@@ -128,18 +120,19 @@ def test(rig, check):
     data.renew('one')
     shutil.copy(new, f'{rig.laptop.root}/root/next.deb')
     rig.laptop.shell('dpkg -i --force-confold next.deb')
+    earlier, later = versions(rig)[0], rig.laptop.shell('dpkg-deb --field next.deb Version').strip()
 
-    check('the upgrade restarts no task', change_release, rig, 'next.deb', 'new')
+    check('the upgrade restarts no task', change_release, rig, 'next.deb', later)
     check('all volumes have their data', restarted_apps_have_their_data, rig, data, 'two')
     check('the backups of the old release restore', old_backups_restore, rig, data)
     check('a volume moves', move, rig)
     check('a backup succeeds', rig.synod, 'backups now', timeout=600)
 
-    check('the rollback restarts no task', change_release, rig, '--rollback', 'old')
+    check('the rollback restarts no task', change_release, rig, '--rollback', earlier)
     check('the old release finds all data', restarted_apps_have_their_data, rig, data, 'three')
     check('it moves a volume', move, rig)
 
-    check('the second upgrade restarts no task', change_release, rig, 'next.deb', 'new')
+    check('the second upgrade restarts no task', change_release, rig, 'next.deb', later)
     check('all volumes still have their data', restarted_apps_have_their_data, rig, data, 'four')
     check('new backups restore', new_backups_restore, rig, data)
 

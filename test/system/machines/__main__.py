@@ -71,7 +71,7 @@ def parse():
     days.add_argument('--rounds', type=int, default=2, help='of a random day')
     days.add_argument('--steps', action='append', type=steps, default=[], help='a day as a failure prints it')
     days.add_argument('--plain', action='store_true', help='seeds draw no features')
-    days.add_argument('--no-alerts', action='store_true', help='without Prometheus, as for a package of 0.7.0')
+    days.add_argument('--no-alerts', action='store_true', help='without Prometheus')
     days.add_argument('--verbose', action='store_true', help='print what happens, also if it is right')
     Software.add_flags(verbs.add_parser('prepare', help='only make the root of Debian, if it is missing'))
     up = of_session('up', 'start a cluster and a laptop')

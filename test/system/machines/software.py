@@ -8,7 +8,7 @@ import shutil
 import subprocess
 
 from namespaces import Unavailable
-from upgrade import released_commits, released_program, releases
+from upgrade import previous_release, released_program
 
 HERE = pathlib.Path(__file__).resolve().parent
 SOURCES = HERE.parents[2]
@@ -74,10 +74,12 @@ def make_package(program, folder, kind='deb', version=None, sources=SOURCES):
 
 
 def old_package(given, scratch):
-    """A package's path; or a release's version, or `last` for the previous one, as its own sources package it."""
+    """A package's path; or `last` for the previous release, as its own sources package it."""
     if given is None or os.path.exists(given):
         return given and os.path.abspath(given)
-    commit, folder = released_commits()[0] if given == 'last' else releases()[given], pathlib.Path(scratch, 'last')
+    if given != 'last':
+        raise FileNotFoundError(given)
+    commit, folder = previous_release()[1], pathlib.Path(scratch, 'last')
     folder.mkdir()
     subprocess.run(['tar', '-x'], input=subprocess.check_output(['git', 'archive', commit], cwd=SOURCES), cwd=folder,
                    check=True)
