@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A command for the masters succeeds once although its answer is lost and the next master must finish it.
-One for servers that are too old says so.
+An upgrade names the nodes that are too old for it.
 
     master_retries.py --synod build/synod
 """
@@ -53,7 +53,7 @@ def losing_first_answers(masters):
 
 @contextlib.contextmanager
 def lacking(route, address, renamed=(b'', b''), statuses=None):
-    """The server at this address, as a release without the route. With `statuses`, the route answers those first."""
+    """The server at this address, with a word `renamed`. The route answers `statuses` first, or else 404."""
     class Proxy(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             is_it = re.match(route, self.path)
@@ -75,21 +75,18 @@ def lacking(route, address, renamed=(b'', b''), statuses=None):
         proxy.shutdown()
 
 
-def old_servers_are_named(synod):
-    with Cluster(synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
-        with open(app := f'{cluster.directory}/web.json', 'w', encoding='utf-8') as file:
-            json.dump({'id': '/web', 'cmd': 'sleep 999'}, file)
-        scheduler = cluster.addresses('services')[0]
-        cluster.run('run', '--name', 'back', '--', 'sleep 999')
-        for route, command in (('applies', f'apply {app}'), ('plan/', f'plan {app}'), ('(nodes|drains)', 'drain a1'),
-                               ('routes', 'ingress hosts'), ('release', 'secret back /shop/key'),
-                               ('none', 'rollback back')):
-            with lacking(f'/synod/v1/{route}', scheduler, (b'rollback_instances', b'unknown')) as old, \
-                    lacking(f'/synod/v1/{route}', cluster.addresses('master')[0],
-                            (scheduler.encode(), old.encode())) as master:
-                done = subprocess.run([synod, *command.split(), '--master', master], capture_output=True, text=True,
-                                      timeout=120, check=False)
-                demand(f'`{command}` ({done.stderr.strip()}) names it', 'older than 0.7.0' in done.stderr, True)
+def an_upgrade_names_old_nodes(synod):
+    with Cluster(synod, coordinators=1, masters=1, agents=2, services=1) as cluster:
+        with open(package := f'{cluster.directory}/synod.deb', 'w', encoding='utf-8') as file:
+            file.write('!<arch>\ndebian-binary')
+        own = '.'.join(cluster.run('version').stdout.split()[1].split('.')[:2])
+        for minor, said in ('0.7', 'all nodes need 0.8.0 first'), ('0.8', 'only a cluster of'):
+            with lacking('$^', cluster.addresses('master')[0], (f'"{own}.'.encode(), f'"{minor}.'.encode())) as master:
+                done = subprocess.run([synod, 'cluster', 'upgrade', package, '--master', master], capture_output=True,
+                                      text=True, timeout=120, check=False)
+            demand(f'the refusal ({done.stderr.strip()})',
+                   (said in done.stderr, sorted(re.findall(r'a\d has 0.7', done.stderr))),
+                   (True, ['a1 has 0.7', 'a2 has 0.7'] if minor == '0.7' else []))
 
 
 def the_client_plans_what_the_scheduler_does_not(synod):
@@ -97,7 +94,7 @@ def the_client_plans_what_the_scheduler_does_not(synod):
         with open(file := f'{cluster.directory}/compose.yaml', 'w', encoding='utf-8') as out:
             out.write('services: {a: {image: box}}')
         scheduler = cluster.addresses('services')[0]
-        for statuses, is_planned in ([404], True), ([429, 429], True), ([413], True), ([422], False):
+        for statuses, is_planned in ([429, 429], True), ([413], True), ([422], False):
             with lacking('/synod/v1/projects/placement', scheduler, statuses=statuses) as busy, \
                     lacking('$^', cluster.addresses('master')[0], (scheduler.encode(), busy.encode())) as master:
                 done = subprocess.run([synod, 'plan', file, '--master', master], capture_output=True, text=True,
@@ -155,7 +152,7 @@ def main():
             except Failed as failure:
                 print(f'FAILED {check.__name__}: {failure}', flush=True)
                 failed = True
-    for check in old_servers_are_named, the_client_plans_what_the_scheduler_does_not:
+    for check in an_upgrade_names_old_nodes, the_client_plans_what_the_scheduler_does_not:
         check(synod)
         print(f'ok {check.__name__}', flush=True)
     return int(failed)

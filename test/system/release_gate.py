@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""New features wait for an agent of 0.6.0, also while it is unreachable, and for no agent of this release."""
+"""The master refuses an agent from before the previous release. New features wait for one of the previous release, also
+while it is unreachable, and for no agent of this release."""
 import argparse
 import contextlib
 import http.client
@@ -7,17 +8,10 @@ import json
 import os
 import signal
 import sys
-import urllib.error
 import urllib.request
 
 from cluster import Cluster, Failed, wait_for
 from dataplane_clients import demand
-
-NETWORK_VOLUME = {'id': 'shared', 'cmd': 'true', 'instances': 0, 'container': {'type': 'DOCKER', 'docker': {
-    'image': 'busybox', 'parameters': [{'key': 'mount', 'value': 'type=volume,target=/d,volume-opt=type=nfs,'
-                                        'volume-opt=o=addr=127.0.0.1,volume-opt=device=:/d'}]}}}
-MINIMUM = {'id': 'kept', 'cmd': 'true', 'instances': 0, 'minAvailable': 1}
-PLAIN = {'id': 'plain', 'cmd': 'true', 'instances': 0, 'priority': 10}
 
 
 def field(number, value):
@@ -25,59 +19,53 @@ def field(number, value):
     return bytes([number << 3, value]) if isinstance(value, int) else bytes([number << 3 | 2, len(value)]) + value
 
 
-def old_agent(master):
+def old_agent(master, release):
     """It subscribes, and then answers no ping."""
     connection = http.client.HTTPConnection(master, timeout=30)
-    versions = field(1, 4) + field(2, 1) + field(3, b'synod 0.6.0')
+    versions = field(1, 4) + field(2, 1) + field(3, b'synod ' + release) + field(4, release)
     call = field(1, versions) + field(2, 1) + field(10, field(1, field(1, b'old') + field(8, 1)))
     connection.request('POST', '/synod/v1/agent', call, {'Content-Type': 'application/x-protobuf'})
     answer = connection.getresponse()
-    demand(answer.status == 200, f'the agent is not admitted: {answer.status}')
+    demand(answer.status == 200, f'the agent gets no stream: {answer.status}')
     return contextlib.closing(answer)
 
 
-def refusal(address, path, body, method='PUT'):
-    request = urllib.request.Request(f'http://{address}{path}', json.dumps(body).encode(),
-                                     {'Content-Type': 'application/json'}, method=method)
-    try:
-        with urllib.request.urlopen(request, timeout=30):
-            return ''
-    except urllib.error.HTTPError as error:
-        return error.read().decode()
-    except OSError as error:
-        return str(error)
-
-
 def test(cluster):
-    master, scheduler = cluster.addresses('master')[0], cluster.addresses('services')[0]
+    master = cluster.addresses('master')[0]
 
-    def put(app):
-        return refusal(scheduler, f'/v2/apps/{app["id"]}?force=true', app)
+    def waits_for(release, why):
+        try:
+            with urllib.request.urlopen(f'http://{master}/synod/v1/release?all=true', timeout=30) as answer:
+                lowest = json.load(answer)
+        except OSError:
+            return False
+        return lowest['release'] == release and why in lowest['outdated']
 
     def unreachable():
         return [one for one in (cluster.try_status() or {}).get('agents', []) if one['state'] == 'unreachable']
 
-    def restart(role):
-        os.kill(cluster.of_role(role)[0]['pid'], signal.SIGKILL)
+    with old_agent(master, b'0.7.0') as stream:
+        demand(b'is older than 0.8.0' in (said := stream.read()), f'an agent of 0.7.0 is told {said}')
+    demand(len(cluster.status()['agents']) == 1, 'it was admitted')
+    print(' an agent of 0.7.0 is refused', flush=True)
 
-    with old_agent(master):
-        wait_for('the gate', lambda: 'a network volume waits until all nodes run 0.7.0' in put(NETWORK_VOLUME), 60, 0.2)
-        demand(not put(PLAIN), 'a feature of 0.6.0 waits')
+    with old_agent(master, b'0.8.0'):
+        wait_for('the gate', lambda: waits_for('0.8.0', 'runs an earlier release'), 60, 0.2)
     old, = wait_for('the loss of the old agent', unreachable, 60, 0.2)
-    for role in 'master', 'services':
-        restart(role)
-    wait_for('the gate of new leaders', lambda: 'is unreachable' in put(MINIMUM), 60, 0.2)
-    said = refusal(master, '/synod/v1/drains', {'agent_id': old['id'], 'deadline_ms': 1000}, 'POST')
-    demand('deadline waits' in said, f'the master does not wait: {said}')
-    print(' features wait for an unreachable agent of 0.6.0, through failovers', flush=True)
+    leader = cluster.of_role('master')[0]['pid']
+    os.kill(leader, signal.SIGKILL)
+    wait_for('another master', lambda: cluster.of_role('master')[0]['pid'] not in (0, leader))
+    wait_for('the gate of the new leader', lambda: waits_for('0.8.0', 'is unreachable'), 60, 0.2)
+    print(' features wait for an unreachable agent of 0.8.0, through a failover', flush=True)
 
+    wait_for('the new agent', lambda: any(one['state'] == 'active' for one in cluster.status()['agents']), 60, 0.2)
     agent = cluster.of_role('agent')[0]['pid']
     os.kill(agent, signal.SIGSTOP)
     try:
         wait_for('the silence of the new agent',
                  lambda: all(one['state'] != 'active' for one in cluster.status()['agents']), 60, 0.2)
         cluster.run('drain', old['id'], '--gone')
-        wait_for('the gate to open', lambda: not put(MINIMUM) and not put(NETWORK_VOLUME), 60, 0.2)
+        wait_for('the gate to open', lambda: waits_for('0.9.0', ''), 60, 0.2)
     finally:
         os.kill(agent, signal.SIGCONT)
     print(' they do not wait for a silent agent of this release', flush=True)

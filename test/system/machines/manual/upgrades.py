@@ -10,7 +10,7 @@ from dataplane_clients import address_of, kernel_state
 from machines.checks import demand, eventually
 from machines.clients import Client, ZooKeeper
 from machines.manual import advice, apps
-from machines.manual.cluster_upgrade import cluster_upgrade
+from machines.manual.cluster_upgrade import cluster_upgrade, release, tasks, versions
 from names_clients import ask, dataplane_pid
 
 RESOLVER = ('127.33.152.53', 53)
@@ -57,17 +57,23 @@ def upgrade(rig, page, machine, package):
     rig.wait_until_healthy()
 
 
+def up_with_the_old_release(rig, **nodes):
+    software = rig.software
+    rig.software = dataclasses.replace(software, package=software.old_package or software.package)
+    try:
+        rig.up(**nodes)
+    finally:
+        rig.software = software
+
+
 def rolling_upgrade(rig, page, check):
-    def tasks():
-        return {task['id'] for task in rig.ask('ps')['tasks'] if task['state'] == 'TASK_RUNNING'}
     new = rig.software.package
-    rig.software = dataclasses.replace(rig.software, package=rig.software.old_package or new)
-    rig.up()
+    up_with_the_old_release(rig)
     rig.apply(apps.WEB, {**apps.WEB, 'id': '/shop/plain', 'labels': {}, 'portDefinitions': [{'port': PLAIN}]},
               user='ann')
     rig[1].shell('synod cluster backup before')
     zookeeper = ZooKeeper(rig)
-    before, session, writer = tasks(), zookeeper.client.client_id, Client(zookeeper.put, 0.1)
+    before, session, writer = tasks(rig), zookeeper.client.client_id, Client(zookeeper.put, 0.1)
     with contextlib.ExitStack() as stack:
         callers = [rig.router.visit(node.number, lambda: calls_by_name(stack)) for node in rig.nodes]
         for node in rig.nodes:
@@ -86,10 +92,42 @@ def rolling_upgrade(rig, page, check):
     writer.stop()
     demand(set(writer.acknowledged) <= set(eventually(zookeeper.all)), 'acknowledged znodes are lost')
     demand(zookeeper.client.client_id == session, 'the client has lost its session')
-    demand(tasks() == before, f'the tasks were {before}, and are {tasks()}')
+    demand(tasks(rig) == before, f'the tasks were {before}, and are {tasks(rig)}')
     rig[3].shell('apt purge synod')
     demand(not kernel_state(*rig.router.on(3)), f'the purge left {kernel_state(*rig.router.on(3))}')
-    page.skip('cp -a', 'needs a task of 0.4.0')
 
 
-PARTS = rolling_upgrade, cluster_upgrade
+def an_old_executor_is_named(rig, page, package):
+    """Any program without the routes of 0.8.0 stands in for it."""
+    before = versions(rig)
+    rig[2].shell('cd /usr/bin; mv synod synod.real; cp sleep synod; '
+                 'systemd-run --unit old -p Type=exec -E MESOS_EXECUTOR_ID=shop_old.1 /usr/bin/synod 9999; '
+                 'mv synod.real synod')
+    said = rig.synod(f'cluster upgrade {package}', code=1, timeout=400)
+    demand(f'{rig[2]}: ' in said and said.count('task ') == said.count('task shop_old.1') > 0, said)
+    demand(': installing' not in said, said)
+    page.type(rig.laptop, 'synod cluster upgrade --cancel')
+    rig.laptop.copy(f'/root/{package}', rig[2])
+    demand('task shop_old.1' in (said := rig[2].shell(f'apt install ./{package}', code=100)), said)
+    demand(versions(rig) == before, f'the nodes have {versions(rig)}')
+    rig[2].shell('systemctl stop old')
+
+
+def there_and_back(rig, page, check):
+    """All commands are those of the old release."""
+    def leads_to(command, wanted):
+        rig.wait_until_healthy()
+        rig.laptop.shell(command, timeout=600)
+        demand(set(versions(rig)) == {wanted}, f'the nodes have {versions(rig)}')
+        eventually(lambda: demand(tasks(rig) == ran, f'the tasks were {ran}, and are {tasks(rig)}'), 20)
+        apps.web_answers(rig[2])
+    up_with_the_old_release(rig, control=1, workers=1)
+    rig.apply(apps.WEB, user='ann')
+    shutil.copy(rig.software.package, f'{rig.laptop.root}/root/synod_new.deb')
+    old, ran, package = versions(rig)[0], tasks(rig), release(rig.laptop, 91)
+    check('an executor from before 0.8.0 stops the upgrade', an_old_executor_is_named, rig, page, package)
+    check('the upgrade restarts no task', leads_to, page.command('synod cluster upgrade FILE', FILE=package), '91')
+    check('nor does its rollback', leads_to, page.command('synod cluster upgrade --rollback'), old)
+
+
+PARTS = rolling_upgrade, there_and_back, cluster_upgrade
