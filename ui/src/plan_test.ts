@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Version } from './data/shapes';
 import { againSaid, followsOf, goSaid, Planned } from './plan';
-import { faredSaid } from './parts/versions';
 
 const planned = (before: number, after: number, replaced: number, more: Partial<Planned> = {}): Planned => ({
   action: replaced ? 'replace' : 'scale',
@@ -31,7 +30,6 @@ test('the button counts', () => {
 });
 
 const day = 86_400_000;
-const now = 100 * day;
 const version = (number: number, at_ms: number, more: Partial<Version>): Version => ({
   version: '',
   number,
@@ -41,27 +39,6 @@ const version = (number: number, at_ms: number, more: Partial<Version>): Version
   runs: false,
   changes: [],
   ...more,
-});
-
-test('a version says how it fared, as far as that is known', () => {
-  const fared = (since: number, until: number, failures: number, ran = true) => ({
-    since_at_ms: since * day,
-    until_at_ms: until * day,
-    failures,
-    ran,
-  });
-  const said = (more: Partial<Version>) => faredSaid(version(3, 90 * day, more), now);
-  assert.equal(said({ runs: true, fared: fared(90, 0, 13) }), '13 failures since');
-  assert.equal(said({ runs: true, fared: fared(90, 0, 0) }), '10 d, no failure');
-  assert.equal(said({ fared: fared(90, 96, 0) }), '6 d, no failure');
-  assert.equal(said({ fared: fared(90, 96, 1) }), '6 d, 1 failure');
-  assert.equal(said({ fared: fared(90, 96, 0, false) }), 'never ran');
-  assert.equal(said({ fared: fared(90, 96, 4, false) }), 'never ran, 4 failures');
-  assert.equal(said({ runs: true, fared: fared(90, 0, 0, false) }), 'has not run yet');
-  // The scheduler that leads came later.
-  assert.equal(said({ fared: null }), '');
-  assert.match(said({ runs: true, fared: fared(95, 0, 2) }), /^2 failures since \d/);
-  assert.equal(said({ fared: fared(95, 96, 0) }), '');
 });
 
 test('who takes a value back that was there before is told so', () => {

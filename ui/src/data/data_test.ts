@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { wordsOf } from './ask';
 import { takeEvents } from './events';
-import { changeOf, View } from './polled';
 import { Change, Task } from './shapes';
 import { appOf, hasQuorum, Store } from './store';
 
@@ -111,27 +110,4 @@ test('refusals are told in their own words', () => {
   assert.equal(wordsOf(JSON.stringify({ message: 'Invalid JSON', details }), 422), 'cpus is too small, is empty');
   assert.equal(wordsOf('No leader elected\n', 503), 'No leader elected');
   assert.equal(wordsOf('', 500), 'HTTP status 500');
-});
-
-test('a master without a stream is understood', () => {
-  const running = {
-    ...task('web.1'),
-    framework_id: 'f',
-    framework: 'synod-services',
-    ports: [1],
-    used: { cpus: 0.1, mem: 5 },
-  };
-  const view = {
-    now_at_ms: 9,
-    coordinators: [],
-    masters: [],
-    agents: [{ id: 'S0', name: 'a1' }],
-    frameworks: [],
-    tasks: [running],
-    events: [{ at_ms: 1, kind: 'agent_unreachable', text: 'agent S0 is unreachable' }],
-  } as unknown as View;
-  const { set } = changeOf(view, null, []);
-  assert.equal(set.apps?.web.running, 1);
-  assert.deepEqual(set.used, { 'f/web.1': [0.1, 5] });
-  assert.equal(set.events?.['0'].text, 'agent a1 is unreachable');
 });

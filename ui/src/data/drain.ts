@@ -2,7 +2,6 @@
 import { act } from './ask';
 
 interface DrainPlan {
-  // Both are absent from the answers of release 0.6.0.
   moves?: { app: string; where: { text: string } }[];
   guarded?: { app: string; why: string; blocked: boolean }[];
   staying: { app: string; why: string }[];

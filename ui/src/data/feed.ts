@@ -1,11 +1,10 @@
 // Keeps the Store as the masters see the cluster: reads their stream of changes, and begins again where it ended.
-import { ask, inWords, Refused, wordsOf } from './ask';
+import { ask, inWords, Refused } from './ask';
 import { listen, pause, untilSeen } from './events';
-import { changeOf, View } from './polled';
-import { Change, Job, Me, WholeApp } from './shapes';
+import { Change, Me } from './shapes';
 import { Store } from './store';
 
-const polls_every_ms = 1000;
+const sign_in_retry_ms = 1000;
 const me_every_ms = 15_000;
 
 const stream = (store: Store) =>
@@ -13,25 +12,6 @@ const stream = (store: Store) =>
     store.signIn = '';
     store.apply(JSON.parse(data) as Change);
   });
-
-// Masters of an earlier release have no stream, and send others to the one that leads.
-const isOlder = (error: unknown) => error instanceof Refused && [307, 404].includes(error.status);
-
-// Their whole view is asked for every second.
-async function poll(store: Store): Promise<void> {
-  for (;;) {
-    const response = await fetch('/synod/v1/cluster', { cache: 'no-store' });
-    if (!response.ok) {
-      throw new Refused(response.status, wordsOf(await response.text(), response.status));
-    }
-    const view = (await response.json()) as View;
-    const services = await ask<{ apps: WholeApp[] }>('/synod/v1/services').catch(() => null);
-    const jobs = await ask<{ jobs: Job[] }>('/synod/v1/jobs').catch(() => null);
-    store.apply(changeOf(view, services?.apps ?? null, jobs?.jobs ?? []));
-    await pause(polls_every_ms);
-    await untilSeen();
-  }
-}
 
 // Who was signed in last.
 let viewer = '';
@@ -47,9 +27,8 @@ async function whoAmI(store: Store): Promise<void> {
     }
     store.me = me;
     viewer = name;
-  } catch (error) {
-    // They refuse by themselves what is not allowed.
-    store.me = isOlder(error) ? null : store.me;
+  } catch {
+    // The last answer stands: the masters refuse by themselves what is not allowed.
   }
 }
 
@@ -60,12 +39,7 @@ export async function follow(store: Store): Promise<never> {
     const before = store.number;
     try {
       void whoAmI(store).then(() => store.tell());
-      await stream(store).catch((error) => {
-        if (isOlder(error)) {
-          return poll(store);
-        }
-        throw error;
-      });
+      await stream(store);
     } catch (error) {
       if (document.hidden) {
         continue;
@@ -76,7 +50,7 @@ export async function follow(store: Store): Promise<never> {
       if (stranger) {
         store.signIn = inWords(error);
         store.tell();
-        await pause(polls_every_ms);
+        await pause(sign_in_retry_ms);
         continue;
       }
       // 502 and 503 come from a master that lives: none leads, or the one that did has just gone.

@@ -1,5 +1,4 @@
 // The shapes of what the masters answer (docs/formats/console.md, cluster-view.md), as far as the page shows them.
-// What an older master leaves out is optional.
 
 export interface Link {
   kind: string;
@@ -124,7 +123,6 @@ export interface AppStatus {
 }
 
 export interface App {
-  // App schedulers of 0.4.0 and earlier report neither.
   status?: AppStatus;
   last_deployment?: { state: string; reason: string; message: string } | null;
   name: string;
@@ -209,7 +207,6 @@ export interface Version {
   number: number;
   first: boolean;
   at_ms: number;
-  // Schedulers of earlier releases do not say it.
   by?: string;
   kind: string;
   runs: boolean;
@@ -329,7 +326,7 @@ export interface Job {
   last_failure_ms: number;
   skipped_ms: number;
   skipped_why: string;
-  // Its timetable rests. Schedulers of earlier releases do not say who lets it, nor why.
+  // Its timetable rests.
   pause?: { since_ms: number; by: string; why: string };
 }
 

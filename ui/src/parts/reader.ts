@@ -8,7 +8,6 @@ interface Piece {
   size: number;
   running: boolean;
   data: string;
-  // Agents of earlier releases do not say it.
   lines?: Time[];
 }
 

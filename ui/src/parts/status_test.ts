@@ -22,8 +22,7 @@ test('an app that is down and cannot be placed is unhealthy', () => {
 
 test('a version that is marked failed is not shown as having no failure', () => {
   const fared = { since_at_ms: 0, until_at_ms: 5000, ran: true, failures: 0 };
-  assert.equal(statusOf({ at_ms: 0, fared, mark: 'failed' } as Version, 9000), 'Failed');
-  assert.equal(statusOf({ at_ms: 0, fared } as Version, 9000), '5 s, no failure');
+  assert.equal(statusOf({ at_ms: 0, fared, mark: 'failed' } as Version), 'Failed');
 });
 
 test('the task of a failed run belongs to its job', () => {

@@ -4,42 +4,13 @@ import { goingBack, rollBack } from '../actions';
 import { placeOfApp } from '../data/rights';
 import { Version, WholeApp } from '../data/shapes';
 import { fieldSaid } from '../plan';
-import { age, capital, fully, plural, when } from '../words';
+import { capital, fully, when } from '../words';
 import { onlyScales } from './last_change';
 import { Act } from './marks';
 import { whoSaid } from './page';
 import { Column, plain, Table } from './table';
 
-// "13 failures since", "6 d, no failure", "never ran": what is not known is not said.
-export function faredSaid(version: Version, now: number): string {
-  const { fared } = version;
-  if (!fared) {
-    return '';
-  }
-  const failures = fared.failures === 0 ? 'no failure' : plural(fared.failures, 'failure');
-  const isWhole = fared.since_at_ms <= version.at_ms;
-  if (!fared.ran) {
-    const never = version.runs ? 'has not run yet' : 'never ran';
-    return fared.failures === 0 ? never : `${never}, ${failures}`;
-  }
-  if (version.runs && fared.failures > 0) {
-    return `${failures} since${isWhole ? '' : ` ${when(fared.since_at_ms, now)}`}`;
-  }
-  // Of one that began before all that is known only its end was seen.
-  return isWhole || version.runs
-    ? `${age((fared.until_at_ms || now) - fared.since_at_ms)}, ${failures}`
-    : fared.failures > 0
-      ? `${failures} at its end`
-      : '';
-}
-
-// The scheduler's mark; those of 0.4.0 and earlier only count failures.
-export function statusOf(version: Version, now: number): string {
-  return version.mark === undefined ? faredSaid(version, now) : capital(version.mark);
-}
-
-const hasFailed = (version: Version): boolean =>
-  version.mark === undefined ? (version.fared?.failures ?? 0) > 0 : version.mark === 'failed';
+export const statusOf = (version: Version): string => capital(version.mark ?? '');
 
 const Changes = ({ version }: { version: Version }) => (
   <Fragment>
@@ -65,7 +36,7 @@ function WayTo({ app, version }: { app: WholeApp; version: Version }) {
   }
   const name = `v${version.number}`;
   const text = `Rolls ${app.name} back to its definition of ${fully(version.at_ms)}`;
-  return hasFailed(version) ? (
+  return version.mark === 'failed' ? (
     <Act
       small
       label="Roll back"
@@ -104,7 +75,7 @@ export function Versions({ app, now }: { app: WholeApp; now: number }) {
         class="keys"
         columns={columns}
         rows={plain(versions, (v) => v.version)}
-        stamp={(v) => `${new Date(now).toDateString()} ${statusOf(v, now)}`}
+        stamp={(v) => `${new Date(now).toDateString()} ${statusOf(v)}`}
         cells={(v) => [
           v.runs ? <b>v{v.number}</b> : `v${v.number}`,
           <span>
@@ -113,13 +84,13 @@ export function Versions({ app, now }: { app: WholeApp; now: number }) {
               {' '}
               {v.by ? `${whoSaid(v.by)}, ` : ''}
               {when(v.at_ms, now)}
-              {statusOf(v, now) && `, ${statusOf(v, now)}`}
+              {statusOf(v) && `, ${statusOf(v)}`}
             </small>
           </span>,
           <span class="soft">{v.by ? whoSaid(v.by) : '-'}</span>,
           <time title={fully(v.at_ms)}>{when(v.at_ms, now)}</time>,
-          <span class={hasFailed(v) ? 'trouble' : 'soft'} title={v.mark_message}>
-            {statusOf(v, now)}
+          <span class={v.mark === 'failed' ? 'trouble' : 'soft'} title={v.mark_message}>
+            {statusOf(v)}
           </span>,
           <WayTo app={app} version={v} />,
         ]}

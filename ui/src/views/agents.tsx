@@ -76,7 +76,6 @@ function Actions({ agent, store, small }: { agent: Agent; store: Store; small?: 
   return drain;
 }
 
-// An older master has only a note.
 function reasonOf(agent: Agent, now: number) {
   if (agent.why) {
     return <Because why={agent.why} now={now} />;

@@ -7,7 +7,7 @@ import { isCompleted, limitSaid, memoryLimitOf, memorySaid } from '../data/kinds
 import { need, projectOf } from '../data/listed';
 import { placeOfApp } from '../data/rights';
 import { App, Instance, WholeApp } from '../data/shapes';
-import { appOf, Store } from '../data/store';
+import { Store } from '../data/store';
 import { calledAt, definitionOf, keepsData } from '../definitions';
 import { Lanes, Mark } from '../parts/lanes';
 import { Act, Because, Crumb, Hand, Instances, Waiting, Way } from '../parts/marks';
@@ -27,7 +27,6 @@ import { TrialPanel } from '../parts/trial';
 import { Versions } from '../parts/versions';
 import { to } from '../route';
 import { amount, capital, lastOf, mebibytes, plural, since, when } from '../words';
-import { Tasks } from './agents';
 import { running, servicesId } from './overview';
 import { marksOf } from './past';
 
@@ -344,13 +343,11 @@ export function AppView({ store, name }: { store: Store; name: string }) {
   );
   const app = asked.value?.apps.find((one) => one.name === name);
   if (!app) {
-    // Masters of an earlier release know its tasks only.
-    const tasks = [...store.rows.tasks].filter(([, task]) => asked.status === 404 && appOf(task.name) === name);
     const gone = asked.value ? `there is no app ${name}` : asked.trouble;
     return (
       <Fragment>
         <h1>{name}</h1>
-        {tasks.length > 0 ? <Tasks store={store} tasks={tasks} /> : <Waiting what="the app" trouble={gone} />}
+        <Waiting what="the app" trouble={gone} />
         <Hand>{`synod explain ${name}`}</Hand>
       </Fragment>
     );

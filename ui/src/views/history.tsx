@@ -22,15 +22,6 @@ const halves: [string, string][] = [
   ['apps', 'Apps'],
 ];
 
-// What an older master remembers is looked through here.
-function fromStore(store: Store, text: string, half: string): Happening[] {
-  const word = text.toLowerCase();
-  return store
-    .events()
-    .filter((event) => (!half || event.half === half) && event.text.toLowerCase().includes(word))
-    .sort((a, b) => b.at_ms - a.at_ms || b.number - a.number);
-}
-
 export function History({ store, text, half }: { store: Store; text: string; half: string }) {
   const now = store.now();
   const query = new URLSearchParams({ limit: '100', ...(text && { text }), ...(half && { half }) }).toString();
@@ -51,11 +42,7 @@ export function History({ store, text, half }: { store: Store; text: string; hal
       (error) => setOlder((old) => ({ ...old, trouble: inWords(error) })),
     );
   };
-  const known = first.value
-    ? first.value.events
-    : first.status === 404 || first.status === 307
-      ? fromStore(store, text, half)
-      : [];
+  const known = first.value?.events ?? [];
   // New events push some of the first page into the second.
   const seen = new Set(known.map((event) => event.number));
   const events = [...known, ...mine.events.filter((event) => !seen.has(event.number))];
