@@ -13,6 +13,7 @@
 #include "platform/base/text/strings.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -85,7 +86,7 @@ Status mount_share(const std::vector<std::string>& words) {
 int mount_share_main(const std::vector<std::string>& arguments) {
   const Status done = mount_share(arguments);
   if (!done.ok()) {
-    fmt::print(stderr, "{}\n", done.error().message);
+    stdio::println(stderr, "{}", done.error().message);
   }
   return done.ok() ? exit_success : exit_failed;
 }

@@ -13,6 +13,7 @@
 #include "platform/machine/posix/descriptor.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
+#include "server/config/print.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
@@ -64,7 +65,7 @@ int connect_port_main(const std::vector<std::string>& arguments) {
       ::_exit(exit_success);  // the other thread may still wait for input
     }
   }
-  fmt::print(stderr, "the task accepts no connection on port {}\n", arguments[0]);
+  stdio::println(stderr, "the task accepts no connection on port {}", arguments[0]);
   return exit_failed;
 }
 
@@ -79,12 +80,12 @@ int debug_config_main(const std::vector<std::string>& arguments) {
   if (!target.ok()) {
     return fail("debug", target.error());
   }
-  fmt::print("{}\n", json::to_string(
-                         containerizer::debug_config(*target, {arguments[1],
-                                                               arguments[2],
-                                                               arguments[3] == "tty",
-                                                               {arguments.begin() + 4, dashes},
-                                                               {dashes + 1, arguments.end()}})));
+  stdio::println(
+      "{}", json::to_string(containerizer::debug_config(*target, {arguments[1],
+                                                                  arguments[2],
+                                                                  arguments[3] == "tty",
+                                                                  {arguments.begin() + 4, dashes},
+                                                                  {dashes + 1, arguments.end()}})));
   return exit_success;
 }
 

@@ -17,6 +17,7 @@
 #include "orchestration/services/apply/prune.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -129,7 +130,7 @@ class Applier {
         return fail("apply", Error{ErrorCode::unsupported, "--detach is not possible: " + why});
       }
       if (steps.size() > 1) {
-        fmt::print(stderr, " warning: this apply stops if the command does: {}\n", why);
+        stdio::println(stderr, " warning: this apply stops if the command does: {}", why);
       }
       return std::nullopt;
     }
@@ -141,8 +142,8 @@ class Applier {
     if (!flags_.detaches) {
       return follow_apply(session_, target_, options_, id, steps, kept);
     }
-    fmt::print("{}\n", options_.as_json() ? json::to_string(*apply)
-                                          : as_typed(" accepted   follow: synod wait " + id));
+    stdio::println("{}", options_.as_json() ? json::to_string(*apply)
+                                            : as_typed(" accepted   follow: synod wait " + id));
     return exit_success;
   }
 
@@ -201,7 +202,7 @@ class Applier {
         }
       }
     }
-    fmt::print("{}", options_.as_json() ? "" : notes);
+    stdio::print("{}", options_.as_json() ? "" : notes);
     return {};
   }
 
@@ -251,9 +252,9 @@ class Applier {
     if (!stored.ok()) {
       return fail("apply", rejection_of_job(job, stored.error()));
     }
-    fmt::print("{}\n", options_.as_json()
-                           ? json::to_string(*stored)
-                           : fmt::format(" {}: applied from {}", job.name(), job.file->path));
+    stdio::println("{}", options_.as_json()
+                             ? json::to_string(*stored)
+                             : fmt::format(" {}: applied from {}", job.name(), job.file->path));
     return exit_success;
   }
 

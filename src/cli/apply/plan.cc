@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdio>
 
 #include "cli/apply/file_commands.h"
 #include "cli/apply/line_diff.h"
@@ -18,6 +17,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
@@ -106,10 +106,10 @@ Json without_file_texts(const Json& field) {
 
 void print_file_diffs(const Json& app) {
   for (const Json& file : app["files"].items()) {
-    fmt::print("    file {}\n", http::printable(file["path"].as_string()));
+    stdio::println("    file {}", http::printable(file["path"].as_string()));
     for (const std::string& line :
          line_diff(file["before"].as_string(), file["after"].as_string())) {
-      fmt::print("      {}\n", http::printable(line));
+      stdio::println("      {}", http::printable(line));
     }
   }
 }
@@ -137,7 +137,7 @@ void print(const Json& app) {
   std::printf("%s", rows.empty() ? "" : table(rows).c_str());
   print_file_diffs(app);
   if (!app["kept"].items().empty()) {
-    fmt::print("   {}\n", kept_in_words(app));
+    stdio::println("   {}", kept_in_words(app));
   }
   for (const Json& warning : app["warnings"].items()) {
     std::printf("   warning: %s\n", std::string(warning.as_string()).c_str());
@@ -267,7 +267,7 @@ int show_plan(const Json& planned, Json apps, const std::vector<std::string>& fi
     for (const Json& app : apps.items()) {
       print(app);
     }
-    fmt::print("{}", prune_lines(planned["pruned"], false));
+    stdio::print("{}", prune_lines(planned["pruned"], false));
     if (changes != 0) {
       std::string command = "synod apply";
       for (const std::string& file : files) {

@@ -12,6 +12,7 @@
 #include "network/routing/issuer.h"
 #include "orchestration/services/apply/prune.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -120,10 +121,10 @@ Result<Json> plan_specs(Session& session, const Target& target, const std::vecto
   for (const Json* list : {&of_apps["apps"], &of_jobs["jobs"], &of_routes["routes"]}) {
     for (const Json& one : list->items()) {
       if (one["guessed"].as_bool()) {
-        fmt::print(stderr,
-                   " warning: {}: its file has neither cpus nor mem any more, so it counts as "
-                   "partial and removes no field. Say which it is with --partial or --complete\n",
-                   one["name"].as_string());
+        stdio::println(stderr,
+                       " warning: {}: its file has neither cpus nor mem any more, so it counts as "
+                       "partial and removes no field. Say which it is with --partial or --complete",
+                       one["name"].as_string());
       }
       all.push(one);
     }

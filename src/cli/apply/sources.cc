@@ -16,6 +16,7 @@
 #include "platform/base/text/strings.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -113,7 +114,7 @@ Result<std::shared_ptr<const SpecFile>> read_with_variables(
   auto text = substitute_variables(to_utf8(saved), variables);
   if (variables.empty()) {
     if (!text.ok()) {
-      fmt::print(stderr, " warning: {}: {}\n", path, text.error().message);
+      stdio::println(stderr, " warning: {}: {}", path, text.error().message);
     }
     text = saved;
   }
@@ -198,7 +199,7 @@ std::string SetFlags::set_of(Session& session, const Spec& spec) const {
 void warn_of_ignored_fields(const std::vector<Spec>& specs) {
   for (const Spec& spec : specs) {
     for (const std::string& line : ignored_field_lines(spec)) {
-      fmt::print(stderr, " warning: {}\n", line);
+      stdio::println(stderr, " warning: {}", line);
     }
   }
 }

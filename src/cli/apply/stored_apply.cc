@@ -13,6 +13,7 @@
 #include "network/routing/issuer.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -32,8 +33,8 @@ class ApplyFollower {
     for (std::size_t i = 0; i < steps.size() && exit == exit_success; ++i) {
       exit = follow_step(i, steps[i], steps.size() > 1 || prunes);
       if (state() == "paused" && step()["state"].as_string() == "pending") {
-        fmt::print(options_.as_json() ? stderr : stdout, " {} waits for the promotion\n",
-                   steps[i].front().name());
+        stdio::println(options_.as_json() ? stderr : stdout, " {} waits for the promotion",
+                       steps[i].front().name());
         tell_rest();
         return exit_success;
       }
@@ -80,7 +81,7 @@ class ApplyFollower {
       // Most of these waits are for one write.
     } while (waiting.elapsed() < Duration::millis(100) ? session_.wait(Duration::millis(10))
                                                        : waiting.goes_on());
-    fmt::print(stderr, " {}: {}; it continues\n", id_, waiting.how_it_ended());
+    stdio::println(stderr, " {}: {}; it continues", id_, waiting.how_it_ended());
     return waiting.exit_code();
   }
 
@@ -99,8 +100,8 @@ class ApplyFollower {
       print_warning_field(warning.as_string());
     }
     if (step()["unready"].as_bool()) {
-      fmt::print(stderr, " warning: {0} is unchanged, and not ready: {1}\n", specs.front().name(),
-                 as_typed("synod explain " + specs.front().name()));
+      stdio::println(stderr, " warning: {0} is unchanged, and not ready: {1}", specs.front().name(),
+                     as_typed("synod explain " + specs.front().name()));
       return exit_success;
     }
     const int shown = show_step(specs.front());
@@ -119,18 +120,18 @@ class ApplyFollower {
 
   int show_step(const Spec& first) {
     if (first.is_route) {
-      fmt::print("{}\n", options_.as_json()
-                             ? json::to_string(first.json)
-                             : fmt::format(" {}: applied from {}",
-                                           routing::typed_name(first.name()), first.file->path));
+      stdio::println("{}", options_.as_json()
+                               ? json::to_string(first.json)
+                               : fmt::format(" {}: applied from {}",
+                                             routing::typed_name(first.name()), first.file->path));
     } else if (first.is_job && options_.as_json()) {
       const std::string path =
           "/v1/jobs/" + http::percent_encode(job_id_of(first.name())) + "?embed=schedules";
-      fmt::print("{}\n",
-                 json::to_string(
-                     change_jobs(session_, target_, "GET", path, {}).value_or(Json::object())));
+      stdio::println("{}",
+                     json::to_string(
+                         change_jobs(session_, target_, "GET", path, {}).value_or(Json::object())));
     } else if (first.is_job) {
-      fmt::print(" {}: applied from {}\n", first.name(), first.file->path);
+      stdio::println(" {}: applied from {}", first.name(), first.file->path);
     } else if (is_ensemble(first)) {
       return follow_ensemble(session_, target_, options_, first.name());
     } else {
@@ -162,8 +163,8 @@ class ApplyFollower {
       return exit;
     }
     if (state() == "paused" && prunes) {
-      fmt::print(options_.as_json() ? stderr : stdout,
-                 " nothing is pruned until the promotion: {}\n", as_typed("synod wait " + id_));
+      stdio::println(options_.as_json() ? stderr : stdout,
+                     " nothing is pruned until the promotion: {}", as_typed("synod wait " + id_));
     } else if (state() == "succeeded" && prunes) {
       for (const Json& one : last_["pruned"].items()) {
         kept.push(one);
@@ -182,12 +183,13 @@ class ApplyFollower {
                            ? Json()
                            : call_applies(session_, target_, "GET", "/" + id_).value_or({});
     std::FILE* to = options_.as_json() ? stderr : stdout;
-    fmt::print(to, "{}", progress_lines(apply));
+    stdio::print(to, "{}", progress_lines(apply));
     if (apply.is_null() || apply["state"].as_string() == "running") {
-      fmt::print(to, "{}\n",
-                 as_typed(fmt::format(" the cluster applies the rest   follow: synod wait {0}   "
-                                      "stop: synod apply --cancel {0}",
-                                      id_)));
+      stdio::println(
+          to, "{}",
+          as_typed(fmt::format(" the cluster applies the rest   follow: synod wait {0}   "
+                               "stop: synod apply --cancel {0}",
+                               id_)));
     }
   }
 
@@ -221,11 +223,12 @@ int cancel_apply(const ChangeOptions& options, const std::string& id) {
     return fail("apply", apply.error(), "synod status");
   }
   const std::string_view state = (*apply)["state"].as_string();
-  fmt::print("{}", options.as_json() ? json::to_string(*apply) + "\n"
-                   : state == "cancelled"
-                       ? fmt::format(" {} is cancelled; a deployment that has begun continues\n{}",
-                                     id, progress_lines(*apply))
-                       : fmt::format(" {} has already ended: {}\n", id, state));
+  stdio::print("{}",
+               options.as_json() ? json::to_string(*apply) + "\n"
+               : state == "cancelled"
+                   ? fmt::format(" {} is cancelled; a deployment that has begun continues\n{}", id,
+                                 progress_lines(*apply))
+                   : fmt::format(" {} has already ended: {}\n", id, state));
   return exit_success;
 }
 
@@ -249,8 +252,8 @@ std::string progress_lines(const Json& apply) {
 }
 
 void print_pruned(Session& session, const Target& target, const Json& pruned, bool as_json) {
-  fmt::print("{}", as_json ? json::to_string(Json::object({{"pruned", pruned}})) + "\n"
-                           : prune_lines(pruned, true));
+  stdio::print("{}", as_json ? json::to_string(Json::object({{"pruned", pruned}})) + "\n"
+                             : prune_lines(pruned, true));
   std::vector<std::string> ended;
   for (const Json& one : pruned.items()) {
     const std::string id(one["id"].as_string());

@@ -8,6 +8,7 @@
 #include "cli/apps/validate.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -114,7 +115,7 @@ int validate_files(const std::vector<std::string>& arguments, OtherFormat& other
       std::fprintf(stderr, "%s\n", std::string(error["message"].as_string()).c_str());
     }
     for (const Json& warning : report.warnings.items()) {
-      fmt::print(stderr, " warning: {}\n", warning.as_string());
+      stdio::println(stderr, " warning: {}", warning.as_string());
     }
     if (ok) {
       std::fputs(fmt::format(" {} is valid: {}\n", path, fmt::join(report.names, ", ")).c_str(),

@@ -12,6 +12,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -223,12 +224,12 @@ int wait_for_one(Session& session, const Target& target, Waiting& waiting, const
       waiting.tell(name, last.state, last.message);
     }
   } while (!last.has_succeeded && waiting.goes_on());
-  fmt::print("{}\n", as_json ? json::to_string(Json::object({{"name", name},
-                                                             {"state", last.state},
-                                                             {"message", last.message},
-                                                             {"conditions", last.conditions}}))
-                             : fmt::format(" {}: {}{}{}", name, last.state,
-                                           last.message.empty() ? "" : ": ", last.message));
+  stdio::println("{}", as_json ? json::to_string(Json::object({{"name", name},
+                                                               {"state", last.state},
+                                                               {"message", last.message},
+                                                               {"conditions", last.conditions}}))
+                               : fmt::format(" {}: {}{}{}", name, last.state,
+                                             last.message.empty() ? "" : ": ", last.message));
   return !last.has_succeeded   ? waiting.exit_code()
          : *last.has_succeeded ? exit_success
                                : exit_failed;

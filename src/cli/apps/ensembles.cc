@@ -16,6 +16,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 
@@ -113,7 +114,7 @@ class EnsembleCommand {
       rows.push_back({std::string(one["name"].as_string()), std::string(one["state"].as_string()),
                       voters_of(one), std::string(one["connect"].as_string())});
     }
-    fmt::print("{}", as_json_ ? json::to_pretty_string(*all) + "\n" : table(rows));
+    stdio::print("{}", as_json_ ? json::to_pretty_string(*all) + "\n" : table(rows));
     return exit_success;
   }
 
@@ -147,7 +148,7 @@ class EnsembleCommand {
       return fail(command_, sent.error());
     }
     if (!query.empty() && (*sent)["members"].items().size() == 1 && !as_json_) {
-      fmt::print(" {} has one member, so it stops for a moment\n", name_);
+      stdio::println(" {} has one member, so it stops for a moment", name_);
     }
     return wait_until_healthy();
   }
@@ -178,7 +179,7 @@ class EnsembleCommand {
       const auto ensemble = call("GET");
       if (ensemble.ok() ? (*ensemble)["adoption"].is_null()
                         : ensemble.error().code == ErrorCode::not_found) {
-        fmt::print(" the coordinators hold the cluster's state\n");
+        stdio::println(" the coordinators hold the cluster's state");
         return wait_until_deleted(force);
       }
       const std::string why = ensemble.ok() ? std::string((*ensemble)["message"].as_string())
@@ -212,7 +213,7 @@ class EnsembleCommand {
       const bool gives_up = force && waiting.elapsed() > agents_patience;
       const auto ensemble = gives_up ? call("DELETE", {}, "?force=true") : call("GET");
       if (!ensemble.ok() && ensemble.error().code == ErrorCode::not_found) {
-        fmt::print(" {} was deleted\n", name_);
+        stdio::println(" {} was deleted", name_);
         return exit_success;
       }
       const std::string why = ensemble.ok() ? std::string((*ensemble)["message"].as_string())
@@ -222,7 +223,7 @@ class EnsembleCommand {
       waiting.tell(name_, text, text);
     } while (waiting.goes_on());
     if (!force && !session_.interrupted()) {
-      fmt::print(stderr, " {}: an agent has not confirmed the deletion; {}\n", name_, advice);
+      stdio::println(stderr, " {}: an agent has not confirmed the deletion; {}", name_, advice);
     }
     return stopped_waiting(waiting);
   }
@@ -283,14 +284,14 @@ class EnsembleCommand {
   }
 
   int stopped_waiting(const Waiting& waiting) const {
-    fmt::print(stderr, " {}: {}; the change continues: {}\n", name_, waiting.how_it_ended(),
-               as_typed("synod ensemble show " + name_));
+    stdio::println(stderr, " {}: {}; the change continues: {}", name_, waiting.how_it_ended(),
+                   as_typed("synod ensemble show " + name_));
     return waiting.exit_code();
   }
 
   void print(const Json& ensemble) {
     if (as_json_) {
-      return fmt::print("{}\n", json::to_pretty_string(ensemble));
+      return stdio::println("{}", json::to_pretty_string(ensemble));
     }
     std::string host;
     for (std::string rest = name_; !rest.empty(); rest = services::core::group_of(rest)) {
@@ -307,25 +308,25 @@ class EnsembleCommand {
       }
       hosts.insert(member["host"].as_string());
     }
-    fmt::print(" {}: {}: {}\n connect: {}synod:2181 from tasks, or {}\n{}", name_,
-               ensemble["state"].as_string(), cause_of(ensemble), host,
-               ensemble["connect"].as_string(), table(rows));
+    stdio::print(" {}: {}: {}\n connect: {}synod:2181 from tasks, or {}\n{}", name_,
+                 ensemble["state"].as_string(), cause_of(ensemble), host,
+                 ensemble["connect"].as_string(), table(rows));
     if (std::ranges::any_of(hosts,
                             [&](auto one) { return !one.empty() && hosts.count(one) > 1; })) {
-      fmt::print(" warning: members share a machine, and would fail together\n");
+      stdio::println(" warning: members share a machine, and would fail together");
     }
     if (const std::string_view why = ensemble["refusal"].as_string(); !why.empty()) {
-      fmt::print(" a member cannot start: {}\n", why);
+      stdio::println(" a member cannot start: {}", why);
     }
     if (const std::string advice = recovery_advice(ensemble); !advice.empty()) {
-      fmt::print(" {}\n", advice);
+      stdio::println(" {}", advice);
     }
     if (ensemble["adoption"]["phase"].as_string() == "adopted") {
-      fmt::print(" it holds the cluster's state\n");
+      stdio::println(" it holds the cluster's state");
     }
     for (const Json& one : ensemble["adoption"]["coordinators"].items()) {
-      fmt::print(" coordinator {} at {}: {}\n", one["id"].as_int(), one["address"].as_string(),
-                 one["role"].as_string());
+      stdio::println(" coordinator {} at {}: {}", one["id"].as_int(), one["address"].as_string(),
+                     one["role"].as_string());
     }
   }
 

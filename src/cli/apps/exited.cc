@@ -6,6 +6,7 @@
 #include "orchestration/services/view/instances.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -21,14 +22,15 @@ int wait_for_start(Session& session, const Target& target, const ChangeOptions& 
       return fail(options.command, started.error(), "synod logs " + name);
     }
     if (*started) {
-      fmt::print(options.as_json() ? stderr : stdout, " started {}\n", fmt::join(instances, ", "));
+      stdio::println(options.as_json() ? stderr : stdout, " started {}",
+                     fmt::join(instances, ", "));
       return exit_success;
     }
     if (const json::Value& status = (*app)["status"]; !options.as_json()) {
       waiting.tell(name, status["reason"].as_string(), std::string(status["message"].as_string()));
     }
   } while (waiting.goes_on());
-  fmt::print(stderr, " {} is still starting: {}\n", name, waiting.how_it_ended());
+  stdio::println(stderr, " {} is still starting: {}", name, waiting.how_it_ended());
   return waiting.exit_code();
 }
 

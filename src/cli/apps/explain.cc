@@ -17,6 +17,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
@@ -310,8 +311,8 @@ int explain_app(Session& session, const Target& target, const Named& named, bool
               after_failures(*app).c_str());
   tell_status(*app);
   if (!scaling.is_null()) {
-    fmt::print(" autoscale: {}: {}\n", scaling["reason"].as_string(),
-               scaling["message"].as_string());
+    stdio::println(" autoscale: {}: {}", scaling["reason"].as_string(),
+                   scaling["message"].as_string());
   }
   tell_notes(*app, instance);
   tell_name(session, target, named.app);

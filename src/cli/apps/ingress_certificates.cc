@@ -8,6 +8,7 @@
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -47,7 +48,7 @@ int list_ingress_certificates(Session& session, const Target& target, bool as_js
   if (const std::string_view problem = (*all)["problem"].as_string(); !problem.empty()) {
     warnings += fmt::format(" warning: {}\n", problem);
   }
-  fmt::print("{}{}", rows.size() == 1 ? " no host has a certificate\n" : table(rows), warnings);
+  stdio::print("{}{}", rows.size() == 1 ? " no host has a certificate\n" : table(rows), warnings);
   return exit_success;
 }
 
@@ -62,7 +63,7 @@ int retry_certificate_order(Session& session, const Target& target, const std::s
                               : response.error(),
                 "synod ingress certificates");
   }
-  fmt::print(" {} is ordered again; see: synod ingress certificates\n", host);
+  stdio::println(" {} is ordered again; see: synod ingress certificates", host);
   return exit_success;
 }
 

@@ -15,6 +15,7 @@
 #include "platform/http/message.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 
@@ -454,8 +455,8 @@ int JobCommand::pause_or_resume() {
   if (const Status set = enable_schedule(session_, target_, name(), resumes); !set.ok()) {
     return told(set.error());
   }
-  fmt::print(" {}: its schedule is {}\n", name(),
-             resumes ? "resumed" : "paused; active runs continue");
+  stdio::println(" {}: its schedule is {}", name(),
+                 resumes ? "resumed" : "paused; active runs continue");
   return exit_success;
 }
 

@@ -14,6 +14,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
@@ -145,8 +146,8 @@ int end_named(Session& session, const Target& target, const std::string& typed,
                   Error{ErrorCode::not_found, "there is no app, job or task \"" + typed + "\""},
                   "synod kill " + named->task_id);
     }
-    fmt::print(stderr, " warning: {} is taken for the task {}; use `kill` for tasks\n", typed,
-               named->task_id);
+    stdio::println(stderr, " warning: {} is taken for the task {}; use `kill` for tasks", typed,
+                   named->task_id);
   }
   if (named->kind == Named::Kind::job) {
     return fail("kill", Error{ErrorCode::invalid_argument, named->name + " is a job"},
@@ -154,9 +155,10 @@ int end_named(Session& session, const Target& target, const std::string& typed,
   }
   if (named->kind == Named::Kind::app) {
     if (typed_command("kill") == "kill") {
-      fmt::print(stderr,
-                 " warning: `kill APP` deletes the app, as `delete` does. To keep it, use `stop`, "
-                 "`restart` or `kill APP.N`\n");
+      stdio::println(
+          stderr,
+          " warning: `kill APP` deletes the app, as `delete` does. To keep it, use `stop`, "
+          "`restart` or `kill APP.N`");
     }
     const int exit = end_app(session, target, named->app, how);
     if (exit == exit_success) {

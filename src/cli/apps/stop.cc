@@ -1,8 +1,6 @@
 // `synod stop`, `synod start`: an app rests, with all that is known of it, and serves again.
 #include <fmt/format.h>
 
-#include <cstdio>
-
 #include "cli/apps/change.h"
 #include "cli/apps/exited.h"
 #include "cli/apps/unreachable_tasks.h"
@@ -12,6 +10,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/session.h"
 
@@ -30,7 +29,7 @@ std::string count_in_words(std::int64_t count) {
 void print_unchanged(const ChangeOptions& change, const std::string& name, const std::string& why) {
   const Json view =
       Json::object({{"state", "succeeded"}, {"app", name}, {"message", name + " " + why}});
-  fmt::print("{}\n", change.as_json() ? json::to_string(view) : " " + name + " " + why);
+  stdio::println("{}", change.as_json() ? json::to_string(view) : " " + name + " " + why);
 }
 
 int for_each_app(const std::vector<std::string>& arguments, const std::string& command,

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "orchestration/services/core/names.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -65,7 +66,7 @@ void warn_of_unreachable_tasks(Session& session, const Target& target,
   }
   std::fflush(stdout);
   for (const std::string& warning : unreachable_task_warnings(view->json, names)) {
-    fmt::print(stderr, " warning: {}\n", warning);
+    stdio::println(stderr, " warning: {}", warning);
   }
 }
 

@@ -6,6 +6,7 @@
 #include "server/config/commands.h"
 #include "server/config/context_file.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -29,7 +30,7 @@ void print_contexts(bool as_json) {
   if (as_json) {
     print_json(json::Value::object({{"contexts", listed}}));
   } else {
-    fmt::print("{}", rows.size() == 1 ? " there are no contexts\n" : table(rows));
+    stdio::print("{}", rows.size() == 1 ? " there are no contexts\n" : table(rows));
   }
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "platform/base/text/strings.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -50,8 +51,8 @@ int print_summary(int exit_code) {
     for (const std::string_view line : text::fields(summary.text, "\n")) {
       messages.push(std::string(text::trim(line)));
     }
-    fmt::print(
-        summary.output, "{}\n",
+    stdio::println(
+        summary.output, "{}",
         json::to_string(summary.fields.set("exit_code", exit_code).set("messages", messages)));
   }
   return exit_code;

@@ -10,6 +10,7 @@
 #include "platform/access/rights.h"
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -84,7 +85,8 @@ Status keep_namespace_users(Session& session, const Target& target) {
     json::Value limits = json::Value::object({{"place", place}, {"run_as", used["user"]}});
     if (with_images.contains(place)) {
       limits.set("root", true);
-      fmt::print(" {} gets root=yes, so that its images keep their users and their data\n", place);
+      stdio::println(" {} gets root=yes, so that its images keep their users and their data",
+                     place);
     }
     SYNOD_TRY(ask_rights(session, target, "POST", "/synod/v1/rights/limits", limits));
   }

@@ -7,6 +7,7 @@
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -34,21 +35,21 @@ std::string with_commas(const json::Value& list) {
 
 void print_winning_rule(const json::Value& found) {
   if (found.find("app") != nullptr) {
-    fmt::print(" app       {}{}\n", found["app"].as_string().substr(1),
-               found["blocked"].as_bool() ? ", but a label blocks it" : "");
+    stdio::println(" app       {}{}", found["app"].as_string().substr(1),
+                   found["blocked"].as_bool() ? ", but a label blocks it" : "");
   } else {
-    fmt::print(" rule      route:{}, rules[{}] {}\n", found["route"].as_string().substr(1),
-               found["rule"].as_int(), found["rule_name"].as_string());
+    stdio::println(" rule      route:{}, rules[{}] {}", found["route"].as_string().substr(1),
+                   found["rule"].as_int(), found["rule_name"].as_string());
   }
   if (!found["groups"].items().empty()) {
-    fmt::print(" gateway   {}\n", with_commas(found["groups"]));
+    stdio::println(" gateway   {}", with_commas(found["groups"]));
   }
   if (found.find("redirect") != nullptr) {
-    fmt::print(" redirect  {}\n", found["redirect"].as_string());
+    stdio::println(" redirect  {}", found["redirect"].as_string());
   }
   for (const json::Value& one : found["backends"].items()) {
-    fmt::print(
-        " backend   {}:{}{}, {}\n", one["app"].as_string().substr(1), one["port"].as_int(),
+    stdio::println(
+        " backend   {}:{}{}, {}", one["app"].as_string().substr(1), one["port"].as_int(),
         found["target"].as_string(),
         one["fallback"].as_bool() ? "fallback" : fmt::format("weight {}", one["weight"].as_int()));
   }
@@ -66,7 +67,7 @@ int delete_route(Session& session, const Target& target, const std::string& type
       !done.ok()) {
     return fail("kill", done.error(), "synod ingress routes");
   }
-  fmt::print(" {} is deleted\n", typed);
+  stdio::println(" {} is deleted", typed);
   return exit_success;
 }
 

@@ -5,6 +5,7 @@
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
@@ -41,14 +42,14 @@ int alerts_main(const std::vector<std::string>& arguments) {
   }
   const json::Value& status = *answer;
   if (options.output == "json") {
-    fmt::print("{}\n", json::to_pretty_string(status));
+    stdio::println("{}", json::to_pretty_string(status));
   } else if (status["url"].as_string().empty()) {
-    fmt::print(" no webhook is set\n");
+    stdio::println(" no webhook is set");
   } else {
-    fmt::print(" webhook  {}, after {} s\n{}", status["url"].as_string(),
-               status["delay_s"].as_int(), condition_lines(status["firing"]));
+    stdio::print(" webhook  {}, after {} s\n{}", status["url"].as_string(),
+                 status["delay_s"].as_int(), condition_lines(status["firing"]));
     if (!status["failure"].as_string().empty()) {
-      fmt::print(" failing  {}\n", status["failure"].as_string());
+      stdio::println(" failing  {}", status["failure"].as_string());
     }
   }
   return exit_success;

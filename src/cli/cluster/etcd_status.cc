@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <cstdio>
 #include <cstdlib>
 
 #include "server/calls/rights_client.h"
@@ -10,6 +9,7 @@
 #include "server/config/content.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/session/etcd_usage.h"
 
 namespace synod::cli {
@@ -156,14 +156,14 @@ std::optional<int> report_etcd(const std::string& command, const TargetOptions& 
     print_json(report);
   } else {
     for (const json::Value& one : report["members"].items()) {
-      fmt::print(" member   {} is {}  {}\n", one["name"].as_string(), one["state"].as_string(),
-                 one["url"].as_string());
+      stdio::println(" member   {} is {}  {}", one["name"].as_string(), one["state"].as_string(),
+                     one["url"].as_string());
     }
-    fmt::print(" etcd     {}\n", report["usage"].as_string());
+    stdio::println(" etcd     {}", report["usage"].as_string());
     for (const json::Value& one : problems) {
-      fmt::print(" problem  {}\n", one.as_string());
+      stdio::println(" problem  {}", one.as_string());
     }
-    fmt::print(" health   {}\n", problems.empty() ? "Healthy" : "Degraded");
+    stdio::println(" health   {}", problems.empty() ? "Healthy" : "Degraded");
   }
   return !report["quorum"].as_bool()                ? exit_unreachable
          : command == "doctor" && !problems.empty() ? exit_failed

@@ -10,6 +10,7 @@
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -76,11 +77,11 @@ int watch_objects(Session& session, const Target& target, const GetFlags& flags,
     }
     if (flags.target.output == "json") {
       for (const json::Value& one : changed) {
-        fmt::print("{}\n", json::to_string(one));
+        stdio::println("{}", json::to_string(one));
       }
     } else {
       const std::string text = object_table(changed);
-      fmt::print("{}", text.substr(is_first ? 0 : text.find('\n') + 1));
+      stdio::print("{}", text.substr(is_first ? 0 : text.find('\n') + 1));
     }
     if (std::fflush(stdout) != 0 || !session.wait(Duration::seconds(1))) {
       return exit_success;
@@ -90,7 +91,7 @@ int watch_objects(Session& session, const Target& target, const GetFlags& flags,
     } else if (next.error().code == ErrorCode::permission_denied) {
       return fail("get", next.error());
     } else if (!session.interrupted()) {
-      fmt::print(stderr, "synod get: {}; retrying\n", next.error().message);
+      stdio::println(stderr, "synod get: {}; retrying", next.error().message);
     }
   }
 }
@@ -129,12 +130,12 @@ int get_main(const std::vector<std::string>& arguments) {
     return fail("get", {ErrorCode::not_found, "nothing matches \"" + given.words.back() + "\""});
   }
   if (given.target.output == "json") {
-    fmt::print("{}\n", json::to_pretty_string(json::Value::object({{"objects", *objects}})));
+    stdio::println("{}", json::to_pretty_string(json::Value::object({{"objects", *objects}})));
     return exit_success;
   }
-  fmt::print("{}", objects->empty() ? " there are none\n" : object_table(*objects));
+  stdio::print("{}", objects->empty() ? " there are none\n" : object_table(*objects));
   if (objects->size() == 1) {
-    fmt::print("{}", condition_lines(objects->front()["conditions"]));
+    stdio::print("{}", condition_lines(objects->front()["conditions"]));
   }
   return exit_success;
 }

@@ -15,6 +15,7 @@
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/config/port_ranges.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 
@@ -228,7 +229,7 @@ int watch_tasks(Session& session, const Target& target, const std::vector<std::s
                read.error().code == ErrorCode::not_found) {
       return fail("ps", read.error());
     } else if (!session.interrupted()) {
-      fmt::print(stderr, "synod ps: {}; retrying\n", read.error().message);
+      stdio::println(stderr, "synod ps: {}; retrying", read.error().message);
     }
   }
 }

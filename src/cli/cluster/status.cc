@@ -18,6 +18,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 #include "server/session/etcd_usage.h"
@@ -192,7 +193,7 @@ void print_agents(const ClusterView& view) {
   }
   for (const auto& [state, alike] : listed) {
     if (alike > alike_max) {
-      fmt::print(" agents   {} more {}: {}\n", alike - alike_max, state, as_typed("synod nodes"));
+      stdio::println(" agents   {} more {}: {}", alike - alike_max, state, as_typed("synod nodes"));
     }
   }
 }

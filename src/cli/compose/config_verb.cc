@@ -9,6 +9,7 @@
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 #include "platform/yaml/yaml.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -90,7 +91,7 @@ class ConfigVerb final : public ComposeVerb {
     SYNOD_TRY_ASSIGN(OpenProject open, open_called_project(call));
     SYNOD_TRY_ASSIGN(const compose::Translation translation, translate_for_any_cluster(open));
     for (const std::string& warning : warnings_of(open, translation)) {
-      fmt::print(stderr, " warning: {}\n", warning);
+      stdio::println(stderr, " warning: {}", warning);
     }
     if (const auto chosen = with_dependencies(open, call.project.services); !chosen.empty()) {
       std::erase_if(open.project.model.member("services").children,
@@ -103,7 +104,7 @@ class ConfigVerb final : public ComposeVerb {
       return print_file(open.project);
     }
     for (const std::string& name : names_in(open.project)) {
-      fmt::print("{}\n", name);
+      stdio::println("{}", name);
     }
     return exit_success;
   }
@@ -146,7 +147,7 @@ class ConfigVerb final : public ComposeVerb {
         file.set(key, value);
       }
     }
-    fmt::print("{}", format_ == "json" ? json::to_pretty_string(file) + "\n" : to_yaml(file));
+    stdio::print("{}", format_ == "json" ? json::to_pretty_string(file) + "\n" : to_yaml(file));
     return exit_success;
   }
 

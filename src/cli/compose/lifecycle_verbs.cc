@@ -14,6 +14,7 @@
 #include "orchestration/compose/deployed/containers.h"
 #include "orchestration/compose/service.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -100,8 +101,8 @@ class BuildVerb final : public ComposeVerb {
         continue;
       }
       if (!compose::is_built(service, open.site().is_stack)) {
-        fmt::print(stderr, " warning: {} is not built, because a stack runs its `image`\n",
-                   service.key);
+        stdio::println(stderr, " warning: {} is not built, because a stack runs its `image`",
+                       service.key);
         continue;
       }
       SYNOD_TRY(build_image(session, target, open, with_flags(service, open), is_quiet_));

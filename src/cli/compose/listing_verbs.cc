@@ -14,6 +14,7 @@
 #include "orchestration/services/view/instances.h"
 #include "platform/base/text/strings.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -93,7 +94,7 @@ void print_column(const Json::Array& rows, const char* member) {
   std::set<std::string_view> printed = {""};
   for (const Json& row : rows) {
     if (printed.insert(row[member].as_string()).second) {
-      fmt::print("{}\n", row[member].as_string());
+      stdio::println("{}", row[member].as_string());
     }
   }
 }
@@ -101,7 +102,7 @@ void print_column(const Json::Array& rows, const char* member) {
 void print_cells(const std::vector<std::vector<std::string>>& cells) {
   const std::string lines = table(cells);
   for (const std::string_view line : text::fields(lines, "\n")) {
-    fmt::print("{}\n", text::trim(line));
+    stdio::println("{}", text::trim(line));
   }
 }
 
@@ -132,7 +133,7 @@ void print_by_template(std::string_view format, Json::Array rows) {
   constexpr std::string_view as_table = "table ";
   if (!format.starts_with(as_table)) {
     for (const Json& row : rows) {
-      fmt::print("{}\n", render_row(format, row).value_or(""));
+      stdio::println("{}", render_row(format, row).value_or(""));
     }
     return;
   }
@@ -206,7 +207,7 @@ class PsVerb final : public ComposeVerb {
       print_columns(rows, {"Name", "Image", "Service", "Status", "Ports"});
     } else {
       for (const Json& row : rows) {
-        fmt::print("{}\n", json::to_string(row));
+        stdio::println("{}", json::to_string(row));
       }
     }
   }
@@ -244,9 +245,9 @@ class PortVerb final : public ComposeVerb {
           continue;
         }
         if (!one.only_on.empty()) {
-          fmt::print(stderr, " warning: this address is on the node {}, not here\n", one.only_on);
+          stdio::println(stderr, " warning: this address is on the node {}, not here", one.only_on);
         }
-        fmt::print("{}:{}\n", one.host, one.port);
+        stdio::println("{}:{}", one.host, one.port);
         return exit_success;
       }
     }
@@ -280,7 +281,7 @@ class LsVerb final : public ComposeVerb {
     } else if (format_ == "table") {
       print_columns(rows, {"Name", "Status", "Group"});
     } else {
-      fmt::print("{}\n", json::to_string(rows));
+      stdio::println("{}", json::to_string(rows));
     }
     return exit_success;
   }

@@ -8,6 +8,7 @@
 #include "orchestration/compose/scalars.h"
 #include "platform/base/text/base64.h"
 #include "platform/base/text/strings.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -54,7 +55,7 @@ Result<std::string> refresh_secret(Session& session, const DeployedProject& proj
     SYNOD_TRY_ASSIGN(StoredSecret stored, compare_secret(session, project.target, path, value));
     if (stored.revision.empty()) {
       SYNOD_TRY_ASSIGN(stored.revision, store_secret(session, project.target, path, value));
-      fmt::print(" the secret {} was changed\n", path);
+      stdio::println(" the secret {} was changed", path);
     }
     return name + "=" + stored.revision;
   }
@@ -103,8 +104,8 @@ void add_start(Session& session, const DeployedProject& project, const DeployedS
   if (const auto edits = refresh_mounted_files(session, project, service); edits.ok()) {
     request->changes.set("/" + service.app, *edits);
   } else {
-    fmt::print(stderr, " warning: {} keeps its configs and secrets: {}\n", service.service,
-               edits.error().message);
+    stdio::println(stderr, " warning: {} keeps its configs and secrets: {}", service.service,
+                   edits.error().message);
   }
 }
 

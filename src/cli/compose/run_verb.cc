@@ -16,6 +16,7 @@
 #include "orchestration/compose/normalize.h"
 #include "orchestration/compose/service.h"
 #include "orchestration/containerizer/session.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -58,7 +59,7 @@ class RunVerb final : public ComposeVerb {
     const std::string app = open.group + "/" + compose::id_of(name);
     Result<int> exit = start(call, open, extended, name);
     if (detaches_ && exit.ok() && *exit == exit_success) {
-      fmt::print("{}\n", app.substr(1));
+      stdio::println("{}", app.substr(1));
       return exit;
     }
     Session session;  // the first one stays interrupted

@@ -9,6 +9,7 @@
 #include "cli/projects/operation.h"
 #include "cli/projects/remove.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -24,11 +25,11 @@ class RemoveVerb final : public ComposeVerb {
   Result<int> run(const ComposeCall& call) override {
     SYNOD_TRY_ASSIGN(const std::vector<std::string> names, removable(call));
     if (names.empty()) {
-      fmt::print(" no service is stopped\n");
+      stdio::println(" no service is stopped");
       return exit_success;
     }
     if (!is_forced_) {
-      fmt::print(stderr, " remove {}? [y/N] ", fmt::join(names, ", "));
+      stdio::print(stderr, " remove {}? [y/N] ", fmt::join(names, ", "));
       if (const int answer = std::getchar(); answer != 'y' && answer != 'Y') {
         return exit_success;
       }
@@ -106,7 +107,7 @@ class PushVerb final : public ComposeVerb {
       }
       if (const Status pushed = push_image(session, open, service, is_quiet_); !pushed.ok()) {
         SYNOD_TRY(ignores_failures_ && !session.interrupted() ? Status() : pushed);
-        fmt::print(stderr, " warning: {}\n", pushed.error().message);
+        stdio::println(stderr, " warning: {}", pushed.error().message);
       }
     }
     return exit_success;
@@ -129,9 +130,9 @@ class VersionVerb final : public ComposeVerb {
     if (format_ != "pretty" && format_ != "json") {
       return Error{ErrorCode::invalid_argument, "--format is pretty or json"};
     }
-    fmt::print("{}\n", is_short_           ? SYNOD_VERSION
-                       : format_ == "json" ? R"({"version":")" SYNOD_VERSION R"("})"
-                                           : "Synod Compose version " SYNOD_VERSION);
+    stdio::println("{}", is_short_           ? SYNOD_VERSION
+                         : format_ == "json" ? R"({"version":")" SYNOD_VERSION R"("})"
+                                             : "Synod Compose version " SYNOD_VERSION);
     return exit_success;
   }
 

@@ -9,6 +9,7 @@
 #include "platform/access/digest.h"
 #include "server/calls/services_client.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -35,10 +36,10 @@ class UploadProgress {
     }
     shown_at_ = lane_.now();
     const std::string bar(20 * done_ / std::max(total_, done_), '#');
-    fmt::print(stderr, " uploading {} [{:<20}] {} of {}{}", name_, bar, megabytes(done_),
-               megabytes(total_), is_terminal_ ? "\x1b[K\r" : "\n");
+    stdio::print(stderr, " uploading {} [{:<20}] {} of {}{}", name_, bar, megabytes(done_),
+                 megabytes(total_), is_terminal_ ? "\x1b[K\r" : "\n");
   }
-  void clear() const { fmt::print(stderr, "{}", is_terminal_ ? "\x1b[K" : ""); }
+  void clear() const { stdio::print(stderr, "{}", is_terminal_ ? "\x1b[K" : ""); }
 
  private:
   ports::Lane& lane_;
@@ -167,8 +168,8 @@ Status Upload::send(const Target& target) {
         put_content(session_, target, group_, object().digest, content::to_text(index_));
     if (answer.ok() && (*answer)["missing"].items().empty()) {
       if (const std::int64_t copies = (*answer)["copies"].as_int(); sent_ != 0) {
-        fmt::print(stderr, " uploaded {}: {}, stored on {} node{}\n", name_, megabytes(sent_),
-                   copies, copies == 1 ? "" : "s");
+        stdio::println(stderr, " uploaded {}: {}, stored on {} node{}", name_, megabytes(sent_),
+                       copies, copies == 1 ? "" : "s");
       }
       sent_ = 0;
       return {};

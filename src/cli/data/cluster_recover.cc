@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <map>
 #include <sstream>
 
@@ -14,6 +13,7 @@
 #include "server/config/commands.h"
 #include "server/config/content.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/typed.h"
 #include "server/config/zoo_config_file.h"
@@ -119,7 +119,7 @@ Status check_is_newest(Session& session, const Target& target, const std::string
                              own.applied, own.last)};
   }
   for (const auto& [host, progress] : others) {
-    fmt::print("{} answers, and is not ahead of this node (slot {}).\n", host, progress.applied);
+    stdio::println("{} answers, and is not ahead of this node (slot {}).", host, progress.applied);
   }
   return {};
 }
@@ -162,8 +162,8 @@ Result<int> found_again_at(Session& session, const NodePaths& paths, const std::
   flags.path =
       zkclient::parse_connect_string(installed_zk(session.machine().disk())).value_or({}).path;
   flags.overlay = overlay.empty() ? "off" : overlay;
-  fmt::print(" if this is interrupted: synod join --first {} --secure --overlay {}\n", address,
-             flags.overlay);
+  stdio::println(" if this is interrupted: synod join --first {} --secure --overlay {}", address,
+                 flags.overlay);
   SYNOD_TRY(session.machine().disk().remove(paths.node_file));
   SYNOD_TRY(session.machine().disk().remove(paths.zoo_config));
   SYNOD_TRY(create_secure_cluster(session, flags, paths));

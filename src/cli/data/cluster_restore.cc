@@ -21,6 +21,7 @@
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
@@ -164,8 +165,9 @@ class ClusterRestore {
     const json::Value survivors =
         backup_.manifest["local"].as_bool() ? json::Value::object() : surviving_agents(state);
     for (const auto& [id, host] : survivors.members()) {
-      fmt::print(" awaits   {}, which still runs; no new volume is created until it joins again\n",
-                 host.as_string());
+      stdio::println(
+          " awaits   {}, which still runs; no new volume is created until it joins again",
+          host.as_string());
     }
     if (awaits_nodes_) {
       std::puts(

@@ -16,6 +16,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -104,7 +105,7 @@ Status remove_by_name(Session& session, const Target& target, const VolumeFlags&
     const std::string instance(row["instance"].as_string());
     if (row["state"].as_string() == "missing" && flags.yes) {
       SYNOD_TRY(remove_stored_volume(session, target, agent_id, "volumes/" + name));
-      fmt::print(" the missing volume {} on {} will be created empty\n", name, flags.agent);
+      stdio::println(" the missing volume {} on {} will be created empty", name, flags.agent);
       return {};
     }
     if (!instance.empty() && row["state"].as_string() != "missing") {
@@ -116,9 +117,9 @@ Status remove_by_name(Session& session, const Target& target, const VolumeFlags&
       SYNOD_TRY_ASSIGN(
           const json::Value marked,
           remove_stored_volume(session, target, agent_id, is_directory ? name : "volumes/" + name));
-      fmt::print(" {} is no longer used; {} {}\n", name, flags.agent,
-                 marked["copy"].as_string() == "deleting" ? "deletes it when it is back"
-                                                          : "keeps its files");
+      stdio::println(" {} is no longer used; {} {}", name, flags.agent,
+                     marked["copy"].as_string() == "deleting" ? "deletes it when it is back"
+                                                              : "keeps its files");
       return {};
     }
     if (!flags.yes) {

@@ -12,6 +12,7 @@
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/base/text/utc.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -78,14 +79,14 @@ Result<std::vector<std::string>> markers_for(Session& session, const Target& tar
                       : !app["labels"][services::restore_command_label].as_string().empty()) {
       markers.push_back(services::restore_marker(dumped));
     } else {
-      fmt::print(stderr, " {}\n", torn_files_warning(dumped));
+      stdio::println(stderr, " {}", torn_files_warning(dumped));
     }
   }
   for (const json::Value& other : manifest["other_writers"].items()) {
     if (origin == "/" + name) {
-      fmt::print(stderr, " {}\n",
-                 other_writer_warning(std::string(other.as_string()), name,
-                                      !manifest["consistent"].as_bool()));
+      stdio::println(stderr, " {}",
+                     other_writer_warning(std::string(other.as_string()), name,
+                                          !manifest["consistent"].as_bool()));
     }
   }
   return markers;

@@ -7,6 +7,7 @@
 #include "cli/client/waiting.h"
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -71,7 +72,7 @@ void print_replicated(const json::Value& rows) {
     }
   }
   if (lines.size() > 1) {
-    fmt::print("\n{}", table(lines));
+    stdio::print("\n{}", table(lines));
   }
 }
 
@@ -109,13 +110,13 @@ Status change_replication(Session& session, const Target& target, const json::Va
       }
     }
     if (request["replicate"] == json::Value(false)) {
-      fmt::print(" {} is no longer replicated\n", name);
+      stdio::println(" {} is no longer replicated", name);
     } else if (!was_deleted) {
-      fmt::print(" {}\n", http::printable(fmt::format(
-                              "{}: the primary copy is on {}, and the standby on {}", name,
-                              row["primary"].as_string(), row["standby"].as_string())));
+      stdio::println(" {}", http::printable(fmt::format(
+                                "{}: the primary copy is on {}, and the standby on {}", name,
+                                row["primary"].as_string(), row["standby"].as_string())));
       if (row["redundant"].as_bool() && !row["message"].as_string().empty()) {
-        fmt::print(" {}\n", state_in_words(row));
+        stdio::println(" {}", state_in_words(row));
       }
     }
   }

@@ -16,6 +16,7 @@
 #include "server/calls/rights_client.h"
 #include "server/config/content.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -115,36 +116,37 @@ Status show_schedule(const json::Value& schedule, WallTime now, const std::strin
   } else {
     const std::string_view cron = schedule["cron"].as_string();
     const std::string_view zone = schedule["time_zone"].as_string();
-    fmt::print(" {}, kept for {}\n",
-               cron.empty() ? "every " + age_in_words(schedule["every_s"].as_int() * 1000)
-                            : fmt::format("at \"{}\" ({})", cron,
-                                          zone.empty() ? "UTC" : zone.substr(0, zone.find(','))),
-               age_in_words(schedule["keep_s"].as_int() * 1000));
+    stdio::println(" {}, kept for {}",
+                   cron.empty()
+                       ? "every " + age_in_words(schedule["every_s"].as_int() * 1000)
+                       : fmt::format("at \"{}\" ({})", cron,
+                                     zone.empty() ? "UTC" : zone.substr(0, zone.find(','))),
+                   age_in_words(schedule["keep_s"].as_int() * 1000));
     for (const auto& [field, words] :
          {std::pair("repository", "to"),
           {"running_on", "running now on"},
           {"verify_problem", "warning: the backups were not verified:"},
           {"retention_problem", "warning: old backups were not removed:"}}) {
       if (!schedule[field].as_string().empty()) {
-        fmt::print(" {} {}\n", words, schedule[field].as_string());
+        stdio::println(" {} {}", words, schedule[field].as_string());
       }
     }
     for (const auto& [place, bytes] : schedule["quotas"].members()) {
-      fmt::print(" quota of {}: {}\n", place == "/" ? "each namespace" : place,
-                 state_size_in_words(bytes));
+      stdio::println(" quota of {}: {}", place == "/" ? "each namespace" : place,
+                     state_size_in_words(bytes));
     }
     for (const auto& [host, problem] : schedule["node_problems"].members()) {
-      fmt::print(" warning: the last backup on {} failed: {}\n", host, problem.as_string());
+      stdio::println(" warning: the last backup on {} failed: {}", host, problem.as_string());
     }
     for (const auto& [path, what] : schedule["unprotected"].members()) {
-      fmt::print(" warning: {} has data without a backup: {}\n", path, what.as_string());
+      stdio::println(" warning: {} has data without a backup: {}", path, what.as_string());
     }
     if (const json::Value& at = schedule["verified_at_ms"];
         !at.is_null() && schedule["verify_problem"].as_string().empty()) {
-      fmt::print(" read back {} ago\n",
-                 age_in_words(std::max<std::int64_t>(now.millis - at.as_int(), 0)));
+      stdio::println(" read back {} ago",
+                     age_in_words(std::max<std::int64_t>(now.millis - at.as_int(), 0)));
     }
-    fmt::print("{}", table(rows));
+    stdio::print("{}", table(rows));
   }
   std::fflush(stdout);
   return problems.empty() ? Status() : Error{ErrorCode::io, std::string(text::trim(problems))};
@@ -177,7 +179,7 @@ Result<json::Value> await_backup(Session& session, const Target& target, json::V
 }
 
 void print_restore_step(const std::string& line) {
-  fmt::print(" {}\n", line);
+  stdio::println(" {}", line);
   std::fflush(stdout);
 }
 
@@ -203,8 +205,8 @@ Status show_reading(const json::Value& result, const std::string& output) {
     }
   }
   output == "json" ? print_json(result)
-                   : fmt::print("{}{}", table(rows),
-                                result["more"].as_bool() ? " for older ones, add --time\n" : "");
+                   : stdio::print("{}{}", table(rows),
+                                  result["more"].as_bool() ? " for older ones, add --time\n" : "");
   std::fflush(stdout);
   return problems.empty() ? Status() : Error{ErrorCode::io, "cannot be read back:" + problems};
 }

@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdio>
 
 #include "cli/data/cluster_backup.h"
 #include "cli/data/tar_stream.h"
 #include "cli/duties/content_backup.h"
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/duties/node_backups.h"
 #include "server/processes/join_plan.h"
@@ -112,8 +112,8 @@ Status download_backup(Session& session, const OpenRepository& source, const std
   }
   SYNOD_TRY_ASSIGN(const SavedCopy copy, open_copy(session, *source.repository, *found));
   SYNOD_TRY(write_copy(session, copy, file));
-  fmt::print(" saved {} (instance: {}) as of {}Z in {}, not encrypted\n", found->app.substr(1),
-             found->instance, found->time, file);
+  stdio::println(" saved {} (instance: {}) as of {}Z in {}, not encrypted", found->app.substr(1),
+                 found->instance, found->time, file);
   return {};
 }
 

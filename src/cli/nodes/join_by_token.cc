@@ -16,6 +16,7 @@
 #include "server/config/content.h"
 #include "server/config/expiry.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/node/ca_record.h"
 #include "server/node/host_names.h"
@@ -288,8 +289,9 @@ class TokenJoin {
     session_.reach_members_by(paths_.certificate);
     const auto own = machine::certificates_in(own_certificates());
     if (!own.empty() && std::ranges::count(own.front().hosts, names.front()) == 0) {
-      fmt::print(" note     its certificate lacks the host name {}, which is taken or not valid\n",
-                 names.front());
+      stdio::println(
+          " note     its certificate lacks the host name {}, which is taken or not valid",
+          names.front());
       const bool is_valid = CertifiedNames().claim(host_, {names.front()});
       SYNOD_TRY(choose_node_name(session_, is_valid && paths_.has_units(), host_));
     }

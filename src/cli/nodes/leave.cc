@@ -29,6 +29,7 @@
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
@@ -194,8 +195,8 @@ class Leave {
     }
     const operations::VoterRisk risk = operations::risk_of_change({voters_left_, answer}, true);
     if (risk == operations::VoterRisk::another_is_down) {
-      fmt::print(stderr, " warning: only {} of the other {} coordinators respond\n", answer,
-                 voters_left_);
+      stdio::println(stderr, " warning: only {} of the other {} coordinators respond", answer,
+                     voters_left_);
     }
     if (risk == operations::VoterRisk::no_quorum) {
       return Error{ErrorCode::permission_denied,

@@ -5,6 +5,7 @@
 #include "cli/nodes/drain.h"
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
@@ -28,11 +29,11 @@ Status label_node(Session& session, const Target& target, const std::vector<std:
   if (as_json) {
     print_json(shown);
   } else if (words.size() > 2) {
-    fmt::print(" changed the labels of {}; its running tasks stay\n", words[1]);
+    stdio::println(" changed the labels of {}; its running tasks stay", words[1]);
   } else {
     for (const auto& [name, value] : shown.members()) {
-      fmt::print("{}={}\n", name,
-                 value.is_string() ? std::string(value.as_string()) : json::to_string(value));
+      stdio::println("{}={}", name,
+                     value.is_string() ? std::string(value.as_string()) : json::to_string(value));
     }
   }
   return {};

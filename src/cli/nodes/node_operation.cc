@@ -14,6 +14,7 @@
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/processes/join_plan.h"
 #include "server/session/cluster_view.h"
@@ -174,8 +175,8 @@ int remove_node(Session& session, const Target& target, const RemovalFlags& flag
   }
   for (const json::Value& volume : data["volumes"].items()) {
     if (!volume["has_standby"].as_bool()) {
-      fmt::print(stderr, " warning: the volume {} belongs to no app, and stays on that machine\n",
-                 http::printable(volume["name"].as_string()));
+      stdio::println(stderr, " warning: the volume {} belongs to no app, and stays on that machine",
+                     http::printable(volume["name"].as_string()));
     }
   }
   const auto ended = flags.detach ? false : follow_removal(session, target, *begun, which, waiting);

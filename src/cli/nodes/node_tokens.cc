@@ -9,6 +9,7 @@
 #include "orchestration/controllers/nodes/join_token.h"
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -110,9 +111,9 @@ Status change_nodes(Session& session, const Target& target, const NodeSettingFla
                           age_in_words(answer["replace_after_s"].as_int() * 1000))
                   .c_str());
     if (!flags.overlay.empty()) {
-      fmt::print(
+      stdio::println(
           " overlay network: {}. Run `synod join HOST` again on one node after the other, "
-          "then restart the apps that have containers\n",
+          "then restart the apps that have containers",
           flags.overlay);
     }
   }

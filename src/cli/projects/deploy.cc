@@ -27,6 +27,7 @@
 #include "orchestration/controllers/projects/core/removal.h"
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 
@@ -214,9 +215,9 @@ class Deployer {
     if (!ready.ok() ? !writers.empty() : !deployment.ok() && !stopped.empty()) {
       const bool restarts =
           (!ready.ok() || !operation.view()["rejection"].is_null()) && pause_.end().ok();
-      fmt::print(stderr, " {}\n",
-                 restarts ? "the stopped services are being started again"
-                          : "warning: if services stay stopped, run: synod compose start");
+      stdio::println(stderr, " {}",
+                     restarts ? "the stopped services are being started again"
+                              : "warning: if services stay stopped, run: synod compose start");
     }
     return deployment;
   }
@@ -321,10 +322,10 @@ class Deployer {
     remove_images_except(target_, open_, kept);
     for (const std::string& service :
          untied_services_with_data(session_, target_, open_, site_.placement)) {
-      fmt::print(stderr,
-                 " warning: {} may restart on another machine, without the data in its image's "
-                 "VOLUME; list that path under `volumes` to tie it to its agent\n",
-                 service);
+      stdio::println(stderr,
+                     " warning: {} may restart on another machine, without the data in its image's "
+                     "VOLUME; list that path under `volumes` to tie it to its agent",
+                     service);
     }
     // Asked again, since a new version may have started them.
     const ExitedServices now = exited_.completed.empty() ? exited_ : find_exited().value_or({});
@@ -343,7 +344,7 @@ class Deployer {
   }
 
   void say(const std::string& line) const {
-    fmt::print(as_json_ ? stderr : stdout, " {}\n", line);
+    stdio::println(as_json_ ? stderr : stdout, " {}", line);
     std::fflush(stdout);
   }
 
@@ -510,8 +511,8 @@ class Deployer {
       }
       SYNOD_TRY_ASSIGN(image, build_image(session_, target_, open_, built, as_json_));
     } else if (pulls) {
-      fmt::print(stderr, " warning: {} keeps its built image; --build pulls its base images\n",
-                 service.key);
+      stdio::println(stderr, " warning: {} keeps its built image; --build pulls its base images",
+                     service.key);
     }
     if (open_.project.is_portable && (rebuilds || !is_uploaded)) {
       SYNOD_TRY_ASSIGN(image, upload_image(session_, target_, open_.group,
@@ -596,7 +597,7 @@ class Deployer {
       }
     }
     for (const std::string& warning : warnings) {
-      fmt::print(stderr, " warning: {}\n", warning);
+      stdio::println(stderr, " warning: {}", warning);
     }
     say(fmt::format("{} {} {}", site_.is_stack ? "the stack" : "the project", open_.project.name,
                     site_.placement.explanation));
@@ -683,7 +684,7 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
   if (*exit == exit_success) {
     if (const Status pruned = open.flags.removes_orphans ? operation.follow(true) : Status();
         !pruned.ok()) {
-      fmt::print(stderr, " warning: unused secrets may remain: {}\n", pruned.error().message);
+      stdio::println(stderr, " warning: unused secrets may remain: {}", pruned.error().message);
     }
     deployer.finish();
     if (const Status checked = deployer.check_awaited_health(); !checked.ok()) {
@@ -694,7 +695,7 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
   }
   if (*exit == exit_failed && !session.interrupted()) {
     if (const std::string advice = root_advice(session, target, open.group); !advice.empty()) {
-      fmt::print(stderr, " {}\n", as_typed(advice));
+      stdio::println(stderr, " {}", as_typed(advice));
     }
   }
   return *exit;
@@ -769,16 +770,16 @@ int validate_project(const ProjectFlags& flags, bool as_json) {
                       {"errors", errors},
                       {"warnings", Json::Array(warnings.begin(), warnings.end())}})));
   } else if (!translation.ok()) {
-    fmt::print(stderr, "{}\n", translation.error().message);
+    stdio::println(stderr, "{}", translation.error().message);
   } else {
     for (const std::string& warning : warnings) {
-      fmt::print(stderr, " warning: {}\n", warning);
+      stdio::println(stderr, " warning: {}", warning);
     }
     std::vector<std::string> names;
     for (const Spec& spec : specs_of(*open, *translation)) {
       names.push_back(spec.name());
     }
-    fmt::print(" {} is valid: {}\n", flags.files.front(), fmt::join(names, ", "));
+    stdio::println(" {} is valid: {}", flags.files.front(), fmt::join(names, ", "));
   }
   return translation.ok() ? exit_success : exit_failed;
 }

@@ -9,6 +9,7 @@
 #include "orchestration/containerizer/images/reference.h"
 #include "orchestration/content/object.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -131,8 +132,8 @@ class ImageResolver {
         (was_asked && !one.is_deployed && !one.may_fail)) {
       return Error{ErrorCode::io, why + "; nothing was changed"};
     }
-    fmt::print(stderr, " warning: {}; {}\n", why,
-               one.is_deployed ? "it keeps its image" : "it is pulled when the service starts");
+    stdio::println(stderr, " warning: {}; {}", why,
+                   one.is_deployed ? "it keeps its image" : "it is pulled when the service starts");
     return {};
   }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/client/waiting.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -75,7 +76,7 @@ Result<PullOutcomes> pull_images(Session& session, const std::string& master,
       if (const std::string_view line = (*answer)["message"].as_string();
           shows && !line.empty() && line != state.shown) {
         state.shown = line;
-        fmt::print(stderr, " {}\n", line);
+        stdio::println(stderr, " {}", line);
       }
       ++it;
     }

@@ -9,6 +9,7 @@
 #include "cli/cluster/up.h"
 #include "cli/projects/deploy.h"
 #include "cli/projects/remove.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/processes/down.h"
 
@@ -100,8 +101,8 @@ class ComposeWorkload final : public UpWorkload {
       };
       if (options->base_port == 0 && std::ranges::any_of(plan.processes, has_it)) {
         options->base_port = other_base_port;
-        fmt::print(" {} publishes port {}, so the cluster uses ports from {}\n", port.service,
-                   port.port, other_base_port);
+        stdio::println(" {} publishes port {}, so the cluster uses ports from {}", port.service,
+                       port.port, other_base_port);
       }
     }
     return {};
@@ -114,7 +115,7 @@ class ComposeWorkload final : public UpWorkload {
     const TargetOptions as_text;
     const int exit = deploy_project(session, target, open_, {"up", {}, as_text});
     if (exit != exit_success && !session.interrupted()) {
-      fmt::print(stderr, "{}\n", as_typed(" the cluster keeps running until: synod down"));
+      stdio::println(stderr, "{}", as_typed(" the cluster keeps running until: synod down"));
     }
     return exit;
   }

@@ -12,6 +12,7 @@
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
@@ -80,7 +81,7 @@ Status ProjectOperation::follow(bool past_deployment) {
       "/synod/v1/projects/operations/" + std::string(view()["id"].as_string());
   for (Waiting waiting(session_, limit_);;) {
     for (; printed_ < view()["notes"].items().size() && !is_quiet_; waiting.moved()) {
-      fmt::print(" {}\n", view()["notes"].items()[printed_++].as_string());
+      stdio::println(" {}", view()["notes"].items()[printed_++].as_string());
       std::fflush(stdout);
     }
     const std::string state(view()["state"].as_string());

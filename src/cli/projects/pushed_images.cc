@@ -7,6 +7,7 @@
 #include "cli/projects/builder.h"
 #include "cli/projects/image_pulls.h"
 #include "cli/projects/registry_logins.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -27,7 +28,7 @@ Result<bool> is_in_registry(Session& session, const Target& target, const std::s
           const PullOutcomes outcomes,
           pull_images(session, view.master_leader(), group, {"compose", {}, {}}, {pull}));
       if (!outcomes.at(pull).ok()) {
-        fmt::print(stderr, " warning: {}\n", outcomes.at(pull).error().message);
+        stdio::println(stderr, " warning: {}", outcomes.at(pull).error().message);
       }
       return outcomes.at(pull).ok();
     }

@@ -12,6 +12,7 @@
 #include "orchestration/controllers/projects/core/removal.h"
 #include "orchestration/services/view/instances.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
@@ -62,7 +63,7 @@ Status remove_project(Session& session, const Target& target, OpenProject open, 
   removal.request.grace_seconds = grace_seconds;
   SYNOD_TRY(ProjectOperation(session, target, limit).run(removal.request));
   for (const std::string& note : removal.notes) {
-    fmt::print(" {}\n", note);
+    stdio::println(" {}", note);
   }
   if (removal.request.prunes) {
     std::set<std::string> images;

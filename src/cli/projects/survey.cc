@@ -12,6 +12,7 @@
 #include "orchestration/compose/scalars.h"
 #include "orchestration/controllers/projects/core/planning_json.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -167,8 +168,8 @@ void warn_of_other_groups(const OpenProject& open, const Json::Array& apps) {
     }
   }
   if (open.flags.group.empty() && !groups.empty() && !groups.contains(open.group)) {
-    fmt::print(stderr, " warning: the project {} is not deployed at {}; pass --group {}\n",
-               open.project.name, open.group, fmt::join(groups, " or --group "));
+    stdio::println(stderr, " warning: the project {} is not deployed at {}; pass --group {}",
+                   open.project.name, open.group, fmt::join(groups, " or --group "));
   }
 }
 

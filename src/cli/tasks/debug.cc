@@ -10,6 +10,7 @@
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -24,7 +25,7 @@ Status pull_beside(Session& session, const Target& target, const json::Value& ta
   auto pull = ask_rights(session, target, "POST", path + "image=" + http::percent_encode(image));
   for (int round = 0; pull.ok() && (*pull)["state"].as_string() == "pulling"; ++round) {
     if (round == 5) {
-      fmt::print(stderr, " pulling {}\n", image);
+      stdio::println(stderr, " pulling {}", image);
     }
     if (!session.wait(Duration::millis(200))) {
       return Error{ErrorCode::closed, "interrupted"};

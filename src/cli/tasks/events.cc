@@ -8,6 +8,7 @@
 #include "cli/client/named.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -106,11 +107,11 @@ int events_main(const std::vector<std::string>& arguments) {
       return fail("events", events.error());
     }
     if (events.ok() && events->empty() && !names.empty() && !follows && tail != 0) {
-      fmt::print(stderr, "synod events: there are no events about \"{}\"; check the name\n",
-                 names.front());
+      stdio::println(stderr, "synod events: there are no events about \"{}\"; check the name",
+                     names.front());
     }
     for (const Json& event : std::move(events).value_or({})) {
-      fmt::print("{}\n", options.output == "json" ? json::to_string(event) : event_line(event));
+      stdio::println("{}", options.output == "json" ? json::to_string(event) : event_line(event));
     }
     count = SIZE_MAX;
   } while (follows && std::fflush(stdout) == 0 && session.wait(Duration::seconds(1)));

@@ -8,6 +8,7 @@
 
 #include "platform/base/text/duration.h"
 #include "platform/base/text/utc.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
@@ -63,7 +64,7 @@ void LogMerge::print_next(LogTail& tail) {
     return tail.print_next(file_of_(tail));
   }
   if (at_ms == 0 && !std::exchange(has_warned_, true)) {
-    fmt::print(stderr, " warning: --since leaves out lines whose time is not known\n");
+    stdio::println(stderr, " warning: --since leaves out lines whose time is not known");
   }
   tail.skip_next();
 }

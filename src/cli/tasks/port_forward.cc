@@ -12,6 +12,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -112,7 +113,7 @@ class PortForwarder {
 
   void accept(const std::string& port, std::unique_ptr<ports::Stream> connection) {
     if (open_.size() + accepted_.size() >= forwarded_connections_max) {
-      return fmt::print(stderr, " closed a connection: {} are open\n", forwarded_connections_max);
+      return stdio::println(stderr, " closed a connection: {} are open", forwarded_connections_max);
     }
     accepted_.emplace_back(port, std::move(connection));
     wake();
@@ -148,7 +149,7 @@ class PortForwarder {
                    end_ = relayed;
                    wake();
                  } else if (!relayed.ok()) {
-                   fmt::print(stderr, " lost a connection: {}\n", relayed.error().message);
+                   stdio::println(stderr, " lost a connection: {}", relayed.error().message);
                  }
                });
   }
@@ -182,12 +183,12 @@ Status forward_ports(const TargetOptions& options, const std::string& address,
   for (const PortPair& pair : pairs) {
     const std::int64_t remote = known.contains(pair.remote) ? known.at(pair.remote) : pair.remote;
     SYNOD_TRY_ASSIGN(const ports::Address at, forwarder.listen({address, pair.local}, remote));
-    fmt::print("{}\n",
-               options.output == "json"
-                   ? json::to_string(json::Value::object(
-                         {{"address", to_string(at)}, {"task", task["name"]}, {"port", remote}}))
-                   : fmt::format(" forwarding {} to port {} of {}", to_string(at), remote,
-                                 task["name"].as_string()));
+    stdio::println(
+        "{}", options.output == "json"
+                  ? json::to_string(json::Value::object(
+                        {{"address", to_string(at)}, {"task", task["name"]}, {"port", remote}}))
+                  : fmt::format(" forwarding {} to port {} of {}", to_string(at), remote,
+                                task["name"].as_string()));
   }
   static_cast<void>(std::fflush(stdout));
   return forwarder.run();

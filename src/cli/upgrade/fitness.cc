@@ -4,6 +4,7 @@
 
 #include "orchestration/operations/gated_features.h"
 #include "orchestration/operations/release_gate.h"
+#include "server/config/print.h"
 #include "server/processes/join_start.h"
 #include "server/session/own_socket.h"
 
@@ -53,7 +54,7 @@ bool staged_package_fits() {
   const auto target = find_target_or_socket(session, {});
   const Status nodes = target.ok() ? check_node_releases(session, *target) : Status();
   if (!nodes.ok()) {
-    fmt::print(stderr, "synod: {}\n", nodes.error().message);
+    stdio::println(stderr, "synod: {}", nodes.error().message);
   }
   return nodes.ok();
 }

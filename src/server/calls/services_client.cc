@@ -12,6 +12,7 @@
 #include "platform/base/text/strings.h"
 #include "server/calls/refusal.h"
 #include "server/calls/repetition.h"
+#include "server/config/print.h"
 #include "server/session/locate.h"
 
 namespace synod::cli {
@@ -46,7 +47,7 @@ Result<http::Response> accepted(Session& session, Result<http::Response> respons
 
 void print_warning_field(std::string_view value) {
   if (const std::size_t first = value.find('"') + 1; first != 0 && first < value.size()) {
-    fmt::print(stderr, " warning: {}\n", value.substr(first, value.size() - 1 - first));
+    stdio::println(stderr, " warning: {}", value.substr(first, value.size() - 1 - first));
   }
 }
 

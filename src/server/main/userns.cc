@@ -5,6 +5,7 @@
 #include "platform/machine/posix/user_namespace.h"
 #include "platform/machine/posix/user_number.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -46,7 +47,7 @@ Status run_userns_verb(const std::vector<std::string>& words) {
 int userns_main(const std::vector<std::string>& arguments) {
   const Status done = run_userns_verb(arguments);
   if (!done.ok()) {
-    fmt::print(stderr, "{}\n", done.error().message);
+    stdio::println(stderr, "{}", done.error().message);
   }
   return done.ok() ? exit_success : exit_failed;
 }

@@ -13,6 +13,7 @@
 #include "platform/base/text/duration.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
 
@@ -157,8 +158,9 @@ class TaskStopper {
       std::erase_if(running_, [this](const Task& task) { return has_ended(task); });
       if (!running_.empty() && session_.lane().now() >= notice_at) {
         notice_at = Instant::max();
-        fmt::print(stderr, " waiting for {} {} to stop; Ctrl-C kills {}\n", running_.size(),
-                   running_.size() == 1 ? "task" : "tasks", running_.size() == 1 ? "it" : "them");
+        stdio::println(stderr, " waiting for {} {} to stop; Ctrl-C kills {}", running_.size(),
+                       running_.size() == 1 ? "task" : "tasks",
+                       running_.size() == 1 ? "it" : "them");
       }
     }
     for (const Task& task : running_) {
@@ -249,7 +251,7 @@ bool end_tasks(Session& session, const FindProcesses& left, TaskCgroups cgroups,
   }
   signal_all(session, remaining, SIGKILL);
   for (const std::string& id : killed) {
-    fmt::print(stderr, " warning: {} did not stop in time and was killed\n", id);
+    stdio::println(stderr, " warning: {} did not stop in time and was killed", id);
   }
   clear_interrupt(session);
   if (!wait_until(session, task_patience, [&] { return left().empty(); })) {
@@ -367,9 +369,9 @@ int take_down(Session& session, const std::string& directory) {
     if (tasks > 1 && !file->of_role("services").empty()) {
       auto asked = ask_stop_order(session, directory);
       if (!asked.ok()) {
-        fmt::print(stderr,
-                   " warning: all tasks stop at once, as their dependencies are unknown: {}\n",
-                   asked.error().message);
+        stdio::println(stderr,
+                       " warning: all tasks stop at once, as their dependencies are unknown: {}",
+                       asked.error().message);
       }
       order = std::move(asked).value_or({});
     }

@@ -6,6 +6,7 @@
 
 #include "platform/base/text/strings.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
@@ -22,10 +23,11 @@ Status choose_node_name(Session& session, bool is_taken, const std::string& addr
   if (!is_taken || disk.exists(joined_settings_path).value_or(false)) {
     return {};
   }
-  fmt::print(stderr,
-             " warning: another node has the host name {}, so this one is named {}. For a name of "
-             "its own: synod leave, change the host name, and join again\n",
-             session.machine().host().name(), address);
+  stdio::println(
+      stderr,
+      " warning: another node has the host name {}, so this one is named {}. For a name of "
+      "its own: synod leave, change the host name, and join again",
+      session.machine().host().name(), address);
   return ports::write_file_atomically(disk, address_as_name_path, "");
 }
 

@@ -9,6 +9,7 @@
 #include "server/config/commands.h"
 #include "server/config/content.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/processes/down.h"
@@ -64,7 +65,7 @@ Result<std::string> keep_own_settings(ports::Disk& disk, const NodePaths& paths,
   const auto former = read_node_file(disk, paths.node_file);
   if (!own.empty() && former.ok() && former->host != host) {
     SYNOD_TRY_ASSIGN(const std::string aside, set_aside(disk, paths.spare_config));
-    fmt::print(stderr, " the address has changed, so the coordinator does not use {}\n", aside);
+    stdio::println(stderr, " the address has changed, so the coordinator does not use {}", aside);
     return std::string();
   }
   return own;

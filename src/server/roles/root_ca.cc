@@ -6,6 +6,7 @@
 
 #include "platform/machine/crypto/certificate_facts.h"
 #include "server/config/certificates.h"
+#include "server/config/print.h"
 #include "server/processes/set_aside.h"
 
 namespace synod::cli {
@@ -48,13 +49,13 @@ Result<machine::Identity> root_ca_for_new_cluster(ports::Disk& disk, const NodeP
       return with_context("move the CA of an earlier cluster out of " + paths.authority,
                           aside.error());
     }
-    fmt::print(stderr,
-               " warning: the CA of an earlier cluster or attempt is now in {}. This cluster "
-               "gets a new one, which its clients must trust\n",
-               *aside);
+    stdio::println(stderr,
+                   " warning: the CA of an earlier cluster or attempt is now in {}. This cluster "
+                   "gets a new one, which its clients must trust",
+                   *aside);
   } else if (disk.exists(directory.path("authority.pem")).value_or(false)) {
-    fmt::print(stderr, " this cluster uses your CA in {}, and accepts all its certificates\n",
-               paths.authority);
+    stdio::println(stderr, " this cluster uses your CA in {}, and accepts all its certificates",
+                   paths.authority);
   }
   return open_root_ca(paths);
 }
@@ -64,7 +65,8 @@ void mark_root_ca_used(ports::Disk& disk, const NodePaths& paths) {
       disk, marker_path(paths), "A cluster has used this CA, so a new cluster gets another.\n");
   // An operator's CA may be mounted read-only.
   if (!written.ok()) {
-    fmt::print(stderr, " warning: the CA cannot be marked as used: {}\n", written.error().message);
+    stdio::println(stderr, " warning: the CA cannot be marked as used: {}",
+                   written.error().message);
   }
 }
 
