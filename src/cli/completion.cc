@@ -7,6 +7,7 @@
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/config/help.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -183,7 +184,7 @@ int complete_main(const std::vector<std::string>& arguments) {
     words.push_back(word.substr(0, equals));
     word.erase(0, equals + 1);
   }
-  std::fputs(candidates_for(words, word == "=" ? "" : word).c_str(), stdout);
+  stdio::print("{}", candidates_for(words, word == "=" ? "" : word));
   return exit_success;
 }
 
@@ -197,10 +198,10 @@ int completion_main(const std::vector<std::string>& arguments) {
   }
   const std::string shell = words.size() == 1 ? words.front() : "";
   if (shell != "bash" && shell != "zsh" && shell != "fish") {
-    std::fputs("synod completion: name one shell: bash, zsh or fish\n", stderr);
+    stdio::println(stderr, "synod completion: name one shell: bash, zsh or fish");
     return exit_usage;
   }
-  std::fputs(shell == "bash" ? bash_script : shell == "zsh" ? zsh_script : fish_script, stdout);
+  stdio::print("{}", shell == "bash" ? bash_script : shell == "zsh" ? zsh_script : fish_script);
   return exit_success;
 }
 

@@ -8,6 +8,7 @@
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/config/help.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -79,8 +80,8 @@ int unknown_command(const std::string& name) {
   const std::string equivalent(equivalent_of(name));
   const auto suggestion = equivalent.empty() ? nearest(name, names) : std::nullopt;
   const std::string hint = suggestion ? "; did you mean \"" + *suggestion + "\"?" : "";
-  std::fprintf(stderr, "synod: unknown command \"%s\"%s\ntry: %s\n", name.c_str(), hint.c_str(),
-               as_typed(equivalent.empty() ? "synod help" : equivalent).c_str());
+  stdio::println(stderr, "synod: unknown command \"{}\"{}\ntry: {}", name, hint,
+                 as_typed(equivalent.empty() ? "synod help" : equivalent));
   return exit_usage;
 }
 
@@ -94,13 +95,13 @@ int help_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   if (output != "text" && (output != "json" || !words.empty())) {
-    std::fputs("synod help: --output is text, or json without a command\n", stderr);
+    stdio::println(stderr, "synod help: --output is text, or json without a command");
     return exit_usage;
   }
   if (words.empty()) {
     const std::string text =
         output == "json" ? json::to_pretty_string(catalog_to_json()) + "\n" : overview_text();
-    std::fputs(text.c_str(), stdout);
+    stdio::print("{}", text);
     return exit_success;
   }
   const CommandMain main = find_main(words.front());

@@ -45,10 +45,10 @@ void tell_how_far(const std::vector<Spec>& apps, std::size_t at) {
     }
   }
   if (!done.empty()) {
-    std::printf(" done: %s\n", done.c_str());
+    stdio::println(" done: {}", done);
   }
   if (!untouched.empty()) {
-    std::printf(" not changed: %s\n", untouched.c_str());
+    stdio::println(" not changed: {}", untouched);
   }
 }
 

@@ -115,8 +115,7 @@ void print_file_diffs(const Json& app) {
 }
 
 void print(const Json& app) {
-  std::printf(" %s: %s\n", std::string(app["name"].as_string()).c_str(),
-              change_in_words(app).c_str());
+  stdio::println(" {}: {}", std::string(app["name"].as_string()), change_in_words(app));
   std::vector<std::vector<std::string>> rows;
   for (const Json& whole : app["fields"].items()) {
     const Json field = app.find("files") != nullptr ? without_file_texts(whole) : whole;
@@ -134,16 +133,16 @@ void print(const Json& app) {
                     : after.is_null() ? value_in_words(before)
                                       : value_in_words(before) + " -> " + value_in_words(after)});
   }
-  std::printf("%s", rows.empty() ? "" : table(rows).c_str());
+  stdio::print("{}", rows.empty() ? "" : table(rows).c_str());
   print_file_diffs(app);
   if (!app["kept"].items().empty()) {
     stdio::println("   {}", kept_in_words(app));
   }
   for (const Json& warning : app["warnings"].items()) {
-    std::printf("   warning: %s\n", std::string(warning.as_string()).c_str());
+    stdio::println("   warning: {}", std::string(warning.as_string()));
   }
   if (const Json* place = app.find("where")) {
-    std::printf("   %s\n", std::string((*place)["text"].as_string()).c_str());
+    stdio::println("   {}", std::string((*place)["text"].as_string()));
   }
 }
 
@@ -262,7 +261,7 @@ int show_plan(const Json& planned, Json apps, const std::vector<std::string>& fi
     if (const Json* pruned = planned.find("pruned")) {
       all.set("pruned", *pruned);
     }
-    std::printf("%s\n", json::to_pretty_string(all).c_str());
+    stdio::println("{}", json::to_pretty_string(all));
   } else {
     for (const Json& app : apps.items()) {
       print(app);
@@ -273,7 +272,7 @@ int show_plan(const Json& planned, Json apps, const std::vector<std::string>& fi
       for (const std::string& file : files) {
         command += " " + file;
       }
-      std::printf(" to deploy: %s\n", as_typed(command).c_str());
+      stdio::println(" to deploy: {}", as_typed(command));
     }
   }
   return changes == 0 ? exit_unchanged : exit_changes;

@@ -3,18 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdio>
 
 #include "cli/client/protection.h"
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
 
-void print_loss_line(const std::string& line) {
-  std::printf(" %s\n", http::printable(line).c_str());
-}
+void print_loss_line(const std::string& line) { stdio::println(" {}", http::printable(line)); }
 
 void print_control_plane(const json::Value& loss) {
   const json::Value& voters = loss["coordinators"];
@@ -84,7 +82,7 @@ Result<bool> plan_loss(const TargetOptions& options, const std::string& lost) {
   const json::Value loss = with_backup_ages(session, target, forecast);
   const bool is_restored = loss["restored"].as_bool();
   if (options.output == "json") {
-    std::printf("%s\n", json::to_pretty_string(loss).c_str());
+    stdio::println("{}", json::to_pretty_string(loss));
     return is_restored;
   }
   print_loss_line(

@@ -112,18 +112,17 @@ int validate_files(const std::vector<std::string>& arguments, OtherFormat& other
       continue;
     }
     for (const Json& error : report.errors.items()) {
-      std::fprintf(stderr, "%s\n", std::string(error["message"].as_string()).c_str());
+      stdio::println(stderr, "{}", std::string(error["message"].as_string()));
     }
     for (const Json& warning : report.warnings.items()) {
       stdio::println(stderr, " warning: {}", warning.as_string());
     }
     if (ok) {
-      std::fputs(fmt::format(" {} is valid: {}\n", path, fmt::join(report.names, ", ")).c_str(),
-                 stdout);
+      stdio::println(" {} is valid: {}", path, fmt::join(report.names, ", "));
     }
   }
   if (output == "json") {
-    std::fputs(fmt::format("{}\n", json::to_pretty_string(reports)).c_str(), stdout);
+    stdio::println("{}", json::to_pretty_string(reports));
   }
   return valid ? exit_success : exit_failed;
 }

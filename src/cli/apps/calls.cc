@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <cstdio>
 #include <set>
 
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -54,14 +54,14 @@ int list_calls(Session& session, const Target& target, const json::Value& names,
   }
   const auto seconds = static_cast<long long>((*told)["seconds"].as_int());
   if (as_json) {
-    std::printf("%s\n", json::to_pretty_string(told->set("calls", pairs)).c_str());
+    stdio::println("{}", json::to_pretty_string(told->set("calls", pairs)));
   } else if (rows.size() == 1) {
-    std::printf(
-        " No requests were counted in the last %lld seconds. Counted are those to an app's virtual "
-        "IP,\n through `synod ingress`, or by gRPC or Envoy.\n",
+    stdio::println(
+        " No requests were counted in the last {} seconds. Counted are those to an app's virtual "
+        "IP,\n through `synod ingress`, or by gRPC or Envoy.",
         seconds);
   } else {
-    std::printf("%s in the last %lld seconds\n", table(rows).c_str(), seconds);
+    stdio::println("{} in the last {} seconds", table(rows), seconds);
   }
   return exit_success;
 }

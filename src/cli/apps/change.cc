@@ -13,6 +13,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
@@ -189,8 +190,8 @@ int scale_main(const std::vector<std::string>& arguments) {
   }
   const std::int64_t count = std::stoll(words[1]);
   if (count != 0 && !autoscale_decision(session, *target, *app).is_null()) {
-    std::fputs(" warning: autoscaling will change this count again; set autoscale.min instead\n",
-               stderr);
+    stdio::println(stderr,
+                   " warning: autoscaling will change this count again; set autoscale.min instead");
   }
   const int exit = change_app(session, *target, change, *app, Json::object({{"instances", count}}));
   if (exit == exit_success && count == 0) {

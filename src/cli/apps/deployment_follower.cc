@@ -10,6 +10,7 @@
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -214,14 +215,14 @@ class DeploymentFollower {
 
   void print(const std::string& line) const {
     if (!options_.as_json()) {
-      std::printf("%s\n", line.c_str());
+      stdio::println("{}", line);
       std::fflush(stdout);
     }
   }
 
   int finish(const Json& deployment, int exit) const {
     if (options_.as_json()) {
-      std::printf("%s\n", json::to_string(deployment).c_str());
+      stdio::println("{}", json::to_string(deployment));
     }
     return exit;
   }

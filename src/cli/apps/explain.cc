@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdio>
 
 #include "cli/apps/ensembles.h"
 #include "cli/apps/explain.h"
@@ -184,15 +183,14 @@ std::string on_warned_agents(const Json& app, const ClusterView& view) {
 
 int explain_task(const Json& task, bool as_json) {
   if (as_json) {
-    std::printf("%s\n", json::to_pretty_string(task).c_str());
+    stdio::println("{}", json::to_pretty_string(task));
     return exit_success;
   }
   const auto text = [&task](const char* name) { return std::string(task[name].as_string()); };
-  std::printf(" %s of %s on %s: %s%s\n", text("id").c_str(), text("framework").c_str(),
-              text("agent").c_str(), text("state").c_str(),
-              text("message").empty() ? "" : (", " + text("message")).c_str());
+  stdio::println(" {} of {} on {}: {}{}", text("id"), text("framework"), text("agent"),
+                 text("state"), text("message").empty() ? "" : (", " + text("message")).c_str());
   if (const std::string met = progress_of(task); !met.empty() && met != text("message")) {
-    std::printf(" %s\n", met.c_str());
+    stdio::println(" {}", met);
   }
   return exit_success;
 }
@@ -208,14 +206,13 @@ int explain_cluster(Session& session, const Target& target, bool as_json) {
   if (as_json) {
     Json whole = Json::object({{"health", health}});
     whole.set("now_at_ms", view->json["now_at_ms"]).set("events", view->json["events"]);
-    std::printf("%s\n", json::to_pretty_string(whole).c_str());
+    stdio::println("{}", json::to_pretty_string(whole));
     return exit_success;
   }
-  std::printf(" %s\n%s", std::string(health["text"].as_string()).c_str(), apps.lines.c_str());
+  stdio::print(" {}\n{}", std::string(health["text"].as_string()), apps.lines);
   for (const Json& event : view->json["events"].items()) {
     const std::int64_t ago = view->json["now_at_ms"].as_int() - event["at_ms"].as_int();
-    std::printf(" %8s ago  %s\n", span_in_words(ago).c_str(),
-                std::string(event["text"].as_string()).c_str());
+    stdio::println(" {:>8} ago  {}", span_in_words(ago), std::string(event["text"].as_string()));
   }
   return exit_success;
 }
@@ -241,8 +238,8 @@ void tell_notes(const Json& app, const std::string& instance) {
     const std::string task(note["task"].as_string());
     if (instance.empty() || instance == task) {
       const std::int64_t ago = app["now_at_ms"].as_int() - note["at_ms"].as_int();
-      std::printf(" %8s ago  %-10s %s\n", span_in_words(ago).c_str(), task.c_str(),
-                  std::string(note["text"].as_string()).c_str());
+      stdio::println(" {:>8} ago  {:<10} {}", span_in_words(ago), task,
+                     std::string(note["text"].as_string()));
     }
   }
 }
@@ -273,7 +270,7 @@ void tell_status(const Json& app) {
                           task["version"].as_int(), http::printable(probe));
     }
   }
-  std::fputs(text.c_str(), stdout);
+  stdio::print("{}", text);
 }
 
 // How others reach it. Of schedulers that know no names nothing is said.
@@ -281,9 +278,9 @@ void tell_name(Session& session, const Target& target, const std::string& app) {
   const auto names = ask_names(session, target);
   for (const Json& one : names.ok() ? (*names)["apps"].items() : Json::Array()) {
     if (one["app"].as_string() == "/" + app && !one["ports"].items().empty()) {
-      std::printf(" %s\n", name_in_words(one).c_str());
+      stdio::println(" {}", name_in_words(one));
       if (const std::string silent = who_does_not_listen(session, one); !silent.empty()) {
-        std::printf(" %s\n", silent.c_str());
+        stdio::println(" {}", silent);
       }
     }
   }
@@ -301,14 +298,13 @@ int explain_app(Session& session, const Target& target, const Named& named, bool
       whole.set("autoscale", scaling);
     }
     whole.set("waiting", why_waiting(session, target, *app));
-    std::printf("%s\n", json::to_pretty_string(whole).c_str());
+    stdio::println("{}", json::to_pretty_string(whole));
     return exit_success;
   }
   const std::string instance = named.kind == Named::Kind::instance ? named.name : "";
   const auto wanted = (*app)["instances"].as_int();
-  std::printf(" %s: %lld desired, %lld running%s\n", named.app.c_str(),
-              static_cast<long long>(wanted), static_cast<long long>((*app)["running"].as_int()),
-              after_failures(*app).c_str());
+  stdio::println(" {}: {} desired, {} running{}", named.app, wanted, (*app)["running"].as_int(),
+                 after_failures(*app));
   tell_status(*app);
   if (!scaling.is_null()) {
     stdio::println(" autoscale: {}: {}", scaling["reason"].as_string(),
@@ -317,27 +313,27 @@ int explain_app(Session& session, const Target& target, const Named& named, bool
   tell_notes(*app, instance);
   tell_name(session, target, named.app);
   for (const Json& warning : (*app)["warnings"].items()) {
-    std::printf(" warning: %s\n", std::string(warning.as_string()).c_str());
+    stdio::println(" warning: {}", std::string(warning.as_string()));
   }
   const std::string because = because_in_words(*app, instance);
   if (!because.empty()) {
-    std::printf(" because %s\n", because.c_str());
+    stdio::println(" because {}", because);
   } else if (const std::string why = why_waiting(session, target, *app); !why.empty()) {
-    std::printf(" waiting: %s\n", why.c_str());  // of a scheduler that gives no reasons yet
+    stdio::println(" waiting: {}", why);  // of a scheduler that gives no reasons yet
   } else if (wanted == 0 && !(*app)["global"].as_bool()) {
     const auto& versions = (*app)["versions"].items();
     const std::string by(versions.empty() ? "" : versions.front()["by"].as_string());
-    std::printf(" stopped%s: %s\n", by.empty() ? "" : (" by " + by).c_str(),
-                as_typed("synod start " + named.app).c_str());
+    stdio::println(" stopped{}: {}", by.empty() ? "" : (" by " + by).c_str(),
+                   as_typed("synod start " + named.app));
   }
   const auto view = read_cluster_view(session, target);
-  std::fputs(view.ok() ? on_silent_agents(*app, *view).c_str() : "", stdout);
-  std::fputs(view.ok() ? on_warned_agents(*app, *view).c_str() : "", stdout);
+  stdio::print("{}", view.ok() ? on_silent_agents(*app, *view).c_str() : "");
+  stdio::print("{}", view.ok() ? on_warned_agents(*app, *view).c_str() : "");
   for (const Json& task : (*app)["tasks"].items()) {
     const std::string progress =
         view.ok() ? progress_of(task_of(*view, task["task_id"].as_string())) : "";
     if (!progress.empty()) {
-      std::printf(" %s %s\n", std::string(task["name"].as_string()).c_str(), progress.c_str());
+      stdio::println(" {} {}", std::string(task["name"].as_string()), progress);
     }
   }
   return exit_success;
@@ -393,7 +389,7 @@ int explain_named(Session& session, const Target& target, const std::string& nam
     const int exit = explain_app(session, target, *named, as_json);
     const std::string hint =
         as_json || name == typed ? "" : why_not_found_here(session, target, name);
-    std::fputs(hint.empty() ? "" : (" " + hint + "\n").c_str(), stdout);
+    stdio::print("{}", hint.empty() ? "" : (" " + hint + "\n").c_str());
     return exit;
   }
   // Tasks of other frameworks are no apps.

@@ -10,6 +10,7 @@
 #include "orchestration/containerizer/session.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -51,8 +52,8 @@ class Run {
           remove();
           return exit_interrupted;
         }
-        std::fprintf(stderr, "\n it keeps running: %s\n",
-                     as_typed("synod logs -f " + name_ + ", synod delete " + name_).c_str());
+        stdio::println(stderr, "\n it keeps running: {}",
+                       as_typed("synod logs -f " + name_ + ", synod delete " + name_));
         return exit_interrupted;
       }
     }
@@ -102,12 +103,12 @@ class Run {
     if (!code || *code == 0) {
       return fail_ours(words);
     }
-    std::fprintf(stderr, "synod run: %s\n", words.c_str());
+    stdio::println(stderr, "synod run: {}", words);
     return *code;
   }
 
   static int fail_ours(const std::string& why) {
-    std::fprintf(stderr, "synod run: %s\n", why.c_str());
+    stdio::println(stderr, "synod run: {}", why);
     return exit_not_run;
   }
 

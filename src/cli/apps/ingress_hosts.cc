@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <cstdio>
 #include <map>
 #include <set>
 
@@ -15,6 +14,7 @@
 #include "server/config/catalog.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 
@@ -29,7 +29,7 @@ int list_hosts(Session& session, const Target& target, bool as_json) {
   }
   hosts->set("http_routes", *rules);
   if (as_json) {
-    std::printf("%s\n", json::to_pretty_string(*hosts).c_str());
+    stdio::println("{}", json::to_pretty_string(*hosts));
     return exit_success;
   }
   std::vector<std::vector<std::string>> rows{{"HOST", "PATH", "APP", "PORT", "STATE"}};
@@ -46,9 +46,9 @@ int list_hosts(Session& session, const Target& target, bool as_json) {
         {text(route["host"]), text(route["path"]), text(route["app"]), text(route["port"]), state});
   }
   const std::string tables = (rows.size() == 1 ? "" : table(rows)) + route_table(*rules);
-  std::fputs(tables.empty() ? " no app has a host\n" : tables.c_str(), stdout);
+  stdio::print("{}", tables.empty() ? " no app has a host\n" : tables.c_str());
   for (const json::Value& one : (*hosts)["assigned"].items()) {
-    std::printf(" %s is assigned to %s\n", text(one["host"]).c_str(), text(one["owner"]).c_str());
+    stdio::println(" {} is assigned to {}", text(one["host"]), text(one["owner"]));
   }
   return exit_success;
 }
@@ -70,8 +70,8 @@ int set_host_owner(Session& session, const Target& target, const std::vector<std
   if (response->status != 204) {
     return fail("ingress", Error{ErrorCode::refused, message_of(*response)});
   }
-  std::printf(" %s is %s\n", words[0].c_str(),
-              assigns ? ("assigned to " + words[1]).c_str() : "no longer assigned");
+  stdio::println(" {} is {}", words[0],
+                 assigns ? ("assigned to " + words[1]).c_str() : "no longer assigned");
   return exit_success;
 }
 

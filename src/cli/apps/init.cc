@@ -10,6 +10,7 @@
 #include "orchestration/services/validate.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -103,16 +104,14 @@ int init_main(const std::vector<std::string>& arguments) {
   }
   const std::string text = fmt::format(app_template, fmt::arg("name", name));
   if (path == "-") {
-    std::fputs(text.c_str(), stdout);
+    stdio::print("{}", text);
     return exit_success;
   }
   path = path.empty() ? services::core::last_of(name) + ".yaml" : path;
   if (const Status written = write_new_file(path, text); !written.ok()) {
     return fail("init", written.error());
   }
-  std::fputs(
-      fmt::format(" wrote {}; deploy it with: {}\n", path, as_typed("synod apply " + path)).c_str(),
-      stdout);
+  stdio::println(" wrote {}; deploy it with: {}", path, as_typed("synod apply " + path));
   return exit_success;
 }
 

@@ -1,5 +1,4 @@
 // `synod inspect`: an app, a pod, a job or an ensemble as a file that `synod apply` accepts.
-#include <cstdio>
 #include <functional>
 
 #include "cli/apps/ensembles.h"
@@ -13,6 +12,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -195,7 +195,7 @@ int inspect_main(const std::vector<std::string>& arguments) {
   const Json document = apps.size() == 1 ? apps.front() : Json(apps);
   const std::string text =
       options.output == "json" ? json::to_pretty_string(document) + "\n" : to_yaml(document);
-  std::fputs(text.c_str(), stdout);
+  stdio::print("{}", text);
   return exit_success;
 }
 

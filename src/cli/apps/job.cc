@@ -136,7 +136,7 @@ int JobCommand::list() {
     return told(all.error());
   }
   if (json()) {
-    std::printf("%s\n", json::to_pretty_string(*all).c_str());
+    stdio::println("{}", json::to_pretty_string(*all));
     return exit_success;
   }
   const std::int64_t now = (*all)["now_ms"].as_int();
@@ -149,7 +149,7 @@ int JobCommand::list() {
                     std::to_string(job["successes"].as_int()),
                     std::to_string(job["failures"].as_int())});
   }
-  std::fputs(table(rows).c_str(), stdout);
+  stdio::print("{}", table(rows));
   return exit_success;
 }
 
@@ -159,7 +159,7 @@ int JobCommand::show() {
     return told(job.error());
   }
   if (json()) {
-    std::printf("%s\n", json::to_pretty_string(*job).c_str());
+    stdio::println("{}", json::to_pretty_string(*job));
     return exit_success;
   }
   const std::int64_t now = session_.lane().wall().millis;
@@ -169,30 +169,27 @@ int JobCommand::show() {
     command += (command.empty() ? "" : " ") + std::string(word.as_string());
   }
   const Json& last = newest_run(*job);
-  std::printf(" %s: %s   next %s\n", name().c_str(), when_of(*job).c_str(),
-              from_now((*job)["next_ms"].as_int(), now).c_str());
+  stdio::println(" {}: {}   next {}", name(), when_of(*job),
+                 from_now((*job)["next_ms"].as_int(), now));
   if (const std::string why = text_in(*job, "no_start"); !why.empty()) {
-    std::printf(" no start: %s\n", why.c_str());
+    stdio::println(" no start: {}", why);
   }
   if (const Json& pause = (*job)["pause"]; pause["since_ms"].as_int() != 0) {
     const std::string why = text_in(pause, "why");
-    std::printf(" paused by %s %s%s\n", text_in(pause, "by").c_str(),
-                from_now(pause["since_ms"].as_int(), now).c_str(),
-                why.empty() ? "" : (": " + why).c_str());
+    stdio::println(" paused by {} {}{}", text_in(pause, "by"),
+                   from_now(pause["since_ms"].as_int(), now),
+                   why.empty() ? "" : (": " + why).c_str());
   }
-  std::printf(" runs   %s   cpus %s, %s MiB\n", command.empty() ? "its image" : command.c_str(),
-              number_in_words(run["cpus"].as_double()).c_str(),
-              number_in_words(run["mem"].as_double()).c_str());
-  std::printf(" last   %s %s   %s\n", from_now(last["created_ms"].as_int(), now).c_str(),
-              state_of(last).c_str(), text_in(last, "why").c_str());
+  stdio::println(" runs   {}   cpus {}, {} MiB", command.empty() ? "its image" : command.c_str(),
+                 number_in_words(run["cpus"].as_double()), number_in_words(run["mem"].as_double()));
+  stdio::println(" last   {} {}   {}", from_now(last["created_ms"].as_int(), now), state_of(last),
+                 text_in(last, "why"));
   if ((*job)["skipped_ms"].as_int() != 0) {
-    std::printf(" skipped the run of %s: %s\n",
-                from_now((*job)["skipped_ms"].as_int(), now).c_str(),
-                text_in(*job, "skipped_why").c_str());
+    stdio::println(" skipped the run of {}: {}", from_now((*job)["skipped_ms"].as_int(), now),
+                   text_in(*job, "skipped_why"));
   }
-  std::printf("%s\n", as_typed(fmt::format(" logs: synod logs {0}   earlier: synod job history {0}",
-                                           name()))
-                          .c_str());
+  stdio::println("{}", as_typed(fmt::format(
+                           " logs: synod logs {0}   earlier: synod job history {0}", name())));
   return exit_success;
 }
 
@@ -210,7 +207,7 @@ int JobCommand::history() {
     return a["created_ms"].as_int() > b["created_ms"].as_int();
   });
   if (json()) {
-    std::printf("%s\n", json::to_pretty_string(Json(runs)).c_str());
+    stdio::println("{}", json::to_pretty_string(Json(runs)));
     return exit_success;
   }
   const std::int64_t now = session_.lane().wall().millis;
@@ -221,7 +218,7 @@ int JobCommand::history() {
                     span_in_words((end == 0 ? now : end) - run["created_ms"].as_int()),
                     state_of(run), text_in(run, "why")});
   }
-  std::fputs(table(rows).c_str(), stdout);
+  stdio::print("{}", table(rows));
   return exit_success;
 }
 
@@ -302,7 +299,7 @@ Status JobCommand::define(const Json& typed) {
   const Json job = updated_job((*before)["job"], typed, flags_.given);
   SYNOD_TRY(put(name(), job));
   if (const std::string fields = changed_job_fields((*before)["job"], job); !fields.empty()) {
-    std::fprintf(stderr, " %s: the stored job is updated: %s\n", name().c_str(), fields.c_str());
+    stdio::println(stderr, " {}: the stored job is updated: {}", name(), fields);
   }
   return {};
 }
@@ -316,8 +313,8 @@ int JobCommand::start() {
   for (const std::string flag : {"retry", "max-attempts", "stop-after", "timezone", "no-overlap"}) {
     const bool is_of_run = flag != "timezone" && flag != "no-overlap";
     if (flags_.given.contains(flag) && (is_of_run ? !defines : flags_.cron.empty())) {
-      std::fprintf(stderr, "warning: --%s has no effect without %s\n", flag.c_str(),
-                   is_of_run ? "a command" : "--cron");
+      stdio::println(stderr, "warning: --{} has no effect without {}", flag,
+                     is_of_run ? "a command" : "--cron");
     }
   }
   if (defines) {
@@ -342,8 +339,8 @@ int JobCommand::start() {
   const bool is_queued = std::ranges::any_of(job["runs"].items(), [&id](const Json& one) {
     return one["id"].as_string() == id && one["queued"].as_bool();
   });
-  std::printf(" %s: run %s %s\n", name().c_str(), id.c_str(),
-              is_queued ? "is queued until the previous run has ended" : "started");
+  stdio::println(" {}: run {} {}", name(), id,
+                 is_queued ? "is queued until the previous run has ended" : "started");
   std::fflush(stdout);
   return flags_.detach ? exit_success : wait_for(id);
 }
@@ -371,15 +368,14 @@ int JobCommand::wait_for(const std::string& id) {
           continue;
         }
         const std::string why = text_in(run, "why");
-        std::printf(" %s: %s after %s%s\n%s\n", name().c_str(), state_of(run).c_str(),
-                    span_in_words(run["finished_ms"].as_int() - run["created_ms"].as_int()).c_str(),
-                    (why.empty() ? "" : ": " + why).c_str(),
-                    as_typed(" logs: synod logs " + name()).c_str());
+        stdio::println(" {}: {} after {}{}\n{}", name(), state_of(run),
+                       span_in_words(run["finished_ms"].as_int() - run["created_ms"].as_int()),
+                       why.empty() ? "" : ": " + why, as_typed(" logs: synod logs " + name()));
         return run["succeeded"].as_bool() ? exit_success : exit_code_of_run(run);
       }
     }
   }
-  std::printf("\n it keeps running: %s\n", as_typed("synod job stop " + name()).c_str());
+  stdio::println("\n it keeps running: {}", as_typed("synod job stop " + name()));
   return exit_interrupted;
 }
 
@@ -403,11 +399,11 @@ int JobCommand::stop() {
     if (!stopped.ok()) {
       return told(stopped.error());
     }
-    std::printf(" %s: run %s stopped\n", name().c_str(), id.c_str());
+    stdio::println(" {}: run {} stopped", name(), id);
     stopped_runs.push_back(runs_of_job(name(), id));
   }
   if (runs.empty()) {
-    std::printf(" %s: no run is active\n", name().c_str());
+    stdio::println(" {}: no run is active", name());
   }
   warn_of_unreachable_tasks(session_, target_, stopped_runs);
   return exit_success;
@@ -427,7 +423,7 @@ int JobCommand::remove() {
     if (!removed.ok()) {
       return told(with_context(job, removed.error()));
     }
-    std::printf(" %s removed\n", job.c_str());
+    stdio::println(" {} removed", job);
     warn_of_unreachable_tasks(session_, target_, {runs_of_job(job)});
   }
   return exit_success;
@@ -444,7 +440,7 @@ int JobCommand::apply() {
       if (const Status made = put(job_id_of(job.name()), job.json); !made.ok()) {
         return fail("job", rejection_of_job(job, made.error()));
       }
-      std::printf(" %s: applied from %s\n", job.name().c_str(), job.file->path.c_str());
+      stdio::println(" {}: applied from {}", job.name(), job.file->path);
     }
   }
   return exit_success;

@@ -75,8 +75,7 @@ int end_app(Session& session, const Target& target, const std::string& name, con
   do {
     const auto app = find_app(session, target, name);
     if (!app.ok() && app.error().code == ErrorCode::not_found) {
-      std::printf(" %s was deleted   %s\n", name.c_str(),
-                  span_in_words(waiting.elapsed().millis()).c_str());
+      stdio::println(" {} was deleted   {}", name, span_in_words(waiting.elapsed().millis()));
       return exit_success;
     }
     if (!app.ok()) {
@@ -84,15 +83,15 @@ int end_app(Session& session, const Target& target, const std::string& name, con
       continue;
     }
     if (!(*app)["removed"].as_bool() && (*app)["deployment"].as_string() != deletion) {
-      std::printf(" %s was deleted, and has been created again since\n", name.c_str());
+      stdio::println(" {} was deleted, and has been created again since", name);
       return exit_success;
     }
     // Only reservations are left, on agents that do not offer them.
     if (count_of_tasks(*app) == 0 && waiting.elapsed() > Duration::seconds(5)) {
-      std::printf(
-          " %s was deleted; its volumes on unavailable agents are deleted if these return "
-          "within ten minutes\n",
-          name.c_str());
+      stdio::println(
+          " {} was deleted; its volumes on unavailable agents are deleted if these return "
+          "within ten minutes",
+          name);
       return exit_success;
     }
     left = (*app)["tasks"].items().size();
@@ -101,9 +100,9 @@ int end_app(Session& session, const Target& target, const std::string& name, con
                  count + (left == 1 ? " of its tasks has" : " of its tasks have") +
                      " been told to stop and still run" + (left == 1 ? "s" : ""));
   } while (waiting.goes_on());
-  std::printf("%s %s: %s; it is deleted, and its remaining tasks are stopping: %s\n",
-              session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
-              as_typed("synod ps").c_str());
+  stdio::println("{} {}: {}; it is deleted, and its remaining tasks are stopping: {}",
+                 session.interrupted() ? "\n" : "", name, waiting.how_it_ended(),
+                 as_typed("synod ps"));
   return waiting.exit_code();
 }
 
@@ -174,8 +173,8 @@ int end_named(Session& session, const Target& target, const std::string& typed,
   }
   const int exit = kill_one_task(session, target, named->task_id);
   if (exit == exit_success && named->kind == Named::Kind::instance) {
-    std::printf(" %s starts a replacement; to stop all instances: %s\n", named->app.c_str(),
-                as_typed("synod stop " + named->app).c_str());
+    stdio::println(" {} starts a replacement; to stop all instances: {}", named->app,
+                   as_typed("synod stop " + named->app));
   }
   return exit;
 }

@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <memory>
 #include <optional>
 
@@ -14,6 +13,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 
@@ -100,11 +100,10 @@ int list_names(const Json& names, const std::vector<std::string>& wanted) {
     }
   }
   if (rows.size() == 1) {
-    std::printf(" no apps yet: %s\n",
-                as_typed("synod run --name web --port 8080 -- COMMAND").c_str());
+    stdio::println(" no apps yet: {}", as_typed("synod run --name web --port 8080 -- COMMAND"));
     return exit_success;
   }
-  std::printf("%s", table(rows).c_str());
+  stdio::print("{}", table(rows));
   return exit_success;
 }
 
@@ -269,7 +268,7 @@ int names_main(const std::vector<std::string>& arguments) {
     return list_calls(session, *target, *names, wanted, options.output == "json");
   }
   if (options.output == "json") {
-    std::printf("%s\n", json::to_pretty_string(*names).c_str());
+    stdio::println("{}", json::to_pretty_string(*names));
     return exit_success;
   }
   return list_names(*names, wanted);

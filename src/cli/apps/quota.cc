@@ -13,6 +13,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/proof.h"
 #include "server/session/session.h"
@@ -148,18 +149,17 @@ Status send_state_settings(Session& session, const Target& target, const std::st
   });
   SYNOD_TRY(ask_rights(session, target, "POST", access::state_quotas_route,
                        settings.set("place", place)));
-  std::printf(" %s has its settings for znodes and keys; nothing stored is deleted\n",
-              place == "/" ? "the default" : place.c_str());
+  stdio::println(" {} has its settings for znodes and keys; nothing stored is deleted",
+                 place == "/" ? "the default" : place.c_str());
   const auto lacking = [&] {
     const Json now = read_state_quotas(session, target, true);
     return now["serving"].as_int() - now["enforcing"].as_int();
   };
   // A follower may be a moment behind.
   if (sets_any && lacking() > 0 && session.wait(Duration::seconds(1)) && lacking() > 0) {
-    std::fputs(
-        " warning: not every coordinator enforces them: that needs "
-        "synod.rights in zoo.cfg\n",
-        stderr);
+    stdio::println(stderr,
+                   " warning: not every coordinator enforces them: that needs "
+                   "synod.rights in zoo.cfg");
   }
   return {};
 }
@@ -210,8 +210,7 @@ Json guarantees_of_folders(Session& session, const Target& target, const std::st
   Json all = Json::object();
   const auto configs = quotas_of_roles(session, target);
   if (!configs.ok()) {
-    std::fprintf(stderr, "synod quota: guarantees are not known: %s\n",
-                 configs.error().message.c_str());
+    stdio::println(stderr, "synod quota: guarantees are not known: {}", configs.error().message);
     return all;
   }
   for (const Json& one : configs->items()) {
@@ -272,9 +271,9 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target,
   add_state_rows(state, &rows);
   if (rows.empty()) {
     const std::string none = only.empty() ? "no namespace has a quota" : only + " has no quota";
-    std::printf(" %s that you may see; set one with %s\n", none.c_str(), form);
+    stdio::println(" {} that you may see; set one with {}", none, form);
   } else {
-    std::printf("%s", table(rows).c_str());
+    stdio::print("{}", table(rows));
   }
   return exit_success;
 }
@@ -398,10 +397,10 @@ int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& t
   }
   const bool has_any =
       !(*quota)["limits"].members().empty() || !(*quota)["guarantees"].members().empty();
-  std::printf(has_any ? " /%s has its quota; running tasks keep running\n" : " /%s has no quota\n",
-              role->c_str());
+  stdio::println(" /{} has {}", *role,
+                 has_any ? "its quota; running tasks keep running" : "no quota");
   if (const Json& most = (*quota)["limits"]["max.mem"]; !most.is_null()) {
-    std::printf(" each new instance is held to max.mem, whatever its own memory limit\n");
+    stdio::println(" each new instance is held to max.mem, whatever its own memory limit");
   }
   return exit_success;
 }

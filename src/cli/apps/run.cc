@@ -20,6 +20,7 @@
 #include "server/config/commands.h"
 #include "server/config/content.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
@@ -345,7 +346,7 @@ class Follower {
       }
       const std::int64_t instances = app.ok() ? (*app)["instances"].as_int() : 0;
       if (!session_.wait(std::max(app_poll_interval, poll_interval_per_instance * instances))) {
-        std::printf("\n left queued: %s cancels it\n", as_typed("synod delete " + name_).c_str());
+        stdio::println("\n left queued: {} cancels it", as_typed("synod delete " + name_));
         return exit_success;
       }
     }
@@ -405,15 +406,12 @@ class Follower {
       }
     }
     const std::int64_t wanted = app["instances"].as_int();
-    std::printf(" %s: %lld desired   offer %lld ms   launched%s   running %lld/%lld   %.2f s\n",
-                name_.c_str(), static_cast<long long>(wanted),
-                static_cast<long long>(std::max<std::int64_t>(launched_at - wanted_at, 0)),
-                places.c_str(), static_cast<long long>(app["running"].as_int()),
-                static_cast<long long>(wanted), static_cast<double>(took_ms_) / 1000);
-    std::printf("%s\n", as_typed(fmt::format(" logs: synod logs -f {0}   why: synod explain {0}   "
-                                             "stop: synod stop {0}",
-                                             name_))
-                            .c_str());
+    stdio::println(" {}: {} desired   offer {} ms   launched{}   running {}/{}   {:.2f} s", name_,
+                   wanted, std::max<std::int64_t>(launched_at - wanted_at, 0), places,
+                   app["running"].as_int(), wanted, static_cast<double>(took_ms_) / 1000);
+    stdio::println("{}", as_typed(fmt::format(" logs: synod logs -f {0}   why: synod explain {0}   "
+                                              "stop: synod stop {0}",
+                                              name_)));
     return exit_success;
   }
 
@@ -429,7 +427,7 @@ class Follower {
     if (!last.empty()) {
       line += "   last line of stderr: " + last;
     }
-    std::printf("%s\n", line.c_str());
+    stdio::println("{}", line);
     std::string next = as_typed(
         fmt::format(" synod logs {} | synod explain {} | synod stop {}", task, name_, name_));
     for (const Json& other : app["notes"].items()) {
@@ -439,7 +437,7 @@ class Follower {
         break;
       }
     }
-    std::printf("%s\n", next.c_str());
+    stdio::println("{}", next);
     return exit_failed;
   }
 
@@ -449,7 +447,7 @@ class Follower {
     }
     const std::string why = why_waiting(session_, target_, app);
     if (!why.empty()) {
-      std::printf(" waiting: %s. Ctrl-C leaves it queued.\n", why.c_str());
+      stdio::println(" waiting: {}. Ctrl-C leaves it queued.", why);
       std::fflush(stdout);
       told_ = true;
     }

@@ -89,8 +89,8 @@ int stop_app(Session& session, const Target& target, const ChangeOptions& change
     return exit;
   }
   if (!change.as_json()) {
-    std::printf(" %s is stopped; its versions and history are kept   start it: %s\n", name.c_str(),
-                as_typed("synod start " + name).c_str());
+    stdio::println(" {} is stopped; its versions and history are kept   start it: {}", name,
+                   as_typed("synod start " + name));
   }
   warn_of_unreachable_tasks(session, target, {name});
   return exit_success;

@@ -13,6 +13,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 
@@ -87,7 +88,7 @@ int print_whole_versions(Session& session, const Target& target, const std::stri
       all.push(Json(with_values ? *app : without_values(*app)).set("versionInfo", std::move(info)));
     }
   }
-  std::printf("%s\n", json::to_pretty_string(all).c_str());
+  stdio::println("{}", json::to_pretty_string(all));
   return exit_success;
 }
 
@@ -143,7 +144,7 @@ void announce_rollback(Session& session, const Target& target, const Json& app,
   const auto current = read_app_version(session, target, name, versions[0]["version"].as_string());
   const auto then = read_app_version(session, target, name, time);
   if (current.ok() && then.ok()) {
-    std::printf(" %s: %s\n", name.c_str(), rollback_notice(*current, *then, *version).c_str());
+    stdio::println(" {}: {}", name, rollback_notice(*current, *then, *version));
     std::fflush(stdout);
   }
 }
@@ -203,7 +204,7 @@ int history_main(const std::vector<std::string>& arguments) {
                     changes_in_words(version, newest, with_values),
                     std::string(version["by"].as_string())});
   }
-  std::printf("%s", table(rows).c_str());
+  stdio::print("{}", table(rows));
   return exit_success;
 }
 

@@ -1,6 +1,5 @@
 // `synod audit`: who did what at a place, as all servers of the cluster wrote it down.
 #include <algorithm>
-#include <cstdio>
 #include <set>
 
 #include "platform/access/rights.h"
@@ -10,6 +9,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/locate.h"
 #include "server/session/proof.h"
@@ -128,7 +128,7 @@ int audit_main(const std::vector<std::string>& arguments) {
   for (const Json& line : lines) {
     rows.push_back(row_of(line));
   }
-  std::fputs(table(rows).c_str(), stdout);
+  stdio::print("{}", table(rows));
   return code;
 }
 

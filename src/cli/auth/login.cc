@@ -14,6 +14,7 @@
 #include "server/config/commands.h"
 #include "server/config/context_file.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
@@ -65,12 +66,11 @@ Result<std::string> log_in_by_page(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(const Json begun, ask_rights(session, target, "POST", path, Json::object({})));
   SYNOD_TRY_ASSIGN(const Json me, ask_rights(session, target, "GET", me_path));
   const std::string code(begun["code"].as_string());
-  std::fprintf(stderr,
-               " open  %s%s/#/terminal/%s\n"
-               " and confirm there that %s is your terminal\n",
-               http::scheme_of(session.tls()),
-               std::string(me["leader"]["address"].as_string()).c_str(), code.c_str(),
-               code.c_str());
+  stdio::println(stderr,
+                 " open  {}{}/#/terminal/{}\n"
+                 " and confirm there that {} is your terminal",
+                 http::scheme_of(session.tls()), std::string(me["leader"]["address"].as_string()),
+                 code, code);
   const Instant deadline = session.lane().now() + patience;
   while (session.lane().now() < deadline) {
     SYNOD_TRY_ASSIGN(const Json told, ask_rights(session, target, "POST", path,
@@ -96,27 +96,27 @@ std::string in_one_line(const Json& list) {
 void print_who(const Json& who) {
   const std::string_view state = who["rights"].as_string();
   if (who["name"].as_string().empty() && (state.empty() || state == "open")) {
-    std::printf(" access control is off: no login is required\n");
+    stdio::println(" access control is off: no login is required");
     return;
   }
   const std::string groups = in_one_line(who["groups"]);
   const std::string proof(who["proof"].as_string());
   const std::string name(who[who["task_of"].is_null() ? "name" : "task_of"].as_string());
   const std::int64_t until = who["until"].as_int();
-  std::printf(" %s%s%s%s\n", name.empty() ? "anonymous" : name.c_str(),
-              groups.empty() ? "" : ("   groups: " + groups).c_str(),
-              proof.empty() ? "" : ("   by " + proof).c_str(),
-              until == 0 ? "" : (", until " + moment_in_words(until)).c_str());
+  stdio::println(" {}{}{}{}", name.empty() ? "anonymous" : name.c_str(),
+                 groups.empty() ? "" : ("   groups: " + groups).c_str(),
+                 proof.empty() ? "" : ("   by " + proof).c_str(),
+                 until == 0 ? "" : (", until " + moment_in_words(until)).c_str());
   std::vector<std::vector<std::string>> rows;
   for (const Json& place : who["places"].items()) {
     rows.push_back(
         {std::string(place["place"].as_string()), std::string(place["right"].as_string())});
   }
-  std::fputs(table(rows).c_str(), stdout);
+  stdio::print("{}", table(rows));
   if (name.empty()) {
-    std::printf(" %s\n", as_typed("with a token: synod login").c_str());
+    stdio::println(" {}", as_typed("with a token: synod login"));
   } else if (rows.empty()) {
-    std::printf(" no permissions are granted to %s\n", name.c_str());
+    stdio::println(" no permissions are granted to {}", name);
   }
 }
 
@@ -169,8 +169,8 @@ Status keep_login(Session& session, const Target& target, const std::string& tok
     return {};
   }
   SYNOD_TRY(keep_context(context));
-  std::fprintf(stderr, " commands now use %s wherever they find no local cluster\n",
-               target.masters.front().c_str());
+  stdio::println(stderr, " commands now use {} wherever they find no local cluster",
+                 target.masters.front());
   return {};
 }
 
@@ -242,7 +242,7 @@ int login_main(const std::vector<std::string>& arguments) {
     print_who(*who);
   }
   if (is_overruled) {
-    std::fputs("SYNOD_TOKEN is set and takes precedence over this login\n", stderr);
+    stdio::println(stderr, "SYNOD_TOKEN is set and takes precedence over this login");
   }
   return exit_success;
 }
@@ -281,7 +281,7 @@ int logout_main(const std::vector<std::string>& arguments) {
   if (options.output == "json") {
     print_json(Json::object({{"logged_out", *forgotten}}));
   } else {
-    std::printf(" %s\n", *forgotten ? "logged out" : "not logged in");
+    stdio::println(" {}", *forgotten ? "logged out" : "not logged in");
   }
   return exit_success;
 }

@@ -4,6 +4,7 @@
 
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
@@ -63,8 +64,8 @@ int rekey(Session& session, const Target& target, const std::string& key_file) {
       return fail("secret", added.error());
     }
     if (!is_shared) {
-      std::printf(" %s has a new key. Copy the file to all machines with a master, then:\n%s\n",
-                  path.c_str(), as_typed(" synod secret rekey --key " + path).c_str());
+      stdio::println(" {} has a new key. Copy the file to all machines with a master, then:\n{}",
+                     path, as_typed(" synod secret rekey --key " + path));
       return exit_success;
     }
   }
@@ -74,16 +75,15 @@ int rekey(Session& session, const Target& target, const std::string& key_file) {
                           : Status(keys.error());
   done = done.ok() ? drop_former_keys(path) : done;
   if (!done.ok()) {
-    std::fprintf(stderr,
-                 " the rotation is not finished: %s keeps all keys. Run this again to finish it\n",
-                 path.c_str());
+    stdio::println(stderr,
+                   " the rotation is not finished: {} keeps all keys. Run this again to finish it",
+                   path);
     return fail("secret", done.error());
   }
-  std::printf(
-      " all secrets are encrypted with the key made at %s, the only one in %s now\n"
-      " Keep a copy of that file%s\n",
-      started.c_str(), path.c_str(),
-      is_shared ? "" : ", and copy it to all machines with a master again");
+  stdio::println(
+      " all secrets are encrypted with the key made at {}, the only one in {} now\n"
+      " Keep a copy of that file{}",
+      started, path, is_shared ? "" : ", and copy it to all machines with a master again");
   return exit_success;
 }
 

@@ -17,6 +17,7 @@
 #include "server/config/commands.h"
 #include "server/config/content.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
@@ -115,13 +116,13 @@ int RightsCommand::list() {
     return *code;
   }
   const std::string state = text_in(*answer, "state");
-  std::printf(" access control is %s%s\n", state_in_words(state).c_str(),
-              state == "open"       ? ": grants are not enforced yet"
-              : state == "rehearse" ? ": requests are checked and recorded, but none is denied"
-                                    : "");
+  stdio::println(" access control is {}{}", state_in_words(state),
+                 state == "open"       ? ": grants are not enforced yet"
+                 : state == "rehearse" ? ": requests are checked and recorded, but none is denied"
+                                       : "");
   std::vector<Json> grants = (*answer)["grants"].items();
   if (state != "on" && target_.tls.empty()) {
-    std::printf(" the cluster is %s\n", open_to_in_words(text_in(*answer, "local")).c_str());
+    stdio::println(" the cluster is {}", open_to_in_words(text_in(*answer, "local")));
   }
   std::stable_sort(grants.begin(), grants.end(), [](const Json& a, const Json& b) {
     return a["place"].as_string() < b["place"].as_string();
@@ -134,13 +135,12 @@ int RightsCommand::list() {
                     terms_of(grant, now_ms())});
     last = place;
   }
-  std::fputs(table(rows).c_str(), stdout);
+  stdio::print("{}", table(rows));
   print_limits(*answer);
   if (rows.empty() && state != "open") {
-    std::printf(
-        " %s\n",
-        as_typed("grants are visible to the owners of their path; to see yours: synod whoami")
-            .c_str());
+    stdio::println(
+        " {}",
+        as_typed("grants are visible to the owners of their path; to see yours: synod whoami"));
   }
   return exit_success;
 }
@@ -160,9 +160,9 @@ void RightsCommand::tell_of_nobody(const std::string& who) {
                     : one["name"].as_string() == who;
   });
   if (answer.ok() && !names.empty() && !is_known) {
-    std::printf(" (%s: synod user list)\n", is_group
-                                                ? ("no user is in " + who + " yet").c_str()
-                                                : ("there is no user " + who + " yet").c_str());
+    stdio::println(" ({}: synod user list)", is_group
+                                                 ? ("no user is in " + who + " yet").c_str()
+                                                 : ("there is no user " + who + " yet").c_str());
   }
 }
 
@@ -185,11 +185,11 @@ int RightsCommand::change(const std::string& verb) {
   }
   if (grants) {
     const std::string terms = terms_of(body, now_ms());
-    std::printf(" %s may %s %s%s\n", flags_.words[1].c_str(), flags_.words[2].c_str(),
-                place.c_str(), terms.empty() ? "" : (", " + terms).c_str());
+    stdio::println(" {} may {} {}{}", flags_.words[1], flags_.words[2], place,
+                   terms.empty() ? "" : (", " + terms).c_str());
     tell_of_nobody(flags_.words[1]);
   } else {
-    std::printf(" %s no longer has a grant at %s\n", flags_.words[1].c_str(), place.c_str());
+    stdio::println(" {} no longer has a grant at {}", flags_.words[1], place);
   }
   return exit_success;
 }
@@ -201,7 +201,7 @@ int RightsCommand::who() {
     return *code;
   }
   for (const Json& one : (*answer)["who"].items()) {
-    std::printf("%s\n", std::string(one.as_string()).c_str());
+    stdio::println("{}", std::string(one.as_string()));
   }
   return exit_success;
 }
@@ -220,11 +220,11 @@ int RightsCommand::may() {
     const Json* grant = answer->find("grant");
     const std::string why = text_in(*answer, "why");
     const std::string terms = grant == nullptr ? "" : terms_of(*grant, now_ms());
-    std::printf(" %s%s%s\n", may ? "yes" : "no",
-                grant != nullptr ? (": " + grant_in_words(*grant)).c_str()
-                : why.empty()    ? ""
-                                 : (": " + why).c_str(),
-                terms.empty() ? "" : (", " + terms).c_str());
+    stdio::println(" {}{}{}", may ? "yes" : "no",
+                   grant != nullptr ? (": " + grant_in_words(*grant)).c_str()
+                   : why.empty()    ? ""
+                                    : (": " + why).c_str(),
+                   terms.empty() ? "" : (", " + terms).c_str());
   }
   return may ? exit_success : exit_failed;
 }
@@ -283,18 +283,18 @@ int RightsCommand::rehearsed() {
   }
   print_beyond(session_, target_, stdout);
   if (rows.empty()) {
-    std::printf(" no request would have been denied so far\n");
+    stdio::println(" no request would have been denied so far");
     return exit_success;
   }
-  std::printf(
+  stdio::print(
       " with access control on, these would have been denied:\n"
-      "%s",
-      table(rows).c_str());
+      "{}",
+      table(rows));
   if (!cures.empty()) {
-    std::printf(
+    stdio::print(
         " grants that would allow them:\n"
-        "%s",
-        as_typed(cures).c_str());
+        "{}",
+        as_typed(cures));
   }
   return exit_success;
 }
@@ -312,12 +312,12 @@ int RightsCommand::set_provider() {
     return *code;
   }
   if (drops) {
-    std::printf(" single sign-on (OIDC) is off\n");
+    stdio::println(" single sign-on (OIDC) is off");
   } else {
-    std::printf(
-        " users log in at %s. Register this redirect URI with its client:\n"
-        " %s%s\n",
-        text_in(*body, "issuer").c_str(), text_in(*body, "public_url").c_str(), "/synod/v1/login");
+    stdio::println(
+        " users log in at {}. Register this redirect URI with its client:\n"
+        " {}{}",
+        text_in(*body, "issuer"), text_in(*body, "public_url"), "/synod/v1/login");
   }
   return exit_success;
 }
@@ -328,14 +328,14 @@ int RightsCommand::set_state(const std::string& state) {
     const auto code = told(opened.ok() ? Result<Json>(Json::object({{"state", state}}))
                                        : Result<Json>(opened.error()));
     if (!code) {
-      std::printf(" access control is off, written directly to the cluster state\n");
+      stdio::println(" access control is off, written directly to the cluster state");
     }
     return code.value_or(exit_success);
   }
   if (const Status kept = state == "on" ? keep_users_of_idle_volumes(session_, target_) : Status();
       !kept.ok()) {
-    std::fprintf(stderr, " stopped apps may lose access to their volumes: %s\n",
-                 kept.error().message.c_str());
+    stdio::println(stderr, " stopped apps may lose access to their volumes: {}",
+                   kept.error().message);
   } else if (state == "on") {
     print_beyond(session_, target_, stderr);
   }
@@ -356,16 +356,16 @@ int RightsCommand::set_state(const std::string& state) {
         "access control is " + state_in_words(state) + ", and " + flags_.admin +
             " is the administrator. This token is shown only once; use it with: synod login");
     if (const std::string link = text_in(*answer, "link"); !link.empty()) {
-      std::fprintf(stderr,
-                   " this link logs you in to the web console, once and within ten minutes:\n"
-                   " %s\n",
-                   link.c_str());
+      stdio::println(stderr,
+                     " this link logs you in to the web console, once and within ten minutes:\n"
+                     " {}",
+                     link);
     }
   } else {
-    std::printf(" access control is %s%s\n", state_in_words(state).c_str(),
-                flags_.local.empty()
-                    ? ""
-                    : (", and the cluster is " + open_to_in_words(flags_.local)).c_str());
+    stdio::println(" access control is {}{}", state_in_words(state),
+                   flags_.local.empty()
+                       ? ""
+                       : (", and the cluster is " + open_to_in_words(flags_.local)).c_str());
   }
   if (state == "on") {
     print_root_notices(session_, target_, text_in(*answer, "token"));

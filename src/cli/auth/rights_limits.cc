@@ -10,6 +10,7 @@
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -93,10 +94,10 @@ void warn_of_removed_items(const Json& before, const Json& whole) {
       }
     }
     if (!removed.items().empty()) {
-      std::fprintf(stderr,
-                   " warning: %s no longer lists %s, and apps that need it may not start again; "
-                   "%s+= adds to the list\n",
-                   name.c_str(), in_words(removed).c_str(), name.c_str());
+      stdio::println(stderr,
+                     " warning: {} no longer lists {}, and apps that need it may not start again; "
+                     "{}+= adds to the list",
+                     name, in_words(removed), name);
     }
   }
 }
@@ -178,7 +179,7 @@ int set_limits(Session& session, const Target& target, const std::vector<std::st
     print_json(one);
   } else {
     print_limits(Json::object({{"limits", Json::array().push(one)}}));
-    std::printf(" running tasks keep the settings they were started with\n");
+    stdio::println(" running tasks keep the settings they were started with");
   }
   return exit_success;
 }
@@ -195,10 +196,10 @@ void print_limits(const Json& answer) {
     rows.push_back({std::string(limits["place"].as_string()), text});
   }
   if (!rows.empty()) {
-    std::printf(
+    stdio::print(
         " task privileges by namespace\n"
-        "%s",
-        table(rows).c_str());
+        "{}",
+        table(rows));
   }
 }
 
@@ -215,11 +216,11 @@ void print_beyond(Session& session, const Target& target, std::FILE* out) {
     }
   }
   if (!found.empty()) {
-    std::fprintf(out, " with access control on, these could not restart unchanged:\n");
+    stdio::println(out, " with access control on, these could not restart unchanged:");
   }
   for (const Json& one : found) {
-    std::fprintf(out, "   %s: %s\n", std::string(one["place"].as_string()).c_str(),
-                 std::string(one["why"].as_string()).c_str());
+    stdio::println(out, "   {}: {}", std::string(one["place"].as_string()),
+                   std::string(one["why"].as_string()));
   }
 }
 
@@ -231,8 +232,8 @@ void print_root_notices(Session& session, const Target& target, const std::strin
   }
   const auto answer = ask_rights(session, target, "GET", "/synod/v1/notices");
   if (!answer.ok()) {
-    std::fprintf(stderr, " cannot determine what still runs as root (%s); synod status lists it\n",
-                 answer.error().message.c_str());
+    stdio::println(stderr, " cannot determine what still runs as root ({}); synod status lists it",
+                   answer.error().message);
     return;
   }
   Json notices = Json::array();
@@ -241,7 +242,7 @@ void print_root_notices(Session& session, const Target& target, const std::strin
       notices.push(notice);
     }
   }
-  std::fputs(notice_lines(notices).c_str(), stderr);
+  stdio::print(stderr, "{}", notice_lines(notices));
 }
 
 }  // namespace synod::cli

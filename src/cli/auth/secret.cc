@@ -18,6 +18,7 @@
 #include "server/config/commands.h"
 #include "server/config/content.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 
@@ -58,7 +59,7 @@ Result<std::string> value_from_input(bool exact) {
   SYNOD_TRY_ASSIGN(std::string value, read_content("-"));
   const std::size_t size = exact ? value.size() : without_line_ending(value).size();
   if (!exact && size == value.size() && !value.empty() && value.find('\n') == size - 1) {
-    std::fputs(" the value is not UTF-8 text, so its final newline byte is kept\n", stderr);
+    stdio::println(stderr, " the value is not UTF-8 text, so its final newline byte is kept");
   }
   value.resize(size);
   return value.empty() && !exact
@@ -74,7 +75,7 @@ int restart_users(Session& session, const Target& target, const std::set<std::st
   for (const std::string& app : apps) {
     const Status done = restart_app(session, target, app);
     if (done.ok()) {
-      std::printf(" %s: rolling restart started\n", app.c_str());
+      stdio::println(" {}: rolling restart started", app);
     } else {
       code = fail("secret", with_context(app, done.error()));
     }
@@ -92,12 +93,11 @@ int tell_users(Session& session, const Target& target, const SecretFlags& flags,
     return users.ok() ? restart_users(session, target, apps) : fail("secret", users.error());
   }
   if (!apps.empty() && flags.target.output != "json") {
-    std::printf(
-        "%s\n",
+    stdio::println(
+        "{}",
         as_typed(
             " secret files of " + names_of(apps) +
-            " are updated within a minute, environment variables on restart: synod restart APP")
-            .c_str());
+            " are updated within a minute, environment variables on restart: synod restart APP"));
   }
   return exit_success;
 }
@@ -121,7 +121,7 @@ int set_secret(Session& session, const Target& target, const SecretFlags& flags)
   if (flags.target.output == "json") {
     print_json(Json::object({{"secret", place}, {"size", value->size()}}));
   } else {
-    std::printf(" %s is set, %zu bytes\n", place.c_str(), value->size());
+    stdio::println(" {} is set, {} bytes", place, value->size());
   }
   return tell_users(session, target, flags, place);
 }
@@ -136,7 +136,7 @@ int go_back(Session& session, const Target& target, const SecretFlags& flags) {
   if (flags.target.output == "json") {
     print_json(Json::object({{"secret", place}}));
   } else {
-    std::printf(" %s is rolled back to its previous value\n", place.c_str());
+    stdio::println(" {} is rolled back to its previous value", place);
   }
   return tell_users(session, target, flags, place);
 }
@@ -166,7 +166,7 @@ int list_secrets(Session& session, const Target& target, const SecretFlags& flag
   if (flags.target.output == "json") {
     print_json(Json::object({{"secrets", std::move(all)}}));
   } else {
-    std::fputs(table(rows).c_str(), stdout);
+    stdio::print("{}", table(rows));
   }
   return exit_success;
 }
@@ -190,7 +190,7 @@ int remove_secret(Session& session, const Target& target, const SecretFlags& fla
   if (flags.target.output == "json") {
     print_json(Json::object());
   } else {
-    std::printf(" %s is removed\n", place.c_str());
+    stdio::println(" {} is removed", place);
   }
   return exit_success;
 }

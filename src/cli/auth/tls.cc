@@ -18,12 +18,13 @@
 #include "server/config/expiry.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
 
 int refuse(const Error& error) {
-  std::fprintf(stderr, "synod tls: %s\n", error.message.c_str());
+  stdio::println(stderr, "synod tls: {}", error.message);
   return error.code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
 }
 
@@ -35,29 +36,29 @@ std::vector<std::string> hosts_of(const std::string& word) {
 void print_what_to_do(const Certificates& certificates, const std::vector<std::string>& servers) {
   const std::string authority = certificates.path("authority.pem");
   const std::string own = certificates.path(servers.front() + ".pem");
-  std::printf(
+  stdio::println(
       "\n"
-      "zoo.cfg of %s; the other servers have their own files:\n\n"
+      "zoo.cfg of {}; the other servers have their own files:\n\n"
       "  secureClientPort=2281\n"
-      "  ssl.keyStore.location=%s\n"
-      "  ssl.trustStore.location=%s\n"
+      "  ssl.keyStore.location={}\n"
+      "  ssl.trustStore.location={}\n"
       "  sslQuorum=true\n"
-      "  ssl.quorum.keyStore.location=%s\n"
-      "  ssl.quorum.trustStore.location=%s\n",
-      servers.front().c_str(), own.c_str(), authority.c_str(), own.c_str(), authority.c_str());
+      "  ssl.quorum.keyStore.location={}\n"
+      "  ssl.quorum.trustStore.location={}",
+      servers.front(), own, authority, own, authority);
   std::string connect;
   for (const std::string& server : servers) {
     connect += (connect.empty() ? "" : ",") + server + ":2281";
   }
-  std::printf(
+  stdio::println(
       "\n"
-      "masters, agents and schedulers of %s, which then speak HTTPS to each other:\n\n"
-      "  --zk 'zk://%s/mesos?tls=%s' --tls %s\n\n"
+      "masters, agents and schedulers of {}, which then speak HTTPS to each other:\n\n"
+      "  --zk 'zk://{}/mesos?tls={}' --tls {}\n\n"
       "your own commands:\n\n"
-      "  --zk 'zk://%s/mesos?tls=%s' --tls %s\n\n"
-      "authority.key is the CA's private key: keep it off the servers.\n",
-      servers.front().c_str(), connect.c_str(), own.c_str(), own.c_str(), connect.c_str(),
-      certificates.path("client.pem").c_str(), certificates.path("client.pem").c_str());
+      "  --zk 'zk://{}/mesos?tls={}' --tls {}\n\n"
+      "authority.key is the CA's private key: keep it off the servers.",
+      servers.front(), connect, own, own, connect, certificates.path("client.pem"),
+      certificates.path("client.pem"));
 }
 
 Status check_name(const std::string& name) {
@@ -69,7 +70,7 @@ Status check_name(const std::string& name) {
 }
 
 void say(bool made, const std::string& path, const std::string& remark = "") {
-  std::printf("%s  %s%s\n", made ? "made" : "kept", path.c_str(), remark.c_str());
+  stdio::println("{}  {}{}", made ? "made" : "kept", path, remark);
 }
 
 Status add_client(Certificates& certificates, const std::string& name) {
@@ -149,8 +150,8 @@ Result<bool> extend_if_due(Certificates& certificates, int days) {
   for (const std::string& name : certificates.names()) {
     SYNOD_TRY(certificates.update_authority_in(name));
   }
-  std::printf("extended  %s, with the same key: every file here has changed\n",
-              certificates.path("authority.pem").c_str());
+  stdio::println("extended  {}, with the same key: every file here has changed",
+                 certificates.path("authority.pem"));
   return true;
 }
 
@@ -178,7 +179,7 @@ Status renew_files(const TlsFlags& flags) {
     }
     SYNOD_TRY_ASSIGN(const bool is_revoked, certificates.is_revoked(name));
     if (is_revoked) {
-      std::printf("skipped  %s: it is revoked\n", certificates.path(name + ".pem").c_str());
+      stdio::println("skipped  {}: it is revoked", certificates.path(name + ".pem"));
     } else {
       names.push_back(name);
     }
@@ -186,11 +187,11 @@ Status renew_files(const TlsFlags& flags) {
   SYNOD_TRY_ASSIGN(const bool extended, extend_if_due(certificates, static_cast<int>(flags.days)));
   for (const std::string& name : names) {
     SYNOD_TRY(certificates.renew(name));
-    std::printf("renewed  %s\n", certificates.path(name + ".pem").c_str());
+    stdio::println("renewed  {}", certificates.path(name + ".pem"));
   }
-  std::puts(names.empty() && !extended
-                ? "nothing expires within 30 days; name a certificate to renew it anyway"
-                : "Install the new files. Servers load them without a restart.");
+  stdio::println("{}", names.empty() && !extended
+                           ? "nothing expires within 30 days; name a certificate to renew it anyway"
+                           : "Install the new files. Servers load them without a restart.");
   return {};
 }
 

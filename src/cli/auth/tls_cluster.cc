@@ -13,6 +13,7 @@
 #include "server/calls/rights_client.h"
 #include "server/config/content.h"
 #include "server/config/expiry.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
@@ -76,7 +77,7 @@ void print_certificates(const json::Value& rows, WallTime now) {
                      row["automatic"].as_bool() ? "automatic" : "manual",
                      http::printable(row["address"].as_string())});
   }
-  std::fputs(table(lines).c_str(), stdout);
+  stdio::print("{}", table(lines));
 }
 
 Result<json::Value> ClusterCertificates::ask(const json::Value& change) {
@@ -87,7 +88,7 @@ Result<json::Value> ClusterCertificates::ask(const json::Value& change) {
   }
   if (answer.ok() && change.is_null()) {
     if (const Status kept = remember_revocations(*answer); !kept.ok()) {
-      std::fprintf(stderr, "synod tls: warning: %s\n", kept.error().message.c_str());
+      stdio::println(stderr, "synod tls: warning: {}", kept.error().message);
     }
   }
   return answer;
@@ -128,11 +129,11 @@ Status ClusterCertificates::list() {
   }
   print_certificates(rows, session_.lane().wall());
   for (const json::Value& name : state["cluster_names"].items()) {
-    std::printf("cluster name: %s\n", http::printable(name.as_string()).c_str());
+    stdio::println("cluster name: {}", http::printable(name.as_string()));
   }
   for (const auto& [name, second] : state["revoked"].members()) {
-    std::printf("revoked: %s, if issued by %s\n", http::printable(name).c_str(),
-                text::utc_seconds(WallTime{second.as_int() * 1000}).c_str());
+    stdio::println("revoked: {}, if issued by {}", http::printable(name),
+                   text::utc_seconds(WallTime{second.as_int() * 1000}));
   }
   return {};
 }
@@ -198,11 +199,10 @@ Status ClusterCertificates::automate() {
   SYNOD_TRY_ASSIGN(const std::int64_t revision, install_intermediate());
   SYNOD_TRY(await({.revision = revision, .renewed = true}));
   SYNOD_TRY_ASSIGN(const json::Value state, ask());
-  std::printf(
-      " node certificates are now valid for %s, and the masters renew them\n %s is not needed for "
-      "that: keep it off the cluster's machines\n",
-      age_in_words(state["lifetime_s"].as_int() * 1000).c_str(),
-      short_path(files_.path("authority.key")).c_str());
+  stdio::println(
+      " node certificates are now valid for {}, and the masters renew them\n {} is not needed for "
+      "that: keep it off the cluster's machines",
+      age_in_words(state["lifetime_s"].as_int() * 1000), short_path(files_.path("authority.key")));
   return {};
 }
 
@@ -210,7 +210,7 @@ Status ClusterCertificates::change_name(const char* change, const std::string& n
   SYNOD_TRY(ask());
   SYNOD_TRY_ASSIGN(const json::Value answer, ask(json::Value::object({{change, name}})));
   SYNOD_TRY(await({.revision = answer["revision"].as_int(), .named = true}));
-  std::puts(" all running control plane nodes have their new certificates");
+  stdio::println(" all running control plane nodes have their new certificates");
   return {};
 }
 
@@ -221,7 +221,7 @@ Status ClusterCertificates::issue_user(const std::string& name) {
                  file + " is no user certificate: choose another name"};
   }
   if (std::filesystem::exists(file) && !flags_.force) {
-    std::printf("kept  %s   (--force replaces it)\n", file.c_str());
+    stdio::println("kept  {}   (--force replaces it)", file);
     return {};
   }
   SYNOD_TRY_ASSIGN(const machine::KeyPair pair, machine::make_key());
@@ -249,8 +249,8 @@ Status ClusterCertificates::issue_user(const std::string& name) {
     SYNOD_TRY(std::filesystem::exists(path) ? replace_private_file(path, content)
                                             : write_new_file(path, content));
   }
-  std::printf("made  %s\nmade  %s   (for browsers; %s)\n", file.c_str(), p12.c_str(),
-              browser_password_in_words(p12).c_str());
+  stdio::println("made  {}\nmade  {}   (for browsers; {})", file, p12,
+                 browser_password_in_words(p12));
   return {};
 }
 
@@ -266,10 +266,11 @@ Status ClusterCertificates::revoke(const std::string& name) {
     const bool names_node =
         name == host_in(agent["address"].as_string()) || name == agent["hostname"].as_string();
     if (names_node && !certified.empty() && certified != name) {
-      std::fprintf(stderr,
-                   "synod tls: warning: the node %s stays in the cluster, because its certificate "
-                   "is named %s\n",
-                   name.c_str(), certified.c_str());
+      stdio::println(
+          stderr,
+          "synod tls: warning: the node {} stays in the cluster, because its certificate "
+          "is named {}",
+          name, certified);
     }
   }
   if (!wanted.except.empty() && !flags_.force) {
@@ -286,11 +287,11 @@ Status ClusterCertificates::revoke(const std::string& name) {
   SYNOD_TRY_ASSIGN(const json::Value answer, ask(json::Value::object({{"revoke", name}})));
   wanted.revision = answer["revision"].as_int();
   SYNOD_TRY(await(wanted));
-  std::printf(
-      " all certificates named %s that exist now are revoked: running nodes close their "
+  stdio::println(
+      " all certificates named {} that exist now are revoked: running nodes close their "
       "connections "
-      "and reject new ones, and the tokens that they created are revoked too\n",
-      name.c_str());
+      "and reject new ones, and the tokens that they created are revoked too",
+      name);
   return check_agents_everywhere(
       "still accepts it. Copy the lines `Revoked:` from another node's file to its file");
 }
@@ -341,9 +342,9 @@ Status ClusterCertificates::check_unreachable(bool retires) {
                  "these nodes are unreachable, and would be locked out: " + names +
                      ". Start them, remove them with `synod drain --gone`, or pass --force"};
   }
-  std::fprintf(stderr, " warning: unreachable, and not updated: %s. %s\n", names.c_str(),
-               retires ? "Before each one returns, copy its new file to it"
-                       : "Start or remove them before --finish");
+  stdio::println(stderr, " warning: unreachable, and not updated: {}. {}", names,
+                 retires ? "Before each one returns, copy its new file to it"
+                         : "Start or remove them before --finish");
   return {};
 }
 
@@ -377,21 +378,21 @@ Status ClusterCertificates::begin_rotation() {
     SYNOD_TRY_ASSIGN(const auto inside, machine::read_certificates(files_.path(name + ".pem")));
     const json::Value* revoked_at = state["revoked"].find(inside.front().name);
     if (revoked_at != nullptr && inside.front().issued.millis / 1000 <= revoked_at->as_int()) {
-      std::printf(
-          " %s is revoked and gets no new certificate; to give it one: synod tls renew %s "
-          "--force\n",
-          name.c_str(), name.c_str());
+      stdio::println(
+          " {} is revoked and gets no new certificate; to give it one: synod tls renew {} "
+          "--force",
+          name, name);
       continue;
     }
     SYNOD_TRY(files_.renew(name));
   }
   SYNOD_TRY(remove_directory(files_.path("next")));
   SYNOD_TRY(check_unreachable(false));
-  std::printf(
-      " all reachable nodes trust both the old and the new CA, and %s has new files\n Give users "
+  stdio::println(
+      " all reachable nodes trust both the old and the new CA, and {} has new files\n Give users "
       "and "
-      "ingresses theirs, and the new authority.pem. Then: synod tls rotate --finish\n",
-      short_path(files_.path("")).c_str());
+      "ingresses theirs, and the new authority.pem. Then: synod tls rotate --finish",
+      short_path(files_.path("")));
   return {};
 }
 
@@ -423,8 +424,8 @@ Status ClusterCertificates::finish_rotation() {
     SYNOD_TRY(files_.update_authority_in(name));
   }
   SYNOD_TRY(remove_directory(files_.path("former")));
-  std::printf(
-      " all reachable nodes have certificates of the new CA, and reject those of the old one\n");
+  stdio::println(
+      " all reachable nodes have certificates of the new CA, and reject those of the old one");
   return {};
 }
 

@@ -1,11 +1,11 @@
 // `synod token`: by which programs and people show whose they are.
-#include <cstdio>
 
 #include "platform/access/rights.h"
 #include "platform/http/message.h"
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
 
@@ -41,7 +41,7 @@ int list_tokens(const Json& answer) {
                                           std::string((*only)["place"].as_string()),
                     std::string(token["parent"].as_string())});
   }
-  std::fputs(table(rows).c_str(), stdout);
+  stdio::print("{}", table(rows));
   return exit_success;
 }
 
@@ -54,12 +54,12 @@ int rotate_login_key(Session& session, const Target& target, bool at_once, bool 
   if (as_json) {
     print_json(*answer);
   } else if (at_once) {
-    std::printf(
+    stdio::println(
         " logins are signed with a new key. All have ended, and workload identities are invalid "
-        "until agents replace them, within an hour\n");
+        "until agents replace them, within an hour");
   } else {
-    std::printf(" logins are signed with a new key; the old one is accepted until %s\n",
-                moment_in_words((*answer)["former_valid_until"].as_int()).c_str());
+    stdio::println(" logins are signed with a new key; the old one is accepted until {}",
+                   moment_in_words((*answer)["former_valid_until"].as_int()));
   }
   return exit_success;
 }
@@ -129,7 +129,7 @@ int token_main(const std::vector<std::string>& arguments) {
   } else if (verb == "list") {
     return list_tokens(*answer);
   } else if (verb == "end") {
-    std::printf(" %s is revoked\n", words[1].c_str());
+    stdio::println(" {} is revoked", words[1]);
   } else {
     const std::string parent((*answer)["parent"].as_string());
     tell_token(

@@ -1,5 +1,4 @@
 // `synod user`: names of people and programs, with their groups.
-#include <cstdio>
 
 #include "cli/client/typed_secret.h"
 #include "platform/base/text/strings.h"
@@ -7,6 +6,7 @@
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
 
@@ -83,7 +83,7 @@ int list_users(Session& session, const Target& target, bool as_json) {
     rows.push_back({std::string(name["name"].as_string()), groups_in_words(name["groups"]),
                     std::string(name["subject"].as_string())});
   }
-  std::fputs(table(rows).c_str(), stdout);
+  stdio::print("{}", table(rows));
   return exit_success;
 }
 
@@ -147,7 +147,7 @@ int user_main(const std::vector<std::string>& arguments) {
   if (as_json) {
     print_json(answer->is_null() ? Json::object({}) : *answer);
   } else {
-    std::printf(" %s %s\n", words[1].c_str(), outcome_of(words.front(), list, subject).c_str());
+    stdio::println(" {} {}", words[1], outcome_of(words.front(), list, subject));
   }
   return exit_success;
 }

@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 
 #include "orchestration/services/core/names.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -105,8 +105,7 @@ int end_task(Session& session, const Target& target, const std::string& which) {
   if (!view.ok()) {
     return fail("kill", view.error());
   }
-  std::printf(" %s killed   %s\n", id.c_str(),
-              span_in_words((session.lane().now() - started).millis()).c_str());
+  stdio::println(" {} killed   {}", id, span_in_words((session.lane().now() - started).millis()));
   return exit_success;
 }
 

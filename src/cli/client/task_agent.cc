@@ -10,6 +10,7 @@
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/v1/agent.pb.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 #include "server/session/relaying_master.h"
 
 namespace synod::cli {
@@ -172,7 +173,7 @@ Result<Json> find_any_task(Session& session, const Target& target, const std::st
   std::ranges::stable_partition(instances, [](const Json& one) { return one["ready"].as_bool(); });
   for (const Json& one : instances) {
     if (const std::string id(one["task_id"].as_string()); !id.empty()) {
-      std::fprintf(stderr, " using %s\n", std::string(one["name"].as_string()).c_str());
+      stdio::println(stderr, " using {}", std::string(one["name"].as_string()));
       return find_task(session, target, id, Living::only);
     }
   }

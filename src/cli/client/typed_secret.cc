@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "platform/machine/console.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -54,7 +55,7 @@ Result<std::string> typed_secret(Session& session, const std::string& what, std:
   }
   const Unseen unseen;
   if (unseen.is_terminal()) {
-    std::fprintf(stderr, "%s (input is hidden): ", what.c_str());
+    stdio::print(stderr, "{} (input is hidden): ", what);
   }
   machine::Console console(session.lane());
   std::string text = *unread;

@@ -5,6 +5,7 @@
 
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -46,7 +47,7 @@ void Waiting::tell(const std::string& about, std::string_view kind, const std::s
     return;
   }
   told_ = kind;
-  std::printf(" %s: waiting: %s\n", about.c_str(), reason.c_str());
+  stdio::println(" {}: waiting: {}", about, reason);
   std::fflush(stdout);
 }
 

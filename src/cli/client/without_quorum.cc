@@ -12,6 +12,7 @@
 
 #include "server/config/commands.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/word.h"
 
@@ -177,19 +178,19 @@ std::optional<int> tell_lost_quorum(Session& session, const Target& target,
   if (!trouble || (target.file && !may_recover(session, target))) {
     return std::nullopt;
   }
-  std::printf(
-      " Attention: %s. No master can be elected: no task is started or replaced. Running tasks "
-      "keep running.\n",
-      trouble->c_str());
-  std::printf("%s", tasks_of_agents(session, target).c_str());
+  stdio::println(
+      " Attention: {}. No master can be elected: no task is started or replaced. Running tasks "
+      "keep running.",
+      *trouble);
+  stdio::print("{}", tasks_of_agents(session, target));
   if (!target.file) {
-    std::printf(" (This covers this machine only; run the command on the others too.)\n");
+    stdio::println(" (This covers this machine only; run the command on the others too.)");
   }
   if (!target.file && any_responds) {
-    std::printf(
+    stdio::println(
         " The other machines are down, or this one is cut off from them: check the network.\n"
         " If most control plane nodes are lost for good, run on a surviving one: synod cluster "
-        "recover\n");
+        "recover");
   }
   std::fflush(stdout);
   const bool may_start = !target.file && !any_responds && has_units(session.machine().disk());

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
 
 #include "cli/apps/ensembles.h"
@@ -17,6 +16,7 @@
 #include "server/config/backup_order.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 #include "server/session/word.h"
@@ -135,15 +135,15 @@ void print_findings(const std::vector<Finding>& findings, bool as_json) {
     rows.push(json::Value::object(
         {{"check", one.check}, {"ok", one.fix.empty()}, {"text", one.text}, {"fix", one.fix}}));
     if (!as_json) {
-      std::printf(" %-4s %-12s  %s\n", one.fix.empty() ? "ok" : "FAIL", one.check.c_str(),
-                  http::printable(one.text).c_str());
+      stdio::println(" {:<4} {:<12}  {}", one.fix.empty() ? "ok" : "FAIL", one.check,
+                     http::printable(one.text));
     }
     if (!as_json && !one.fix.empty()) {
-      std::printf("%20sfix: %s\n", "", as_typed(http::printable(one.fix)).c_str());
+      stdio::println("{:>20}fix: {}", "", as_typed(http::printable(one.fix)));
     }
   }
   if (as_json) {
-    std::printf("%s\n", json::to_pretty_string(json::Value::object({{"checks", rows}})).c_str());
+    stdio::println("{}", json::to_pretty_string(json::Value::object({{"checks", rows}})));
   }
 }
 

@@ -216,7 +216,7 @@ int watch_tasks(Session& session, const Target& target, const std::vector<std::s
   while (true) {
     if (const std::string lines = changed_task_lines(task_rows(listed.apps, listed.view), known);
         !lines.empty()) {
-      std::fputs((as_json ? json::to_string(listed.to_json()) + "\n" : lines).c_str(), stdout);
+      stdio::print("{}", as_json ? json::to_string(listed.to_json()) + "\n" : lines);
     }
     if (std::fflush(stdout) != 0 || !session.wait(Duration::seconds(1))) {
       return exit_success;
@@ -268,13 +268,13 @@ int ps_main(const std::vector<std::string>& arguments) {
     return watch_tasks(session, *target, names, options.output == "json", *std::move(listed));
   }
   if (options.output == "json") {
-    std::printf("%s\n", json::to_pretty_string(listed->to_json()).c_str());
+    stdio::println("{}", json::to_pretty_string(listed->to_json()));
     return exit_success;
   }
-  std::fputs(table(task_rows(listed->apps, listed->view)).c_str(), stdout);
+  stdio::print("{}", table(task_rows(listed->apps, listed->view)));
   if (!listed->scheduler.ok()) {
-    std::fprintf(stderr, "synod ps: the app scheduler does not respond: %s\n",
-                 listed->scheduler.error().message.c_str());
+    stdio::println(stderr, "synod ps: the app scheduler does not respond: {}",
+                   listed->scheduler.error().message);
   }
   return exit_success;
 }

@@ -168,8 +168,8 @@ void print_agents(const ClusterView& view) {
       active += (active.empty() ? "   " : ", ") + std::string(agent["name"].as_string());
     }
   }
-  std::printf(" agents   %zu/%zu%s%s\n", count, view.json["agents"].items().size(), active.c_str(),
-              count > named_max ? as_typed(", ...: synod nodes").c_str() : "");
+  stdio::println(" agents   {}/{}{}{}", count, view.json["agents"].items().size(), active,
+                 count > named_max ? as_typed(", ...: synod nodes").c_str() : "");
   std::map<std::string, std::size_t> listed;  // by state
   for (const Json& agent : view.json["agents"].items()) {
     const std::string state(agent["state"].as_string());
@@ -183,12 +183,11 @@ void print_agents(const ClusterView& view) {
       continue;
     }
     if (state != "active" || !note.empty()) {
-      std::printf(" agent    %s is %s%s%s\n", std::string(agent["name"].as_string()).c_str(),
-                  state.c_str(), note.empty() ? "" : ": ", note.c_str());
+      stdio::println(" agent    {} is {}{}{}", std::string(agent["name"].as_string()), state,
+                     note.empty() ? "" : ": ", note);
     }
     if (!warning.empty()) {
-      std::printf(" agent    %s: %s\n", std::string(agent["name"].as_string()).c_str(),
-                  warning.c_str());
+      stdio::println(" agent    {}: {}", std::string(agent["name"].as_string()), warning);
     }
   }
   for (const auto& [state, alike] : listed) {
@@ -202,13 +201,13 @@ void print_agents(const ClusterView& view) {
 int print_path(const Json& merged, const std::string& path) {
   const Json* found = merged.at_path(path);
   if (found == nullptr) {
-    std::fprintf(stderr, "synod status: there is no \"%s\"; see `%s`\n", path.c_str(),
-                 as_typed("synod status --output json").c_str());
+    stdio::println(stderr, "synod status: there is no \"{}\"; see `{}`", path,
+                   as_typed("synod status --output json"));
     return exit_failed;
   }
   const std::string text =
       found->is_string() ? std::string(found->as_string()) : json::to_string(*found);
-  std::printf("%s\n", text.c_str());
+  stdio::println("{}", text);
   return exit_success;
 }
 
@@ -245,40 +244,40 @@ std::string coordinator_lines(Session& session, const Target& target) {
 
 void print_tls(Session& session, const Target& target) {
   if (!target.tls.empty()) {
-    std::printf(" secured  by mutual TLS; %s: %s\n",
-                session.tls().certificate_path.empty() ? "the cluster's CA" : "your certificate",
-                short_path(target.tls).c_str());
+    stdio::println(" secured  by mutual TLS; {}: {}",
+                   session.tls().certificate_path.empty() ? "the cluster's CA" : "your certificate",
+                   short_path(target.tls));
     const auto zk = zkclient::parse_connect_string(target.zk);
     if (zk.ok() && !zk->tls.enabled()) {
-      std::printf(" open     the coordinators use plaintext and need no certificate\n");
+      stdio::println(" open     the coordinators use plaintext and need no certificate");
     }
   }
 }
 
 void print_status(Session& session, const Target& target, const ClusterView& view,
                   const Json& merged, const AppsHealth& apps) {
-  std::fputs(quorum_line(view, target).c_str(), stdout);
+  stdio::print("{}", quorum_line(view, target));
   print_tls(session, target);
-  std::fputs(coordinator_lines(session, target).c_str(), stdout);
-  std::fputs(open_line(session, target).c_str(), stdout);
-  std::fputs(notice_lines(merged["notices"]).c_str(), stdout);
+  stdio::print("{}", coordinator_lines(session, target));
+  stdio::print("{}", open_line(session, target));
+  stdio::print("{}", notice_lines(merged["notices"]));
   if (view.master_leader().empty()) {
     return;  // coordinators alone
   }
-  std::fputs(masters_line(view, target).c_str(), stdout);
-  std::fputs(silent_line(view, target).c_str(), stdout);
-  std::fputs(tasks_line(view, target).c_str(), stdout);
-  std::fputs((schedulers_line(view) + servers_lines(view)).c_str(), stdout);
+  stdio::print("{}", masters_line(view, target));
+  stdio::print("{}", silent_line(view, target));
+  stdio::print("{}", tasks_line(view, target));
+  stdio::print("{}", schedulers_line(view) + servers_lines(view));
   print_agents(view);
-  std::fputs(apps.lines.c_str(), stdout);
-  std::fputs(operation_lines(merged["operations"]).c_str(), stdout);
+  stdio::print("{}", apps.lines);
+  stdio::print("{}", operation_lines(merged["operations"]));
   if (view.subscribed("synod-services")) {
-    std::fputs(ingress_notices(session, target).c_str(), stdout);
+    stdio::print("{}", ingress_notices(session, target));
   }
   for (const NearQuota& one : near_state_quotas(merged["state_quotas"])) {
-    std::printf(" quota    %s:  %s\n", one.text.c_str(), one.advice.c_str());
+    stdio::println(" quota    {}:  {}", one.text, one.advice);
   }
-  std::fputs(key_copy_line(session, target).c_str(), stdout);
+  stdio::print("{}", key_copy_line(session, target));
   // Without those that have a fuller line above.
   Json::Array others = merged["health"]["conditions"].items();
   std::erase_if(others, [&merged](const Json& one) {
@@ -290,8 +289,8 @@ void print_status(Session& session, const Target& target, const ClusterView& vie
              return notice["text"] == one["cause"];
            });
   });
-  std::fputs(condition_lines(others).c_str(), stdout);
-  std::printf(" health   %s\n", std::string(merged["health"]["text"].as_string()).c_str());
+  stdio::print("{}", condition_lines(others));
+  stdio::println(" health   {}", std::string(merged["health"]["text"].as_string()));
 }
 
 }  // namespace
@@ -324,12 +323,12 @@ int status_main(const std::vector<std::string>& arguments) {
                         ? tell_lost_quorum(session, *target, "status")
                         : std::nullopt;
   if (lost) {
-    std::fputs(coordinator_lines(session, *target).c_str(), stderr);
+    stdio::print(stderr, "{}", coordinator_lines(session, *target));
     return *lost;
   }
   const auto view = read_cluster_view(session, *target);
   if (!view.ok()) {
-    std::fputs(coordinator_lines(session, *target).c_str(), stderr);
+    stdio::print(stderr, "{}", coordinator_lines(session, *target));
     return fail("status", view.error());
   }
   Json merged = merged_status(*view, *target);
@@ -351,7 +350,7 @@ int status_main(const std::vector<std::string>& arguments) {
     return print_path(merged, path);
   }
   if (options.output == "json") {
-    std::printf("%s\n", json::to_pretty_string(merged).c_str());
+    stdio::println("{}", json::to_pretty_string(merged));
     return exit_success;
   }
   print_status(session, *target, *view, merged, apps);

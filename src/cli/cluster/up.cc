@@ -23,6 +23,7 @@
 #include "server/config/certificates.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
 #include "server/processes/down.h"
@@ -142,10 +143,11 @@ void tell_of_task_ports(const UpOptions& options, const UpPlan& plan) {
   }
   const PortRange ports = {plan.shares.front().port_first, plan.shares.back().port_last};
   if (overlaps(options.outgoing, ports)) {
-    std::fprintf(stderr,
-                 " outgoing connections may take ports of tasks, which fail then; keep them free:\n"
-                 " sysctl -w net.ipv4.ip_local_reserved_ports=%lld-%lld\n",
-                 static_cast<long long>(ports.first), static_cast<long long>(ports.last));
+    stdio::println(
+        stderr,
+        " outgoing connections may take ports of tasks, which fail then; keep them free:\n"
+        " sysctl -w net.ipv4.ip_local_reserved_ports={}-{}",
+        ports.first, ports.last);
   }
 }
 
@@ -251,8 +253,8 @@ std::vector<std::string> gone_agents(ports::Disk& disk, const UpOptions& options
 Status replace_gone_agents(ports::Disk& disk, const UpOptions& options) {
   for (const std::string& id : gone_agents(disk, options)) {
     SYNOD_TRY_ASSIGN(const std::string aside, set_aside(disk, options.directory + "/" + id));
-    std::printf(" %s was marked gone, and starts as a new agent; its old files are in %s\n",
-                id.c_str(), short_path(aside).c_str());
+    stdio::println(" {} was marked gone, and starts as a new agent; its old files are in {}", id,
+                   short_path(aside));
   }
   return {};
 }
@@ -391,19 +393,18 @@ void print_ready(Session& session, const ClusterView& view, const Target& target
     etcd_urls += (etcd_urls.empty() ? "" : ",") + process->etcd;
   }
   const auto print_rows = [&rows, &etcd_urls] {
-    std::fputs(table(rows).c_str(), stdout);
+    stdio::print("{}", table(rows));
     if (!etcd_urls.empty()) {
-      std::printf(" etcd API      %s\n", etcd_urls.c_str());
+      stdio::println(" etcd API      {}", etcd_urls);
     }
   };
   const auto masters = addresses_of(target, "master");
   if (masters.empty()) {
     print_rows();
-    std::printf(" logs          %s/logs    ready in %s\n%s\n", short_path(target.directory).c_str(),
-                span_in_words(millis).c_str(),
-                as_typed(" try:  synod zk set -c /config/limit 100      synod status      "
-                         "synod down")
-                    .c_str());
+    stdio::println(" logs          {}/logs    ready in {}\n{}", short_path(target.directory),
+                   span_in_words(millis),
+                   as_typed(" try:  synod zk set -c /config/limit 100      synod status      "
+                            "synod down"));
     return;
   }
   rows.push_back({"masters", members(target, "master", view.master_leader()), range(masters),
@@ -413,31 +414,29 @@ void print_ready(Session& session, const ClusterView& view, const Target& target
                     shares_of(view) + found_by_agents(session, target)});
   }
   print_rows();
-  std::printf(" console       %s%s   logs  %s/logs    ready in %s\n",
-              http::scheme_of(session.tls()), masters.front().c_str(),
-              short_path(target.directory).c_str(), span_in_words(millis).c_str());
+  stdio::println(" console       {}{}   logs  {}/logs    ready in {}",
+                 http::scheme_of(session.tls()), masters.front(), short_path(target.directory),
+                 span_in_words(millis));
   if (!target.tls.empty()) {
     const std::string p12 = short_path(target.directory) + "/tls/client.p12";
-    std::printf(" secured       browsers import %s, %s\n", p12.c_str(),
-                browser_password_in_words(p12).c_str());
+    stdio::println(" secured       browsers import {}, {}", p12, browser_password_in_words(p12));
   }
   // Started by ./dev, which can also break it on purpose.
   const bool from_dev = own_environment().count("SYNOD_DEV") != 0;
   const std::string last = from_dev ? "./dev chaos   (kills leaders; watch)" : "synod down";
-  std::printf("%s\n",
-              as_typed(" try:  synod run --name web --instances 2 --ports 1 -- 'exec python3 -m "
-                       "http.server $PORT0'\n       synod zk set -c /config/limit 100      synod "
-                       "status      " +
-                       last)
-                  .c_str());
+  stdio::println(
+      "{}", as_typed(" try:  synod run --name web --instances 2 --ports 1 -- 'exec python3 -m "
+                     "http.server $PORT0'\n       synod zk set -c /config/limit 100      synod "
+                     "status      " +
+                     last));
 }
 
 // Where rights are on, whoever starts the cluster need not be somebody who may look at it.
 void print_closed(Session& session, const Target& target, std::int64_t millis) {
-  std::printf(" console       %s%s   logs  %s/logs    ready in %s\n",
-              http::scheme_of(session.tls()), addresses_of(target, "master").front().c_str(),
-              short_path(target.directory).c_str(), span_in_words(millis).c_str());
-  std::printf("%s\n", as_typed(" access control is on: synod login").c_str());
+  stdio::println(" console       {}{}   logs  {}/logs    ready in {}",
+                 http::scheme_of(session.tls()), addresses_of(target, "master").front(),
+                 short_path(target.directory), span_in_words(millis));
+  stdio::println("{}", as_typed(" access control is on: synod login"));
 }
 
 // Waits until the cluster answers as it should; the view is null if it tells us nothing. Says what
@@ -506,7 +505,7 @@ void tell_last_errors(const std::string& directory) {
       }
     }
     if (!last.empty()) {
-      std::fprintf(stderr, " %s: %s\n", entry.path().filename().c_str(), last.c_str());
+      stdio::println(stderr, " {}: {}", entry.path().filename().string(), last);
     }
   }
 }
@@ -540,8 +539,8 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
     print_ready(session, *view, *target, millis);
   }
   for (const std::string& id : gone_agents(session.machine().disk(), up.options)) {
-    std::printf(" %s was marked gone and does not run; %s\n", id.c_str(),
-                as_typed("for a new agent in its place: synod down, then synod up").c_str());
+    stdio::println(" {} was marked gone and does not run; {}", id,
+                   as_typed("for a new agent in its place: synod down, then synod up"));
   }
   std::fflush(stdout);
   if (const int exit = up.workload->deploy(session, *target); exit != exit_success) {
@@ -551,7 +550,7 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
   if (up.detach || found) {
     return exit_success;
   }
-  std::printf(" Ctrl-C stops the cluster\n");
+  stdio::println(" Ctrl-C stops the cluster");
   std::fflush(stdout);
   session.machine().run();
   return take_down(session, up.options.directory);
@@ -560,10 +559,10 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
 void warn_of_second_cluster(ports::Disk& disk, const Flags& flags, const std::string& directory) {
   if (!flags.given().contains("dir") && !read_cluster_file(disk, directory).ok() &&
       read_cluster_file(disk, machine_cluster_directory()).ok()) {
-    std::fprintf(stderr,
-                 " warning: this is a second cluster, without the projects and volumes of %s. "
-                 "Commands use it from here until you delete %s\n",
-                 machine_cluster_directory().c_str(), directory.c_str());
+    stdio::println(stderr,
+                   " warning: this is a second cluster, without the projects and volumes of {}. "
+                   "Commands use it from here until you delete {}",
+                   machine_cluster_directory(), directory);
   }
 }
 
@@ -615,7 +614,7 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
     if (const Status same = adopt_running(*earlier, *plan, &up.options); !same.ok()) {
       return fail("up", same.error(), "synod down");
     }
-    std::printf(" already running in %s\n", short_path(up.options.directory).c_str());
+    stdio::println(" already running in {}", short_path(up.options.directory));
     return ready(session, up, earlier->supervisor, started, true);
   }
   // Servers that outlived a killed supervisor make way; tasks run on and are found again.

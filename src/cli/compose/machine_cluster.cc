@@ -11,6 +11,7 @@
 #include "cli/compose/container_io.h"
 #include "server/config/commands.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -48,8 +49,8 @@ Status provide_machine_cluster(const TargetOptions& options) {
   // Two projects may be started at once.
   const machine::Descriptor lock(::open(directory.c_str(), O_RDONLY | O_CLOEXEC));
   ::flock(lock.get(), LOCK_EX);
-  std::fprintf(stderr, " starting this machine's cluster; to stop it: synod down --dir %s\n",
-               directory.c_str());
+  stdio::println(stderr, " starting this machine's cluster; to stop it: synod down --dir {}",
+                 directory);
   const machine::Descriptor nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
   const Redirection summary(STDOUT_FILENO, nowhere.get());
   NoWorkload none;

@@ -23,6 +23,7 @@
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/zoo_config_file.h"
 #include "server/session/session.h"
 #include "server/session/word.h"
@@ -181,20 +182,18 @@ Result<int> back_up(Session& session, const std::string& config_path, const std:
   manifest.time = replayed.time;
   manifest.digest = replayed.state.digest();
   SYNOD_TRY(write_manifest(session.machine().disk(), archive, manifest));
-  std::printf("%s: through zxid %s (slot %llu), %s, replayed and verified%s\n", archive.c_str(),
-              zxid_text(manifest.zxid).c_str(),
-              static_cast<unsigned long long>(manifest.slot.value()),
-              contents_in_words(replayed.state).c_str(),
-              end.zxid || end.slot ? ""
-                                   : "; the server is not running: this is its whole log, without "
-                                     "what other servers have written since");
+  stdio::println("{}: through zxid {} (slot {}), {}, replayed and verified{}", archive,
+                 zxid_text(manifest.zxid), manifest.slot.value(), contents_in_words(replayed.state),
+                 end.zxid || end.slot
+                     ? ""
+                     : "; the server is not running: this is its whole log, without "
+                       "what other servers have written since");
   if (copied.gap) {
-    std::fputs(fmt::format("synod backup: gap after zxid {}: more was written since then than the "
-                           "server retains for backups, so points in that range cannot be "
-                           "restored. Back up more often, or raise synod.backupLog in {}\n",
-                           zxid_text(before->zxid), config_path)
-                   .c_str(),
-               stderr);
+    stdio::println(stderr,
+                   "synod backup: gap after zxid {}: more was written since then than the "
+                   "server retains for backups, so points in that range cannot be "
+                   "restored. Back up more often, or raise synod.backupLog in {}",
+                   zxid_text(before->zxid), config_path);
   }
   return exit_success;
 }
@@ -274,9 +273,9 @@ Error missing_error(ports::Disk& disk, const std::string& archive,
 void print_cluster_needs(const znode::State& state) {
   const StoredCluster stored = stored_cluster(state, "/mesos");
   if (stored.has_masters && !stored.logins.empty()) {
-    std::printf(
-        "It holds the state of a Synod cluster, whose masters need their old password%s. If `synod "
-        "join` made that cluster: synod join --first ADDRESS --auth digest:super:OLD_PASSWORD\n",
+    stdio::println(
+        "It holds the state of a Synod cluster, whose masters need their old password{}. If `synod "
+        "join` made that cluster: synod join --first ADDRESS --auth digest:super:OLD_PASSWORD",
         stored.secrets == 0 ? "" : " and the old secrets key");
   }
 }
@@ -310,10 +309,11 @@ Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
     return Error{ErrorCode::corrupt, "the backup is corrupt: digest mismatch"};
   }
   if (limit.time && *limit.time > manifest->time) {
-    std::fprintf(stderr,
-                 "warning: --time is after the last write that this backup has (%s). If there were "
-                 "later ones, they are missing.\n",
-                 time_text(manifest->time).c_str());
+    stdio::println(
+        stderr,
+        "warning: --time is after the last write that this backup has ({}). If there were "
+        "later ones, they are missing.",
+        time_text(manifest->time));
   }
   const std::string as_of = zxid_text(replayed.state.last_zxid());
   const NodeId self = flags.id == 0 ? manifest->node : NodeId(static_cast<std::uint32_t>(flags.id));
@@ -330,19 +330,18 @@ Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
                                        machine.main_lane().entropy().next()));
   SYNOD_TRY(
       ports::write_file_atomically(disk, flags.to + "/myid", fmt::format("{}\n", self.value())));
-  std::printf(
-      "%s is the dataDir of server %u: the state as of zxid %s (%s), %s. It is a new "
-      "cluster; all sessions are closed, and the next zxid is above %s.\n",
-      flags.to.c_str(), self.value(), as_of.c_str(),
-      time_text(whole ? manifest->time : replayed.time).c_str(),
-      contents_in_words(replayed.state).c_str(), zxid_text(replayed.state.last_zxid()).c_str());
+  stdio::println(
+      "{} is the dataDir of server {}: the state as of zxid {} ({}), {}. It is a new "
+      "cluster; all sessions are closed, and the next zxid is above {}.",
+      flags.to, self.value(), as_of, time_text(whole ? manifest->time : replayed.time),
+      contents_in_words(replayed.state), zxid_text(replayed.state.last_zxid()));
   print_cluster_needs(replayed.state);
   return exit_success;
 }
 
 int say_outcome(const char* command, const Result<int>& done) {
   if (!done.ok()) {
-    std::fputs(fmt::format("synod {}: {}\n", command, done.error().message).c_str(), stderr);
+    stdio::println(stderr, "synod {}: {}", command, done.error().message);
     return done.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
   }
   return *done;
@@ -361,7 +360,7 @@ int backup_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   if (config.empty() || to.empty()) {
-    std::fputs("synod backup: --config=ZOO_CFG and --to=DIR are required\n", stderr);
+    stdio::println(stderr, "synod backup: --config=ZOO_CFG and --to=DIR are required");
     return exit_usage;
   }
   Session session(LogLevel::error, machine::Others::nothing);
@@ -385,7 +384,7 @@ int restore_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   if (options.from.empty() || options.to.empty()) {
-    std::fputs("synod restore: --from=DIR and --to=DIR are required\n", stderr);
+    stdio::println(stderr, "synod restore: --from=DIR and --to=DIR are required");
     return exit_usage;
   }
   machine::Machine machine(

@@ -27,6 +27,7 @@
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
@@ -161,7 +162,7 @@ int serve_backup_order(const std::string& order) {
         const bool written = print_verbatim(stdout, bytes);
         return written ? Status() : Error{ErrorCode::io, "the master has stopped reading"};
       });
-  std::fputs(done.ok() ? "" : done.error().message.c_str(), stderr);
+  stdio::print(stderr, "{}", done.ok() ? "" : done.error().message.c_str());
   return done.ok() ? exit_success : exit_failed;
 }
 
@@ -398,19 +399,19 @@ class ClusterBackup {
                                                       {"at_ms", backup.manifest["at"]},
                                                       {"znodes", backup.state.counts().nodes},
                                                       {"lacks_keys", lacks_keys}});
-      std::printf("%s\n", json::to_string(result).c_str());
+      stdio::println("{}", json::to_string(result));
       return;
     }
-    std::printf(
-        " saved    %s, encrypted and verified\n contains %s\n keep     %s, apart from the backup: "
-        "nothing else opens it\n",
-        short_path(path_).c_str(), contents_in_words(backup).c_str(), password_place_.c_str());
+    stdio::println(
+        " saved    {}, encrypted and verified\n contains {}\n keep     {}, apart from the backup: "
+        "nothing else opens it",
+        short_path(path_), contents_in_words(backup), password_place_);
     if (backup.manifest["tls"].as_bool() && !backup.manifest["local"].as_bool()) {
-      std::printf(" keep     the CA's directory, for the certificates of new machines\n");
+      stdio::println(" keep     the CA's directory, for the certificates of new machines");
     }
-    std::printf(
+    stdio::print(
         " lacks    volumes (synod volume backup), managed ensembles, task logs, the audit log and "
-        "/etc/synod/synod.conf\n%s",
+        "/etc/synod/synod.conf\n{}",
         lacks_keys ? " lacks    the key of some secrets, which that machine did not have\n" : "");
   }
 

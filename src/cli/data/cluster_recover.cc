@@ -99,7 +99,7 @@ Status check_is_newest(Session& session, const Target& target, const std::string
       ask_survivors(session, replayed.ok() ? with_members(target, *replayed) : target));
   const auto running = others.extract(own_host);
   if (others.empty()) {
-    std::puts("No other coordinator answers.");
+    stdio::println("No other coordinator answers.");
     return {};
   }
   LogProgress own = running.empty() ? LogProgress() : running.mapped();
@@ -172,20 +172,20 @@ Result<int> found_again_at(Session& session, const NodePaths& paths, const std::
 }
 
 void print_next_steps(bool is_secure, const std::string& host, const ClusterFlags& flags) {
-  std::puts(
+  stdio::println(
+      "{}",
       as_typed(is_secure
                    ? " this node serves alone; spares and the other surviving nodes now rejoin "
                      "the control plane by themselves"
                    : " this node serves alone. Add others, with empty data: synod join " + host +
-                         " --coordinator")
-          .c_str());
-  std::puts(as_typed(" keep the lost nodes off until they are wiped: if they start without "
-                     "reaching this one, they can form a second cluster.\n"
-                     " Remove each, where you are logged in: synod node remove NAME")
-                .c_str());
-  std::puts(as_typed(std::string(flags.await_nodes ? " Once" : " With replicated volumes, once") +
-                     " all others are back: synod node set --all-returned")
-                .c_str());
+                         " --coordinator"));
+  stdio::println("{}",
+                 as_typed(" keep the lost nodes off until they are wiped: if they start without "
+                          "reaching this one, they can form a second cluster.\n"
+                          " Remove each, where you are logged in: synod node remove NAME"));
+  stdio::println(
+      "{}", as_typed(std::string(flags.await_nodes ? " Once" : " With replicated volumes, once") +
+                     " all others are back: synod node set --all-returned"));
 }
 
 Result<int> recover_here(Session& session, const ClusterFlags& flags) {
@@ -235,7 +235,7 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
   }
   SYNOD_TRY(resume_node(session, paths));
   if (code.ok() && !flags.yes && !flags.await_nodes) {
-    std::puts(
+    stdio::println(
         "If a node with volumes is off and will return, also pass --await-nodes: it may have data "
         "that this node has not heard of.");
   }

@@ -44,10 +44,10 @@ Result<bool> ask_whether_nodes_return(Session& session) {
   if (::tcgetpgrp(STDIN_FILENO) != ::getpgrp() || ::isatty(STDERR_FILENO) == 0) {
     return false;
   }
-  std::fputs(
+  stdio::print(
+      stderr,
       "Can a node of the old cluster return with its disk, even one that is off now? Then apps "
-      "with\nvolumes wait for `synod node set --all-returned`. [Y/n; no after 60 s] ",
-      stderr);
+      "with\nvolumes wait for `synod node set --all-returned`. [Y/n; no after 60 s] ");
   machine::Console console(session.lane());
   std::string answer;
   bool has_ended = false;
@@ -59,7 +59,7 @@ Result<bool> ask_whether_nodes_return(Session& session) {
     }
   }
   if (!answer.ends_with('\n')) {
-    std::fputs("\n", stderr);
+    stdio::println(stderr, "");
   }
   return !answer.empty() && answer.front() != 'n' && answer.front() != 'N';
 }
@@ -91,8 +91,8 @@ class ClusterRestore {
       return restore_joined();
     }
     SYNOD_TRY(write_data({directory_ + "/c1"}));
-    std::printf(" next     start server 1 with dataDir=%s/c1, and masters with --secrets_key=%s\n",
-                directory_.c_str(), secrets_key_in(directory_).c_str());
+    stdio::println(" next     start server 1 with dataDir={}/c1, and masters with --secrets_key={}",
+                   directory_, secrets_key_in(directory_));
     return RestoredStart();
   }
 
@@ -170,10 +170,10 @@ class ClusterRestore {
           host.as_string());
     }
     if (awaits_nodes_) {
-      std::puts(
+      stdio::println(
           " awaits   all nodes; no task starts on a local volume until you confirm, as below");
     } else if (!backup_.manifest["local"].as_bool()) {
-      std::puts(
+      stdio::println(
           " warning  without --await-nodes or replicated volumes, an app can start on an empty or "
           "stale volume while the node with its data is away");
     }
@@ -206,15 +206,15 @@ class ClusterRestore {
                                            {directories[i] + "/log", directories[i] + "/snapshots"},
                                            replayed, founding, session_.lane().entropy().next()));
     }
-    std::printf(
-        " restored %s\n lacks    the data of volumes; apps that have some wait for: synod volume "
+    stdio::println(
+        " restored {}\n lacks    the data of volumes; apps that have some wait for: synod volume "
         "restore APP FILE\n"
         " keep     the state of workers that survived: once they join again, their volumes are "
         "used\n"
         " confirm  once they all have, as an administrator: synod node set --all-returned\n"
         " lacks    the data of managed ensembles; `synod status` says what to do with each\n"
-        " repeat   every revocation of a user, token or certificate since the backup\n",
-        contents.c_str());
+        " repeat   every revocation of a user, token or certificate since the backup",
+        contents);
     std::fflush(stdout);
     return {};
   }
@@ -345,11 +345,8 @@ int restore_cluster(const ClusterFlags& flags) {
   }
   const int code = start->main == nullptr ? exit_success : start->main(start->arguments);
   if (code != exit_success) {
-    std::fputs(
-        fmt::format("The data is restored. Once that is fixed: synod {} {}\n",
-                    start->main == join_main ? "join" : "up", fmt::join(start->arguments, " "))
-            .c_str(),
-        stderr);
+    stdio::println(stderr, "The data is restored. Once that is fixed: synod {} {}",
+                   start->main == join_main ? "join" : "up", fmt::join(start->arguments, " "));
   }
   return code;
 }

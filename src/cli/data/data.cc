@@ -18,6 +18,7 @@
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -189,7 +190,7 @@ void say_in_words(const DataPlace& place, const DataFindings& f) {
         "damaged: nothing is lost; the server repairs this when it starts, or now: synod data "
         "repair\n";
   }
-  std::fputs(out.c_str(), stdout);
+  stdio::print("{}", out);
 }
 
 void say_as_json(const DataFindings& f) {
@@ -220,7 +221,7 @@ void say_as_json(const DataFindings& f) {
                                     {"damage", Json(std::move(gaps))},
                                     {"missing", Json(std::move(missing))},
                                     {"snapshots", Json(std::move(snapshots))}});
-  std::puts(json::to_pretty_string(report).c_str());
+  stdio::println("{}", json::to_pretty_string(report));
 }
 
 Result<int> verify(ports::Disk& disk, const DataPlace& place, bool json) {
@@ -246,13 +247,12 @@ Result<int> repair(machine::Machine& machine, const DataPlace& place, bool json)
       return Error{ErrorCode::corrupt, "more data became unreadable during the repair"};
     }
     SYNOD_TRY(repairing->finish(machine.main_lane().entropy().next()));
-    std::fprintf(stderr, "the damaged segments are kept in %s.damaged-*\n", place.log.c_str());
+    stdio::println(stderr, "the damaged segments are kept in {}.damaged-*", place.log);
   }
   for (const SnapshotFinding& snapshot : before.snapshots) {
     if (!snapshot.damage.empty()) {
       SYNOD_TRY(snapshots->set_aside(snapshot.slot));
-      std::fprintf(stderr, "%s is kept as %s.damaged\n", snapshot.file.c_str(),
-                   snapshot.file.c_str());
+      stdio::println(stderr, "{} is kept as {}.damaged", snapshot.file, snapshot.file);
     }
   }
   SYNOD_TRY_ASSIGN(const DataFindings after, look(disk, place));
@@ -263,9 +263,9 @@ Result<int> repair(machine::Machine& machine, const DataPlace& place, bool json)
 Result<int> dump(ports::Disk& disk, const DataPlace& place, bool json) {
   SYNOD_TRY_ASSIGN(const std::string text, storage::describe_log(disk, place.log, true));
   if (json) {
-    std::puts(json::to_pretty_string(Json::object({{"log", text}})).c_str());
+    stdio::println("{}", json::to_pretty_string(Json::object({{"log", text}})));
   } else {
-    std::fputs(text.c_str(), stdout);
+    stdio::print("{}", text);
   }
   return exit_sound;
 }
@@ -316,9 +316,9 @@ int data_main(const std::vector<std::string>& arguments) {
   }
   const std::string& what = rest.front();
   if (dir.empty() || (output != "text" && output != "json")) {
-    std::fputs(dir.empty() ? "synod data: --dir=DIR is required: the dataDir of a zoo.cfg\n"
-                           : "synod data: --output must be text or json\n",
-               stderr);
+    stdio::print(stderr, "{}",
+                 dir.empty() ? "synod data: --dir=DIR is required: the dataDir of a zoo.cfg\n"
+                             : "synod data: --output must be text or json\n");
     return exit_usage;
   }
   machine::Machine machine({.log_path = "", .others = machine::Others::nothing});
@@ -333,7 +333,7 @@ int data_main(const std::vector<std::string>& arguments) {
                                                recover(machine, place, dir, snapshots, recovery));
   }();
   if (!done.ok()) {
-    std::fputs(fmt::format("synod data: {}\n", done.error().message).c_str(), stderr);
+    stdio::println(stderr, "synod data: {}", done.error().message);
     return done.error().code == ErrorCode::not_found ? exit_usage : exit_failed;
   }
   return *done;

@@ -16,6 +16,7 @@
 #include "coordination/znode/node.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -81,21 +82,20 @@ void say_what_it_is(const ExportFlags& flags, const znode::State& state) {
   };
   const auto& sessions = state.sessions();
   const auto kept = std::count_if(sessions.begin(), sessions.end(), goes_on);
-  std::printf(
-      "%s%s holds %llu znodes as of zxid %s. Copy it into the dataDir of every server of the "
+  stdio::println(
+      "{}{} holds {} znodes as of zxid {}. Copy it into the dataDir of every server of the "
       "ensemble before any of them starts: a server without it could become the leader and "
-      "replicate its empty tree.\n",
-      flags.to.c_str(), versions, static_cast<unsigned long long>(state.counts().nodes),
-      zxid_text(state.last_zxid()).c_str());
-  std::printf(
-      "%lld of %zu sessions are preserved, those that ZooKeeper created; the others expire, and "
-      "their ephemeral nodes are deleted when they time out.\n",
-      static_cast<long long>(kept), sessions.size());
+      "replicate its empty tree.",
+      flags.to, versions, state.counts().nodes, zxid_text(state.last_zxid()));
+  stdio::println(
+      "{} of {} sessions are preserved, those that ZooKeeper created; the others expire, and "
+      "their ephemeral nodes are deleted when they time out.",
+      kept, sessions.size());
   const auto& expiring = state.expiring();
   if (std::any_of(expiring.begin(), expiring.end(), [&state](const std::string& path) {
         return znode::ttl_of_owner(state.tree().find(path)->owner) >= 0;
       })) {
-    std::puts(
+    stdio::println(
         "There are TTL nodes: start ZooKeeper with -Dzookeeper.extendedTypesEnabled=true, or it "
         "deletes them.");
   }
@@ -124,10 +124,10 @@ Result<int> export_data(const ExportFlags& flags) {
   SYNOD_TRY(write_file(disk, directory, replayed.state));
   say_what_it_is(flags, replayed.state);
   if (replayed.state.keys() != nullptr) {
-    std::fputs(
+    stdio::println(
+        stderr,
         "synod export: the keys of etcd's API are not exported; save them with etcdctl snapshot "
-        "save\n",
-        stderr);
+        "save");
   }
   return exit_success;
 }
@@ -145,12 +145,12 @@ int export_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   if (options.from.empty() || options.to.empty()) {
-    std::fputs("synod export: --from=DIR and --to=DIR are required\n", stderr);
+    stdio::println(stderr, "synod export: --from=DIR and --to=DIR are required");
     return exit_usage;
   }
   const Result<int> done = leave_to_owner({options.to}, export_data(options));
   if (!done.ok()) {
-    std::fputs(fmt::format("synod export: {}\n", done.error().message).c_str(), stderr);
+    stdio::println(stderr, "synod export: {}", done.error().message);
     return done.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
   }
   return *done;

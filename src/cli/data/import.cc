@@ -15,6 +15,7 @@
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -45,7 +46,7 @@ Result<int> import_etcd(machine::Machine& machine, const ImportFlags& flags,
     return with_context(flags.etcd, keys.error());
   }
   for (const std::string& warning : warnings) {
-    std::fprintf(stderr, "warning: %s\n", warning.c_str());
+    stdio::println(stderr, "warning: {}", warning);
   }
   if (flags.bump_revision > 0) {
     (*keys)->skip_revisions(flags.bump_revision);
@@ -55,13 +56,12 @@ Result<int> import_etcd(machine::Machine& machine, const ImportFlags& flags,
   SYNOD_TRY(make_directories(machine, directories, replayed,
                              found_members(machine, directories.members)));
   const keyspace::Store& store = *replayed.state.keys();
-  std::fputs(fmt::format("{} is the dataDir of server {}: {} keys ({} bytes of synod.etcd.quota) "
-                         "and {} leases at revision {}; authentication is {}.\n",
-                         flags.to, directories.self.value(), store.history().index().live(),
-                         store.size_bytes(), store.leases().size(), store.history().revision(),
-                         store.users().enabled() ? "enabled" : "disabled")
-                 .c_str(),
-             stdout);
+  stdio::println(
+      "{} is the dataDir of server {}: {} keys ({} bytes of synod.etcd.quota) "
+      "and {} leases at revision {}; authentication is {}.",
+      flags.to, directories.self.value(), store.history().index().live(), store.size_bytes(),
+      store.leases().size(), store.history().revision(),
+      store.users().enabled() ? "enabled" : "disabled");
   return exit_success;
 }
 
@@ -82,19 +82,18 @@ Result<int> import_data(machine::Machine& machine, const ImportFlags& flags) {
   SYNOD_TRY_ASSIGN(zkdata::DataTree tree,
                    mirror::read_data(
                        disk, snapshots, logs,
-                       [](const std::string& note) { std::fprintf(stderr, "%s\n", note.c_str()); },
+                       [](const std::string& note) { stdio::println(stderr, "{}", note); },
                        flags.anyway ? mirror::Lacking::passed_over : mirror::Lacking::refused));
   const bool compared = tree.agrees();
   coordinator::Replayed replayed;
   SYNOD_TRY_ASSIGN(replayed.state, tree.state(!flags.anyway));
   SYNOD_TRY(make_directories(machine, directories, replayed,
                              found_members(machine, directories.members)));
-  std::printf(
-      "%s is the dataDir of server %u: %llu znodes and %zu sessions as of zxid %s%s. zxids "
-      "continue, and clients that reconnect in time keep their sessions.\n",
-      flags.to.c_str(), directories.self.value(),
-      static_cast<unsigned long long>(replayed.state.counts().nodes),
-      replayed.state.sessions().size(), zxid_text(replayed.state.last_zxid()).c_str(),
+  stdio::println(
+      "{} is the dataDir of server {}: {} znodes and {} sessions as of zxid {}{}. zxids "
+      "continue, and clients that reconnect in time keep their sessions.",
+      flags.to, directories.self.value(), replayed.state.counts().nodes,
+      replayed.state.sessions().size(), zxid_text(replayed.state.last_zxid()),
       compared ? ", matching ZooKeeper's digest" : "");
   return exit_success;
 }
@@ -122,16 +121,16 @@ int import_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   if (!options.etcd.empty() && (!options.from.empty() || !options.logs.empty() || options.anyway)) {
-    std::fputs("synod import: --etcd cannot be used with --from, --logs or --anyway\n", stderr);
+    stdio::println(stderr, "synod import: --etcd cannot be used with --from, --logs or --anyway");
     return exit_usage;
   }
   if (options.bump_revision < 0 ||
       options.bump_revision > (options.etcd.empty() ? 0 : std::int64_t{1} << 48)) {
-    std::fputs("synod import: --bump-revision needs --etcd, and must be 0 to 2^48\n", stderr);
+    stdio::println(stderr, "synod import: --bump-revision needs --etcd, and must be 0 to 2^48");
     return exit_usage;
   }
   if ((options.from.empty() && options.etcd.empty()) || options.to.empty()) {
-    std::fputs("synod import: --from=DIR (or --etcd=FILE) and --to=DIR are required\n", stderr);
+    stdio::println(stderr, "synod import: --from=DIR (or --etcd=FILE) and --to=DIR are required");
     return exit_usage;
   }
   machine::Machine machine(
@@ -141,11 +140,8 @@ int import_main(const std::vector<std::string>& arguments) {
     const bool has_way_out =
         !options.anyway && options.etcd.empty() &&
         (done.error().code == ErrorCode::corrupt || done.error().code == ErrorCode::not_found);
-    std::fputs(
-        fmt::format("synod import: {}{}\n", done.error().message,
-                    has_way_out ? ". --anyway imports what is readable and loses the rest" : "")
-            .c_str(),
-        stderr);
+    stdio::println(stderr, "synod import: {}{}", done.error().message,
+                   has_way_out ? ". --anyway imports what is readable and loses the rest" : "");
     return done.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
   }
   return *done;

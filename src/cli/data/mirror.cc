@@ -15,6 +15,7 @@
 #include "coordination/coordinator/config/zoo_config.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -129,13 +130,13 @@ Result<std::vector<ports::HostPort>> MirrorCommand::find_followers(const OldEnse
   for (const ports::HostPort& follower : modes.followers) {
     names += " " + to_string(follower);
   }
-  std::printf(
-      "in sync at zxid %s\n"
-      "leader: %s\n"
-      "followers:%s\n"
+  stdio::println(
+      "in sync at zxid {}\n"
+      "leader: {}\n"
+      "followers:{}\n"
       "Stop the followers now with SIGSTOP: all of them, but not the leader. To abort, send them "
-      "SIGCONT.\n",
-      zxid_text(now().zxid).c_str(), modes.leader.c_str(), names.c_str());
+      "SIGCONT.",
+      zxid_text(now().zxid), modes.leader, names);
   std::fflush(stdout);
   return std::move(modes.followers);
 }
@@ -151,7 +152,7 @@ Status MirrorCommand::wait_for_silence(const std::vector<ports::HostPort>& follo
   while (quiet < quiet_pings_min || session_.lane().now() - since < silence_min) {
     SYNOD_TRY(look());
     if (!now().joined) {
-      std::puts(
+      stdio::println(
           "The leader stepped down before all transactions were received. Send SIGCONT to the "
           "followers, and stop them again once clients are served.");
       std::fflush(stdout);
@@ -174,10 +175,10 @@ Status MirrorCommand::wait_for_the_end(const OldEnsemble& ensemble) {
   SYNOD_TRY(join());
   SYNOD_TRY_ASSIGN(const auto followers, find_followers(ensemble));
   SYNOD_TRY(wait_for_silence(followers));
-  std::printf(
-      "final: zxid %s\n"
-      "Kill all old servers now with SIGKILL, and never start them at these addresses again.\n",
-      zxid_text(now().zxid).c_str());
+  stdio::println(
+      "final: zxid {}\n"
+      "Kill all old servers now with SIGKILL, and never start them at these addresses again.",
+      zxid_text(now().zxid));
   std::fflush(stdout);
   return {};
 }
@@ -191,12 +192,11 @@ Result<int> cut_over(Session& session, Mirroring& mirroring, const OldEnsemble& 
   SYNOD_TRY(make_directories(session.machine(), directories, replayed,
                              found_alike(session.machine(), replayed.state, directories.members)));
   SYNOD_TRY(session.machine().disk().remove_tree(directories.to + own_files));
-  std::printf(
-      "%s is the dataDir of server %u: %llu znodes and %zu sessions as of zxid %s%s. Start the "
-      "coordinators at the old addresses; clients that reconnect in time keep their sessions.\n",
-      directories.to.c_str(), directories.self.value(),
-      static_cast<unsigned long long>(replayed.state.counts().nodes),
-      replayed.state.sessions().size(), zxid_text(replayed.state.last_zxid()).c_str(),
+  stdio::println(
+      "{} is the dataDir of server {}: {} znodes and {} sessions as of zxid {}{}. Start the "
+      "coordinators at the old addresses; clients that reconnect in time keep their sessions.",
+      directories.to, directories.self.value(), replayed.state.counts().nodes,
+      replayed.state.sessions().size(), zxid_text(replayed.state.last_zxid()),
       proven ? ", matching ZooKeeper's digest" : "");
   return exit_success;
 }
@@ -246,15 +246,15 @@ int mirror_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   if ((options.zk.empty() && options.config.empty()) || options.to.empty()) {
-    std::fputs(
-        "synod mirror: --to=DIR and either --zk=HOST:PORT,... or --config=ZOO_CFG are required\n",
-        stderr);
+    stdio::println(
+        stderr,
+        "synod mirror: --to=DIR and either --zk=HOST:PORT,... or --config=ZOO_CFG are required");
     return exit_usage;
   }
   Session session(LogLevel::info, machine::Others::nothing);
   const Result<int> done = leave_to_owner({options.to}, mirror_ensemble(session, options));
   if (!done.ok()) {
-    std::fputs(fmt::format("synod mirror: {}\n", done.error().message).c_str(), stderr);
+    stdio::println(stderr, "synod mirror: {}", done.error().message);
     return done.error().code == ErrorCode::invalid_argument ? exit_usage
            : done.error().code == ErrorCode::unreachable    ? exit_unreachable
                                                             : exit_failed;

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstdio>
 #include <ctime>
 #include <memory>
 #include <string_view>
@@ -16,6 +15,7 @@
 #include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -81,7 +81,7 @@ Status take_place(ports::Disk& disk, const std::string& directory,
     if (old) {
       SYNOD_TRY_ASSIGN(const std::string kept, aside(disk, path));
       SYNOD_TRY(rename_durably(disk, path, kept));
-      std::printf("the old files are kept in %s\n", kept.c_str());
+      stdio::println("the old files are kept in {}", kept);
     }
     SYNOD_TRY(rename_durably(disk, waiting(path), path));
   }
@@ -134,7 +134,7 @@ void say_plan(const coordinator::Replayed& r, const std::vector<NodeId>& members
       "old cluster are rejected: empty their dataDir before you start them again.\n"
       "Nothing is deleted: the current files are kept beside the new ones.\n",
       r.slot.value(), names);
-  std::fputs(out.c_str(), stdout);
+  stdio::print("{}", out);
 }
 
 }  // namespace
@@ -221,8 +221,8 @@ Status write_other_members(machine::Machine& machine, const std::string& directo
 
 void say_where_to_move(const std::string& path) {
   const std::string number = path.substr(path.rfind(member_mark) + member_mark.size());
-  std::printf("%s is the dataDir of server %s: move it there, and empty its dataLogDir, if any\n",
-              path.c_str(), number.c_str());
+  stdio::println("{} is the dataDir of server {}: move it there, and empty its dataLogDir, if any",
+                 path, number);
 }
 
 Status await_nodes(znode::State& state, const std::string& path, bool awaits_all,
@@ -242,7 +242,7 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
   }
   SYNOD_TRY_ASSIGN(const bool interrupted, coordinator::recovery_was_interrupted(disk, directory));
   if (interrupted) {
-    std::puts("resuming an interrupted recovery");
+    stdio::println("resuming an interrupted recovery");
     SYNOD_TRY(take_place(disk, directory, place));
     return exit_success;
   }
@@ -259,7 +259,7 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
   replayed.node = self;
   say_plan(replayed, members);
   if (!options.yes) {
-    std::puts("Nothing was changed. Pass --yes to proceed.");
+    stdio::println("Nothing was changed. Pass --yes to proceed.");
     return exit_usage;
   }
   if (!options.awaiting.empty()) {
@@ -279,10 +279,9 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
                                        replayed, founding, machine.main_lane().entropy().next()));
   SYNOD_TRY(ports::write_file_atomically(disk, coordinator::recovery_marker_of(directory), "1\n"));
   SYNOD_TRY(take_place(disk, directory, place));
-  std::printf("recovered: cluster %016llx begins at zxid %s%s\n",
-              static_cast<unsigned long long>(founding.cluster.value()),
-              zxid_text(replayed.state.last_zxid()).c_str(),
-              options.starts_it ? "" : fmt::format("; start server {}", self.value()).c_str());
+  stdio::println("recovered: cluster {:016x} begins at zxid {}{}", founding.cluster.value(),
+                 zxid_text(replayed.state.last_zxid()),
+                 options.starts_it ? "" : fmt::format("; start server {}", self.value()).c_str());
   return exit_success;
 }
 

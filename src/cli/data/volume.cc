@@ -48,18 +48,17 @@ Status list_volumes(Session& session, const Target& target, const VolumeFlags& f
   SYNOD_TRY_ASSIGN(const json::Value listed, list_stored_volumes(session, target, only));
   for (const json::Value& agent : listed["unlisted"].items()) {
     if (agent["reachable"].as_bool()) {
-      std::fprintf(stderr, " warning: sizes and volumes without an app are not shown: %s\n",
-                   http::printable(agent["message"].as_string()).c_str());
+      stdio::println(stderr, " warning: sizes and volumes without an app are not shown: {}",
+                     http::printable(agent["message"].as_string()));
     }
   }
   const json::Value rows = with_directories(listed);
   SYNOD_TRY_ASSIGN(const json::Value replicated, list_replicated(session, target, only));
   if (flags.target.output == "json") {
-    std::printf("%s\n", json::to_pretty_string(
-                            json::Value::object({{"volumes", listed["volumes"]},
-                                                 {"replicated", replicated},
-                                                 {"directories", listed["directories"].items()}}))
-                            .c_str());
+    stdio::println("{}", json::to_pretty_string(json::Value::object(
+                             {{"volumes", listed["volumes"]},
+                              {"replicated", replicated},
+                              {"directories", listed["directories"].items()}})));
     return {};
   }
   std::vector<std::vector<std::string>> lines = {
@@ -81,7 +80,7 @@ Status list_volumes(Session& session, const Target& target, const VolumeFlags& f
                      : backup.is_null()                      ? "-"
                                                              : age_in_words(age) + " ago"});
   }
-  std::fputs(rows.items().empty() ? " there are no volumes\n" : table(lines).c_str(), stdout);
+  stdio::print("{}", rows.items().empty() ? " there are no volumes\n" : table(lines).c_str());
   print_replicated(replicated);
   return {};
 }
@@ -136,7 +135,7 @@ Status remove_by_name(Session& session, const Target& target, const VolumeFlags&
     } else {
       SYNOD_TRY(reserved.destroy(session, target, path));
     }
-    std::printf(" removed the volume %s on %s\n", name.c_str(), flags.agent.c_str());
+    stdio::println(" removed the volume {} on {}", name, flags.agent);
     return {};
   }
   return Error{ErrorCode::not_found, flags.agent + " has no volume named " + name};

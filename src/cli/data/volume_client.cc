@@ -7,6 +7,7 @@
 
 #include "cli/client/waiting.h"
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -64,7 +65,7 @@ std::string stopped_by(const json::Value& operation) {
 }
 
 void print_step(const std::string& line) {
-  std::printf(" %s\n", as_typed(line).c_str());
+  stdio::println(" {}", as_typed(line));
   std::fflush(stdout);
 }
 

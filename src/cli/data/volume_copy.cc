@@ -212,13 +212,12 @@ Status back_up_volumes(Session& session, VolumeOperation& operation, const json:
   const json::Value& state = operation.state();
   const std::size_t count = state["parts"].items().size();
   const bool is_live = state["live"].as_bool();
-  std::puts(fmt::format(" saved {} volume{} of {} in {}, {:.1f} MiB, not encrypted: {}", count,
-                        count == 1 ? "" : "s",
-                        state[state["target"].is_null() ? "app" : "target"].as_string(),
-                        short_path(file), static_cast<double>(out.size()) / (1 << 20),
-                        is_live ? "not consistent if the app wrote meanwhile"
-                                : "consistent, because the app was stopped")
-                .c_str());
+  stdio::println(" saved {} volume{} of {} in {}, {:.1f} MiB, not encrypted: {}", count,
+                 count == 1 ? "" : "s",
+                 state[state["target"].is_null() ? "app" : "target"].as_string(), short_path(file),
+                 static_cast<double>(out.size()) / (1 << 20),
+                 is_live ? "not consistent if the app wrote meanwhile"
+                         : "consistent, because the app was stopped");
   return {};
 }
 
@@ -234,8 +233,8 @@ Status restore_volumes(Session& session, const Target& target, VolumeOperation& 
                                                    std::string(request["app"].as_string())));
   SYNOD_TRY(operation.begin(request.set("manifest", *manifest)));
   if ((*manifest)["lacks_state"].as_bool()) {
-    std::fputs(" warning: a file has no znodes and keys; `synod backups restore` restores them\n",
-               stderr);
+    stdio::println(
+        stderr, " warning: a file has no znodes and keys; `synod backups restore` restores them");
   }
   for (const json::Value& part : operation.state()["parts"].items()) {
     const auto member = members.find(std::string(part["file"].as_string()));

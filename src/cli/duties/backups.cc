@@ -112,7 +112,7 @@ Status show_schedule(const json::Value& schedule, WallTime now, const std::strin
   if (output == "json") {
     print_json(schedule);
   } else if (!schedule["enabled"].as_bool()) {
-    std::puts(" scheduled backups are not enabled");
+    stdio::println(" scheduled backups are not enabled");
   } else {
     const std::string_view cron = schedule["cron"].as_string();
     const std::string_view zone = schedule["time_zone"].as_string();
@@ -156,7 +156,7 @@ Status show_schedule(const json::Value& schedule, WallTime now, const std::strin
 Result<json::Value> await_backup(Session& session, const Target& target, json::Value schedule,
                                  Duration limit) {
   const std::int64_t before = schedule["runs"].as_int();
-  std::fputs(" making a backup; it continues if you interrupt this command\n", stderr);
+  stdio::println(stderr, " making a backup; it continues if you interrupt this command");
   for (Waiting waiting(session, limit);
        schedule["finished_runs"].as_int(schedule["runs"].as_int() -
                                         (schedule["running_on"].as_string().empty() ? 0 : 1)) <=
@@ -228,7 +228,7 @@ Status read_through_cluster(Session& session, const BackupsFlags& given, const s
   SYNOD_TRY_ASSIGN(const Target target, find_target(session, choice.target));
   SYNOD_TRY(ask_duty(session, target, "POST", "backups/jobs", request));
   if (verb != "list") {
-    std::fputs(" a node reads the backups; it continues if you interrupt this command\n", stderr);
+    stdio::println(stderr, " a node reads the backups; it continues if you interrupt this command");
   }
   json::Value job;
   for (Waiting waiting(session, given.limit); job["state"].as_string() != "done";) {

@@ -139,7 +139,7 @@ Status restore_cluster_from(Session& session, const OpenRepository& source,
     command.emplace_back("--await-nodes");
   }
   SYNOD_TRY(run_program(session, command));
-  std::puts(" next     once the other nodes have joined: synod backups restore REPOSITORY");
+  stdio::println(" next     once the other nodes have joined: synod backups restore REPOSITORY");
   return {};
 }
 

@@ -15,6 +15,7 @@
 
 #include "cli/duties/volume_changes.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -148,7 +149,7 @@ Status export_changes(const std::string& index_path, const PieceSink& out) {
 int export_volume_main(const std::vector<std::string>& arguments) {
   if (arguments.size() != 3 || (arguments[0] != "live" && arguments[0] != "changes") ||
       !arguments[2].starts_with('/')) {
-    std::fputs("synod export-volume: internal; started by the agent\n", stderr);
+    stdio::println(stderr, "synod export-volume: internal; started by the agent");
     return exit_usage;
   }
   // `stdout` escapes control characters.
@@ -160,7 +161,7 @@ int export_volume_main(const std::vector<std::string>& arguments) {
   done = done.ok() ? was_written(std::fflush(out.get()) == 0) : done;
   if (!done.ok()) {
     std::remove(arguments[2].c_str());
-    std::fprintf(stderr, "%s\n", done.error().message.c_str());
+    stdio::println(stderr, "{}", done.error().message);
   }
   return done.ok() ? exit_success : exit_failed;
 }

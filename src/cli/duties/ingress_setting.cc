@@ -6,6 +6,7 @@
 #include "cli/duties/duty_client.h"
 #include "server/calls/rights_client.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -16,17 +17,18 @@ constexpr Duration ingress_steady_time = Duration::seconds(4);
 
 void print_ingress(const json::Value& setting) {
   const std::string address(setting["address"].as_string());
-  std::printf(" the ingress is %s%s\n", setting["enabled"].as_bool() ? "enabled" : "not enabled",
-              address.empty() ? "" : (" at " + address).c_str());
+  stdio::println(" the ingress is {}{}", setting["enabled"].as_bool() ? "enabled" : "not enabled",
+                 address.empty() ? "" : (" at " + address).c_str());
   std::vector<std::vector<std::string>> rows = {{"NODE", "HOST", "INGRESS", "HOLDS"}};
   for (const json::Value& node : setting["nodes"].items()) {
     rows.push_back({std::string(node["name"].as_string()), std::string(node["host"].as_string()),
                     std::string(node["state"].as_string()),
                     node["holds_address"].as_bool() ? address : "-"});
   }
-  std::fputs(rows.size() == 1 ? "" : table(rows).c_str(), stdout);
+  stdio::print("{}", rows.size() == 1 ? "" : table(rows).c_str());
   if (setting["enabled"].as_bool() && setting["keys"].is_string()) {
-    std::puts(
+    stdio::println(
+        "{}",
         setting["keys"].as_string() == "chosen"
             ? " only these nodes get the keys of certificates"
             : " any node can fetch the keys of certificates; --keys=chosen limits that to these");

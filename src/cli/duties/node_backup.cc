@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <csignal>
-#include <cstdio>
 
 #include "cli/data/cluster_backup.h"
 #include "cli/duties/app_backup.h"
@@ -12,6 +11,7 @@
 #include "cli/duties/content_backup.h"
 #include "cli/duties/volume_restore.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/duties/node_backups.h"
 #include "server/node/node_file.h"
@@ -186,7 +186,7 @@ int node_backup_main(const std::vector<std::string>& arguments) {
           ? *done
           : json::Value::object({{"problem", fmt::format("{} (on {})", problem_line(done.error()),
                                                          session.machine().host().name())}});
-  std::puts(json::to_string(outcome).c_str());
+  stdio::println("{}", json::to_string(outcome));
   return exit_success;
 }
 

@@ -17,6 +17,7 @@
 #include "orchestration/mesos/restore_step.h"
 #include "platform/machine/posix/descriptor.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -79,7 +80,7 @@ Status record_restore_event(int volume, const std::string& event, const std::str
 int restore_marker_main(const std::vector<std::string>& arguments) {
   if (arguments.size() < 3 || !arguments[1].starts_with(mesos::restore_marker_prefix) ||
       arguments[1].find('/') != std::string::npos) {
-    std::fprintf(stderr, "synod restore-marker: internal; started by the executor\n");
+    stdio::println(stderr, "synod restore-marker: internal; started by the executor");
     return exit_usage;
   }
   auto volumes =
@@ -92,7 +93,7 @@ int restore_marker_main(const std::vector<std::string>& arguments) {
                             ? record_restore_event(volume.get(), arguments[0], arguments[1])
                             : Status();
     if (!done.ok()) {
-      std::fprintf(stderr, "%s\n", done.error().message.c_str());
+      stdio::println(stderr, "{}", done.error().message);
       return exit_failed;
     }
   }

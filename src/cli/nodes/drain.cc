@@ -17,6 +17,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
@@ -142,26 +143,25 @@ int follow(Session& session, const Target& target, const Json& agent, bool is_go
       continue;
     }
     if (left.empty()) {
-      std::printf(" %s is drained   %s\n %s\n", name.c_str(),
-                  span_in_words(waiting.elapsed().millis()).c_str(),
-                  is_gone ? "it is removed for good: its machine may be switched off"
-                          : as_typed("return it to service: synod drain --off " + name).c_str());
+      stdio::println(" {} is drained   {}\n {}", name, span_in_words(waiting.elapsed().millis()),
+                     is_gone ? "it is removed for good: its machine may be switched off"
+                             : as_typed("return it to service: synod drain --off " + name).c_str());
       return exit_success;
     }
     if (left.size() != told) {
       told = left.size();
       waiting.moved();
-      std::printf(" %s: %zu task%s left\n", name.c_str(), told, told == 1 ? "" : "s");
+      stdio::println(" {}: {} task{} left", name, told, told == 1 ? "" : "s");
       std::fflush(stdout);
     }
     waiting.tell(name, std::to_string(told),
                  some_of(left) + (told == 1 ? " has" : " have") +
                      " been told to stop and may use their whole grace period");
   } while (waiting.goes_on());
-  std::printf(
-      "%s %s: %s; still running: %s. They are being stopped, and the agent is cordoned: %s\n",
-      session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
-      some_of(left).c_str(), as_typed("synod status").c_str());
+  stdio::println(
+      "{} {}: {}; still running: {}. They are being stopped, and the agent is cordoned: {}",
+      session.interrupted() ? "\n" : "", name, waiting.how_it_ended(), some_of(left),
+      as_typed("synod status"));
   return waiting.exit_code();
 }
 
@@ -286,8 +286,8 @@ bool let_apps_leave(Session& session, const Target& target, const Json& agent, W
   const std::string name(agent["name"].as_string());
   auto leaving = now ? std::set<std::string>() : apps_that_leave(session, target, agent);
   if (!leaving.ok()) {
-    std::fprintf(stderr, " warning: apps on %s are stopped before their replacements start: %s\n",
-                 name.c_str(), leaving.error().message.c_str());
+    stdio::println(stderr, " warning: apps on {} are stopped before their replacements start: {}",
+                   name, leaving.error().message);
   }
   std::set<std::string> apps = std::move(leaving).value_or({});
   std::erase_if(apps, [&](const std::string& app) { return bound_apps.count(app) > 0; });
@@ -298,9 +298,9 @@ bool let_apps_leave(Session& session, const Target& target, const Json& agent, W
     guarded = guarded_apps(session, target, agent, apps.empty()).value_or(guarded);
     tell_of_minimum(guarded, name, waiting);
     if ((!apps.empty() || !guarded.empty()) && !waiting.goes_on()) {
-      std::printf("%s %s: %s; apps continue to move off it, and nothing else was stopped: %s\n",
-                  session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
-                  as_typed("synod drain " + name).c_str());
+      stdio::println("{} {}: {}; apps continue to move off it, and nothing else was stopped: {}",
+                     session.interrupted() ? "\n" : "", name, waiting.how_it_ended(),
+                     as_typed("synod drain " + name));
       return false;
     }
   }
@@ -365,7 +365,7 @@ std::optional<int> drain_by_controller(Session& session, const Target& target,
                : std::optional(not_drained(session, view, begun.error()));
   }
   if (options.no_wait) {
-    std::puts(as_typed(" " + name + " is being drained; to follow that: synod nodes").c_str());
+    stdio::println("{}", as_typed(" " + name + " is being drained; to follow that: synod nodes"));
     return exit_success;
   }
   const std::string key(agent["id"].as_string());
@@ -394,9 +394,8 @@ std::optional<int> drain_by_controller(Session& session, const Target& target,
       return follow(session, target, agent, options.gone, waiting);
     }
   } while (waiting.goes_on());
-  std::printf("%s %s: %s; the drain continues. %s\n", session.interrupted() ? "\n" : "",
-              name.c_str(), waiting.how_it_ended().c_str(),
-              as_typed("To cancel it: synod drain --off " + name).c_str());
+  stdio::println("{} {}: {}; the drain continues. {}", session.interrupted() ? "\n" : "", name,
+                 waiting.how_it_ended(), as_typed("To cancel it: synod drain --off " + name));
   return waiting.exit_code();
 }
 
@@ -454,9 +453,9 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
   }
   const std::string name((*agent)["name"].as_string());
   if (options.off || options.keep) {
-    std::printf(" %s %s\n", name.c_str(),
-                options.off ? "accepts tasks again"
-                            : "is cordoned: it gets no new tasks, and its tasks keep running");
+    stdio::println(" {} {}", name,
+                   options.off ? "accepts tasks again"
+                               : "is cordoned: it gets no new tasks, and its tasks keep running");
     return exit_success;
   }
   return options.no_wait ? exit_success : follow(session, target, *agent, options.gone, waiting);
@@ -490,9 +489,8 @@ int drain_all_as_json(Session& session, const Target& target, const DrainOptions
                               {"tasks", Json::Array(tasks.begin(), tasks.end())}}));
     }
   }
-  std::puts(
-      json::to_pretty_string(Json::object({{"succeeded", exit == exit_success}, {"agents", rows}}))
-          .c_str());
+  stdio::println("{}", json::to_pretty_string(
+                           Json::object({{"succeeded", exit == exit_success}, {"agents", rows}})));
   return exit;
 }
 
@@ -537,10 +535,10 @@ int drain_main(const std::vector<std::string>& arguments) {
     }
   }
   if (options.detach && !options.now && !options.off && !options.keep) {
-    std::fputs(
+    stdio::println(
+        stderr,
         " warning: --detach stops apps before their replacements start, as --now --no-wait does. "
-        "To move them first, use --no-wait instead\n",
-        stderr);
+        "To move them first, use --no-wait instead");
   }
   options.now |= options.detach;
   options.no_wait |= options.detach;

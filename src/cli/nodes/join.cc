@@ -27,6 +27,7 @@
 #include "server/config/expiry.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
@@ -76,11 +77,11 @@ class Join {
     if (!flags_.secure) {
       tell(plan);
       if (flags_.first) {
-        std::fputs(
+        stdio::println(
+            stderr,
             "synod join: warning: without --secure, a node that changes its address does not get "
             "its volumes back, and a lost control plane node is not replaced. See docs/nodes.md; "
-            "to convert this cluster: synod cluster secure\n",
-            stderr);
+            "to convert this cluster: synod cluster secure");
       }
     }
     return {};
@@ -178,10 +179,11 @@ class Join {
         !missing.empty() &&
         missing.erase(access::id_of_secret_key(joined_secrets_key(key.super))) != 0;
     if (!missing.empty()) {
-      std::fprintf(stderr,
-                   " warning: the secrets in this data cannot be decrypted until you copy the old "
-                   "cluster's secrets key to %s (mode 600%s)\n",
-                   key.file.c_str(), units_ ? ", owner synod" : "");
+      stdio::println(
+          stderr,
+          " warning: the secrets in this data cannot be decrypted until you copy the old "
+          "cluster's secrets key to {} (mode 600{})",
+          key.file, units_ ? ", owner synod" : "");
     }
     return stored_.has_masters && own.ok() && !needs_derived
                ? Status()
@@ -438,32 +440,31 @@ class Join {
             ? ""
             : fmt::format(", {} cpus, {:.1f} GiB", number_in_words(resources_["cpus"].as_double()),
                           resources_["mem"].as_double() / 1024);
-    std::printf(" %s   agent %s%s%s\n", flags_.first ? "created a cluster" : "joined",
-                plan.agent.c_str(), size.c_str(),
-                plan.coordinator ? ", with a coordinator, a master and a scheduler" : "");
-    std::printf(" console  %s%s\n", http::scheme_of(session_.tls()), master_.c_str());
+    stdio::println(" {}   agent {}{}{}", flags_.first ? "created a cluster" : "joined", plan.agent,
+                   size, plan.coordinator ? ", with a coordinator, a master and a scheduler" : "");
+    stdio::println(" console  {}{}", http::scheme_of(session_.tls()), master_);
     if (flags_.first) {
-      std::printf(
-          " others   synod join %s                 adds another machine as an agent\n          "
-          "synod join %s --coordinator --auth digest:%s\n                                     and "
-          "a coordinator, too%s%s\n",
-          wishes_.own_address.c_str(), wishes_.own_address.c_str(),
+      stdio::println(
+          " others   synod join {}                 adds another machine as an agent\n          "
+          "synod join {} --coordinator --auth digest:{}\n                                     and "
+          "a coordinator, too{}{}",
+          wishes_.own_address, wishes_.own_address,
           wishes_.super.empty() ? "super:PASSWORD" : wishes_.super.c_str(),
           wishes_.super.empty() ? "; PASSWORD was printed when the cluster was created"
                                 : "; the password is kept in ",
           wishes_.super.empty() ? "" : super_path_.c_str());
       if (wishes_.closed) {
-        std::printf(
+        stdio::println(
             "          each with a certificate of its own, which SYNOD_TLS names there\n"
             " renewal  to have node certificates renewed automatically, in the CA's directory:\n   "
-            "       synod tls auto --master %s\n",
-            wishes_.own_address.c_str());
+            "       synod tls auto --master {}",
+            wishes_.own_address);
       }
     }
     if (!wishes_.tls.empty() && !wishes_.closed) {
-      std::printf(
+      stdio::println(
           " open     the coordinators of this cluster use plaintext, as when it was created: "
-          "anyone who can reach\n          them can read and write\n");
+          "anyone who can reach\n          them can read and write");
     }
   }
 

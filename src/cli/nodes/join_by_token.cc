@@ -50,18 +50,16 @@ class TokenJoin {
       SYNOD_TRY(start());
     }
     SYNOD_TRY_ASSIGN(const json::Value role, await_role());
-    std::printf(" joined   %s, as a %s\n", host_.c_str(),
-                role["number"].as_int() != 0 ? "control plane node"
-                : role["eligible"].as_bool() ? "worker and a spare for the control plane"
-                                             : "worker");
+    stdio::println(" joined   {}, as a {}", host_,
+                   role["number"].as_int() != 0 ? "control plane node"
+                   : role["eligible"].as_bool() ? "worker and a spare for the control plane"
+                                                : "worker");
     SYNOD_TRY_ASSIGN(const std::string why, probe_agent());
     if (!why.empty()) {
-      std::fputs(
-          fmt::format(" warning: the master cannot reach {}:5051 ({}), so logs and exec will "
-                      "fail. Open the ports of docs/production.md in its firewall\n",
-                      host_, why)
-              .c_str(),
-          stderr);
+      stdio::println(stderr,
+                     " warning: the master cannot reach {}:5051 ({}), so logs and exec will "
+                     "fail. Open the ports of docs/production.md in its firewall",
+                     host_, why);
     }
     return {};
   }
@@ -108,7 +106,7 @@ class TokenJoin {
       }
     } else if (earlier.ok()) {
       SYNOD_TRY(check_same_cluster());
-      std::printf(" this machine had the address %s\n", earlier->host.c_str());
+      stdio::println(" this machine had the address {}", earlier->host);
     } else {
       SYNOD_TRY(check_not_joined(disk_, paths_));
     }
@@ -310,7 +308,7 @@ class TokenJoin {
           return role;
         }
         if (deadline.has_passed()) {
-          std::fputs(" warning: its coordinator does not vote yet; see `synod nodes`\n", stderr);
+          stdio::println(stderr, " warning: its coordinator does not vote yet; see `synod nodes`");
           return role;
         }
       } else if (deadline.has_passed()) {

@@ -3,7 +3,6 @@
 // the node file, which is written last, says that all are done.
 #include <fmt/format.h>
 
-#include <cstdio>
 #include <cstdlib>
 
 #include "cli/nodes/join.h"
@@ -16,6 +15,7 @@
 #include "server/calls/ensemble.h"
 #include "server/config/content.h"
 #include "server/config/expiry.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/typed.h"
 #include "server/node/ca_record.h"
@@ -85,9 +85,9 @@ class SecureCluster {
                        host_};
     }
     SYNOD_TRY(resume_node(session_, paths_));
-    std::puts(
-        as_typed(" this machine already belongs to its cluster. To add others: synod node token")
-            .c_str());
+    stdio::println(
+        "{}",
+        as_typed(" this machine already belongs to its cluster. To add others: synod node token"));
     return {};
   }
 

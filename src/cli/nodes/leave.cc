@@ -102,7 +102,7 @@ class Leave {
         !moved.ok()) {
       return fail("leave", moved.error());
     }
-    std::printf(" this machine has left its cluster%s\n", remaining_in_words().c_str());
+    stdio::println(" this machine has left its cluster{}", remaining_in_words());
     return exit_success;
   }
 
@@ -434,10 +434,10 @@ class Leave {
         return erased.ok();
       });
       if (!erased.ok() || !*erased) {
-        std::printf(
-            " %s is kept, because no other master confirmed that it has this key: erase it "
-            "yourself\n",
-            key.c_str());
+        stdio::println(
+            " {} is kept, because no other master confirmed that it has this key: erase it "
+            "yourself",
+            key);
       }
     }
     if (session_.tls().enabled()) {
@@ -445,9 +445,10 @@ class Leave {
       const Json body =
           Json::object({{"address", ports::to_string(ports::HostPort{own_host_, agent_port})}});
       const auto revoked = ask_rights(session_, others, "POST", "/synod/v1/tls/leave", body);
-      std::puts(revoked.ok()
-                    ? " its certificate is revoked"
-                    : (" its certificate stays valid: " + revoked.error().message).c_str());
+      stdio::println("{}",
+                     revoked.ok()
+                         ? " its certificate is revoked"
+                         : (" its certificate stays valid: " + revoked.error().message).c_str());
     }
   }
 

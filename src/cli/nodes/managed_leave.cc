@@ -6,6 +6,7 @@
 #include "server/config/commands.h"
 #include "server/config/content.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/node/standing.h"
 #include "server/processes/local_node.h"
@@ -97,8 +98,8 @@ Status await_end_of_removal(Session& session, const NodePaths& paths, const Targ
       query.ask(pem, hosts, [&kind](const Standing& standing) { kind = standing.kind; });
     }
     if (deadline.has_passed() || !session.wait(Duration::millis(300))) {
-      std::fputs(" warning: no master has confirmed the end of the removal; see synod nodes\n",
-                 stderr);
+      stdio::println(stderr,
+                     " warning: no master has confirmed the end of the removal; see synod nodes");
       break;
     }
   }
@@ -145,8 +146,8 @@ int leave_managed_cluster(Session& session, const NodePaths& paths, bool now, bo
   if (!left.ok()) {
     return fail("leave", left.error());
   }
-  std::puts(*left ? " this machine has left its cluster"
-                  : " the cluster continues to remove this machine");
+  stdio::println("{}", *left ? " this machine has left its cluster"
+                             : " the cluster continues to remove this machine");
   return *left ? exit_success : waiting.exit_code();
 }
 

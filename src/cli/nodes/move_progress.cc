@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "server/calls/services_client.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -21,10 +22,9 @@ std::size_t instances_on(const json::Value& app, std::string_view agent) {
 
 // A paused deployment replaces nothing, so only a person can end this wait.
 void tell_of_pause(const std::string& app, const std::string& agent) {
-  std::printf(
-      " %s cannot move while its deployment is paused\n %s\n %s\n", app.c_str(),
-      as_typed("end the pause: synod promote " + app + ", or synod rollback " + app).c_str(),
-      as_typed("stop it anyway: synod drain --now " + agent).c_str());
+  stdio::println(" {} cannot move while its deployment is paused\n {}\n {}", app,
+                 as_typed("end the pause: synod promote " + app + ", or synod rollback " + app),
+                 as_typed("stop it anyway: synod drain --now " + agent));
   std::fflush(stdout);
 }
 
@@ -58,12 +58,12 @@ std::set<std::string> MoveProgress::tell(const std::set<std::string>& apps) {
     }
   }
   if (left != told_ && left != 0) {
-    std::printf(" %s: %zu instance%s of apps, until their replacements are ready\n", name_.c_str(),
-                left, left == 1 ? "" : "s");
+    stdio::println(" {}: {} instance{} of apps, until their replacements are ready", name_, left,
+                   left == 1 ? "" : "s");
     changed_ = session_.lane().now();
   } else if (!why.empty()) {
-    std::printf(" waiting for capacity:%s\n %s\n", why.c_str(),
-                as_typed("stop them anyway: synod drain --now " + name_).c_str());
+    stdio::println(" waiting for capacity:{}\n {}", why,
+                   as_typed("stop them anyway: synod drain --now " + name_));
     changed_ = Instant::max();  // once is enough
   }
   std::fflush(stdout);

@@ -9,6 +9,7 @@
 #include "server/config/content.h"
 #include "server/config/installed.h"
 #include "server/config/networks_in_use.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
@@ -103,10 +104,11 @@ std::string own_overlay(ports::Disk& disk, const NodePaths& paths) {
 Status check_overlay(Session& session, const std::string& range, const std::string& host) {
   SYNOD_TRY(check_overlay_range(session, range, host));
   if (const std::string used = use_within(range); !used.empty()) {
-    std::fprintf(stderr,
-                 "warning: the overlay network %s overlaps %s. Each node takes a /24 of it, which "
-                 "other hosts must not use\n",
-                 range.c_str(), used.c_str());
+    stdio::println(
+        stderr,
+        "warning: the overlay network {} overlaps {}. Each node takes a /24 of it, which "
+        "other hosts must not use",
+        range, used);
   }
   return {};
 }

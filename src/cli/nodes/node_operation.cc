@@ -112,7 +112,7 @@ Result<bool> follow_removal(Session& session, const Target& target, const json::
     }
     const std::string step = step_in_words((*own)["step"].as_string());
     if (!step.empty() && std::exchange(told, step) != step) {
-      std::printf(" %s: %s\n", name.c_str(), step.c_str());
+      stdio::println(" {}: {}", name, step);
       std::fflush(stdout);
       waiting.moved();
     }
@@ -142,9 +142,8 @@ json::Value read_node_controller(Session& session, const Target& target) {
 void print_what_stays(Session& session, const Target& target, const json::Value& agent) {
   const json::Value told = ask_about_data(session, target, agent["id"]);
   for (const json::Value& one : told["staying"].items()) {
-    std::puts(fmt::format(" {} cannot move, because it {}: it is stopped last",
-                          one["app"].as_string(), one["why"].as_string())
-                  .c_str());
+    stdio::println(" {} cannot move, because it {}: it is stopped last", one["app"].as_string(),
+                   one["why"].as_string());
   }
   std::fflush(stdout);
 }
@@ -184,19 +183,18 @@ int remove_node(Session& session, const Target& target, const RemovalFlags& flag
     return fail("nodes", ended.error());
   }
   if (!*ended) {
-    std::puts(as_typed(" " + which + " is being removed; to follow that: synod nodes").c_str());
+    stdio::println("{}", as_typed(" " + which + " is being removed; to follow that: synod nodes"));
     return flags.detach ? exit_success : waiting.exit_code();
   }
   const bool is_revoked = !(*begun)["certificate"].as_string().empty();
-  std::printf(" %s is removed%s\n", which.c_str(),
-              is_revoked ? ", and its certificate is revoked" : "");
+  stdio::println(" {} is removed{}", which, is_revoked ? ", and its certificate is revoked" : "");
   if (!is_managed && !(*begun)["host"].as_string().empty()) {
-    std::puts(
+    stdio::println(
         " if the machine still runs, stop its servers: systemctl disable --now synod.target "
         "synod-agent");
   }
   if (session.tls().enabled() && !is_revoked && !(*begun)["host"].as_string().empty()) {
-    std::puts(as_typed(" its certificate stays valid until: synod tls revoke NAME").c_str());
+    stdio::println("{}", as_typed(" its certificate stays valid until: synod tls revoke NAME"));
   }
   return exit_success;
 }

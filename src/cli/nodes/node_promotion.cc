@@ -9,6 +9,7 @@
 #include "orchestration/controllers/nodes/join_token.h"
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -44,9 +45,8 @@ int change_promotion(Session& session, const Target& target, const Promotion& wa
       if (wanted.as_json) {
         print_json(own);
       } else {
-        std::puts(fmt::format(" {} is {}; its role: {}", wanted.node,
-                              wanted.off ? "neither promoted nor demoted" : preference, role)
-                      .c_str());
+        stdio::println(" {} is {}; its role: {}", wanted.node,
+                       wanted.off ? "neither promoted nor demoted" : preference, role);
       }
       return exit_success;
     }
@@ -54,8 +54,7 @@ int change_promotion(Session& session, const Target& target, const Promotion& wa
       waiting.tell(wanted.node, obstacle, obstacle);
     }
   } while (waiting.goes_on());
-  std::fprintf(stderr, " %s: %s; the change continues\n", wanted.node.c_str(),
-               waiting.how_it_ended().c_str());
+  stdio::println(stderr, " {}: {}; the change continues", wanted.node, waiting.how_it_ended());
   return waiting.exit_code();
 }
 

@@ -75,7 +75,7 @@ void print_join_tokens(const json::Value& answer) {
                     one["control_plane"].as_bool() ? "control plane" : "workers",
                     moment_in_words(one["expires_at_ms"].as_int())});
   }
-  std::fputs(table(rows).c_str(), stdout);
+  stdio::print("{}", table(rows));
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ Status change_nodes(Session& session, const Target& target, const NodeSettingFla
       return Error{ErrorCode::invalid_argument, "--all-returned takes no other setting"};
     }
     SYNOD_TRY(expect_no_more_nodes(session, target));
-    std::puts(as_json ? "{}" : " all nodes have reported their volumes");
+    stdio::println("{}", as_json ? "{}" : " all nodes have reported their volumes");
     return {};
   }
   SYNOD_TRY_ASSIGN(const json::Value answer, submit_change(session, target, flags, words));
@@ -95,21 +95,19 @@ Status change_nodes(Session& session, const Target& target, const NodeSettingFla
   if (as_json) {
     print_json(answer);
   } else if (verb == "token") {
-    std::fputs(fmt::format(" until {}, on each new machine: synod join HOST --token TOKEN, where "
-                           "HOST is a control plane node\n",
-                           moment_in_words(answer["expires_at_ms"].as_int()))
-                   .c_str(),
-               stderr);
-    std::puts(std::string(answer["token"].as_string()).c_str());
+    stdio::println(stderr,
+                   " until {}, on each new machine: synod join HOST --token TOKEN, where "
+                   "HOST is a control plane node",
+                   moment_in_words(answer["expires_at_ms"].as_int()));
+    stdio::println("{}", std::string(answer["token"].as_string()));
   } else if (verb == "tokens") {
     print_join_tokens(answer);
   } else if (verb == "revoke") {
-    std::puts(" the token is revoked; nodes that have joined with it stay");
+    stdio::println(" the token is revoked; nodes that have joined with it stay");
   } else {
-    std::puts(fmt::format(" control plane nodes: {}; a lost one is replaced after {}",
-                          answer["size"].as_int(),
-                          age_in_words(answer["replace_after_s"].as_int() * 1000))
-                  .c_str());
+    stdio::println(" control plane nodes: {}; a lost one is replaced after {}",
+                   answer["size"].as_int(),
+                   age_in_words(answer["replace_after_s"].as_int() * 1000));
     if (!flags.overlay.empty()) {
       stdio::println(
           " overlay network: {}. Run `synod join HOST` again on one node after the other, "

@@ -3,7 +3,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstdio>
 
 #include "cli/client/end_task.h"
 #include "cli/nodes/drain.h"
@@ -13,6 +12,7 @@
 #include "cli/nodes/node_tokens.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/own_socket.h"
 
@@ -104,7 +104,7 @@ int list_nodes(Session& session, const Target& target, bool as_json) {
   if (as_json) {
     const json::Value nodes =
         json::Value::object({{"agents", view->json["agents"]}, {"controller", controller}});
-    std::printf("%s\n", json::to_pretty_string(nodes).c_str());
+    stdio::println("{}", json::to_pretty_string(nodes));
     return exit_success;
   }
   std::vector<std::vector<std::string>> rows = {
@@ -114,7 +114,7 @@ int list_nodes(Session& session, const Target& target, bool as_json) {
   }
   add_roles(controller, *view, &rows);
   std::sort(rows.begin() + 1, rows.end());
-  std::fputs(table(rows).c_str(), stdout);
+  stdio::print("{}", table(rows));
   return exit_success;
 }
 

@@ -15,6 +15,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/zoo_config_file.h"
 #include "server/node/certified_names.h"
@@ -34,7 +35,7 @@ constexpr Duration report_poll = Duration::millis(200);
 using Agents = std::map<std::string, std::string>;  // host:port, by host
 
 void print_progress(const std::string& line) {
-  std::printf(" %s\n", line.c_str());
+  stdio::println(" {}", line);
   std::fflush(stdout);
 }
 

@@ -8,6 +8,7 @@
 #include "cli/client/named.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -132,7 +133,7 @@ int attach_main(const std::vector<std::string>& arguments) {
                      : fail("attach", code.error());
   }
   if (!*code) {
-    std::fprintf(stderr, "\n %s keeps running\n", std::string((*task)["name"].as_string()).c_str());
+    stdio::println(stderr, "\n {} keeps running", std::string((*task)["name"].as_string()));
     return exit_success;
   }
   return **code;

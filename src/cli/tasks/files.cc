@@ -16,6 +16,7 @@
 #include "server/config/commands.h"
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -150,8 +151,8 @@ int print_files(const std::vector<FileInfo>& files, bool as_json) {
                     time_text(modified),
                     escape_to_one_line(name) + (is_of_kind(file, kind_directory) ? "/" : "")});
   }
-  std::fputs(as_json ? (json::to_pretty_string(listed) + "\n").c_str() : table(rows).c_str(),
-             stdout);
+  stdio::print("{}",
+               as_json ? (json::to_pretty_string(listed) + "\n").c_str() : table(rows).c_str());
   return exit_success;
 }
 
@@ -176,7 +177,7 @@ Status copy_out(const Sandbox& sandbox, const std::string& from, const std::stri
     if (is_of_kind(file, kind_directory) || is_of_kind(file, kind_regular)) {
       SYNOD_TRY(copy_out(sandbox, from + "/" + name, to + "/" + name));
     } else {
-      std::fprintf(stderr, " skipped %s: not a regular file\n", (from + "/" + name).c_str());
+      stdio::println(stderr, " skipped {}: not a regular file", from + "/" + name);
     }
   }
   return {};

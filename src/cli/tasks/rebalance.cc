@@ -8,6 +8,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -22,10 +23,9 @@ struct RebalanceFlags {
 };
 
 void print_move(const char* verb, const json::Value& move) {
-  std::printf("%s\n", fmt::format(" {} {}.{} from {} to {}", verb, move["app"].as_string(),
-                                  move["instance"].as_int(), move["from"].as_string(),
-                                  move["to"].as_string())
-                          .c_str());
+  stdio::println("{}", fmt::format(" {} {}.{} from {} to {}", verb, move["app"].as_string(),
+                                   move["instance"].as_int(), move["from"].as_string(),
+                                   move["to"].as_string()));
   std::fflush(stdout);
 }
 
@@ -34,13 +34,12 @@ void print_remaining(const json::Value& state) {
     print_move("would move", move);
   }
   for (const json::Value& one : state["on_one_node"].items()) {
-    std::printf("%s\n", fmt::format(" {} has all its instances on one node, {}",
-                                    one["app"].as_string(), one["agent"].as_string())
-                            .c_str());
+    stdio::println("{}", fmt::format(" {} has all its instances on one node, {}",
+                                     one["app"].as_string(), one["agent"].as_string()));
   }
-  std::printf(" %sautomatic rebalancing is %s\n",
-              state["moves"].items().empty() ? "nothing to move; " : "",
-              state["automatic"].as_bool() ? "on" : "off");
+  stdio::println(" {}automatic rebalancing is {}",
+                 state["moves"].items().empty() ? "nothing to move; " : "",
+                 state["automatic"].as_bool() ? "on" : "off");
 }
 
 // The state at the end, without a dry run.
@@ -78,7 +77,7 @@ Result<bool> run_rebalance(const RebalanceFlags& flags) {
   SYNOD_TRY_ASSIGN(const json::Value state,
                    ask_rebalancer(session, target, "GET", "?dry_run=true"));
   if (flags.as_json()) {
-    std::printf("%s\n", json::to_pretty_string(state).c_str());
+    stdio::println("{}", json::to_pretty_string(state));
   } else {
     print_remaining(state);
   }

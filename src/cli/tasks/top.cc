@@ -12,6 +12,7 @@
 #include "server/config/commands.h"
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -136,7 +137,7 @@ int top_main(const std::vector<std::string>& arguments) {
       return fail("top", text.error());
     }
     print_verbatim(stdout, again ? clear_screen : "");
-    std::fputs(text->c_str(), stdout);
+    stdio::print("{}", *text);
     std::fflush(stdout);
   } while (again && session.wait(refresh_interval));
   return exit_success;

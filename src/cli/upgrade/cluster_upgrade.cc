@@ -15,6 +15,7 @@
 #include "server/config/commands.h"
 #include "server/config/content.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -52,7 +53,7 @@ class UpgradeCommand {
     }
     state_ = *begun;
     if (state_["id"].as_string().empty()) {
-      std::puts(" there has been no upgrade; name a package to begin one");
+      stdio::println(" there has been no upgrade; name a package to begin one");
       return exit_success;
     }
     const int code = follow();
@@ -103,9 +104,9 @@ class UpgradeCommand {
       // Until the nodes have the package, a new leader would need it from here.
       const bool detaches = flags_.detach && (step == "install" || package_.empty());
       if (detaches || (!(has_answer && uploads()) && !waiting_.goes_on())) {
-        std::puts(as_typed(" the upgrade continues; to follow it: synod cluster upgrade " +
-                           std::string(flags_.rollback ? "--rollback " : "") + flags_.file)
-                      .c_str());
+        stdio::println("{}",
+                       as_typed(" the upgrade continues; to follow it: synod cluster upgrade " +
+                                std::string(flags_.rollback ? "--rollback " : "") + flags_.file));
         return detaches ? exit_success : waiting_.exit_code();
       }
       const auto answer = ask();
@@ -130,7 +131,7 @@ class UpgradeCommand {
 
   void print_once(const std::string& about, const std::string& line) {
     if (!line.empty() && std::exchange(printed_[about], line) != line) {
-      std::printf(" %s\n", line.c_str());
+      stdio::println(" {}", line);
       std::fflush(stdout);
       waiting_.moved();
     }
@@ -161,9 +162,8 @@ class UpgradeCommand {
       return std::ranges::count_if(
           nodes, [state](const auto& one) { return one["state"].as_string() == state; });
     };
-    std::puts(fmt::format(" {} of {} nodes have {}", count("upgraded"), nodes.size(),
-                          state_["file"].as_string())
-                  .c_str());
+    stdio::println(" {} of {} nodes have {}", count("upgraded"), nodes.size(),
+                   state_["file"].as_string());
     const std::string failure(state_["failure"].as_string());
     if (flags_.cancel || (failure.empty() && count("skipped") == 0)) {
       return exit_success;

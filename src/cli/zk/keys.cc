@@ -16,6 +16,7 @@
 #include "server/config/content.h"
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -78,7 +79,7 @@ class KeysCommand {
         if (as_json()) {
           names.push(key);
         } else {
-          std::printf("%s\n", http::printable(key).c_str());
+          stdio::println("{}", http::printable(key));
         }
       }
       has_more = page["more"].as_bool();
@@ -135,7 +136,7 @@ class KeysCommand {
     if (as_json()) {
       print_json(document);
     } else {
-      std::fputs(words.c_str(), stdout);
+      stdio::print("{}", words);
     }
     return {};
   }

@@ -25,6 +25,7 @@
 #include "server/config/content.h"
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
 
@@ -149,11 +150,11 @@ int ZkCommand::list_tree() {
     if (json()) {
       paths.push(next);
     } else {
-      std::printf("%s\n", next.c_str());
+      stdio::println("{}", next);
     }
   }
   if (json()) {
-    std::printf("%s\n", json::to_string(paths).c_str());
+    stdio::println("{}", json::to_string(paths));
   }
   return code;
 }
@@ -172,11 +173,11 @@ int ZkCommand::list() {
   for (const std::string& name : children->names) {
     names.push(name);
     if (!json()) {
-      std::printf("%s\n", name.c_str());
+      stdio::println("{}", name);
     }
   }
   if (json()) {
-    std::printf("%s\n", json::to_string(names).c_str());
+    stdio::println("{}", json::to_string(names));
   }
   return exit_success;
 }
@@ -190,7 +191,7 @@ int ZkCommand::get() {
   if (json()) {
     Json node = Json::object({{"path", path()}});
     add_data(node, data->data);
-    std::printf("%s\n", json::to_string(node.set("stat", to_json(data->stat))).c_str());
+    stdio::println("{}", json::to_string(node.set("stat", to_json(data->stat))));
     return exit_success;
   }
   print_verbatim(stdout, data->data);
@@ -263,11 +264,11 @@ int ZkCommand::create() {
   }
   const std::string line =
       json() ? json::to_string(Json::object({{"path", created->path}})) : created->path;
-  std::printf("%s\n", line.c_str());
+  stdio::println("{}", line);
   std::fflush(stdout);
   if (flags_.ephemeral) {
-    std::fprintf(stderr,
-                 "the node exists while this command runs: press Ctrl-C to exit and delete it\n");
+    stdio::println(stderr,
+                   "the node exists while this command runs: press Ctrl-C to exit and delete it");
     while (session_.wait(Duration::seconds(1))) {
       if (const Status renewed = renew_ticket(); !renewed.ok()) {
         return told(renewed.error());
@@ -348,9 +349,9 @@ void ZkCommand::warn_unless_enforced() {
   connection_.turn_until([&answer] { return answer.has_value(); }, flags_.timeout);
   const std::string said = zkclient::lines_of_mntr(answer.value_or(""))["zk_synod_enforce_quota"];
   if (said != "1") {
-    std::fprintf(stderr,
-                 "warning: hard limits %s enforced: they need enforceQuota=true in each zoo.cfg\n",
-                 said.empty() ? "may not be" : "are not");
+    stdio::println(stderr,
+                   "warning: hard limits {} enforced: they need enforceQuota=true in each zoo.cfg",
+                   said.empty() ? "may not be" : "are not");
   }
 }
 
@@ -389,14 +390,14 @@ int ZkCommand::stat() {
   }
   const Json stat = to_json(**found);
   if (json()) {
-    std::printf("%s\n", json::to_string(stat).c_str());
+    stdio::println("{}", json::to_string(stat));
     return exit_success;
   }
   for (const auto& [name, value] : stat.members()) {
     const bool hex = name.ends_with("zxid") || name == "ephemeralOwner";
-    std::printf("%-15s %s\n", name.c_str(),
-                hex ? fmt::format("0x{:x}", value.as_int()).c_str()
-                    : std::to_string(value.as_int()).c_str());
+    stdio::println("{:<15} {}", name,
+                   hex ? fmt::format("0x{:x}", value.as_int()).c_str()
+                       : std::to_string(value.as_int()).c_str());
   }
   return exit_success;
 }
@@ -417,7 +418,7 @@ int ZkCommand::reconfig() {
   if (!changed.ok()) {
     return told(changed.error());
   }
-  std::printf("%s\n", changed->data.c_str());
+  stdio::println("{}", changed->data);
   return exit_success;
 }
 
@@ -430,11 +431,11 @@ int ZkCommand::watch() {
         json()
             ? json::to_string(Json::object({{"path", event.path}, {"event", word_for(event.type)}}))
             : event.path + " " + word_for(event.type);
-    std::printf("%s\n", line.c_str());
+    stdio::println("{}", line);
     std::fflush(stdout);
     *flag = false;
   };
-  std::fprintf(stderr, "watching %s; press Ctrl-C to stop\n", path().c_str());
+  stdio::println(stderr, "watching {}; press Ctrl-C to stop", path());
   do {
     if (!armed) {
       armed = true;

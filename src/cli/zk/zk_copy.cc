@@ -10,6 +10,7 @@
 
 #include "platform/json/value.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -202,18 +203,16 @@ int tell_copy(const TreeCopy& result, bool as_json) {
       failed.push(Json::object({{"path", one.path}, {"why", one.why}}));
     }
     Json whole = Json::object({{"copied", result.copied}, {"ephemeral", result.ephemeral}});
-    std::printf("%s\n", json::to_string(whole.set("failed", std::move(failed))).c_str());
+    stdio::println("{}", json::to_string(whole.set("failed", std::move(failed))));
     return code;
   }
-  std::printf("%llu copied, %llu ephemeral skipped\n",
-              static_cast<unsigned long long>(result.copied),
-              static_cast<unsigned long long>(result.ephemeral));
+  stdio::println("{} copied, {} ephemeral skipped", result.copied, result.ephemeral);
   std::fflush(stdout);
   for (std::size_t i = 0; i < std::min(result.failed.size(), failures_named_max); ++i) {
-    std::fprintf(stderr, "%s: %s\n", result.failed[i].path.c_str(), result.failed[i].why.c_str());
+    stdio::println(stderr, "{}: {}", result.failed[i].path, result.failed[i].why);
   }
   if (result.failed.size() > failures_named_max) {
-    std::fprintf(stderr, "and %zu others\n", result.failed.size() - failures_named_max);
+    stdio::println(stderr, "and {} others", result.failed.size() - failures_named_max);
   }
   return code;
 }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstdio>
 #include <utility>
 #include <vector>
 
@@ -12,6 +11,7 @@
 #include "coordination/znode/quotas.h"
 #include "platform/json/value.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -249,12 +249,12 @@ void print_quotas(const std::vector<ShownQuota>& quotas, bool as_json) {
                              {"byte_hard_limit", limits.bytes_hard}}));
       continue;
     }
-    std::printf("%s  nodes %s  bytes %s\n", quota.path.c_str(),
-                usage_in_words(quota.used.nodes, limits.nodes, limits.nodes_hard).c_str(),
-                usage_in_words(quota.used.bytes, limits.bytes, limits.bytes_hard).c_str());
+    stdio::println("{}  nodes {}  bytes {}", quota.path,
+                   usage_in_words(quota.used.nodes, limits.nodes, limits.nodes_hard),
+                   usage_in_words(quota.used.bytes, limits.bytes, limits.bytes_hard));
   }
   if (as_json) {
-    std::printf("%s\n", json::to_string(all).c_str());
+    stdio::println("{}", json::to_string(all));
   }
 }
 

@@ -10,6 +10,7 @@
 
 #include "platform/json/value.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -155,20 +156,19 @@ int tell_removal(const TreeRemoval& result, const std::string& path, bool as_jso
     for (const TreeRemoval::Kept& one : result.kept) {
       kept.push(Json::object({{"path", one.path}, {"why", one.why}}));
     }
-    std::printf("%s\n", json::to_string(
-                            Json::object({{"removed", result.removed}, {"kept", std::move(kept)}}))
-                            .c_str());
+    stdio::println(
+        "{}",
+        json::to_string(Json::object({{"removed", result.removed}, {"kept", std::move(kept)}})));
     return result.kept.empty() ? exit_success : exit_failed;
   }
-  std::printf("%llu removed%s\n", static_cast<unsigned long long>(result.removed),
-              path == "/" ? "; /zookeeper is reserved and was kept" : "");
+  stdio::println("{} removed{}", result.removed,
+                 path == "/" ? "; /zookeeper is reserved and was kept" : "");
   std::fflush(stdout);
   for (std::size_t i = 0; i < std::min(result.kept.size(), kept_named_max); ++i) {
-    std::fprintf(stderr, "%s was not removed: %s\n", result.kept[i].path.c_str(),
-                 result.kept[i].why.c_str());
+    stdio::println(stderr, "{} was not removed: {}", result.kept[i].path, result.kept[i].why);
   }
   if (result.kept.size() > kept_named_max) {
-    std::fprintf(stderr, "%zu more were not removed\n", result.kept.size() - kept_named_max);
+    stdio::println(stderr, "{} more were not removed", result.kept.size() - kept_named_max);
   }
   return result.kept.empty() ? exit_success : exit_failed;
 }

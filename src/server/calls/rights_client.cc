@@ -7,6 +7,7 @@
 #include <ctime>
 
 #include "server/config/commands.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {
@@ -63,11 +64,11 @@ std::string terms_of(const Json& grant, std::int64_t now_ms) {
 }
 
 void tell_token(const std::string& token, const std::string& about) {
-  std::fprintf(stderr, " %s\n", as_typed(about).c_str());
+  stdio::println(stderr, " {}", as_typed(about));
   std::fflush(stderr);
-  std::printf("%s\n", token.c_str());
+  stdio::println("{}", token);
 }
 
-void print_json(const Json& document) { std::printf("%s\n", json::to_string(document).c_str()); }
+void print_json(const Json& document) { stdio::println("{}", json::to_string(document)); }
 
 }  // namespace synod::cli

@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "coordination/zkclient/adaptive_timeout.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {
@@ -108,9 +109,9 @@ void ZkConnection::tell() {
   const std::string server = name_of(target_, client_->server());
   const auto took = static_cast<long long>(took_.millis());
   if (kept_) {
-    std::fprintf(stderr, "reconnected to %s after %lld ms; session kept\n", server.c_str(), took);
+    stdio::println(stderr, "reconnected to {} after {} ms; session kept", server, took);
   } else {
-    std::fprintf(stderr, "connected to %s after %lld ms\n", server.c_str(), took);
+    stdio::println(stderr, "connected to {} after {} ms", server, took);
   }
   told_ = true;
 }

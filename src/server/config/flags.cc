@@ -16,6 +16,7 @@
 #include "server/config/commands.h"
 #include "server/config/content.h"
 #include "server/config/help.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/config/verbs.h"
 
@@ -141,8 +142,8 @@ struct Flags::Impl {
   }
 
   int reject(const std::string& message, const std::string& advice) const {
-    std::fprintf(stderr, "synod %s: %s\ntry: %s\n", typed_command(usage.name).c_str(),
-                 message.c_str(), as_typed(advice).c_str());
+    stdio::println(stderr, "synod {}: {}\ntry: {}", typed_command(usage.name), message,
+                   as_typed(advice));
     return exit_usage;
   }
 
@@ -263,8 +264,7 @@ void Flags::without_meaning(const std::string& name, const std::string& why) {
   FlagInfo& flag = impl_->declare(name, "TEXT", why);
   flag.ignored = true;
   const Impl::Take take = [this, name = flag.name, why](const std::string&) {
-    std::fprintf(stderr, "warning: %s has no effect here: %s\n", as_given(name).c_str(),
-                 why.c_str());
+    stdio::println(stderr, "warning: {} has no effect here: {}", as_given(name), why);
     return true;
   };
   impl_->add_with_files(flag, take)->expected(0, 1);
@@ -324,7 +324,7 @@ std::optional<int> Flags::parse(const std::vector<std::string>& arguments) {
     if (requested_usage != nullptr) {
       *requested_usage = impl_->asked_for();
     } else {
-      std::fputs(help_text(impl_->asked_for()).c_str(), stdout);
+      stdio::print("{}", help_text(impl_->asked_for()));
     }
     return exit_success;
   } catch (const CLI::ParseError& error) {

@@ -1,8 +1,8 @@
 // `synod version`.
-#include <cstdio>
 
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
@@ -11,7 +11,7 @@ int version_main(const std::vector<std::string>& arguments) {
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
-  std::printf("synod %s\n", SYNOD_VERSION);
+  stdio::println("synod {}", SYNOD_VERSION);
   return exit_success;
 }
 

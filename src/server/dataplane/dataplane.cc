@@ -27,6 +27,7 @@
 #include "server/config/coordinators_file.h"
 #include "server/config/flags.h"
 #include "server/config/member_tls.h"
+#include "server/config/print.h"
 #include "server/dataplane/abandonment.h"
 #include "server/dataplane/dataplane_files.h"
 #include "server/dataplane/reserved_ports.h"
@@ -501,7 +502,7 @@ int dataplane_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   if (directory.empty()) {
-    std::fprintf(stderr, "synod dataplane: --dir is required\n");
+    stdio::println(stderr, "synod dataplane: --dir is required");
     return exit_usage;
   }
   machine::Machine machine({"", log_level_of(level)});

@@ -13,6 +13,7 @@
 #include "platform/machine/posix/mounts.h"
 #include "platform/machine/posix/proc.h"
 #include "platform/machine/posix/user_number.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
@@ -34,8 +35,8 @@ void add_task_account(const std::string& user, const std::string& home,
       is_written ? machine::bind_file(path, "/etc/passwd") : machine::last_error(path);
   ::unlink(path.c_str());  // the mount keeps it
   if (!mounted.ok()) {
-    std::fprintf(stderr, "synod: warning: the user %s has no passwd entry: %s\n", user.c_str(),
-                 mounted.error().message.c_str());
+    stdio::println(stderr, "synod: warning: the user {} has no passwd entry: {}", user,
+                   mounted.error().message);
   }
 }
 

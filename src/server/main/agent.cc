@@ -24,6 +24,7 @@
 #include "server/config/coordinators_file.h"
 #include "server/config/flags.h"
 #include "server/config/member_tls.h"
+#include "server/config/print.h"
 #include "server/config/secrets_key.h"
 #include "server/dataplane/agent_names.h"
 #include "server/main/agent_socket.h"
@@ -440,7 +441,7 @@ std::string complete_environment(const std::map<std::string, std::string>& own, 
 bool complete(const Flags& flags, AgentFlags& given) {
   agent::Options& options = given.options;
   const auto wrong = [&flags](const std::string& what) {
-    std::fprintf(stderr, "synod agent: %s\n", flags.as_given(what).c_str());
+    stdio::println(stderr, "synod agent: {}", flags.as_given(what));
     return false;
   };
   if (options.master.empty()) {
@@ -521,7 +522,7 @@ int serve(const AgentFlags& given) {
     has_ended_tasks = why.ok();
     if (!why.ok()) {
       machine.log().error("agent", "{}", to_string(why.error()));
-      std::fprintf(stderr, "synod agent: %s\n", why.error().message.c_str());
+      stdio::println(stderr, "synod agent: {}", why.error().message);
       code = exit_failed;
     }
     machine.stop();
@@ -535,7 +536,7 @@ int serve(const AgentFlags& given) {
   agent::Options options = given.options;
   if (const Status prepared = prepare_work_dir(machine.disk(), given.remembered, &options);
       !prepared.ok()) {
-    std::fprintf(stderr, "synod agent: %s\n", prepared.error().message.c_str());
+    stdio::println(stderr, "synod agent: {}", prepared.error().message);
     return exit_usage;
   }
   follow_credentials(given.guests, machine.log(), &options.guests);
@@ -548,7 +549,7 @@ int serve(const AgentFlags& given) {
   names_flags.logging_level = given.logging_level;
   auto names = AgentNames::make(machine, names_flags, &options);
   if (!names.ok()) {
-    std::fprintf(stderr, "synod agent: %s\n", names.error().message.c_str());
+    stdio::println(stderr, "synod agent: {}", names.error().message);
     return exit_usage;
   }
   if (!given.node_file.empty()) {

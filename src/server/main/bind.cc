@@ -6,6 +6,7 @@
 
 #include "platform/machine/posix/mounts.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
@@ -37,12 +38,12 @@ Status bind_and_run(const std::vector<std::string>& arguments) {
 // Not by Flags: no word of a task's may be read as a flag, or as file:///path.
 int bind_main(const std::vector<std::string>& arguments) {
   if (arguments.size() < bind_words) {
-    std::fprintf(stderr, "synod bind: internal; started by the agent\n");
+    stdio::println(stderr, "synod bind: internal; started by the agent");
     return exit_usage;
   }
   const Status done = bind_and_run(arguments);
   if (!done.ok()) {
-    std::fprintf(stderr, "%s\n", done.error().message.c_str());
+    stdio::println(stderr, "{}", done.error().message);
   }
   return done.ok() ? exit_success : exit_failed;
 }

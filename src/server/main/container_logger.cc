@@ -4,6 +4,7 @@
 
 #include "orchestration/translate/output.h"
 #include "platform/json/value.h"
+#include "server/config/print.h"
 #include "server/main/oversubscription.h"
 
 namespace synod::cli {
@@ -62,7 +63,7 @@ Result<containerizer::RotationOptions> rotation_from(const std::string& logger,
         continue;
       }
       if (name != logger_name) {
-        std::fprintf(stderr, "synod agent: --modules: %s has no effect\n", name.c_str());
+        stdio::println(stderr, "synod agent: --modules: {} has no effect", name);
         continue;
       }
       for (const json::Value& parameter : module["parameters"].items()) {

@@ -21,6 +21,7 @@
 #include "server/config/build_info.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/config/zoo_config_file.h"
 #include "server/main/process_facts.h"
 #include "server/main/recovery_fence.h"
@@ -150,7 +151,7 @@ void describe_host(machine::Machine& machine, coordinator::NodeOptions& options)
 }
 
 int end_at_start(const std::string& why, int code) {
-  std::fputs(fmt::format("synod coordinator: {}\n", why).c_str(), stderr);
+  stdio::println(stderr, "synod coordinator: {}", why);
   return code;
 }
 
@@ -249,7 +250,7 @@ std::optional<int> serve(const CoordinatorRun& run) {
   use_files(machine, path, options);
   options.kerberos = kerberos->get();
   options.on_failed = [&](const Error& error) {
-    std::fputs(fmt::format("synod coordinator: {}\n", to_string(error)).c_str(), stderr);
+    stdio::println(stderr, "synod coordinator: {}", to_string(error));
     code = exit_failed;
     machine.stop();
   };
@@ -305,7 +306,7 @@ int coordinator_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   if (files.size() + (path.empty() ? 0 : 1) != 1) {
-    std::fputs("synod coordinator: give one FILE, the zoo.cfg of this server\n", stderr);
+    stdio::println(stderr, "synod coordinator: give one FILE, the zoo.cfg of this server");
     return exit_usage;
   }
   path = files.empty() ? path : files.front();

@@ -11,6 +11,7 @@
 #include "server/config/build_info.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
+#include "server/config/print.h"
 #include "server/etcd/flag_table.h"
 #include "server/etcd/forced_cluster.h"
 #include "server/etcd/identity.h"
@@ -44,7 +45,7 @@ void print_etcd_lines(const char* prefix, std::vector<std::string>& lines) {
   std::set<std::string> printed;
   for (const std::string& line : std::exchange(lines, {})) {
     if (printed.insert(line).second) {
-      std::fprintf(stderr, "%s: %s\n", prefix, line.c_str());
+      stdio::println(stderr, "{}: {}", prefix, line);
     }
   }
 }
@@ -119,13 +120,13 @@ int etcd_main(const std::vector<std::string>& arguments) {
     return print_etcd_help();
   }
   if (settings.is_on("version")) {
-    std::printf("etcd Version: %s\nSynod Version: %s\n", etcdwire::server_version,
-                build_info().version);
+    stdio::println("etcd Version: {}\nSynod Version: {}", etcdwire::server_version,
+                   build_info().version);
     return exit_success;
   }
   const Result<int> code = run_etcd_member(settings);
   if (!code.ok()) {
-    std::fprintf(stderr, "synod etcd: %s\n", code.error().message.c_str());
+    stdio::println(stderr, "synod etcd: {}", code.error().message);
     return code.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
   }
   return *code;

@@ -4,17 +4,18 @@
 
 #include "platform/machine/durable_files.h"
 #include "server/config/commands.h"
+#include "server/config/print.h"
 
 namespace synod::cli {
 
 int exchange_paths_main(const std::vector<std::string>& arguments) {
   if (arguments.size() != 2) {
-    std::fprintf(stderr, "synod exchange-paths: internal; started by the agent\n");
+    stdio::println(stderr, "synod exchange-paths: internal; started by the agent");
     return exit_usage;
   }
   const Status done = machine::exchange_paths(arguments[0], arguments[1]);
   if (!done.ok()) {
-    std::fprintf(stderr, "%s\n", done.error().message.c_str());
+    stdio::println(stderr, "{}", done.error().message);
   }
   return done.ok() ? exit_success : exit_failed;
 }

@@ -28,6 +28,7 @@
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/config/port_ranges.h"
+#include "server/config/print.h"
 #include "server/dataplane/docker_socket.h"
 #include "server/dataplane/task_account.h"
 #include "server/dataplane/task_resolver.h"
@@ -93,8 +94,8 @@ void hide_other_processes() {
   ::unsetenv(variable);
   const Status apart = machine::unshare_mounts();
   if (const Status hidden = apart.ok() ? machine::hide_other_processes() : apart; !hidden.ok()) {
-    std::fprintf(stderr, "synod: warning: the task can see all processes: %s\n",
-                 hidden.error().message.c_str());
+    stdio::println(stderr, "synod: warning: the task can see all processes: {}",
+                   hidden.error().message);
   }
 }
 
@@ -186,12 +187,11 @@ int executor_main(const std::vector<std::string>& arguments) {
   }
   auto options = executor::options_from_environment(own_environment());
   if (!options.ok()) {
-    std::fprintf(stderr, "synod executor: %s\n", options.error().message.c_str());
+    stdio::println(stderr, "synod executor: {}", options.error().message);
     return exit_usage;
   }
   if (const Status joined = join_group_network(*options); !joined.ok()) {
-    std::fprintf(stderr, "synod executor: network setup failed: %s\n",
-                 joined.error().message.c_str());
+    stdio::println(stderr, "synod executor: network setup failed: {}", joined.error().message);
     return exit_failed;
   }
   if (const Status filtered = filter_system_calls(*options); !filtered.ok()) {
@@ -268,7 +268,7 @@ int shim_main(const std::vector<std::string>& arguments) {
   if (!options.image.bundle.empty()) {
     ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);  // as above
   } else if (options.argv.empty() || options.state_directory.empty()) {
-    std::fprintf(stderr, "synod shim: expected --state_directory=DIR -- COMMAND\n");
+    stdio::println(stderr, "synod shim: expected --state_directory=DIR -- COMMAND");
     return exit_usage;
   }
   const std::string sandbox = options.state_directory.substr(0, options.state_directory.rfind('/'));
@@ -290,7 +290,7 @@ int shim_main(const std::vector<std::string>& arguments) {
   }
   machine.main_lane().after(Duration(), [&shim] {
     if (const Status started = shim->start(); !started.ok()) {
-      std::fprintf(stderr, "synod shim: %s\n", started.error().message.c_str());
+      stdio::println(stderr, "synod shim: {}", started.error().message);
     }
   });
   machine.run();

@@ -23,6 +23,7 @@
 #include "server/config/flags.h"
 #include "server/config/installed.h"
 #include "server/config/member_tls.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/timeout_file.h"
@@ -261,17 +262,17 @@ Status read_rest(const MasterFlags& flags, master::Options& options) {
       return with_context("--secrets_key", keys.error());
     }
     if (!keys.ok()) {  // what has nothing to do with secrets goes on without it
-      std::fprintf(stderr, "synod master: secrets are unavailable until %s exists\n",
-                   flags.secrets_key.c_str());
+      stdio::println(stderr, "synod master: secrets are unavailable until {} exists",
+                     flags.secrets_key);
     }
     options.secret_keys = [path = flags.secrets_key] { return read_secrets_key(path); };
     options.certify_app = certifier(options.secret_keys);
   }
   if (!flags.join_token_file.empty()) {
-    std::fputs(
+    stdio::println(
+        stderr,
         "synod master: warning: --join_token_file locks out every agent, since none can present "
-        "that token; use --authenticate_agents\n",
-        stderr);
+        "that token; use --authenticate_agents");
     SYNOD_TRY_ASSIGN(options.join_token, content_of(flags.join_token_file));
   }
   return {};
@@ -423,7 +424,7 @@ int master_main(const std::vector<std::string>& arguments) {
   }
   const Status finished = finish(flags.given(), parsed);
   if (!finished.ok()) {
-    std::fprintf(stderr, "synod master: %s\n", flags.as_given(finished.error().message).c_str());
+    stdio::println(stderr, "synod master: {}", flags.as_given(finished.error().message));
     return exit_usage;
   }
   machine::MachineOptions options;
@@ -432,7 +433,7 @@ int master_main(const std::vector<std::string>& arguments) {
   options.watches_steps = true;
   machine::Machine machine(options);
   if (const Status reach = check_reach(machine, flags.given(), parsed.options); !reach.ok()) {
-    std::fprintf(stderr, "synod master: %s\n", reach.error().message.c_str());
+    stdio::println(stderr, "synod master: {}", reach.error().message);
     return exit_usage;
   }
   follow_credentials(parsed.guests, machine.log(), &parsed.options.guests);

@@ -352,7 +352,7 @@ int take_down(Session& session, const std::string& directory) {
   const auto file = read_cluster_file(session.machine().disk(), directory);
   const auto before = leftovers(session, directory);
   if (before.empty()) {
-    std::printf(" nothing runs from %s\n", short_path(directory).c_str());
+    stdio::println(" nothing runs from {}", short_path(directory));
     return exit_success;
   }
   const auto servers = std::count_if(before.begin(), before.end(), [&](const auto& process) {
@@ -385,15 +385,14 @@ int take_down(Session& session, const std::string& directory) {
   if (!end_tasks(
           session, [&] { return leftovers(session, directory); }, cgroups, order)) {
     const auto left = leftovers(session, directory);
-    std::fprintf(stderr, "synod down: %zu processes of %s did not exit (first pid %lld)\n",
-                 left.size(), directory.c_str(),
-                 left.empty() ? 0LL : static_cast<long long>(left.front().id.pid));
+    stdio::println(stderr, "synod down: {} processes of {} did not exit (first pid {})",
+                   left.size(), directory,
+                   left.empty() ? 0LL : static_cast<long long>(left.front().id.pid));
     return exit_failed;
   }
   forget_secrets(session, file, directory);
-  std::printf(" %lld %s stopped, %lld processes exited, nothing left behind (state kept in %s)\n",
-              static_cast<long long>(tasks), tasks == 1 ? "task" : "tasks",
-              static_cast<long long>(servers), short_path(directory).c_str());
+  stdio::println(" {} {} stopped, {} processes exited, nothing left behind (state kept in {})",
+                 tasks, tasks == 1 ? "task" : "tasks", servers, short_path(directory));
   return exit_success;
 }
 

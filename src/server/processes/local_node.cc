@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <set>
 
 #include "platform/machine/posix/environments.h"
 #include "platform/machine/posix/proc.h"
 #include "server/config/commands.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/duties/node_ingress.h"
 #include "server/node/securing.h"
 #include "server/processes/down.h"
@@ -71,8 +71,7 @@ int end_installed_tasks(Session& session) {
     return fail("leave", Error{ErrorCode::internal, "some tasks of this machine did not stop"});
   }
   if (tasks > 0) {
-    std::printf(" %lld task%s of this machine stopped\n", static_cast<long long>(tasks),
-                tasks == 1 ? "" : "s");
+    stdio::println(" {} task{} of this machine stopped", tasks, tasks == 1 ? "" : "s");
   }
   return exit_success;
 }
@@ -115,7 +114,7 @@ Status set_local_state_aside(ports::Disk& disk, const NodePaths& paths) {
                                 " must be moved away before it joins one again",
                             aside.error());
     } else if (!volumes_with_data(*aside).empty()) {
-      std::printf(" its volumes are now in %s\n", aside->c_str());
+      stdio::println(" its volumes are now in {}", *aside);
     }
   }
   for (const std::string& file : files) {

@@ -9,6 +9,7 @@
 #include "server/config/content.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
+#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/processes/join_start.h"
 #include "server/session/word.h"
@@ -183,10 +184,10 @@ int restart_in_turn_main(const std::vector<std::string>& arguments) {
   const bool may_restart = !waits || turn.take();
   const Status restarted = restart_servers(session, may_restart);
   if (!may_restart) {
-    std::fputs(
+    stdio::println(
+        stderr,
         "synod: the coordinator keeps running the old release, because the quorum needs it.\n"
-        "       Once the others serve: systemctl restart synod-coordinator\n",
-        stderr);
+        "       Once the others serve: systemctl restart synod-coordinator");
   } else if (waits) {
     turn.wait_for_own();
   }

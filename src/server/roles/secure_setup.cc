@@ -8,6 +8,7 @@
 #include "platform/access/namespace_state.h"
 #include "server/calls/rights_client.h"
 #include "server/config/expiry.h"
+#include "server/config/print.h"
 #include "server/node/ca_record.h"
 #include "server/roles/root_ca.h"
 
@@ -83,7 +84,7 @@ void SecureSetup::log_in(const std::string& token) const {
                                       ports::to_string(ports::HostPort{host_, 5050})},
                                      token);
       !kept.ok()) {
-    std::fprintf(stderr, " warning: you are not logged in: %s\n", kept.error().message.c_str());
+    stdio::println(stderr, " warning: you are not logged in: {}", kept.error().message);
   }
 }
 
@@ -123,7 +124,7 @@ Status SecureSetup::tell(const std::string& headline, const std::string& adminis
         " next     synod user password {0}\n",
         first_administrator, administrator);
   }
-  std::fputs(text.c_str(), stdout);
+  stdio::print("{}", text);
   std::fflush(stdout);
   return {};
 }

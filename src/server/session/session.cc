@@ -26,6 +26,7 @@
 #include "server/config/installed.h"
 #include "server/config/liveness_probe.h"
 #include "server/config/member_tls.h"
+#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/in_task.h"
 #include "server/session/locate.h"
@@ -191,11 +192,11 @@ void Session::sign(const ports::HostPort& to, http::Request* request) {
                                                                   proof_.token.substr(colon + 1)}));
   } else if (!said_why_unsigned_) {
     said_why_unsigned_ = true;
-    std::fprintf(
+    stdio::println(
         stderr,
-        "%s is not reached over HTTPS, so no credentials are sent: the token from %s could be "
-        "read in transit. If it has TLS, name its CA: --tls authority.pem\n",
-        ports::to_string(to).c_str(), proof_.source.c_str());
+        "{} is not reached over HTTPS, so no credentials are sent: the token from {} could be "
+        "read in transit. If it has TLS, name its CA: --tls authority.pem",
+        ports::to_string(to), proof_.source);
   }
 }
 
@@ -566,7 +567,7 @@ Result<http::Response> ask_until_answered(Session& session, const Target& target
     }
     if (!told && ::isatty(STDERR_FILENO) != 0) {
       told = true;
-      std::fprintf(stderr, " no master is the leader at the moment; waiting\n");
+      stdio::println(stderr, " no master is the leader at the moment; waiting");
     }
     timeout = std::max(timeout, std::min(timeout * 2, master_timeout));
     if (!session.wait(master_pause)) {
@@ -661,10 +662,9 @@ Result<json::Value> ask_master(Session& session, const Target& target, const std
 }
 
 int fail(const std::string& command, const Error& error, const std::string& advice) {
-  std::fprintf(stderr, "synod %s: %s\n", typed_command(command).c_str(),
-               as_typed(error.message).c_str());
+  stdio::println(stderr, "synod {}: {}", typed_command(command), as_typed(error.message));
   if (!advice.empty()) {
-    std::fprintf(stderr, "try: %s\n", as_typed(advice).c_str());
+    stdio::println(stderr, "try: {}", as_typed(advice));
   }
   switch (error.code) {
     case ErrorCode::invalid_argument: return exit_usage;
