@@ -49,6 +49,8 @@ add_library(synod_options INTERFACE)
 target_compile_options(synod_options INTERFACE
   -Wall -Wextra -Wconversion -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Werror
   -fno-omit-frame-pointer)
+# The standard library checks its preconditions, as SYNOD_CHECK does ours: `*result` must hold a value.
+target_compile_definitions(synod_options INTERFACE _GLIBCXX_ASSERTIONS)
 if(SYNOD_FUZZERS)
   # The warnings are GCC's business.
   target_compile_options(synod_options INTERFACE -w)

@@ -30,24 +30,24 @@ void decode_backup(ByteView input, std::size_t step) {
                                return Status();
                              });
   for (std::size_t at = 0; at < input.size(); at += step) {
-    if (!decoder.feed(input.substr(at, step)).ok()) {
+    if (!decoder.feed(input.substr(at, step))) {
       return;
     }
   }
-  SYNOD_CHECK(!decoder.finish().ok() || backup_of(records, salt) == input);
+  SYNOD_CHECK(!decoder.finish() || backup_of(records, salt) == input);
 }
 
 void one(ByteView input) {
-  static_cast<void>(cli::check_archive(cli::source_of(Bytes(input))).ok());
+  static_cast<void>(cli::check_archive(cli::source_of(Bytes(input))).has_value());
   const auto applied =
       cli::apply_changes(cli::source_of(Bytes(100, 'a')), cli::source_of(Bytes(input)))();
-  SYNOD_CHECK(!applied.ok() || applied->size() <= 100 + input.size());
+  SYNOD_CHECK(!applied || applied->size() <= 100 + input.size());
   decode_backup(input, 7);
   decode_backup(input, input.size());
   const auto header = cli::parse_tar_header(input.substr(0, cli::tar_block_size));
-  if (header.ok() && header->first.size() < 100) {
+  if (header && header->first.size() < 100) {
     const auto again = cli::parse_tar_header(cli::tar_header(header->first, header->second, 0));
-    SYNOD_CHECK(again.ok() && *again == *header);
+    SYNOD_CHECK(again && *again == *header);
   }
 }
 

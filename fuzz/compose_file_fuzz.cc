@@ -16,7 +16,7 @@ void one(ByteView input) {
   files.contents = {
       {"/p/compose.yaml", parts[0]}, {"/p/.env", parts[1]}, {"/p/other.yaml", parts[2]}};
   const auto project = compose::load(files, {{"compose.yaml"}, "/p"});
-  if (!project.ok()) {
+  if (!project) {
     SYNOD_CHECK(!project.error().message.empty());
     return;
   }
@@ -24,15 +24,15 @@ void one(ByteView input) {
   const auto placement = compose::place(*project, is_stack,
                                         {{{{"name", "h1"}, "10.0.0.1", true, true, true},
                                           {{"name", "h2"}, "10.0.0.2", true, false, true}}});
-  SYNOD_CHECK(placement.ok());
+  SYNOD_CHECK(placement);
   const auto translation = compose::translate(*project, files, {"/p", is_stack, *placement});
-  if (!translation.ok()) {
+  if (!translation) {
     SYNOD_CHECK(!compose::without_values(*project, translation.error().message).empty());
     return;
   }
   SYNOD_CHECK(translation->apps.size() == project->model["services"].children.size());
   for (const compose::ServiceApp& made : translation->apps) {
-    SYNOD_CHECK(json::parse(json::to_string(made.app)).ok());
+    SYNOD_CHECK(json::parse(json::to_string(made.app)));
     SYNOD_CHECK(
         !compose::build_flags(*project, project->model["services"][made.service]["build"]).empty());
   }

@@ -68,7 +68,7 @@ void take_protobuf(ByteView bytes) {
   etcdwire::decode_watch_create(*message);
   using Kind = keyspace::OpResult::Kind;
   for (const Kind kind : {Kind::range, Kind::put, Kind::remove, Kind::txn}) {
-    if (auto op = etcdwire::decode_op(kind, *message); op.ok()) {
+    if (auto op = etcdwire::decode_op(kind, *message); op) {
       const Bytes command = keyspace::encode({{}, 0, std::move(op).value()});
       SYNOD_CHECK(encode(keyspace::decode(command).value()) == command);
       apply_command(command);

@@ -10,8 +10,8 @@ namespace {
 
 void one(ByteView input) {
   const auto text = cli::substitute_variables(input, {{"a", "${var.a}"}});
-  SYNOD_CHECK(!text.ok() || std::ranges::count(*text, '\n') == std::ranges::count(input, '\n'));
-  SYNOD_CHECK(!text.ok() || *text == input || input.find("$${var.") != ByteView::npos);
+  SYNOD_CHECK(!text || std::ranges::count(*text, '\n') == std::ranges::count(input, '\n'));
+  SYNOD_CHECK(!text || *text == input || input.find("$${var.") != ByteView::npos);
 }
 
 std::vector<Bytes> seeds() { return {"a: ${var.a}\nb: $${var.b}", "${a} ${var.a"}; }

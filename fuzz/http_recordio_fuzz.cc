@@ -17,7 +17,7 @@ void records(ByteView body, std::size_t piece) {
   std::vector<Bytes> found;
   std::size_t at = 0;
   for (; at < body.size(); at += piece) {
-    if (!decoder.feed(body.substr(at, piece), found).ok()) {
+    if (!decoder.feed(body.substr(at, piece), found)) {
       break;
     }
   }
@@ -31,12 +31,12 @@ void records(ByteView body, std::size_t piece) {
 
 void document(ByteView text) {
   const auto json = json::parse(text);
-  if (!json.ok()) {
+  if (!json) {
     return;
   }
   const std::string written = json::to_string(*json);
   const auto again = json::parse(written);
-  SYNOD_CHECK(again.ok());
+  SYNOD_CHECK(again);
   SYNOD_CHECK(json::to_string(*again) == written);
 }
 
@@ -46,7 +46,7 @@ void requests(ByteView input, std::size_t piece) {
   for (std::size_t at = 0; at < input.size() && !reader.is_done(); at += piece) {
     buffer += input.substr(at, piece);
     const auto taken = reader.feed(buffer);
-    if (!taken.ok()) {
+    if (!taken) {
       SYNOD_CHECK(taken.error().status >= 400 && taken.error().status < 600);
       return;
     }
@@ -69,7 +69,7 @@ void responses(ByteView input, std::size_t piece) {
   for (std::size_t at = 0; at < input.size() && !reader.is_done(); at += piece) {
     buffer += input.substr(at, piece);
     const auto taken = reader.feed(buffer);
-    if (!taken.ok()) {
+    if (!taken) {
       return;
     }
     buffer.erase(0, *taken);

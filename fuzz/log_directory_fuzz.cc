@@ -40,7 +40,7 @@ Built build(ByteView input) {
     }
     ByteReader records(payload);
     header.record_count = 0;
-    while (!records.at_end() && decode_record(records).ok()) {
+    while (!records.at_end() && decode_record(records)) {
       ++header.record_count;
     }
     header.sequence += 1;
@@ -72,7 +72,7 @@ void read_all(storage::Log& log) {
   Slot next = log.first_slot();
   while (next <= log.state().last) {
     const auto slots = log.read(next, Slot(UINT64_MAX), 4000);
-    SYNOD_CHECK(slots.ok() && !slots->empty());
+    SYNOD_CHECK(slots && !slots->empty());
     for (const SlotValue& value : *slots) {
       SYNOD_CHECK(value.slot == next);
       next = next.next();
@@ -83,17 +83,17 @@ void read_all(storage::Log& log) {
 void one(ByteView input) {
   sim::ManualDiskClock clock;
   sim::SimDisk disk(clock, 1);
-  SYNOD_CHECK(disk.make_directories("log").ok());
+  SYNOD_CHECK(disk.make_directories("log"));
   const Built built = build(input);
   for (std::size_t i = 0; i < built.segments.size(); ++i) {
     SYNOD_CHECK(
-        ports::write_file_atomically(disk, "log/" + segment_name(i + 1), built.segments[i]).ok());
+        ports::write_file_atomically(disk, "log/" + segment_name(i + 1), built.segments[i]));
   }
-  SYNOD_CHECK(describe_log(disk, "log", true).ok());
+  SYNOD_CHECK(describe_log(disk, "log", true));
   auto opened = storage::Log::open(disk, "log", options(), 8);
-  SYNOD_CHECK(opened.ok());
+  SYNOD_CHECK(opened);
   if (opened->damage.has_value()) {
-    SYNOD_CHECK(storage::Log::set_aside(disk, "log").ok());
+    SYNOD_CHECK(storage::Log::set_aside(disk, "log"));
     SYNOD_CHECK(storage::Log::open(disk, "log", options(), 9)->fresh);
     return;
   }
@@ -103,11 +103,11 @@ void one(ByteView input) {
   }
   read_all(*opened->log);
   opened->log->append(Value{{1, NodeId(1)}, last.next(), 3, Bytes(5000, 'v')});
-  SYNOD_CHECK(opened->log->flush().ok());
+  SYNOD_CHECK(opened->log->flush());
   opened->log.reset();
   disk.power_cut();
   opened = storage::Log::open(disk, "log", options(), 10);
-  SYNOD_CHECK(opened.ok() && !opened->damage.has_value());
+  SYNOD_CHECK(opened && !opened->damage.has_value());
   SYNOD_CHECK(opened->state.last == last.next() && opened->tail == Tail::clean);
   read_all(*opened->log);
 }

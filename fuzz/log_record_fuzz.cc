@@ -15,7 +15,7 @@ using namespace storage;
 
 void inside(const Record& record) {
   if (const auto* value = std::get_if<Value>(&record)) {
-    if (const auto entry = coordinator::decode_entry(value->bytes); entry.ok()) {
+    if (const auto entry = coordinator::decode_entry(value->bytes); entry) {
       SYNOD_CHECK(coordinator::encode_entry(*entry) == value->bytes);
       static_cast<void>(paxos::Membership().after(*entry));
     }
@@ -29,7 +29,7 @@ void one(ByteView input) {
   while (!in.at_end()) {
     const std::size_t before = in.remaining();
     const auto record = decode_record(in);
-    if (!record.ok()) {
+    if (!record) {
       return;
     }
     ByteWriter again;

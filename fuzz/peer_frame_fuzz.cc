@@ -12,7 +12,7 @@ using namespace coordinator::peer;
 
 void decoded(ByteView payload) {
   const Result<Frame> frame = decode_payload(payload);
-  if (!frame.ok()) {
+  if (!frame) {
     return;
   }
   SYNOD_CHECK(ByteView(encode_frame(*frame)).substr(8) == payload);
@@ -31,7 +31,7 @@ void one(ByteView input) {
   const std::size_t half = input.size() / 2;
   for (ByteView part : {input.substr(0, half), input.substr(half)}) {
     reader.feed(part);
-    for (Result<ByteView> next = reader.next(); next.ok() && !next->empty(); next = reader.next()) {
+    for (Result<ByteView> next = reader.next(); next && !next->empty(); next = reader.next()) {
       decoded(*next);
     }
   }

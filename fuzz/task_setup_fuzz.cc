@@ -11,15 +11,14 @@ namespace {
 void one(ByteView input) {
   constexpr std::size_t size_max = 200;
   const auto expanded = translate::expand_template(input, {{"a", "{{ a }}"}}, size_max);
-  SYNOD_CHECK(!expanded.ok() ||
-              (expanded->size() <= size_max && translate::template_names(input).ok()));
+  SYNOD_CHECK(!expanded || (expanded->size() <= size_max && translate::template_names(input)));
   const auto signal = mesos::signal_number(input);
   SYNOD_CHECK(!signal || (*signal >= 1 && *signal <= 64));
 
   ::mesos::v1::CommandInfo command;
   command.add_uris()->set_value("synod-setup://x?" + text::to_base64url(input));
   const auto setup = mesos::setup_of(command);
-  if (!setup.ok() || mesos::problem_with(setup->files, false)) {
+  if (!setup || mesos::problem_with(setup->files, false)) {
     return;
   }
   for (const mesos::TaskFile& file : setup->files) {

@@ -15,13 +15,13 @@ template <typename Message>
 void both_ways(ByteView input) {
   for (const auto encoding : {mesos::Encoding::json, mesos::Encoding::protobuf}) {
     Message message;
-    if (!mesos::decode(encoding, input, message).ok()) {
+    if (!mesos::decode(encoding, input, message)) {
       continue;
     }
     const Bytes json = mesos::encode(mesos::Encoding::json, message);
     Message again;
     const Status read = mesos::decode(mesos::Encoding::json, json, again);
-    if (read.ok()) {
+    if (read) {
       SYNOD_CHECK(mesos::encode(mesos::Encoding::json, again) == json);
     } else {
       // protobuf may carry strings that are not UTF-8, and numbers that JSON has no words for.

@@ -11,22 +11,22 @@ using namespace zkwire;
 void request(ByteView body) {
   ByteView rest = body;
   const auto header = decode_request_header(rest);
-  if (!header.ok() || !is_known_request(header->type)) {
+  if (!header || !is_known_request(header->type)) {
     return;
   }
   const auto op = static_cast<OpCode>(header->type);
   const auto decoded = decode_request_body(op, rest);
-  if (!decoded.ok()) {
+  if (!decoded) {
     return;
   }
   const auto again = decode_request_body(op, encode_request_body(op, *decoded));
-  SYNOD_CHECK(again.ok());
+  SYNOD_CHECK(again);
   SYNOD_CHECK(*again == *decoded);
 }
 
 void reply(ByteView body) {
   ByteView rest = body;
-  if (!decode_reply_header(rest).ok()) {
+  if (!decode_reply_header(rest)) {
     return;
   }
   static_cast<void>(decode_event_body(rest));
@@ -50,8 +50,8 @@ void one(ByteView input) {
     input.remove_prefix(std::min(piece, input.size()));
     while (auto body = frames.next()) {
       SYNOD_CHECK(body->size() <= limits::zk_frame_size_bytes_max);
-      if (const auto connect = decode_connect_request(*body); connect.ok()) {
-        SYNOD_CHECK(decode_connect_request(encode(*connect)).ok());
+      if (const auto connect = decode_connect_request(*body); connect) {
+        SYNOD_CHECK(decode_connect_request(encode(*connect)));
       }
       static_cast<void>(decode_connect_response(*body));
       request(*body);

@@ -13,7 +13,7 @@ using namespace znode;
 
 void batch(ByteView input) {
   const auto decoded = decode_batch(input);
-  if (!decoded.ok()) {
+  if (!decoded) {
     return;
   }
   State state;
@@ -22,7 +22,7 @@ void batch(ByteView input) {
   }
   SYNOD_CHECK(state.check().empty());
   auto again = State::load(state.snapshot());
-  SYNOD_CHECK(again.ok() && again->digest() == state.digest());
+  SYNOD_CHECK(again && again->digest() == state.digest());
 }
 
 void one(ByteView input) {
@@ -34,7 +34,7 @@ void one(ByteView input) {
   if (which % 3 == 0) {
     batch(input);
   } else if (which % 3 == 1) {
-    if (auto state = State::load(input); state.ok()) {
+    if (auto state = State::load(input); state) {
       SYNOD_CHECK(state->check().empty());
     }
   } else {
@@ -57,7 +57,7 @@ Command write(std::int64_t id, std::uint64_t sequence, zkwire::OpCode op, ByteVi
   command.sequence = Sequence(sequence);
   command.identities = {zkwire::Id{"ip", "127.0.0.1"}};
   auto request = zkwire::decode_request_body(op, body);
-  SYNOD_CHECK(request.ok());
+  SYNOD_CHECK(request);
   command.request = ClientWrite{op, std::move(request).value()};
   return command;
 }

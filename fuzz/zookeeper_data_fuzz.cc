@@ -20,8 +20,8 @@ Bytes written(const DataTree& tree) {
     file += piece;
     return Status();
   });
-  SYNOD_CHECK(tree.write(out).ok());
-  SYNOD_CHECK(out.finish(tree.through(), tree.digest()).ok());
+  SYNOD_CHECK(tree.write(out));
+  SYNOD_CHECK(out.finish(tree.through(), tree.digest()));
   return file;
 }
 
@@ -29,9 +29,9 @@ Bytes written(const DataTree& tree) {
 void go_round(const DataTree& tree) {
   const Bytes file = written(tree);
   DataTree again;
-  SYNOD_CHECK(again.load(file, tree.through()).ok());
+  SYNOD_CHECK(again.load(file, tree.through()));
   SYNOD_CHECK(again.nodes() == tree.nodes() && again.sessions() == tree.sessions());
-  static_cast<void>(again.state().ok());
+  static_cast<void>(again.state().has_value());
 }
 
 // Whatever the cuts, the same is heard.
@@ -40,10 +40,10 @@ void listen(ByteView input) {
   std::vector<ObserverEffect> singly;
   Observer first(1, Zxid());
   Observer second(1, Zxid());
-  const bool heard = first.step(input, at_once).ok();
+  const bool heard = first.step(input, at_once).has_value();
   bool heard_singly = true;
   for (std::size_t i = 0; i < input.size() && heard_singly; ++i) {
-    heard_singly = second.step(input.substr(i, 1), singly).ok();
+    heard_singly = second.step(input.substr(i, 1), singly).has_value();
   }
   SYNOD_CHECK(heard == heard_singly);
   const auto transactions = [](const std::vector<ObserverEffect>& effects) {
@@ -68,7 +68,7 @@ void one(ByteView input) {
   if (which % 4 == 0) {
     listen(input);
   } else if (which % 4 == 1) {
-    if (tree.load(input, Zxid(1)).ok()) {
+    if (tree.load(input, Zxid(1))) {
       go_round(tree);
     }
   } else if (which % 4 == 2) {
@@ -76,7 +76,7 @@ void one(ByteView input) {
     tree.begin();
     Bytes log = log_header();
     append_entry(input, log);
-    if (tree.replay(log).ok()) {
+    if (tree.replay(log)) {
       go_round(tree);
     }
   } else {

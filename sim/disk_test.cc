@@ -11,20 +11,20 @@ using ports::OpenMode;
 
 Bytes content(SimDisk& disk, const std::string& path) {
   auto bytes = ports::read_file(disk, path, 1 << 20);
-  return bytes.ok() ? *bytes : "(" + std::string(to_string(bytes.error().code)) + ")";
+  return bytes ? *bytes : "(" + std::string(to_string(bytes.error().code)) + ")";
 }
 
 void put(SimDisk& disk, const std::string& path, ByteView bytes) {
   auto file = disk.open(path, OpenMode::create);
-  ASSERT_TRUE(file.ok());
-  ASSERT_TRUE((*file)->write_at(0, bytes).ok());
+  ASSERT_TRUE(file);
+  ASSERT_TRUE((*file)->write_at(0, bytes));
 }
 
 void put_flushed(SimDisk& disk, const std::string& path, ByteView bytes) {
   auto file = disk.open(path, OpenMode::create);
-  ASSERT_TRUE(file.ok());
-  ASSERT_TRUE((*file)->write_at(0, bytes).ok());
-  ASSERT_TRUE((*file)->flush().ok());
+  ASSERT_TRUE(file);
+  ASSERT_TRUE((*file)->write_at(0, bytes));
+  ASSERT_TRUE((*file)->flush());
 }
 
 // Runs the case under many seeds and gathers what was found after the power cut.
@@ -44,11 +44,11 @@ std::set<Bytes> outcomes(const std::string& path, Prepare prepare) {
 TEST(Disk, reads_what_was_written_before_any_flush) {
   ManualDiskClock clock;
   SimDisk disk(clock, 1);
-  ASSERT_TRUE(disk.make_directories("/a/b").ok());
+  ASSERT_TRUE(disk.make_directories("/a/b"));
   put(disk, "/a/b/f", "hello");
   EXPECT_EQ(content(disk, "/a/b/f"), "hello");
   EXPECT_EQ(content(disk, "a//b/./f"), "hello");
-  ASSERT_TRUE(disk.rename("/a/b/f", "/a/g").ok());
+  ASSERT_TRUE(disk.rename("/a/b/f", "/a/g"));
   EXPECT_EQ(content(disk, "/a/b/f"), "(not_found)");
   EXPECT_EQ(content(disk, "/a/g"), "hello");
   EXPECT_EQ(*disk.list("/a"), (std::vector<std::string>{"b", "g"}));
@@ -59,7 +59,7 @@ TEST(Disk, flushed_and_named_survives) {
   EXPECT_EQ(outcomes("/f",
                      [](SimDisk& disk) {
                        put_flushed(disk, "/f", "hello");
-                       ASSERT_TRUE(disk.sync_directory("/").ok());
+                       ASSERT_TRUE(disk.sync_directory("/"));
                      }),
             std::set<Bytes>{"hello"});
 }
@@ -72,7 +72,7 @@ TEST(Disk, a_flushed_file_may_lose_its_name) {
 TEST(Disk, a_named_file_may_lose_its_bytes_or_its_size) {
   const auto found = outcomes("/f", [](SimDisk& disk) {
     put(disk, "/f", "hello");
-    ASSERT_TRUE(disk.sync_directory("/").ok());
+    ASSERT_TRUE(disk.sync_directory("/"));
   });
   EXPECT_EQ(found, (std::set<Bytes>{"hello", "", Bytes(5, '\0')}));
 }
@@ -81,7 +81,7 @@ TEST(Disk, a_later_sector_may_survive_an_earlier_one) {
   const Bytes before(1024, 'a');
   const auto found = outcomes("/f", [&](SimDisk& disk) {
     put_flushed(disk, "/f", before);
-    ASSERT_TRUE(disk.sync_directory("/").ok());
+    ASSERT_TRUE(disk.sync_directory("/"));
     put(disk, "/f", Bytes(1024, 'b'));
   });
   EXPECT_TRUE(found.count(Bytes(512, 'a') + Bytes(512, 'b')));
@@ -92,11 +92,11 @@ TEST(Disk, a_later_sector_may_survive_an_earlier_one) {
 
 TEST(Disk, an_atomic_write_leaves_the_old_or_the_new) {
   const auto found = outcomes("/f", [](SimDisk& disk) {
-    ASSERT_TRUE(ports::write_file_atomically(disk, "/f", "old").ok());
+    ASSERT_TRUE(ports::write_file_atomically(disk, "/f", "old"));
     auto file = disk.open("/f.new", OpenMode::create);
-    ASSERT_TRUE((*file)->write_at(0, "new").ok());
-    ASSERT_TRUE((*file)->flush().ok());
-    ASSERT_TRUE(disk.rename("/f.new", "/f").ok());
+    ASSERT_TRUE((*file)->write_at(0, "new"));
+    ASSERT_TRUE((*file)->flush());
+    ASSERT_TRUE(disk.rename("/f.new", "/f"));
   });
   EXPECT_EQ(found, (std::set<Bytes>{"old", "new"}));
 }
@@ -105,8 +105,8 @@ TEST(Disk, a_removal_that_was_not_synced_may_come_back) {
   EXPECT_EQ(outcomes("/f",
                      [](SimDisk& disk) {
                        put_flushed(disk, "/f", "hello");
-                       ASSERT_TRUE(disk.sync_directory("/").ok());
-                       ASSERT_TRUE(disk.remove("/f").ok());
+                       ASSERT_TRUE(disk.sync_directory("/"));
+                       ASSERT_TRUE(disk.remove("/f"));
                      }),
             (std::set<Bytes>{"hello", "(not_found)"}));
 }
@@ -116,17 +116,17 @@ TEST(Disk, power_goes_at_every_operation_in_turn) {
   for (std::uint64_t operation = 1;; ++operation) {
     ManualDiskClock clock;
     SimDisk disk(clock, operation);
-    ASSERT_TRUE(ports::write_file_atomically(disk, "/f", "old").ok());
+    ASSERT_TRUE(ports::write_file_atomically(disk, "/f", "old"));
     bool told = false;
     disk.lose_power_at_operation(disk.operations() + operation, [&] { told = true; });
     const Status status = ports::write_file_atomically(disk, "/f", "new");
     if (disk.powered()) {
-      EXPECT_TRUE(status.ok());
+      EXPECT_TRUE(status);
       break;
     }
     ++points;
     EXPECT_TRUE(told);
-    EXPECT_FALSE(status.ok());
+    EXPECT_FALSE(status);
     EXPECT_EQ(content(disk, "/f"), "(io)");
     disk.power_cut();
     const Bytes found = content(disk, "/f");
@@ -139,9 +139,9 @@ TEST(Disk, files_of_before_a_power_cut_are_dead) {
   ManualDiskClock clock;
   SimDisk disk(clock, 1);
   auto file = disk.open("/f", OpenMode::create);
-  ASSERT_TRUE(disk.sync_directory("/").ok());
+  ASSERT_TRUE(disk.sync_directory("/"));
   disk.power_cut();
-  EXPECT_FALSE((*file)->write_at(0, "late").ok());
+  EXPECT_FALSE((*file)->write_at(0, "late"));
   EXPECT_EQ(content(disk, "/f"), "");
 }
 
@@ -164,13 +164,13 @@ TEST(Disk, a_failed_flush_leaves_readers_and_medium_apart) {
     ManualDiskClock clock;
     SimDisk disk(clock, seed);
     put_flushed(disk, "/f", "old");
-    ASSERT_TRUE(disk.sync_directory("/").ok());
+    ASSERT_TRUE(disk.sync_directory("/"));
     auto file = disk.open("/f", OpenMode::write);
-    ASSERT_TRUE((*file)->write_at(0, "new").ok());
+    ASSERT_TRUE((*file)->write_at(0, "new"));
     disk.faults().flush_fails_once_in = 1;
     EXPECT_EQ((*file)->flush().error().code, ErrorCode::io);
     disk.faults().flush_fails_once_in = 0;
-    ASSERT_TRUE((*file)->flush().ok());
+    ASSERT_TRUE((*file)->flush());
     EXPECT_EQ(content(disk, "/f"), "new");
     const Bytes medium = *(*file)->read_medium_at(0, 3);
     differed = differed || medium == "old";
@@ -197,11 +197,11 @@ TEST(Disk, a_failed_flush_loses_nothing_that_an_earlier_one_covers) {
     EarlyClock clock;
     SimDisk disk(clock, seed);
     put_flushed(disk, "/f", "first");
-    ASSERT_TRUE(disk.sync_directory("/").ok());
+    ASSERT_TRUE(disk.sync_directory("/"));
     auto file = disk.open("/f", OpenMode::write);
-    ASSERT_TRUE((*file)->write_at(5, "second").ok());
+    ASSERT_TRUE((*file)->write_at(5, "second"));
     disk.faults().flush_fails_once_in = 1;
-    ASSERT_FALSE((*file)->flush().ok());
+    ASSERT_FALSE((*file)->flush());
     disk.power_cut();
     EXPECT_EQ(content(disk, "/f").substr(0, 5), "first");
   }
@@ -215,15 +215,15 @@ TEST(Disk, a_full_disk_says_so_and_takes_more_after_a_removal) {
   auto file = disk.open("/g", OpenMode::create);
   EXPECT_EQ((*file)->write_at(0, Bytes(600, 'y')).error().code, ErrorCode::full);
   EXPECT_EQ(disk.space("/")->available_bytes, 500u);
-  ASSERT_TRUE(disk.remove("/f").ok());
-  EXPECT_TRUE((*file)->write_at(0, Bytes(600, 'y')).ok());
+  ASSERT_TRUE(disk.remove("/f"));
+  EXPECT_TRUE((*file)->write_at(0, Bytes(600, 'y')));
 }
 
 TEST(Disk, misdirected_and_dropped_writes_show_after_a_restart_only) {
   ManualDiskClock clock;
   SimDisk disk(clock, 3);
   put_flushed(disk, "/f", Bytes(3 * 4096, 'a'));
-  ASSERT_TRUE(disk.sync_directory("/").ok());
+  ASSERT_TRUE(disk.sync_directory("/"));
   disk.faults().drops_write_once_in = 1;
   put_flushed(disk, "/f", "b");
   EXPECT_EQ(content(disk, "/f")[0], 'b');
@@ -234,12 +234,12 @@ TEST(Disk, misdirected_and_dropped_writes_show_after_a_restart_only) {
 TEST(Disk, a_lock_is_free_once_its_process_has_ended) {
   ManualDiskClock clock;
   SimDisk disk(clock, 1);
-  ASSERT_TRUE(disk.make_directories("/w").ok());
+  ASSERT_TRUE(disk.make_directories("/w"));
   auto first = disk.lock("/w");
-  ASSERT_TRUE(first.ok());
+  ASSERT_TRUE(first);
   EXPECT_EQ(disk.lock("/w").error().code, ErrorCode::busy);
   disk.end_process(clock.owner(), clock.now());
-  EXPECT_TRUE(disk.lock("/w").ok());
+  EXPECT_TRUE(disk.lock("/w"));
 }
 
 template <typename Call>
@@ -256,13 +256,13 @@ TEST(Disk, the_medium_takes_time_by_the_byte_and_the_page_cache_none) {
   SimDisk disk(clock, 1, options);
   constexpr std::size_t size = 10 << 20;
   auto file = disk.open("/f", OpenMode::create);
-  ASSERT_TRUE((*file)->write_at(0, Bytes(size, 'x')).ok());
-  const auto flush = [&] { ASSERT_TRUE((*file)->flush().ok()); };
+  ASSERT_TRUE((*file)->write_at(0, Bytes(size, 'x')));
+  const auto flush = [&] { ASSERT_TRUE((*file)->flush()); };
   const auto read = [&] { ASSERT_EQ((*file)->read_at(0, size)->size(), size); };
   EXPECT_GT(time_of(clock, flush), Duration::millis(50));
   EXPECT_EQ(time_of(clock, flush), Duration::micros(100)) << "nothing was written since";
   EXPECT_EQ(time_of(clock, read), options.call_latency);
-  ASSERT_TRUE(disk.sync_directory("/").ok());
+  ASSERT_TRUE(disk.sync_directory("/"));
   disk.power_cut();
   file = disk.open("/f", OpenMode::read);
   EXPECT_GT(time_of(clock, read), Duration::millis(50));
@@ -288,7 +288,7 @@ TEST(Disk, what_was_flushed_is_kept_whatever_was_written_since) {
   put_flushed(disk, "/f", value);
   put_flushed(disk, "/g", value);
   put_flushed(disk, "/f", Bytes(6000, 'c'));
-  ASSERT_TRUE(disk.sync_directory("/").ok());
+  ASSERT_TRUE(disk.sync_directory("/"));
   disk.faults().drops_write_once_in = 1;
   put_flushed(disk, "/g", Bytes(6000, 'c'));
   disk.power_cut();

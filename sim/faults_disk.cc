@@ -42,8 +42,8 @@ void Faults::wipe() {
     // Where the log lies on a disk of its own that one alone may be replaced.
     const bool log_alone = prng_.chance(1, 2) && machine->disk().exists(log_disk).value_or(false);
     world_.note(fmt::format("wipe {}{}", log_alone ? "the log of " : "", machine->name()));
-    if (!log_alone || !machine->disk().remove_tree(log_disk).ok() ||
-        !machine->disk().sync_directory("/").ok()) {
+    if (!log_alone || !machine->disk().remove_tree(log_disk) ||
+        !machine->disk().sync_directory("/")) {
       machine->disk().wipe();
     }
     start_later(*machine, draw_span(options_.outage_max));

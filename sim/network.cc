@@ -277,7 +277,7 @@ void SimNetwork::finish_dial(const std::shared_ptr<DialState>& dial, Result<Shar
   dial->finished = true;
   std::unique_ptr<ports::Stream> stream;
   Error error;
-  if (result.ok()) {
+  if (result) {
     stream = std::make_unique<SimStream>(*this, *result, 0);
   } else {
     error = result.error();

@@ -57,7 +57,7 @@ struct Client {
     options.timeout = timeout;
     dial = process.network().dial(process.main_lane(), {"10.0.0.1", 2181}, options,
                                   [this, &process](Result<std::unique_ptr<ports::Stream>> got) {
-                                    if (!got.ok()) {
+                                    if (!got) {
                                       failed = to_string(got.error().code);
                                       return;
                                     }
@@ -272,12 +272,12 @@ TEST(World, disk_calls_move_the_lane_and_a_crash_inside_undoes_the_rest) {
       world.add_machine({.name = "a", .address = "10.0.0.1", .disk = {}, .clock_offset = {}});
   a.start("writer", [&](SimProcess& self) -> Program {
     const Instant before = self.main_lane().now();
-    EXPECT_TRUE(ports::write_file_atomically(self.disk(), "/first", "x").ok());
+    EXPECT_TRUE(ports::write_file_atomically(self.disk(), "/first", "x"));
     EXPECT_GT(self.main_lane().now() - before, Duration::micros(60));
     SimLane& lane = self.main_lane();
     for (int i = 0; i < 50; ++i) {
       lane.spend(Duration::millis(1));
-      EXPECT_TRUE(ports::write_file_atomically(self.disk(), "/f" + std::to_string(i), "y").ok());
+      EXPECT_TRUE(ports::write_file_atomically(self.disk(), "/f" + std::to_string(i), "y"));
     }
     return nullptr;
   });
@@ -320,7 +320,7 @@ Program start_parent(SimProcess& self, const std::vector<std::string>& argv, Par
   spec.new_session = true;
   spec.barrier = true;
   auto child = self.processes().spawn(self.main_lane(), spec);
-  EXPECT_TRUE(child.ok());
+  EXPECT_TRUE(child);
   parent->child = std::move(child).value();
   parent->watch = self.processes().watch(
       self.main_lane(), parent->child->id(),
@@ -338,7 +338,7 @@ TEST(World, a_script_runs_for_its_time_and_exits_with_its_code) {
   });
   world.run_for(Duration::seconds(5));
   EXPECT_FALSE(parent->status.has_value());
-  EXPECT_TRUE(parent->child->release().ok());
+  EXPECT_TRUE(parent->child->release());
   world.run_for(Duration::seconds(1));
   EXPECT_FALSE(parent->status.has_value());
   world.run_for(Duration::seconds(2));

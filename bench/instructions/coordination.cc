@@ -122,8 +122,8 @@ extern "C" {
 [[gnu::noinline]] void measured_zkwire_decode_set_data(const Bytes* body, int count) {
   for (int i = 0; i < count; ++i) {
     ByteView rest(*body);
-    require(zkwire::decode_request_header(rest).ok());
-    require(zkwire::decode_request_body(zkwire::OpCode::set_data, rest).ok());
+    require(zkwire::decode_request_header(rest).has_value());
+    require(zkwire::decode_request_body(zkwire::OpCode::set_data, rest).has_value());
   }
 }
 
@@ -221,7 +221,7 @@ void storage_cases(int count) {
   sim::ManualDiskClock clock;
   sim::SimDisk disk(clock, 1);
   auto opened = storage::Log::open(disk, "log", {}, 1);
-  require(opened.ok() && opened->log != nullptr);
+  require(opened && opened->log != nullptr);
   counting_begins();
   measured_storage_append(opened->log.get(), count);
 

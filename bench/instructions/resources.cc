@@ -49,7 +49,7 @@ extern "C" {
 [[gnu::noinline]] void measured_http_read_request(const Bytes* bytes, int count) {
   for (int i = 0; i < count; ++i) {
     http::RequestReader reader({64 << 10, 1 << 20});
-    require_resources(reader.feed(*bytes).ok() && reader.is_done());
+    require_resources(reader.feed(*bytes) && reader.is_done());
     require_resources(reader.take().method == "POST");
   }
 }

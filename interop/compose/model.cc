@@ -52,7 +52,7 @@ int main(int argc, char** argv) {
     }
   }
   const auto project = synod::compose::load(RealFiles(), options);
-  if (!project.ok()) {
+  if (!project) {
     std::cerr << project.error().message << "\n";
     return 1;
   }

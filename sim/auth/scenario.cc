@@ -33,7 +33,7 @@ struct Founder {
     keeper.start();
     keeper.change(rights::to_state(access::State::on, "admin", access::hash_of_token(token),
                                    now_ms + 30LL * 24 * 3600 * 1000, {{}, true, now_ms}),
-                  [is_done](const Status& status) { *is_done = status.ok(); });
+                  [is_done](const Status& status) { *is_done = status.has_value(); });
   }
   static zkclient::ClientOptions options_for(const std::vector<ports::Address>& coordinators) {
     zkclient::ClientOptions options;

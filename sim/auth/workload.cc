@@ -31,7 +31,7 @@ const ports::Address& any_of(Prng& prng, const std::vector<ports::Address>& serv
 
 std::string text_in(const Bytes& body, const char* key) {
   const auto json = json::parse(body);
-  return json.ok() ? std::string((*json)[key].as_string()) : "";
+  return json ? std::string((*json)[key].as_string()) : "";
 }
 
 // Half of the grants go to the user's group.

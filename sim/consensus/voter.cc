@@ -152,7 +152,7 @@ void Voter::on_report(coordinator::JournalReport report) {
 void Voter::on_opened(const coordinator::Opened& opened) {
   paxos::Recovered recovered;
   const auto node = coordinator::to_paxos(opened.state);
-  SYNOD_CHECK(node.ok());
+  SYNOD_CHECK(node);
   recovered.identity = node->identity;
   recovered.promised = node->promised;
   recovered.adopted = node->adopted;
@@ -160,7 +160,7 @@ void Voter::on_opened(const coordinator::Opened& opened) {
   recovered.doubtful = node->doubtful;
   for (const storage::SlotValue& value : opened.tail) {
     auto entry = coordinator::to_paxos(value);
-    SYNOD_CHECK(entry.ok());
+    SYNOD_CHECK(entry);
     recovered.tail.push_back(std::move(entry).value());
   }
   core_ = std::make_unique<paxos::Core>(options_, recovered);
@@ -237,7 +237,7 @@ void Voter::on_read(const coordinator::LogRead& read_back) {
   std::vector<paxos::Entry> entries;
   for (const storage::SlotValue& value : read_back.slots) {
     auto entry = coordinator::to_paxos(value);
-    SYNOD_CHECK(entry.ok());
+    SYNOD_CHECK(entry);
     entries.push_back(entry->entry);
   }
   const bool failed = read_back.error.has_value() || entries.empty();

@@ -49,7 +49,7 @@ void Client::dial() {
       options_.servers[static_cast<std::size_t>(prng_.below(options_.servers.size()))];
   dial_ = process_.network().dial(lane_, server, dial_options,
                                   [this](Result<std::unique_ptr<ports::Stream>> result) {
-                                    if (!result.ok()) {
+                                    if (!result) {
                                       dial_later();
                                       return;
                                     }
@@ -166,7 +166,7 @@ void Client::disconnect() {
 
 void Client::heard_greeting(ByteView body) {
   const auto response = zkwire::decode_connect_response(body);
-  if (!response.ok()) {
+  if (!response) {
     disconnect();
     return;
   }
@@ -208,7 +208,7 @@ void Client::send_watches() {
 void Client::heard_reply(ByteView body) {
   ByteView rest = body;
   const auto header = zkwire::decode_reply_header(rest);
-  if (!header.ok()) {
+  if (!header) {
     disconnect();
     return;
   }
@@ -237,7 +237,7 @@ void Client::complete(const Waiting& waiting, const zkwire::ReplyHeader& header,
   operation.header = header;
   if (header.err == 0) {
     auto reply = zkwire::decode_reply_body(waiting.op, rest);
-    if (!reply.ok()) {
+    if (!reply) {
       complain("a reply that does not decode: " + to_string(reply.error()));
       return;
     }
@@ -301,7 +301,7 @@ void Client::forget_watch(const zkwire::WatcherEvent& event) {
 
 void Client::heard_event(std::int64_t zxid, ByteView body) {
   const auto event = zkwire::decode_event_body(body);
-  if (!event.ok()) {
+  if (!event) {
     complain("an event that does not decode");
     return;
   }

@@ -36,17 +36,17 @@ void Writer::next() {
   const std::string name = "w" + std::to_string(++written_);
   client_->create("/" + name, "", zkclient::CreateMode::persistent,
                   scope_.wrap([this, name](const zkclient::Answer<zkclient::Created>& answer) {
-                    if (answer.ok()) {
+                    if (answer) {
                       acknowledged_.insert(name);
                       on_acknowledged_();
                     }
-                    pause(!answer.ok());
+                    pause(!answer);
                   }));
 }
 
 void Writer::read() {
   const auto compare = [this](const zkclient::Answer<zkclient::Children>& there) {
-    if (!there.ok()) {
+    if (!there) {
       return pause(true);
     }
     scope_.reset();
@@ -54,7 +54,7 @@ void Writer::read() {
     std::ranges::set_difference(acknowledged_, names, std::back_inserter(lost_.emplace()));
   };
   client_->sync("/", scope_.wrap([this, compare](const zkclient::Answer<void>& synced) {
-    if (!synced.ok()) {
+    if (!synced) {
       return pause(true);
     }
     client_->get_children("/", nullptr, scope_.wrap(compare));

@@ -87,7 +87,7 @@ bool Judge::read_record(const std::vector<SimProcess*>& servers) {
     }
   }
   const auto now = services::ensemble_from_record(newest == nullptr ? "" : Bytes(newest->data()));
-  if (!now.ok()) {
+  if (!now) {
     return false;
   }
   if (record_ && now->restarting != 0 && now->restarting != record_->restarting) {

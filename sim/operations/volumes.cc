@@ -54,7 +54,7 @@ class VolumeScript final : public ports::StreamHandler {
 
   void finish(const Status& status) {
     self_.main_lane().after(Duration::millis(5),
-                            [this, code = status.ok() ? 0 : 1] { self_.exit(code); });
+                            [this, code = status ? 0 : 1] { self_.exit(code); });
   }
 
   Status list() {
@@ -111,7 +111,7 @@ Volumes::Volumes(World& world, Listener listener) : listener_(std::move(listener
 
 void Volumes::start_writer(SimProcess& self, const std::string& sandbox) {
   const auto volume = ports::read_file(self.disk(), sandbox + "/data", file_size_max);
-  if (!volume.ok()) {
+  if (!volume) {
     return;  // of an app without one
   }
   const std::string& task = self.env["MESOS_TASK_ID"];
@@ -133,7 +133,7 @@ void Volumes::start_writer(SimProcess& self, const std::string& sandbox) {
 
 void Volumes::write(SimProcess& self, const std::string& file, History& history, Bytes content) {
   content += std::to_string(++writes_) + "\n";
-  if (!ports::write_file_atomically(self.disk(), file, content).ok()) {
+  if (!ports::write_file_atomically(self.disk(), file, content)) {
     return self.exit(1);
   }
   // A loss of power during the flush takes the next turn with it.

@@ -144,7 +144,7 @@ Program Cluster::serve(SimProcess& process) {
         process.main_lane(), address, {}, [this, index](std::unique_ptr<ports::Stream> /*probe*/) {
           history_.runs[index].ready = history_.runs[index].ready.value_or(world_.now());
         });
-    if (opened.ok()) {
+    if (opened) {
       *slot = std::move(opened).value();
     }
   });

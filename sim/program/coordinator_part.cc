@@ -50,7 +50,7 @@ std::string zoo_cfg(const coordination::ServerPlan& plan, std::uint64_t snapshot
 Program start_configured(SimProcess& process, coordinator::ZooConfig config,
                          const coordination::ServerPlan& plan,
                          const std::function<void(SimProcess&)>& terminated) {
-  SYNOD_CHECK(coordinator::complete_zoo_config(config, std::nullopt).ok());
+  SYNOD_CHECK(coordinator::complete_zoo_config(config, std::nullopt));
   SimLane& engine = process.main_lane();
   std::vector<ports::Lane*> edges;
   // As on two cores, one Lane for both, or as on more, edges of their own.
@@ -107,7 +107,7 @@ Program start_configured(SimProcess& process, coordinator::ZooConfig config,
 
 Program start_coordinator(SimProcess& process, const coordination::ServerPlan& plan) {
   auto config = coordinator::parse_zoo_config(zoo_cfg(plan, plan.snapshot_count));
-  SYNOD_CHECK(config.ok());
+  SYNOD_CHECK(config);
   config->my_id = NodeId(static_cast<std::uint32_t>(plan.id));
   return start_configured(process, *std::move(config), plan, [](SimProcess&) {});
 }
@@ -117,7 +117,7 @@ Program start_member(SimProcess& process, const std::string& path, PlantedBug pl
   auto config = coordinator::parse_zoo_config(
       ports::read_file(process.disk(), path, std::size_t{1} << 16).value_or("") +
       "snapCount=200\n");
-  if (!config.ok()) {  // as the real program, whose files were lost while it started
+  if (!config) {  // as the real program, whose files were lost while it started
     process.main_lane().log().error("coordinator", "{}: {}", path, config.error().message);
     process.main_lane().after(Duration(), [&process] { process.exit(2); });
     return {};

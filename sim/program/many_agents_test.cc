@@ -51,7 +51,7 @@ struct Scheduler {
                  }
                  responder.respond({204, {}, ""});
                });
-    EXPECT_TRUE(server.listen({"0.0.0.0", 8080}).ok());
+    EXPECT_TRUE(server.listen({"0.0.0.0", 8080}));
     if (number != 0) {
       follower.follow({scheduler_at(0)});
     }

@@ -41,7 +41,7 @@ struct ExecutorProgram {
 
 Program start_executor(SimProcess& process, Launch& launch) {
   auto options = executor::options_from_environment(launch.spec.env);
-  if (!options.ok()) {
+  if (!options) {
     process.main_lane().log().error("executor", "{}", to_string(options.error()));
     process.exit(2);
     return nullptr;
@@ -156,7 +156,7 @@ Program start_ensemble_scheduler(SimProcess& process, const resources::Scheduler
         process.exit(1);
       });
   const Status started = node->start();
-  if (!started.ok()) {
+  if (!started) {
     process.main_lane().log().error("services", "cannot start: {}", to_string(started.error()));
     process.exit(1);
   }
@@ -201,12 +201,12 @@ Program start_agent(SimProcess& process, const resources::AgentPlan& plan) {
   handler.ready = [](const ports::Address&) {};
   handler.ended = [&process](const Status& why) {
     process.main_lane().log().warning("node", "ends: {}",
-                                      why.ok() ? "in order" : to_string(why.error()));
-    process.exit(why.ok() ? 0 : 1);
+                                      why ? "in order" : to_string(why.error()));
+    process.exit(why ? 0 : 1);
   };
   auto node = std::make_shared<agent::Node>(options, ports, std::move(handler));
   const Status started = node->start();
-  if (!started.ok()) {
+  if (!started) {
     process.main_lane().log().error("node", "cannot start: {}", to_string(started.error()));
     process.exit(1);
   }

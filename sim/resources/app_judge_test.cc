@@ -115,14 +115,14 @@ TEST(AppJudge, lists_are_compared_with_what_runs) {
   const auto state = json::parse(
       R"({"frameworks":[{"tasks":[{"id":"app-1.1.t-20","state":"TASK_RUNNING"},
                                   {"id":"app-1.2.t-20","state":"TASK_FINISHED"}]}]})");
-  ASSERT_TRUE(state.ok());
+  ASSERT_TRUE(state);
   EXPECT_THAT(compare_listed({run("app-1", 1, 1, 20)}, *state), IsEmpty());
   EXPECT_THAT(compare_listed({}, *state), ElementsAre(HasSubstr("is not there: app-1.1.t-20")));
   EXPECT_THAT(compare_listed({run("app-1", 1, 1, 20), run("app-1", 2, 1, 20)}, *state),
               ElementsAre(HasSubstr("not listed and runs: app-1.2.t-20")));
   const auto apps =
       json::parse(R"({"apps":[{"id":"/app-1","tasksRunning":0,"tasks":[{"id":"app-1.1.t-20"}]}]})");
-  ASSERT_TRUE(apps.ok());
+  ASSERT_TRUE(apps);
   EXPECT_THAT(compare_apps({run("app-1", 1, 1, 20)}, {wish("app-1", 1, 1, 0, 10)}, *apps),
               ElementsAre(HasSubstr("0 of 1 instances of app-1 run")));
 }

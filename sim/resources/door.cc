@@ -27,12 +27,12 @@ bool grows(const zkwire::MultiPart& part, const Refusal& refusal) {
 // The answer to a request that is refused; nullopt: it passes.
 std::optional<Bytes> refuse(const Refusal& refusal, ByteView request, std::int64_t zxid) {
   const auto header = zkwire::decode_request_header(request);
-  if (refusal.code == Code::ok || !header.ok() || !zkwire::is_known_request(header->type)) {
+  if (refusal.code == Code::ok || !header || !zkwire::is_known_request(header->type)) {
     return std::nullopt;
   }
   const auto op = static_cast<OpCode>(header->type);
   const auto decoded = zkwire::decode_request_body(op, request);
-  if (!decoded.ok() || !coordination::is_write(op) || op == OpCode::remove ||
+  if (!decoded || !coordination::is_write(op) || op == OpCode::remove ||
       op == OpCode::close_session) {
     return std::nullopt;
   }
@@ -120,7 +120,7 @@ class Door::Passage {
     dial_ = door.process_.network().dial(
         lane, door.coordinator_, {},
         scope_.wrap([this, &lane](Result<std::unique_ptr<ports::Stream>> server) {
-          if (!server.ok()) {
+          if (!server) {
             over_later();
             return;
           }
@@ -161,7 +161,7 @@ class Door::Passage {
       return;
     }
     const auto header = zkwire::decode_reply_header(body);
-    if (!header.ok() || header->xid == zkwire::xid_notification || waiting_.empty()) {
+    if (!header || header->xid == zkwire::xid_notification || waiting_.empty()) {
       return;
     }
     zxid_ = std::max(zxid_, header->zxid);

@@ -189,7 +189,7 @@ void Framework::on_body(ByteView bytes) {
     }
     const auto event = json::parse(ByteView(records_).substr(line + 1, size));
     records_.erase(0, line + 1 + size);
-    if (!event.ok()) {
+    if (!event) {
       complaints_.push_back("an event that is no JSON: " + to_string(event.error()));
       return;
     }

@@ -24,7 +24,7 @@ class WaitingMaster {
                 [this](const http::Request& request, http::Responder responder) {
                   handle(*json::parse(request.body), std::move(responder));
                 }) {
-    EXPECT_TRUE(server_.listen({"10.0.2.1", 5050}).ok());
+    EXPECT_TRUE(server_.listen({"10.0.2.1", 5050}));
   }
 
   std::vector<std::string> accepted;

@@ -322,7 +322,7 @@ void Auditor::ask_master() {
 
 void Auditor::compare(const Bytes& state) {
   const auto document = json::parse(state);
-  if (!document.ok() || !client_.ready()) {
+  if (!document || !client_.ready()) {
     audit_later();
     return;
   }

@@ -24,7 +24,7 @@ void PageReader::read() {
   listener.on_body = [this](ByteView bytes) { body_ += bytes; };
   listener.on_end = scope_.wrap([this](const std::string& failure) {
     auto page = json::parse(body_, {.size_bytes_max = 64 << 20, .values_max = SIZE_MAX});
-    if (!failure.empty() || status_ != 200 || !page.ok()) {
+    if (!failure.empty() || status_ != 200 || !page) {
       server_ = (server_ + 1) % servers_.size();
     } else {
       page_ = std::move(page).value();

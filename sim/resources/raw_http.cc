@@ -33,7 +33,7 @@ void RawHttp::dial() {
   dial_ =
       process_.network().dial(lane_, request_.to, options,
                               scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> result) {
-                                if (!result.ok()) {
+                                if (!result) {
                                   end(to_string(result.error()));
                                   return;
                                 }

@@ -46,8 +46,8 @@ int cp_main(const std::vector<std::string>& arguments) {
   remote.erase(0, remote.find(':') + 1);
   remote = remote.empty() ? "." : remote;
   const Status copied =
-      task.ok() ? copy_with_task(options, *task, uploads, words[0], words[1]) : task.error();
-  return copied.ok() ? exit_success : fail("cp", copied.error());
+      task ? copy_with_task(options, *task, uploads, words[0], words[1]) : task.error();
+  return copied ? exit_success : fail("cp", copied.error());
 }
 
 }  // namespace synod::cli

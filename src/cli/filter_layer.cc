@@ -11,7 +11,7 @@ int filter_layer_main(const std::vector<std::string>& arguments) {
   const Status done = arguments.empty()
                           ? containerizer::filter_layer(std::cin, std::cout)
                           : Error{ErrorCode::invalid_argument, "internal; started by the agent"};
-  return done.ok() ? exit_success : fail("filter-layer", done.error());
+  return done ? exit_success : fail("filter-layer", done.error());
 }
 
 }  // namespace synod::cli

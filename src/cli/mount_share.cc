@@ -85,10 +85,10 @@ Status mount_share(const std::vector<std::string>& words) {
 
 int mount_share_main(const std::vector<std::string>& arguments) {
   const Status done = mount_share(arguments);
-  if (!done.ok()) {
+  if (!done) {
     stdio::println(stderr, "{}", done.error().message);
   }
-  return done.ok() ? exit_success : exit_failed;
+  return done ? exit_success : exit_failed;
 }
 
 }  // namespace synod::cli

@@ -76,8 +76,8 @@ int debug_config_main(const std::vector<std::string>& arguments) {
     return exit_usage;
   }
   const auto text = read_content(arguments[0] + "/config.json");
-  const auto target = text.ok() ? json::parse(*text) : text.error();
-  if (!target.ok()) {
+  const auto target = text ? json::parse(*text) : text.error();
+  if (!target) {
     return fail("debug", target.error());
   }
   stdio::println(

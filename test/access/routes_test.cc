@@ -117,18 +117,18 @@ class Spelled : public testing::Test {
                                          [&](http::Request request, http::Responder responder) {
                                            router(std::move(request), std::move(responder));
                                          });
-      ASSERT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(server->listen({"127.0.0.1", 0}));
       client = std::make_unique<http::Client>(real.lane(), real.machine().network());
       http::Request request;
       request.method = method;
       request.target = target;
       request.headers.set("Content-Type", type);
       request.body = method == "POST" ? R"({"type":"GET_CONTAINERS"})" : "";
-      call = client->request(
-          {"127.0.0.1", server->address().port}, request, {}, [&](Result<http::Response> answer) {
-            heard = answer.ok() ? std::to_string(answer->status) + " " + answer->body
-                                : answer.error().message;
-          });
+      call = client->request({"127.0.0.1", server->address().port}, request, {},
+                             [&](Result<http::Response> answer) {
+                               heard = answer ? std::to_string(answer->status) + " " + answer->body
+                                              : answer.error().message;
+                             });
     });
     EXPECT_TRUE(real.eventually([&] { return !heard.empty(); }));
     real.on_lane([&] {

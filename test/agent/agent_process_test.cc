@@ -39,7 +39,7 @@ TEST_F(AgentProcess, without_an_address_only_this_machine_reaches_it) {
   std::string text = read_text(directory_ + "/work/meta/endpoint");
   text.erase(text.find_last_not_of('\n') + 1);
   const auto endpoint = ports::parse_host_port(text, 0);
-  ASSERT_TRUE(endpoint.ok());
+  ASSERT_TRUE(endpoint);
   EXPECT_EQ(endpoint->host, "127.0.0.1");
   char listening[64];
   std::snprintf(listening, sizeof(listening), ": 0100007F:%04X 00000000:0000 0A ",
@@ -128,8 +128,8 @@ TEST_F(AgentProcess, an_end_while_the_agent_is_away_is_reported_as_it_was) {
            std::filesystem::exists(sandbox_file("waits", ".synod/end"));
   }));
   const auto id = machine_.processes().find(executor);
-  ASSERT_TRUE(id.ok());
-  ASSERT_TRUE(machine_.processes().signal(*id, SIGKILL).ok());
+  ASSERT_TRUE(id);
+  ASSERT_TRUE(machine_.processes().signal(*id, SIGKILL));
   ASSERT_TRUE(eventually([&] { return !machine_.processes().alive(*id); }));
   start_agent();
   for (const char* task : {"waits", "dies"}) {
@@ -169,7 +169,7 @@ TEST_F(AgentProcess, an_executor_that_is_killed_takes_its_command_along) {
       ask("/synod/v1/agent")["tasks"].items().at(0)["executor_pid"].as_int();
   const std::int64_t command = pid_of("t1");
   ASSERT_NE(executor, command);
-  ASSERT_TRUE(machine_.processes().signal(*machine_.processes().find(executor), SIGKILL).ok());
+  ASSERT_TRUE(machine_.processes().signal(*machine_.processes().find(executor), SIGKILL));
   ASSERT_TRUE(reaches("t1", "STARTING RUNNING FAILED"));
   EXPECT_EQ(master_->updates("t1")[2].reason(), v1::TaskStatus::REASON_EXECUTOR_TERMINATED);
   EXPECT_FALSE(runs(command));

@@ -64,7 +64,7 @@ class AgentProcess : public testing::Test {
     std::unique_ptr<ports::Child> child;
     machine_.call(lane_, [&] {
       auto spawned = machine_.processes().spawn(lane_, spec);
-      SYNOD_CHECK(spawned.ok());
+      SYNOD_CHECK(spawned);
       child = std::move(*spawned);
     });
     return child;
@@ -115,7 +115,7 @@ class AgentProcess : public testing::Test {
     std::string endpoint = read_text(directory_ + "/work/meta/endpoint");
     endpoint.erase(endpoint.find_last_not_of('\n') + 1);
     const auto address = ports::parse_host_port(endpoint, 1);
-    if (!address.ok()) {
+    if (!address) {
       return {};
     }
     std::unique_ptr<http::Client> client;
@@ -137,11 +137,11 @@ class AgentProcess : public testing::Test {
       call.reset();
       client.reset();
     });
-    if (!answer.has_value() || !answer->ok()) {
+    if (!answer.has_value() || !answer->has_value()) {
       return {};
     }
     auto json = json::parse((*answer)->body);
-    return json.ok() ? std::optional<json::Value>(*json) : std::nullopt;
+    return json ? std::optional<json::Value>(*json) : std::nullopt;
   }
 
   bool reaches(const std::string& task, const std::string& states) {
@@ -160,7 +160,7 @@ class AgentProcess : public testing::Test {
     return 0;
   }
 
-  bool runs(std::int64_t pid) { return machine_.processes().find(pid).ok(); }
+  bool runs(std::int64_t pid) { return machine_.processes().find(pid).has_value(); }
 
   std::string sandbox_file(const std::string& task, const std::string& name) {
     const std::string runs =

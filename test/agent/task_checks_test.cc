@@ -23,7 +23,7 @@ class TaskChecks : public AgentProcess {
           [this](const http::Request&, http::Responder responder) {
             responder.respond(http::text_response(status_, "as told"));
           });
-      SYNOD_CHECK(server_->listen({"127.0.0.1", 0}).ok());
+      SYNOD_CHECK(server_->listen({"127.0.0.1", 0}));
       port_ = server_->address().port;
     });
   }

@@ -37,7 +37,7 @@ struct TestMaster::Parts {
 
   void handle(const http::Request& request, http::Responder responder) {
     AgentCall call;
-    if (request.path != mesos::agent_path || !mesos::decode_protobuf(request.body, call).ok()) {
+    if (request.path != mesos::agent_path || !mesos::decode_protobuf(request.body, call)) {
       responder.respond(http::text_response(400, "no call"));
       return;
     }
@@ -132,7 +132,7 @@ TestMaster::TestMaster(machine::Machine& machine)
     : machine_(machine), lane_(machine.start_lane("test-master")) {
   on_lane([this] {
     parts_ = std::make_unique<Parts>(lane_, machine_.network());
-    SYNOD_CHECK(parts_->server.listen(ports::Address{"127.0.0.1", 0}).ok());
+    SYNOD_CHECK(parts_->server.listen(ports::Address{"127.0.0.1", 0}));
     address_ = to_string(parts_->server.address());
   });
 }

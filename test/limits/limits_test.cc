@@ -100,7 +100,7 @@ Json list_of(std::size_t count, const std::function<Json(std::size_t)>& item) {
 std::string request(const std::string& bytes) {
   http::RequestReader reader({limits::http_header_size.value, limits::http_body_size.value, false});
   const auto fed = reader.feed(bytes);
-  return fed.ok() ? reader.is_done() ? "" : "there is more to come" : fed.error().why;
+  return fed ? reader.is_done() ? "" : "there is more to come" : fed.error().why;
 }
 
 std::string request_with_fields(std::size_t size) {
@@ -168,7 +168,7 @@ std::string listener(std::size_t count) {
                                             [&](const http::Request& request, http::Responder to) {
                                               events->listen(request, std::move(to), {});
                                             });
-    EXPECT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+    EXPECT_TRUE(server->listen({"127.0.0.1", 0}));
     port = server->address().port;
   });
   std::vector<std::unique_ptr<Client>> connected;
@@ -200,7 +200,7 @@ std::string served(http::ServerOptions options, std::size_t clients, const std::
                                               [](const http::Request&, http::Responder to) {
                                                 to.respond(http::text_response(200, ""));
                                               });
-      EXPECT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+      EXPECT_TRUE(server->listen({"127.0.0.1", 0}));
       port = server->address().port;
     });
     std::vector<std::unique_ptr<Client>> connected;
@@ -368,7 +368,7 @@ Try file(const limits::Limit& limit) {
     const test::TemporaryDirectory directory;
     machine::Machine machine({.log_path = "", .log_level = LogLevel::error});
     const std::string path = directory.path() + "/file";
-    EXPECT_TRUE(ports::write_file_atomically(machine.disk(), path, Bytes(size, '#')).ok());
+    EXPECT_TRUE(ports::write_file_atomically(machine.disk(), path, Bytes(size, '#')));
     return said(ports::read_file(machine.disk(), path, limit));
   };
 }

@@ -17,7 +17,7 @@ inline std::string following_of(std::size_t count) {
     only.push(std::string(240, 'a') + std::to_string(i));
   }
   const auto asked = names::names_to_follow(json::to_string(json::Value::object({{"only", only}})));
-  return asked.ok() ? "" : asked.error().message;
+  return asked ? "" : asked.error().message;
 }
 
 inline std::string routes_of(std::size_t count) {
@@ -42,7 +42,7 @@ inline std::string report_of(std::size_t count) {
   }
   const auto heard =
       names::calls::tally_of(json::to_string(json::Value::object({{"calls", rows}})));
-  return heard.ok() ? "" : heard.error().message;
+  return heard ? "" : heard.error().message;
 }
 
 }  // namespace synod

@@ -11,7 +11,7 @@ namespace synod {
 
 template <typename T>
 std::string said(const Result<T>& result) {
-  return result.ok() ? "" : result.error().message;
+  return result ? "" : result.error().message;
 }
 
 inline rights::Asker asker() { return {access::of_the_cluster(), true, 1}; }

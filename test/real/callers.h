@@ -57,7 +57,7 @@ class Callers {
                                        [&router](http::Request request, http::Responder responder) {
                                          router(std::move(request), std::move(responder));
                                        });
-    ASSERT_TRUE(server_->listen({"127.0.0.1", 0}).ok());
+    ASSERT_TRUE(server_->listen({"127.0.0.1", 0}));
     client_ = std::make_unique<http::Client>(real_.lane(), network);
   }
   void stop() {
@@ -85,8 +85,8 @@ class Callers {
     real_.on_lane([&] {
       calls_.push_back(
           client_->request(address(), request, {}, [heard](Result<http::Response> answer) {
-            *heard = answer.ok() ? std::to_string(answer->status) + " " + answer->body
-                                 : answer.error().message;
+            *heard = answer ? std::to_string(answer->status) + " " + answer->body
+                            : answer.error().message;
           }));
     });
     EXPECT_TRUE(real_.eventually([&] { return !heard->empty(); }))

@@ -39,8 +39,7 @@ class ApacheZooKeeper {
                                "\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n"
                                "4lw.commands.whitelist=*\nmaxClientCnxns=0\n";
     if (!ports::write_file_atomically(real_.machine().disk(), directory_.path() + "/zoo.cfg",
-                                      config)
-             .ok()) {
+                                      config)) {
       std::abort();
     }
   }
@@ -71,7 +70,7 @@ class ApacheZooKeeper {
       spec.descriptors = {{1, ports::Descriptor::Kind::append_file, log},
                           {2, ports::Descriptor::Kind::append_file, log}};
       auto child = real_.machine().processes().spawn(real_.lane(), spec);
-      if (child.ok()) {
+      if (child) {
         id_ = (*child)->id();
       }
     });

@@ -30,7 +30,7 @@ class Coordination {
       options.config =
           coordinator::parse_zoo_config("tickTime=500\ndataDir=/data\nclientPort=2181\n" + more)
               .value();
-      EXPECT_TRUE(coordinator::complete_zoo_config(options.config, "1").ok());
+      EXPECT_TRUE(coordinator::complete_zoo_config(options.config, "1"));
       return sim::Program(
           std::make_shared<coordinator::Node>(coordinator::NodePorts{process.main_lane(),
                                                                      process.add_lane("journal"),
@@ -96,14 +96,14 @@ class Coordination {
   std::string read(zkclient::Client& client, const std::string& path) {
     const auto data =
         ask<zkclient::Data>([&](auto done) { client.get_data(path, nullptr, std::move(done)); });
-    return data.ok() ? data->data : zkclient::to_string(data.error());
+    return data ? data->data : zkclient::to_string(data.error());
   }
   // "OK", or the name of the error.
   std::string create(zkclient::Client& client, const std::string& path, const Bytes& data) {
     const auto made = ask<zkclient::Created>([&](auto done) {
       client.create(path, data, zkclient::CreateMode::persistent, std::move(done));
     });
-    return made.ok() ? "OK" : zkclient::to_string(made.error());
+    return made ? "OK" : zkclient::to_string(made.error());
   }
 
  private:

@@ -84,7 +84,7 @@ class EtcdLoad {
   void ask(const std::string& path, std::string body, std::function<void(json::Value)> then) {
     call_ = http_.request(server_, post(path, std::move(body)), {.timeout = Duration::seconds(60)},
                           [then = std::move(then)](const Result<http::Response>& response) {
-                            ASSERT_TRUE(response.ok());
+                            ASSERT_TRUE(response);
                             ASSERT_EQ(response->status, 200) << response->body;
                             then(json::parse(response->body).value());
                           });
@@ -153,7 +153,7 @@ class CoordinatorThreads : public testing::Test {
                                      "synod.etcd.address=127.0.0.1\nsynod.etcd.port={}\n",
                                      directory_.path(), zookeeper_.port, etcd_.port))
             .value();
-    EXPECT_TRUE(complete_zoo_config(options.config, std::nullopt).ok());
+    EXPECT_TRUE(complete_zoo_config(options.config, std::nullopt));
     options.on_failed = [](const Error& error) { ADD_FAILURE() << error.message; };
     options.on_etcd_ready = [this] { is_ready_ = true; };
     return options;

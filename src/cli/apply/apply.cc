@@ -84,7 +84,7 @@ class Applier {
   int run() {
     const auto to_prune = flags_.set.prunes ? prune_set(session_, target_, flags_.set, specs_)
                                             : Result<Json>(Json::array());
-    if (const Status checked = to_prune.ok() ? check() : to_prune.error(); !checked.ok()) {
+    if (const Status checked = to_prune ? check() : to_prune.error(); !checked) {
       return fail("apply", checked.error());
     }
     if (const auto exit = apply_at_scheduler(*to_prune)) {
@@ -95,7 +95,7 @@ class Applier {
       return exit;
     }
     const auto pruned = prune_set(session_, target_, flags_.set, specs_, &*to_prune);
-    if (!pruned.ok()) {
+    if (!pruned) {
       return fail("apply", with_context("all is applied, but pruning failed", pruned.error()));
     }
     print_pruned(session_, target_, *pruned, options_.as_json());
@@ -121,7 +121,7 @@ class Applier {
       return exit_success;
     }
     const auto sendable = json::parse(json::to_string(body));
-    if (!sendable.ok()) {
+    if (!sendable) {
       const std::string& why = sendable.error().message;
       if (std::ranges::any_of(specs_, &Spec::is_route)) {
         return fail("apply", Error{ErrorCode::unsupported, "routes cannot be applied: " + why});
@@ -135,7 +135,7 @@ class Applier {
       return std::nullopt;
     }
     const auto apply = call_applies(session_, target_, "POST", "", body);
-    if (!apply.ok()) {
+    if (!apply) {
       return fail("apply", apply.error());
     }
     const std::string id((*apply)["id"].as_string());
@@ -249,7 +249,7 @@ class Applier {
   int submit_job(const Spec& job) {
     const auto stored =
         change_jobs(session_, target_, "PUT", "/synod/v1/apply/jobs", with_set(job));
-    if (!stored.ok()) {
+    if (!stored) {
       return fail("apply", rejection_of_job(job, stored.error()));
     }
     stdio::println("{}", options_.as_json()
@@ -268,10 +268,10 @@ class Applier {
 int apply_paths(const ChangeOptions& options, const ApplyFlags& flags,
                 const std::vector<std::string>& paths) {
   const auto specs = read_sources(paths, flags.set);
-  if (!specs.ok()) {
+  if (!specs) {
     return fail("apply", specs.error());
   }
-  if (!json::parse("[" + flags.canary + "]").ok()) {
+  if (!json::parse("[" + flags.canary + "]")) {
     return fail("apply",
                 Error{ErrorCode::invalid_argument,
                       "--canary is a percentage of the requests, or several: 20,50"},
@@ -289,8 +289,8 @@ int apply_paths(const ChangeOptions& options, const ApplyFlags& flags,
   warn_of_ignored_fields(*specs);
   Session session;
   const auto target = find_target(session, options.target);
-  return target.ok() ? Applier(session, *target, options, flags, *specs).run()
-                     : fail("apply", target.error());
+  return target ? Applier(session, *target, options, flags, *specs).run()
+                : fail("apply", target.error());
 }
 
 }  // namespace
@@ -343,7 +343,7 @@ int apply_files(const std::vector<std::string>& arguments, OtherFormat& other) {
     return fail("apply", Error{ErrorCode::invalid_argument, "missing argument FILE"},
                 "synod apply web.yaml");
   }
-  if (const Status right = how.set.check(files); !right.ok()) {
+  if (const Status right = how.set.check(files); !right) {
     return fail("apply", right.error(), "synod apply --prune deploy/");
   }
   if (const auto exit = run_other_format(other, files, flags, change)) {

@@ -168,22 +168,22 @@ int fail_to_plan(const Error& error, const std::string& advice = "") {
 
 int plan(const TargetOptions& options, const SetFlags& set, std::vector<std::string> files) {
   const auto specs = read_sources(files, set);
-  if (!specs.ok()) {
+  if (!specs) {
     return fail_to_plan(specs.error());
   }
   warn_of_ignored_fields(*specs);
   Session session;
   const auto target = find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail_to_plan(target.error());
   }
   auto planned = plan_specs(session, *target, *specs);
-  if (!planned.ok()) {
+  if (!planned) {
     return fail_to_plan(planned.error());
   }
   if (set.prunes) {
     const auto pruned = prune_set(session, *target, set, *specs);
-    if (!pruned.ok()) {
+    if (!pruned) {
       return fail_to_plan(pruned.error());
     }
     planned->set("pruned", *pruned);
@@ -305,15 +305,15 @@ int plan_files(const std::vector<std::string>& arguments, OtherFormat& other) {
           "synod plan --lose a1");
     }
     const Result<bool> is_restored = plan_loss(options, lost);
-    return !is_restored.ok() ? fail_to_plan(is_restored.error())
-           : *is_restored    ? exit_unchanged
-                             : exit_changes;
+    return !is_restored   ? fail_to_plan(is_restored.error())
+           : *is_restored ? exit_unchanged
+                          : exit_changes;
   }
   if (files.empty()) {
     return fail_to_plan(Error{ErrorCode::invalid_argument, "missing argument FILE"},
                         "synod plan web.yaml");
   }
-  if (const Status right = set.check(files); !right.ok()) {
+  if (const Status right = set.check(files); !right) {
     return fail_to_plan(right.error(), "synod plan --prune deploy/");
   }
   if (const auto exit = run_other_format(other, files, flags, {"plan", {}, options})) {

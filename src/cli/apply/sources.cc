@@ -113,13 +113,13 @@ Result<std::shared_ptr<const SpecFile>> read_with_variables(
   SYNOD_TRY_ASSIGN(const std::string saved, read_content(path));
   auto text = substitute_variables(to_utf8(saved), variables);
   if (variables.empty()) {
-    if (!text.ok()) {
+    if (!text) {
       stdio::println(stderr, " warning: {}: {}", path, text.error().message);
     }
     text = saved;
   }
-  auto documents = text.ok() ? parse_documents(*text, path) : text.error();
-  if (!documents.ok()) {
+  auto documents = text ? parse_documents(*text, path) : text.error();
+  if (!documents) {
     return with_context(path, documents.error());
   }
   return std::make_shared<const SpecFile>(SpecFile{path, to_utf8(*text), *std::move(documents)});

@@ -57,7 +57,7 @@ class ApplyFollower {
     Waiting waiting(session_, options_.limit);
     do {
       auto apply = call_applies(session_, target_, "GET", fmt::format("/{}?step={}", id_, index));
-      if (apply.ok()) {
+      if (apply) {
         last_ = *std::move(apply);
         // Until the scheduler has looked at it, nobody knows whether it is waited for.
         const bool is_new =
@@ -216,10 +216,10 @@ int follow_apply(Session& session, const Target& target, const ChangeOptions& op
 int cancel_apply(const ChangeOptions& options, const std::string& id) {
   Session session;
   const auto target = find_target(session, options.target);
-  const auto apply = target.ok()
+  const auto apply = target
                          ? call_applies(session, *target, "DELETE", "/" + http::percent_encode(id))
                          : target.error();
-  if (!apply.ok()) {
+  if (!apply) {
     return fail("apply", apply.error(), "synod status");
   }
   const std::string_view state = (*apply)["state"].as_string();

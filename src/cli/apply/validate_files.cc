@@ -28,8 +28,8 @@ FileReport failed_report(const std::string& path, const Error& error) {
 
 FileReport check_file(const std::string& path, const SetFlags& set) {
   const auto file = read_with_variables(path, set.variables);
-  const auto specs = file.ok() ? specs_in(*file) : Result<std::vector<Spec>>(file.error());
-  if (!specs.ok()) {
+  const auto specs = file ? specs_in(*file) : Result<std::vector<Spec>>(file.error());
+  if (!specs) {
     return failed_report(path, specs.error());
   }
   FileReport report{path};
@@ -61,7 +61,7 @@ std::vector<FileReport> check_paths(const std::vector<std::string>& paths, const
     }
     // What only a directory as a whole can have wrong.
     if (are_valid && names_directory(path)) {
-      if (const auto all = read_sources({path}, set); !all.ok()) {
+      if (const auto all = read_sources({path}, set); !all) {
         reports.push_back(failed_report(path, all.error()));
       }
     }

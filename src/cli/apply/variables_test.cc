@@ -30,10 +30,10 @@ TEST(FileVariables, any_sequence_of_pieces_is_replaced_piece_by_piece) {
 TEST(FileVariables, mistakes_are_rejected) {
   for (const char* text : {"\n${var.b}", "\n${var.", "\n${var.a", "\n${var.}", "\n${var.a:-1}"}) {
     const auto result = substitute_variables(text, {{"a", "1"}});
-    EXPECT_TRUE(!result.ok() && result.error().message.starts_with("line 2: ")) << text;
+    EXPECT_TRUE(!result && result.error().message.starts_with("line 2: ")) << text;
   }
   for (const char* assignment : {"", "a", "=1", "a b=1", "a=1\nb: 2"}) {
-    EXPECT_FALSE(parse_variables({assignment}).ok()) << assignment;
+    EXPECT_FALSE(parse_variables({assignment})) << assignment;
   }
 }
 

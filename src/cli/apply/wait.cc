@@ -167,36 +167,34 @@ Result<Awaited> look_at(Session& session, const Target& target, const std::strin
   }
   const auto pending =
       call_applies(session, target, "GET", "?pending=" + http::percent_encode("/" + name));
-  if (!pending.ok() && pending.error().code != ErrorCode::not_found &&
+  if (!pending && pending.error().code != ErrorCode::not_found &&
       pending.error().code != ErrorCode::permission_denied) {
     return pending.error();
   }
   const auto app = find_app(session, target, name);
-  if (pending.ok() && !(*pending)["applies"].items().empty()) {
+  if (pending && !(*pending)["applies"].items().empty()) {
     const Json& last = (*pending)["applies"].items().front();
     const std::int64_t ended_ms = last["ended_at_ms"].as_int();
     // Unless the app was deployed in another way after that apply had failed.
-    if (ended_ms == 0 || !app.ok() ||
-        (*app)["last_deployment"]["started_at_ms"].as_int() <= ended_ms) {
+    if (ended_ms == 0 || !app || (*app)["last_deployment"]["started_at_ms"].as_int() <= ended_ms) {
       Awaited apply = awaited_apply(last);
       apply.message = "its apply has not reached it: " + apply.message;
       return apply;
     }
   }
-  if (app.ok() || app.error().code != ErrorCode::not_found) {
-    return app.ok() ? Result<Awaited>(awaited_app(session, target, *app)) : app.error();
+  if (app || app.error().code != ErrorCode::not_found) {
+    return app ? Result<Awaited>(awaited_app(session, target, *app)) : app.error();
   }
   const auto job = find_job(session, target, job_id_of(name));
-  if (!job.ok() && job.error().code == ErrorCode::not_found) {
+  if (!job && job.error().code == ErrorCode::not_found) {
     if (const std::size_t slash = name.rfind('/'); slash != std::string::npos) {
-      if (const auto owner = find_job(session, target, job_id_of(name.substr(0, slash)));
-          owner.ok()) {
+      if (const auto owner = find_job(session, target, job_id_of(name.substr(0, slash))); owner) {
         return awaited_run(*owner, name.substr(slash + 1));
       }
     }
     return Error{ErrorCode::not_found, "there is no app or job \"" + name + "\""};
   }
-  return job.ok() ? Result<Awaited>(awaited_job(*job, runs)) : job.error();
+  return job ? Result<Awaited>(awaited_job(*job, runs)) : job.error();
 }
 
 int wait_for_one(Session& session, const Target& target, Waiting& waiting, const std::string& name,
@@ -205,9 +203,9 @@ int wait_for_one(Session& session, const Target& target, Waiting& waiting, const
   std::set<std::string> runs;
   do {
     const auto now = look_at(session, target, name, runs);
-    if (!now.ok() && (now.error().code == ErrorCode::not_found ||
-                      now.error().code == ErrorCode::invalid_argument ||
-                      now.error().code == ErrorCode::permission_denied)) {
+    if (!now && (now.error().code == ErrorCode::not_found ||
+                 now.error().code == ErrorCode::invalid_argument ||
+                 now.error().code == ErrorCode::permission_denied)) {
       const std::vector<std::string> members = apps_below(session, target, name);
       for (const std::string& member : members) {
         if (const int exit = wait_for_one(session, target, waiting, member, as_json);
@@ -219,7 +217,7 @@ int wait_for_one(Session& session, const Target& target, Waiting& waiting, const
                  ? fail("wait", now.error())
                  : wait_for_one(session, target, waiting, "conditions:" + name, as_json);
     }
-    last = now.ok() ? *now : Awaited{std::nullopt, "unknown", now.error().message};
+    last = now ? *now : Awaited{std::nullopt, "unknown", now.error().message};
     if (!as_json && !last.has_succeeded) {
       waiting.tell(name, last.state, last.message);
     }
@@ -258,7 +256,7 @@ int wait_main(const std::vector<std::string>& arguments) {
   Session session;
   session.display_as(options.output);
   const auto target = find_target_of(session, options, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail("wait", target.error());
   }
   Waiting waiting(session, limit);

@@ -39,7 +39,7 @@ int list_calls(Session& session, const Target& target, const json::Value& names,
     }
   }
   auto told = ask_names(session, target, apps.size() == 1 ? "calls?app=" + *apps.begin() : "calls");
-  if (!told.ok()) {
+  if (!told) {
     return fail("names", told.error());
   }
   json::Value pairs = json::Value::array();

@@ -24,7 +24,7 @@ using Json = json::Value;
 int promote_app(Session& session, const Target& target, const ChangeOptions& options,
                 const std::string& name) {
   const auto app = find_app(session, target, name);
-  if (!app.ok()) {
+  if (!app) {
     return fail(options.command, app.error());
   }
   const std::string id((*app)["deployment"].as_string());
@@ -49,12 +49,12 @@ using AppAction = int (*)(Session&, const Target&, const ChangeOptions&, const s
 int act_on_apps(const ChangeOptions& options, std::vector<std::string> names, AppAction act) {
   Session session;
   const auto target = find_target_of(session, options.target, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail(options.command, target.error());
   }
   for (const std::string& typed : names) {
     const auto apps = names_of_apps(session, *target, options.command, typed);
-    if (!apps.ok()) {
+    if (!apps) {
       return fail(options.command, apps.error().error, apps.error().advice);
     }
     if (act == promote_app && apps->front() != plain_name(typed)) {
@@ -103,7 +103,7 @@ int submit_and_follow(Session& session, const Target& target, const ChangeOption
     request.body = json::to_string(submission.body);
   }
   const auto response = call_services(session, target, std::move(request));
-  if (!response.ok()) {
+  if (!response) {
     return fail(options.command, with_context(submission.apps.front(), response.error()));
   }
   if (response->status / 100 != 2) {
@@ -181,11 +181,11 @@ int scale_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target_of(session, options, words, 1);
-  if (!target.ok()) {
+  if (!target) {
     return fail("scale", target.error());
   }
   const auto app = name_of_app(session, *target, "scale", words[0]);
-  if (!app.ok()) {
+  if (!app) {
     return fail("scale", app.error().error, app.error().advice);
   }
   const std::int64_t count = std::stoll(words[1]);

@@ -30,7 +30,7 @@ class DeploymentFollower {
       if (options_.meanwhile) {
         options_.meanwhile();
       }
-      if (deployment.ok()) {
+      if (deployment) {
         last = std::move(*deployment);
         if (const auto exit = show(last)) {
           return finish(last, *exit);
@@ -123,7 +123,7 @@ class DeploymentFollower {
       // Applying an unchanged file succeeds at once, also between two crashes.
       if (options_.command == "apply" || options_.failures_tolerated != Duration()) {
         const auto now = find_app(session_, target_, name);
-        if (now.ok() && (*now)["status"]["state"].as_string() == "Failed") {
+        if (now && (*now)["status"]["state"].as_string() == "Failed") {
           const Json& status = (*now)["status"];
           print(fmt::format(" {}: Failed ({}): {}", name, status["reason"].as_string(),
                             status["message"].as_string()));
@@ -204,7 +204,7 @@ class DeploymentFollower {
       return;
     }
     if (const auto app = find_app(session_, target_, name);
-        app.ok() && (*app)["status"]["reason"].as_string() == reason) {
+        app && (*app)["status"]["reason"].as_string() == reason) {
       message = cause_of(*app, session_.lane().wall().millis);
     }
     if (reason == "CanaryNoTraffic") {

@@ -75,7 +75,7 @@ Status count_in_mebibytes(const Spec& spec, const std::vector<std::string>& fiel
       }
     } else if (given.is_string() && given.as_string() != "unlimited") {
       const auto size = parse_mebibytes(std::string(given.as_string()));
-      if (!size.ok()) {
+      if (!size) {
         return unfit_at(
             spec, below,
             fmt::format("{}: {}: {}", spec.name(), fmt::join(below, "."), size.error().message));
@@ -302,7 +302,7 @@ Result<std::vector<Json>> parse_documents(std::string text, const std::string& n
     return parse_yaml(text);
   }
   auto json = json::parse(text);
-  if (json.ok()) {
+  if (json) {
     return std::vector<Json>{std::move(*json)};
   }
   const std::size_t first = text.find_first_not_of(" \t\r\n");
@@ -310,7 +310,7 @@ Result<std::vector<Json>> parse_documents(std::string text, const std::string& n
       first != std::string::npos && (text[first] == '{' || text[first] == '[');
   if (ending != ".json") {
     auto yaml = parse_yaml(text);
-    if (yaml.ok() || !looks_like_json) {
+    if (yaml || !looks_like_json) {
       return yaml;
     }
   }
@@ -320,7 +320,7 @@ Result<std::vector<Json>> parse_documents(std::string text, const std::string& n
 Result<std::shared_ptr<const SpecFile>> read_spec_file(const std::string& path) {
   SYNOD_TRY_ASSIGN(const std::string text, read_content(path));
   auto documents = parse_documents(text, path);
-  if (!documents.ok()) {
+  if (!documents) {
     return with_context(path, documents.error());
   }
   return std::make_shared<const SpecFile>(SpecFile{path, to_utf8(text), std::move(*documents)});

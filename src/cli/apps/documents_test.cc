@@ -14,7 +14,7 @@ using Json = json::Value;
 // All documents in one line, or what is wrong.
 std::string read(const std::string& text, const std::string& name = "f.yaml") {
   const auto documents = parse_documents(text, name);
-  if (!documents.ok()) {
+  if (!documents) {
     return documents.error().message;
   }
   std::string all;
@@ -26,13 +26,13 @@ std::string read(const std::string& text, const std::string& name = "f.yaml") {
 
 std::string apps_of_text(const std::string& text) {
   const auto documents = parse_documents(text, "f.yaml");
-  EXPECT_TRUE(documents.ok()) << documents.error().message;
+  EXPECT_TRUE(documents) << documents.error().message;
   const auto apps = specs_in(std::make_shared<SpecFile>(SpecFile{"f.yaml", text, *documents}));
   std::string all;
-  for (const Spec& app : apps.ok() ? *apps : std::vector<Spec>()) {
+  for (const Spec& app : apps ? *apps : std::vector<Spec>()) {
     all += (all.empty() ? "" : " ") + json::to_string(app.json);
   }
-  return apps.ok() ? all : apps.error().message;
+  return apps ? all : apps.error().message;
 }
 
 TEST(Yaml, plain_words_are_what_all_readers_take_them_for_or_refused) {
@@ -144,7 +144,7 @@ TEST(Documents, forms_and_encodings_that_people_save) {
   EXPECT_EQ(read(big, "f.json"), app);
   const std::string face = std::string("\xff\xfe\"\0\x3d\xd8\0\xde\"\0", 10);
   const auto text = parse_documents(face, "f.json");
-  ASSERT_TRUE(text.ok()) << text.error().message;
+  ASSERT_TRUE(text) << text.error().message;
   EXPECT_EQ(text->front().as_string(), "\xf0\x9f\x98\x80");
   EXPECT_EQ(read(little.substr(2), "f.json"),
             "line 1, column 2: not UTF-8; save the file as UTF-8");
@@ -207,7 +207,7 @@ TEST(Yaml, json_is_yaml_and_nonsense_is_survived) {
     const Json value = Json::object({{"a", random_value(random, 4)}});
     for (std::string text : {json::to_string(value), json::to_pretty_string(value)}) {
       const auto read_back = parse_yaml(text);
-      ASSERT_TRUE(read_back.ok()) << read_back.error().message << "\n" << text;
+      ASSERT_TRUE(read_back) << read_back.error().message << "\n" << text;
       ASSERT_EQ(read_back->front(), value) << text;
       for (int j = 0; j < 3; ++j) {
         constexpr std::string_view signs = "{}[]:,&*!|>-#\n \t\"'%?a0\x80";

@@ -106,7 +106,7 @@ class EnsembleCommand {
 
   int list() {
     const auto all = call("GET");
-    if (!all.ok()) {
+    if (!all) {
       return fail(command_, all.error());
     }
     std::vector<std::vector<std::string>> rows = {{"NAME", "STATE", "MEMBERS", "CONNECT"}};
@@ -120,7 +120,7 @@ class EnsembleCommand {
 
   int show() {
     const auto ensemble = call("GET");
-    if (!ensemble.ok()) {
+    if (!ensemble) {
       const auto lost = ensemble.error().code == ErrorCode::unreachable && !as_json_
                             ? tell_lost_quorum(session_, target_, command_)
                             : std::nullopt;
@@ -132,7 +132,7 @@ class EnsembleCommand {
 
   int check_room(const Json& definition) {
     const Status fits = check_agents(definition["ensemble"]["members"].as_int());
-    return fits.ok() ? exit_success : fail(command_, fits.error(), more_agents_advice());
+    return fits ? exit_success : fail(command_, fits.error(), more_agents_advice());
   }
 
   int follow() { return wait_until_healthy(); }
@@ -144,7 +144,7 @@ class EnsembleCommand {
       return exit;
     }
     const auto sent = call(method, body, query, must_be_new);
-    if (!sent.ok()) {
+    if (!sent) {
       return fail(command_, sent.error());
     }
     if (!query.empty() && (*sent)["members"].items().size() == 1 && !as_json_) {
@@ -157,13 +157,13 @@ class EnsembleCommand {
     const Json before = call("GET").value_or({});
     const std::int64_t members = definition["ensemble"]["members"].as_int(
         before["definition"]["ensemble"]["members"].as_int(3));
-    if (const Status fits = check_agents(members); !fits.ok()) {
+    if (const Status fits = check_agents(members); !fits) {
       return fail(command_, fits.error(), more_agents_advice());
     }
     auto body = prepare(session_, target_, auth);
     const auto sent =
-        body.ok() ? call("POST", body->set("definition", definition), "?adopt=true") : body;
-    return sent.ok() ? wait_until_healthy() : fail(command_, sent.error());
+        body ? call("POST", body->set("definition", definition), "?adopt=true") : body;
+    return sent ? wait_until_healthy() : fail(command_, sent.error());
   }
 
   int release(bool force) {
@@ -171,19 +171,19 @@ class EnsembleCommand {
     if (call("GET").value_or({})["deleting"].as_bool()) {
       return wait_until_deleted(force);
     }
-    if (const auto sent = call("POST", {}, "?release=true"); !sent.ok()) {
+    if (const auto sent = call("POST", {}, "?release=true"); !sent) {
       return fail(command_, sent.error());
     }
     Waiting waiting(session_, limit_);
     do {
       const auto ensemble = call("GET");
-      if (ensemble.ok() ? (*ensemble)["adoption"].is_null()
-                        : ensemble.error().code == ErrorCode::not_found) {
+      if (ensemble ? (*ensemble)["adoption"].is_null()
+                   : ensemble.error().code == ErrorCode::not_found) {
         stdio::println(" the coordinators hold the cluster's state");
         return wait_until_deleted(force);
       }
-      const std::string why = ensemble.ok() ? std::string((*ensemble)["message"].as_string())
-                                            : ensemble.error().message;
+      const std::string why =
+          ensemble ? std::string((*ensemble)["message"].as_string()) : ensemble.error().message;
       waiting.tell(name_, why, why);
     } while (waiting.goes_on());
     return stopped_waiting(waiting);
@@ -191,7 +191,7 @@ class EnsembleCommand {
 
   int remove(const EnsembleFlags& flags) {
     const auto sent = call("DELETE", {}, fmt::format("?wipe={}", flags.wipe));
-    if (!sent.ok()) {
+    if (!sent) {
       const bool keeps_data = sent.error().code == ErrorCode::already_exists && !flags.wipe;
       return keeps_data ? fail(command_,
                                Error{ErrorCode::permission_denied,
@@ -212,13 +212,13 @@ class EnsembleCommand {
     do {
       const bool gives_up = force && waiting.elapsed() > agents_patience;
       const auto ensemble = gives_up ? call("DELETE", {}, "?force=true") : call("GET");
-      if (!ensemble.ok() && ensemble.error().code == ErrorCode::not_found) {
+      if (!ensemble && ensemble.error().code == ErrorCode::not_found) {
         stdio::println(" {} was deleted", name_);
         return exit_success;
       }
-      const std::string why = ensemble.ok() ? std::string((*ensemble)["message"].as_string())
-                                            : ensemble.error().message;
-      const bool advises = !force && ensemble.ok() && waiting.elapsed() > advice_after;
+      const std::string why =
+          ensemble ? std::string((*ensemble)["message"].as_string()) : ensemble.error().message;
+      const bool advises = !force && ensemble && waiting.elapsed() > advice_after;
       const std::string text = advises ? fmt::format("{}; {}", why, advice) : why;
       waiting.tell(name_, text, text);
     } while (waiting.goes_on());
@@ -235,7 +235,7 @@ class EnsembleCommand {
   // Those who may not see the agents learn it from the ensemble's state.
   Status check_agents(std::int64_t members) {
     const auto view = read_cluster_view(session_, target_);
-    const auto agents = view.ok() ? std::ssize(view->json["agents"].items()) : 0;
+    const auto agents = view ? std::ssize(view->json["agents"].items()) : 0;
     return agents == 0 || members <= agents
                ? Status()
                : Error{ErrorCode::invalid_argument,
@@ -248,7 +248,7 @@ class EnsembleCommand {
     for (const Json& member : ensemble["members"].items()) {
       if (member["role"].as_string() == "pending") {
         const auto app = find_app(session_, target_, std::string(member["app"].as_string()));
-        const std::string why = app.ok() ? why_waiting(session_, target_, *app) : "";
+        const std::string why = app ? why_waiting(session_, target_, *app) : "";
         return why.empty() ? cause : fmt::format("{} without a member: {}", cause, why);
       }
       if (!member["error"].as_string().empty()) {
@@ -262,10 +262,10 @@ class EnsembleCommand {
     Waiting waiting(session_, limit_);
     do {
       const auto ensemble = call("GET");
-      if (!ensemble.ok() && ensemble.error().code == ErrorCode::not_found) {
+      if (!ensemble && ensemble.error().code == ErrorCode::not_found) {
         return fail(command_, ensemble.error());
       }
-      if (!ensemble.ok()) {
+      if (!ensemble) {
         waiting.tell(name_, "no scheduler", ensemble.error().message);
       } else if ((*ensemble)["state"].as_string() == "Healthy") {
         print(*ensemble);
@@ -377,7 +377,7 @@ int run_ensemble_verb(EnsembleCommand& command, const EnsembleFlags& flags,
   const std::string& verb = flags.words.front();
   if (verb == "create" || verb == "adopt") {
     const auto definition = ensemble_from_flags(flags);
-    return !definition.ok()  ? fail("ensemble", definition.error())
+    return !definition       ? fail("ensemble", definition.error())
            : verb == "adopt" ? command.adopt(*definition, flags.auth, prepare)
                              : command.change("PUT", *definition, "", true);
   }
@@ -420,17 +420,17 @@ Result<Json> plan_ensemble(Session& session, const Target& target, const Spec& s
     return Error{ErrorCode::invalid_argument, spec.name() + ": " + services::in_words(faults)};
   }
   const auto now = EnsembleCommand(session, target, "plan", spec.name(), false, {}).call("GET");
-  if (!now.ok() && now.error().code != ErrorCode::not_found) {
+  if (!now && now.error().code != ErrorCode::not_found) {
     return now.error();
   }
   Json fields = Json::array();
   for (const auto& [name, value] : wanted.members()) {
-    const Json before = now.ok() ? (*now)["definition"][name] : Json();
+    const Json before = now ? (*now)["definition"][name] : Json();
     if (json::to_string(before) != json::to_string(value)) {
       fields.push(Json::object({{"path", name}, {"before", before}, {"after", value}}));
     }
   }
-  const char* action = !now.ok() ? "create" : fields.items().empty() ? "none" : "update";
+  const char* action = !now ? "create" : fields.items().empty() ? "none" : "update";
   return Json::object({{"name", spec.name()},
                        {"kind", "ensemble"},
                        {"action", action},
@@ -439,7 +439,7 @@ Result<Json> plan_ensemble(Session& session, const Target& target, const Spec& s
 
 Json all_ensembles(Session& session, const Target& target) {
   const auto all = EnsembleCommand(session, target, "status", "", false, {}).call("GET");
-  return all.ok() ? (*all)["ensembles"] : Json::array();
+  return all ? (*all)["ensembles"] : Json::array();
 }
 
 bool needs_attention(const Json& ensemble) {
@@ -494,8 +494,8 @@ std::string ensemble_lines(const Json& ensembles) {
 std::optional<int> explain_ensemble(Session& session, const Target& target, const std::string& name,
                                     bool as_json) {
   EnsembleCommand command(session, target, "explain", plain_name(name), as_json, {});
-  return !plain_name(name).empty() && command.call("GET").ok() ? std::optional(command.show())
-                                                               : std::nullopt;
+  return !plain_name(name).empty() && command.call("GET") ? std::optional(command.show())
+                                                          : std::nullopt;
 }
 
 int run_ensemble_command(const std::vector<std::string>& arguments,
@@ -530,7 +530,7 @@ int run_ensemble_command(const std::vector<std::string>& arguments,
     session.display_as(options.target.output);
   }
   const auto target = find_target(session, options.target);
-  if (!target.ok()) {
+  if (!target) {
     return fail("ensemble", target.error());
   }
   EnsembleCommand command(session, *target, "ensemble",

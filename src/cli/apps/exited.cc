@@ -17,8 +17,8 @@ int wait_for_start(Session& session, const Target& target, const ChangeOptions& 
   Waiting waiting(session, options.limit);
   do {
     const auto app = find_app(session, target, name);
-    const auto started = app.ok() ? services::view::have_started(*app, instances) : app.error();
-    if (!started.ok()) {
+    const auto started = app ? services::view::have_started(*app, instances) : app.error();
+    if (!started) {
       return fail(options.command, started.error(), "synod logs " + name);
     }
     if (*started) {
@@ -47,7 +47,7 @@ int start_exited(Session& session, const Target& target, const ChangeOptions& op
   request.method = "DELETE";
   request.target = "/v2/queue/" + http::percent_encode(name) + "/delay?exited=true";
   const auto answer = call_services(session, target, std::move(request));
-  if (!answer.ok()) {
+  if (!answer) {
     return fail(options.command, with_context(name, answer.error()));
   }
   if (answer->status != 204 && answer->status != 404) {

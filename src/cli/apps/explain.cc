@@ -68,8 +68,7 @@ Json autoscale_decision(Session& session, const Target& target, const std::strin
   http::Request request;
   request.target = "/synod/v1/autoscalers/" + app;
   const auto response = call_services(session, target, std::move(request));
-  return response.ok() && response->status == 200 ? json::parse(response->body).value_or({})
-                                                  : Json();
+  return response && response->status == 200 ? json::parse(response->body).value_or({}) : Json();
 }
 
 std::string cause_of(const Json& app, std::int64_t now_ms) {
@@ -91,7 +90,7 @@ AppsHealth apps_health(Session& session, const Target& target, const ClusterView
     return {};
   }
   const auto services = ask_app_summaries(session, target);
-  if (!services.ok()) {
+  if (!services) {
     return services.error().code == ErrorCode::permission_denied
                ? AppsHealth()
                : AppsHealth{false, " apps     status unknown: " + services.error().message + "\n"};
@@ -198,7 +197,7 @@ int explain_task(const Json& task, bool as_json) {
 // How all of it is, and what happened last.
 int explain_cluster(Session& session, const Target& target, bool as_json) {
   const auto view = read_cluster_view(session, target);
-  if (!view.ok()) {
+  if (!view) {
     return fail("explain", view.error());
   }
   const AppsHealth apps = apps_health(session, target, *view);
@@ -276,7 +275,7 @@ void tell_status(const Json& app) {
 // How others reach it. Of schedulers that know no names nothing is said.
 void tell_name(Session& session, const Target& target, const std::string& app) {
   const auto names = ask_names(session, target);
-  for (const Json& one : names.ok() ? (*names)["apps"].items() : Json::Array()) {
+  for (const Json& one : names ? (*names)["apps"].items() : Json::Array()) {
     if (one["app"].as_string() == "/" + app && !one["ports"].items().empty()) {
       stdio::println(" {}", name_in_words(one));
       if (const std::string silent = who_does_not_listen(session, one); !silent.empty()) {
@@ -288,7 +287,7 @@ void tell_name(Session& session, const Target& target, const std::string& app) {
 
 int explain_app(Session& session, const Target& target, const Named& named, bool as_json) {
   const auto app = find_app(session, target, named.app);
-  if (!app.ok()) {
+  if (!app) {
     return fail("explain", app.error(), "synod ps");
   }
   const Json scaling = autoscale_decision(session, target, named.app);
@@ -327,11 +326,11 @@ int explain_app(Session& session, const Target& target, const Named& named, bool
                    as_typed("synod start " + named.app));
   }
   const auto view = read_cluster_view(session, target);
-  stdio::print("{}", view.ok() ? on_silent_agents(*app, *view).c_str() : "");
-  stdio::print("{}", view.ok() ? on_warned_agents(*app, *view).c_str() : "");
+  stdio::print("{}", view ? on_silent_agents(*app, *view).c_str() : "");
+  stdio::print("{}", view ? on_warned_agents(*app, *view).c_str() : "");
   for (const Json& task : (*app)["tasks"].items()) {
     const std::string progress =
-        view.ok() ? progress_of(task_of(*view, task["task_id"].as_string())) : "";
+        view ? progress_of(task_of(*view, task["task_id"].as_string())) : "";
     if (!progress.empty()) {
       stdio::println(" {} {}", std::string(task["name"].as_string()), progress);
     }
@@ -357,19 +356,18 @@ Result<std::string> without_zone(Session& session, const Target& target, const s
 
 int explain_named(Session& session, const Target& target, const std::string& name, bool as_json) {
   const auto of_app = without_zone(session, target, name);
-  if (!of_app.ok()) {
+  if (!of_app) {
     return fail("explain", of_app.error(), "synod names");
   }
   const std::string& typed = *of_app;
   const auto named = find_named(session, target, typed);
-  if (!named.ok() || named->kind == Named::Kind::task) {
+  if (!named || named->kind == Named::Kind::task) {
     if (const auto exit = explain_ensemble(session, target, typed, as_json)) {
       return *exit;
     }
   }
   // A namespace is also the beginning of its tasks' IDs.
-  if (named.ok() ? named->name != plain_name(typed)
-                 : named.error().code != ErrorCode::unreachable) {
+  if (named ? named->name != plain_name(typed) : named.error().code != ErrorCode::unreachable) {
     if (const auto apps = apps_in_namespace(session, target, typed); !apps.empty()) {
       int exit = exit_success;
       for (const std::string& app : apps) {
@@ -379,7 +377,7 @@ int explain_named(Session& session, const Target& target, const std::string& nam
       return exit;
     }
   }
-  if (!named.ok()) {
+  if (!named) {
     return fail("explain", named.error(), "synod ps");
   }
   if (named->kind == Named::Kind::job) {
@@ -394,8 +392,8 @@ int explain_named(Session& session, const Target& target, const std::string& nam
   }
   // Tasks of other frameworks are no apps.
   const auto view = read_cluster_view(session, target);
-  return view.ok() ? explain_task(task_of(*view, named->task_id), as_json)
-                   : fail("explain", view.error());
+  return view ? explain_task(task_of(*view, named->task_id), as_json)
+              : fail("explain", view.error());
 }
 
 }  // namespace
@@ -422,7 +420,7 @@ int explain_main(const std::vector<std::string>& arguments) {
   Session session;
   session.display_as(options.output);
   const auto target = find_target_of(session, options, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail("explain", target.error());
   }
   const bool as_json = options.output == "json";

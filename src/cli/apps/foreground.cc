@@ -31,10 +31,10 @@ class Run {
   int wait(const std::function<int()>& attach = {}) {
     while (true) {
       const auto app = find_app(session_, target_, name_);
-      const Json& instances = app.ok() ? (*app)["tasks"] : none_;
+      const Json& instances = app ? (*app)["tasks"] : none_;
       const Json& instance = instances.items().empty() ? none_ : instances.items().front();
       const std::string phase(instance["phase"].as_string());
-      read_launch(app.ok() ? newest_launch(*app, name_ + ".1") : Launch());
+      read_launch(app ? newest_launch(*app, name_ + ".1") : Launch());
       print();
       if (phase == "running" && attach) {
         const int exit = attach();
@@ -44,7 +44,7 @@ class Run {
       if (phase == "finished" || phase == "failed") {
         return ended(phase == "finished", std::string(instance["last"].as_string()));
       }
-      if (!app.ok() && app.error().code == ErrorCode::not_found) {
+      if (!app && app.error().code == ErrorCode::not_found) {
         return fail_ours("it was deleted while it ran");
       }
       if (!session_.wait(foreground_interval)) {
@@ -77,8 +77,7 @@ class Run {
     bool all = true;
     for (const auto& tail : tails_) {
       const Status printed = tail->print_new(tail->stream() == "stderr" ? stderr : stdout);
-      all = all &&
-            (tail->is_over() || (!printed.ok() && printed.error().code == ErrorCode::not_found));
+      all = all && (tail->is_over() || (!printed && printed.error().code == ErrorCode::not_found));
     }
     return all;
   }
@@ -88,7 +87,7 @@ class Run {
     request.method = "DELETE";
     request.target = "/v2/apps/" + name_ + "?force=true";
     const auto removed = call_services(session_, target_, std::move(request));
-    (void)removed.ok();  // a finished run leaves nothing that matters
+    (void)removed.has_value();  // a finished run leaves nothing that matters
   }
 
   int ended(bool well, const std::string& words) {

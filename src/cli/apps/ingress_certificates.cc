@@ -15,7 +15,7 @@ namespace synod::cli {
 
 int list_ingress_certificates(Session& session, const Target& target, bool as_json) {
   const auto all = ask_names(session, target, "certificates");
-  if (!all.ok()) {
+  if (!all) {
     return fail("ingress", all.error());
   }
   if (as_json) {
@@ -57,11 +57,11 @@ int retry_certificate_order(Session& session, const Target& target, const std::s
   request.method = "POST";
   request.target = "/synod/v1/certificates/" + http::percent_encode(host) + "/retry";
   const auto response = call_services(session, target, std::move(request));
-  if (!response.ok() || response->status != 204) {
-    return fail("ingress",
-                response.ok() ? Error{code_of_rejection(*response), message_of(*response)}
-                              : response.error(),
-                "synod ingress certificates");
+  if (!response || response->status != 204) {
+    return fail(
+        "ingress",
+        response ? Error{code_of_rejection(*response), message_of(*response)} : response.error(),
+        "synod ingress certificates");
   }
   stdio::println(" {} is ordered again; see: synod ingress certificates", host);
   return exit_success;

@@ -23,8 +23,8 @@ namespace {
 
 int list_hosts(Session& session, const Target& target, bool as_json) {
   auto hosts = ask_names(session, target, "hosts");
-  const auto rules = hosts.ok() ? list_routes(session, target) : hosts;
-  if (!rules.ok()) {
+  const auto rules = hosts ? list_routes(session, target) : hosts;
+  if (!rules) {
     return fail("ingress", rules.error());
   }
   hosts->set("http_routes", *rules);
@@ -64,7 +64,7 @@ int set_host_owner(Session& session, const Target& target, const std::vector<std
     request.body = json::to_string(json::Value::object({{"owner", words[1]}}));
   }
   const auto response = call_services(session, target, std::move(request));
-  if (!response.ok()) {
+  if (!response) {
     return fail("ingress", response.error());
   }
   if (response->status != 204) {
@@ -82,7 +82,7 @@ std::string ingress_notices(Session& session, const Target& target) {
   std::set<std::string> blocked;
   std::set<std::string> contested;
   std::map<std::string, std::string> namespaces;  // by host and path
-  for (const json::Value& route : hosts.ok() ? (*hosts)["routes"].items() : json::Value::Array()) {
+  for (const json::Value& route : hosts ? (*hosts)["routes"].items() : json::Value::Array()) {
     const std::string app(route["app"].as_string().substr(1));
     const std::string host(route["host"].as_string());
     const std::string_view state = route["state"].as_string();
@@ -104,8 +104,7 @@ std::string ingress_notices(Session& session, const Target& target) {
                         first_of(blocked), as_typed("synod explain " + *blocked.begin()));
   }
   std::set<std::string> missing;
-  for (const json::Value& one :
-       hosts.ok() ? (*hosts)["missing_apps"].items() : json::Value::Array()) {
+  for (const json::Value& one : hosts ? (*hosts)["missing_apps"].items() : json::Value::Array()) {
     missing.emplace(one["app"].as_string());
   }
   if (!missing.empty()) {
@@ -138,7 +137,7 @@ std::optional<int> ingress_hosts_main(const std::vector<std::string>& arguments)
   }
   Session session;
   const auto target = find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("ingress", target.error());
   }
   if (verb == "certificates") {

@@ -108,7 +108,7 @@ int init_main(const std::vector<std::string>& arguments) {
     return exit_success;
   }
   path = path.empty() ? services::core::last_of(name) + ".yaml" : path;
-  if (const Status written = write_new_file(path, text); !written.ok()) {
+  if (const Status written = write_new_file(path, text); !written) {
     return fail("init", written.error());
   }
   stdio::println(" wrote {}; deploy it with: {}", path, as_typed("synod apply " + path));

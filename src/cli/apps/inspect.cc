@@ -67,7 +67,7 @@ Json without_defaults(const Json& stored) {
   }
   const auto meaning = [](const Json& json) {
     const auto parsed = services::app_from_json(json);
-    return parsed.ok() ? services::app_to_json(*parsed) : Json();
+    return parsed ? services::app_to_json(*parsed) : Json();
   };
   const Json whole = meaning(app);
   if (whole.is_null()) {
@@ -134,22 +134,22 @@ Result<Json, NoApp> inspected(Session& session, const Target& target, const std:
                               bool with_defaults) {
   if (names_route(typed)) {
     const auto route = route_definition(session, target, typed);
-    return route.ok() ? Result<Json, NoApp>(*route) : NoApp{route.error(), "synod ingress routes"};
+    return route ? Result<Json, NoApp>(*route) : NoApp{route.error(), "synod ingress routes"};
   }
   const auto name = name_of_app(session, target, "inspect", typed);
-  if (name.ok()) {
+  if (name) {
     auto app = definition_of(session, target, *name);
-    if (app.ok() && app->find("pod") != nullptr) {
+    if (app && app->find("pod") != nullptr) {
       app = pod_definition(session, target, *name, with_defaults);
-    } else if (app.ok() && !with_defaults) {
+    } else if (app && !with_defaults) {
       app = without_defaults(*app);
     }
-    return app.ok() ? Result<Json, NoApp>(std::move(*app)) : NoApp{app.error(), ""};
+    return app ? Result<Json, NoApp>(std::move(*app)) : NoApp{app.error(), ""};
   }
   if (name.error().error.code == ErrorCode::unreachable) {
     return name.error();
   }
-  if (const auto job = find_job(session, target, job_id_of(typed)); job.ok()) {
+  if (const auto job = find_job(session, target, job_id_of(typed)); job) {
     return job_definition((*job)["job"], with_defaults);
   }
   const Json ensembles = all_ensembles(session, target);
@@ -181,13 +181,13 @@ int inspect_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target_of(session, options, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail("inspect", target.error());
   }
   Json::Array apps;
   for (const std::string& typed : names) {
     const auto one = inspected(session, *target, typed, all);
-    if (!one.ok()) {
+    if (!one) {
       return fail("inspect", one.error().error, one.error().advice);
     }
     apps.push_back(*one);

@@ -119,7 +119,7 @@ class JobCommand {
   Status define(const Json& typed);
   bool has_active_runs(const std::string& id) const {
     const auto job = find_job(session_, target_, id);
-    return job.ok() && !(*job)["runs"].items().empty();
+    return job && !(*job)["runs"].items().empty();
   }
   int wait_for(const std::string& id);
   int exit_code_of_run(const Json& run);
@@ -132,7 +132,7 @@ class JobCommand {
 
 int JobCommand::list() {
   const auto all = ask_jobs(session_, target_, "");
-  if (!all.ok()) {
+  if (!all) {
     return told(all.error());
   }
   if (json()) {
@@ -155,7 +155,7 @@ int JobCommand::list() {
 
 int JobCommand::show() {
   const auto job = find_job(session_, target_, name());
-  if (!job.ok()) {
+  if (!job) {
     return told(job.error());
   }
   if (json()) {
@@ -195,7 +195,7 @@ int JobCommand::show() {
 
 int JobCommand::history() {
   const auto job = find_job(session_, target_, name());
-  if (!job.ok()) {
+  if (!job) {
     return told(job.error());
   }
   std::vector<Json> runs;
@@ -230,7 +230,7 @@ Result<Json> JobCommand::whole_job() const {
     return Error{ErrorCode::invalid_argument, "--cpus cannot be \"" + flags_.cpus + "\""};
   }
   const Result<double> mem = parse_mebibytes(flags_.mem);
-  if (!mem.ok()) {
+  if (!mem) {
     return with_context("--mem", mem.error());
   }
   Json run = Json::object({{"cpus", cpus}, {"mem", *mem}, {"disk", 0}});
@@ -288,12 +288,12 @@ Result<Json> JobCommand::whole_job() const {
 
 Status JobCommand::put(const std::string& id, const Json& job) {
   const auto changed = put_job(session_, target_, id, job);
-  return changed.ok() ? Status() : Status(changed.error());
+  return changed ? Status() : Status(changed.error());
 }
 
 Status JobCommand::define(const Json& typed) {
   const auto before = find_job(session_, target_, name());
-  if (!before.ok()) {
+  if (!before) {
     return before.error().code == ErrorCode::not_found ? put(name(), typed) : before.error();
   }
   const Json job = updated_job((*before)["job"], typed, flags_.given);
@@ -306,7 +306,7 @@ Status JobCommand::define(const Json& typed) {
 
 int JobCommand::start() {
   const auto typed = whole_job();
-  if (!typed.ok()) {
+  if (!typed) {
     return told(typed.error());
   }
   const bool defines = !flags_.command.empty() || !flags_.image.empty();
@@ -318,7 +318,7 @@ int JobCommand::start() {
     }
   }
   if (defines) {
-    if (const Status made = define(*typed); !made.ok()) {
+    if (const Status made = define(*typed); !made) {
       return told(made.error());
     }
     if (!flags_.cron.empty() || !flags_.after.empty()) {
@@ -329,7 +329,7 @@ int JobCommand::start() {
   const bool has_overrides = !overrides.members().empty();
   const auto run = start_run(session_, target_, name(),
                              has_overrides ? Json::object({{"overrides", overrides}}) : Json());
-  if (!run.ok()) {
+  if (!run) {
     return told(run.error());
   }
   const std::string id = text_in(*run, "id");
@@ -359,11 +359,11 @@ int JobCommand::exit_code_of_run(const Json& run) {
 int JobCommand::wait_for(const std::string& id) {
   while (session_.wait(run_poll_interval)) {
     const auto job = find_job(session_, target_, name());
-    if (!job.ok() && job.error().code == ErrorCode::not_found) {
+    if (!job && job.error().code == ErrorCode::not_found) {
       return told(job.error());
     }
     for (const char* list : {"succeeded", "failed"}) {
-      for (const Json& run : job.ok() ? (*job)[list].items() : Json::Array()) {
+      for (const Json& run : job ? (*job)[list].items() : Json::Array()) {
         if (run["id"].as_string() != id) {
           continue;
         }
@@ -385,7 +385,7 @@ int JobCommand::stop() {
   if (runs.empty()) {
     stopped_runs.push_back(runs_of_job(name()));  // also those that count as lost
     const auto job = find_job(session_, target_, name());
-    if (!job.ok()) {
+    if (!job) {
       return told(job.error());
     }
     for (const Json& run : (*job)["runs"].items()) {
@@ -396,7 +396,7 @@ int JobCommand::stop() {
     const auto stopped = change_jobs(
         session_, target_, "POST",
         path_of(name()) + "/runs/" + http::percent_encode(id) + "/actions/stop", Json());
-    if (!stopped.ok()) {
+    if (!stopped) {
       return told(stopped.error());
     }
     stdio::println(" {}: run {} stopped", name(), id);
@@ -415,12 +415,11 @@ int JobCommand::remove() {
     const auto removed =
         change_jobs(session_, target_, "DELETE",
                     path_of(job) + (flags_.stop ? "?stopCurrentJobRuns=true" : ""), Json());
-    if (!removed.ok() && removed.error().code == ErrorCode::already_exists &&
-        has_active_runs(job)) {
+    if (!removed && removed.error().code == ErrorCode::already_exists && has_active_runs(job)) {
       return fail("job", Error{removed.error().code, job + " has active runs"},
                   "synod job rm --stop " + job);
     }
-    if (!removed.ok()) {
+    if (!removed) {
       return told(with_context(job, removed.error()));
     }
     stdio::println(" {} removed", job);
@@ -432,12 +431,12 @@ int JobCommand::remove() {
 int JobCommand::apply() {
   for (std::size_t i = 1; i < flags_.words.size(); ++i) {
     const auto file = read_spec_file(flags_.words[i]);
-    const auto jobs = file.ok() ? jobs_in(*file) : Result<std::vector<Spec>>(file.error());
-    if (!jobs.ok()) {
+    const auto jobs = file ? jobs_in(*file) : Result<std::vector<Spec>>(file.error());
+    if (!jobs) {
       return fail("job", jobs.error());
     }
     for (const Spec& job : *jobs) {
-      if (const Status made = put(job_id_of(job.name()), job.json); !made.ok()) {
+      if (const Status made = put(job_id_of(job.name()), job.json); !made) {
         return fail("job", rejection_of_job(job, made.error()));
       }
       stdio::println(" {}: applied from {}", job.name(), job.file->path);
@@ -448,7 +447,7 @@ int JobCommand::apply() {
 
 int JobCommand::pause_or_resume() {
   const bool resumes = flags_.words.front() == "resume";
-  if (const Status set = enable_schedule(session_, target_, name(), resumes); !set.ok()) {
+  if (const Status set = enable_schedule(session_, target_, name(), resumes); !set) {
     return told(set.error());
   }
   stdio::println(" {}: its schedule is {}", name(),
@@ -567,7 +566,7 @@ int job_main(const std::vector<std::string>& arguments) {
     summarize_as(job.target.output);
   }
   const auto target = find_target_of(session, job.target, job_names_in(job.words));
-  if (!target.ok()) {
+  if (!target) {
     return fail("job", target.error());
   }
   JobCommand command(session, job, *target);

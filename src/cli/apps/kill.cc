@@ -33,8 +33,7 @@ Result<bool> keeps_data(Session& session, const Target& target, const std::strin
     return Error{ErrorCode::refused, name + ": " + message_of(answer)};  // it may have volumes
   }
   const auto told = json::parse(answer.body);
-  const Json::Array volumes =
-      told.ok() ? (*told)["app"]["container"]["volumes"].items() : Json::Array();
+  const Json::Array volumes = told ? (*told)["app"]["container"]["volumes"].items() : Json::Array();
   return std::any_of(volumes.begin(), volumes.end(),
                      [](const Json& volume) { return volume.find("persistent") != nullptr; });
 }
@@ -48,7 +47,7 @@ struct HowToEnd {
 int end_app(Session& session, const Target& target, const std::string& name, const HowToEnd& how) {
   if (!how.wipes) {
     const auto keeps = keeps_data(session, target, name);
-    if (!keeps.ok()) {
+    if (!keeps) {
       return fail("kill", keeps.error());
     }
     if (*keeps) {
@@ -63,7 +62,7 @@ int end_app(Session& session, const Target& target, const std::string& name, con
   request.method = "DELETE";
   request.target = "/v2/apps/" + http::percent_encode(name);
   const auto response = call_services(session, target, std::move(request));
-  if (!response.ok()) {
+  if (!response) {
     return fail("kill", response.error());
   }
   if (response->status / 100 != 2) {
@@ -74,11 +73,11 @@ int end_app(Session& session, const Target& target, const std::string& name, con
   std::size_t left = 0;
   do {
     const auto app = find_app(session, target, name);
-    if (!app.ok() && app.error().code == ErrorCode::not_found) {
+    if (!app && app.error().code == ErrorCode::not_found) {
       stdio::println(" {} was deleted   {}", name, span_in_words(waiting.elapsed().millis()));
       return exit_success;
     }
-    if (!app.ok()) {
+    if (!app) {
       waiting.tell(name, "no scheduler", app.error().message);
       continue;
     }
@@ -119,13 +118,13 @@ int end_named(Session& session, const Target& target, const std::string& typed,
   const auto named = find_named(session, target, typed);
   const std::string name = plain_name(typed);
   // A task's ID begins with its namespace, so "sho" and "shop_" are prefixes of "shop_db.1.5f3a-1".
-  const bool fits_by_chance = named.ok() && named->kind == Named::Kind::instance &&
+  const bool fits_by_chance = named && named->kind == Named::Kind::instance &&
                               named->name != name && name.size() < named->name.size();
   const bool is_unclear =
-      fits_by_chance || (!named.ok() && named.error().code != ErrorCode::unreachable);
+      fits_by_chance || (!named && named.error().code != ErrorCode::unreachable);
   if (is_unclear && !apps_in_namespace(session, target, typed).empty()) {
     return fail("kill",
-                Error{named.ok() ? ErrorCode::invalid_argument : named.error().code,
+                Error{named ? ErrorCode::invalid_argument : named.error().code,
                       name + " is a namespace: name the apps to delete"},
                 "synod ps " + name);
   }
@@ -135,7 +134,7 @@ int end_named(Session& session, const Target& target, const std::string& typed,
                                                 "\"; did you mean " + named->app + "?"},
                 "synod ps");
   }
-  if (!named.ok()) {
+  if (!named) {
     return fail("kill", named.error(), "synod ps");
   }
   if (named->kind == Named::Kind::task && named->is_by_prefix && typed_command("kill") != "kill") {
@@ -204,7 +203,7 @@ int kill_main(const std::vector<std::string>& arguments) {
   summarize_as(options.output);
   Session session;
   const auto target = find_target_of(session, options, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail("kill", target.error());
   }
   for (const std::string& name : names) {

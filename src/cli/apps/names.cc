@@ -117,7 +117,7 @@ std::optional<ErrorCode> why_not_reached(Session& session, const ports::Address&
       session.lane(), at, {.timeout = patience},
       [&](const Result<std::unique_ptr<ports::Stream>>& made) {
         is_over = true;
-        why = made.ok() ? std::nullopt : std::optional(made.error().code);
+        why = made ? std::nullopt : std::optional(made.error().code);
       });
   while (!is_over && session.wait(pause)) {
   }
@@ -127,7 +127,7 @@ std::optional<ErrorCode> why_not_reached(Session& session, const ports::Address&
 // "127.98.3.4:5432", which leads to the app on this machine whatever moves; "" if nobody listens.
 std::string fixed_address(Session& session, const Target& target, const std::string& name) {
   const auto names = ask_names(session, target);
-  const std::string wanted = names.ok() ? app_of_name(*names, name) : "";
+  const std::string wanted = names ? app_of_name(*names, name) : "";
   for (const Json& app : wanted.empty() ? Json::Array() : (*names)["apps"].items()) {
     const auto place = static_cast<std::uint32_t>(app["place"].as_unsigned());
     if (app["app"].as_string() != wanted || place == 0 || app["ports"].items().empty()) {
@@ -210,8 +210,9 @@ std::string why_not_found_here(Session& session, const Target& target, const std
   constexpr Duration pause = Duration::millis(50);
   const auto found = std::make_shared<std::optional<bool>>();  // the answer may come too late
   session.machine().network().resolve(
-      session.lane(), {name, 0},
-      [found](const Result<std::vector<ports::Address>>& addresses) { *found = addresses.ok(); });
+      session.lane(), {name, 0}, [found](const Result<std::vector<ports::Address>>& addresses) {
+        *found = addresses.has_value();
+      });
   for (int i = 0; i < tries && !*found; ++i) {
     session.wait(pause);
   }
@@ -257,11 +258,11 @@ int names_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target_of(session, options, wanted);
-  if (!target.ok()) {
+  if (!target) {
     return fail("names", target.error());
   }
   const auto names = ask_names(session, *target);
-  if (!names.ok()) {
+  if (!names) {
     return fail("names", names.error());
   }
   if (wants_calls) {

@@ -72,7 +72,7 @@ Result<Amount> amount_from(const std::string& word) {
     return amount;
   }
   const auto number = json::parse(value);
-  if (!number.ok() || number->as_double(-1) < 0) {
+  if (!number || number->as_double(-1) < 0) {
     return Error{ErrorCode::invalid_argument, amount.name + " is a number, not \"" + value + "\""};
   }
   if (amount.name == "priority" && (number->as_int(-1) < 0 || number->as_int(-1) > 100)) {
@@ -209,7 +209,7 @@ Result<Json> quotas_of_roles(Session& session, const Target& target) {
 Json guarantees_of_folders(Session& session, const Target& target, const std::string& only) {
   Json all = Json::object();
   const auto configs = quotas_of_roles(session, target);
-  if (!configs.ok()) {
+  if (!configs) {
     stdio::println(stderr, "synod quota: guarantees are not known: {}", configs.error().message);
     return all;
   }
@@ -232,11 +232,11 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target,
   http::Request request;
   request.target = "/synod/v1/quotas";
   const auto answer = call_services(session, target, std::move(request));
-  if (!answer.ok()) {
+  if (!answer) {
     return fail("quota", answer.error());
   }
   const auto json = answer->status == 200 ? json::parse(answer->body) : Result<Json>(Error{});
-  if (!json.ok()) {
+  if (!json) {
     return fail("quota", Error{ErrorCode::refused, message_of(*answer)});
   }
   Json quotas = Json::array();
@@ -371,20 +371,20 @@ int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& t
     return flags.words.front() == "/" && amounts.empty() ? std::string()
                                                          : role_of(flags.words.front());
   }();
-  if (!role.ok()) {
+  if (!role) {
     return fail("quota", role.error(), form);
   }
   if (!state.members().empty()) {
     const Status sent = send_state_settings(session, target, "/" + *role, state);
-    if (!sent.ok() || amounts.empty()) {
-      return sent.ok() ? exit_success : fail("quota", sent.error());
+    if (!sent || amounts.empty()) {
+      return sent ? exit_success : fail("quota", sent.error());
     }
   }
   if (amounts.empty()) {
     return list_quotas(session, flags, target, "/" + *role);
   }
   const auto quota = changed(session, target, *role, amounts);
-  if (!quota.ok()) {
+  if (!quota) {
     return fail("quota", quota.error());
   }
   const bool guarantees_more = std::any_of(amounts.begin(), amounts.end(), [](const Amount& one) {
@@ -392,7 +392,7 @@ int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& t
   });
   if (const Status sent =
           send_quota(session, target, *quota, amounts, guarantees_more && !flags.force);
-      !sent.ok()) {
+      !sent) {
     return fail("quota", sent.error());
   }
   const bool has_any =
@@ -430,7 +430,7 @@ int quota_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target(session, quota.target);
-  if (!target.ok()) {
+  if (!target) {
     return fail("quota", target.error());
   }
   return quota.words.empty() ? list_quotas(session, quota, *target, "")

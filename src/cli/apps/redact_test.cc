@@ -24,7 +24,7 @@ TEST(Redact, variables_are_judged_by_their_names) {
 TEST(Redact, values_keep_their_form) {
   const auto env = json::parse(
       R"({"DB_PASSWORD":"s3cret","KEYS":["a"],"HOME":"/srv","DB":"pg://ann:s3cret@db/","N":3,"TOKEN":null})");
-  ASSERT_TRUE(env.ok());
+  ASSERT_TRUE(env);
   EXPECT_EQ(json::to_string(without_secrets("env", *env)),
             R"json({"DB_PASSWORD":"(not shown)","KEYS":["(not shown)"],"HOME":"/srv",)json"
             R"json("DB":"pg://ann:...@db/","N":3,"TOKEN":null})json");

@@ -74,7 +74,7 @@ Result<double> parse_cpus(const std::string& text) {
 
 Result<double> parse_size(const std::string& flag, const std::string& text) {
   const Result<double> size = parse_mebibytes(text);
-  if (!size.ok()) {
+  if (!size) {
     return with_context("--" + flag, size.error());
   }
   if (*size > amount_max) {
@@ -111,7 +111,7 @@ Result<Json> sent_file_of(const std::string& text, bool has_image) {
                                ? text.substr(colon + 1)
                                : (has_image ? "/" : "") + fs::path(local).filename().string();
   const auto content = read_content(local);
-  if (!content.ok()) {
+  if (!content) {
     return with_context("--file", content.error());
   }
   std::error_code ignored;
@@ -304,7 +304,7 @@ Status post_app(Session& session, const Target& target, const Json& app) {
   SYNOD_TRY_ASSIGN(const http::Response response,
                    call_services(session, target, std::move(request)));
   if (const auto body = json::parse(response.body);
-      response.status == 409 && body.ok() && body->find("host") != nullptr) {
+      response.status == 409 && body && body->find("host") != nullptr) {
     return Error{ErrorCode::invalid_argument, message_of(response)};
   }
   if (response.status == 409) {
@@ -333,7 +333,7 @@ class Follower {
   int follow() {
     while (true) {
       const auto app = find_app(session_, target_, name_);
-      if (app.ok()) {
+      if (app) {
         if (const Json* note = ending(*app)) {
           return ended(*app, *note);
         }
@@ -344,7 +344,7 @@ class Follower {
       } else if (app.error().code == ErrorCode::not_found) {
         return fail("run", app.error());
       }
-      const std::int64_t instances = app.ok() ? (*app)["instances"].as_int() : 0;
+      const std::int64_t instances = app ? (*app)["instances"].as_int() : 0;
       if (!session_.wait(std::max(app_poll_interval, poll_interval_per_instance * instances))) {
         stdio::println("\n left queued: {} cancels it", as_typed("synod delete " + name_));
         return exit_success;
@@ -571,7 +571,7 @@ int run_main(const std::vector<std::string>& arguments) {
     return fail("run", Error{ErrorCode::invalid_argument, "no command given"},
                 "synod run --name web --ports 1 -- 'exec python3 -m http.server $PORT0'");
   }
-  if (const Status checked = check_run_options(options); !checked.ok()) {
+  if (const Status checked = check_run_options(options); !checked) {
     return fail("run", checked.error());
   }
   options.foreground |= options.is_attached() || !options.like.empty();
@@ -587,17 +587,16 @@ int run_main(const std::vector<std::string>& arguments) {
   const auto target = resolve_names(session, target_options, options);
   add_to_summary("app", options.name);
   auto app = options.like.empty() ? app_of(options)
-             : target.ok()        ? app_like(session, *target, flags, options)
+             : target             ? app_like(session, *target, flags, options)
                                   : target.error();
-  if (!app.ok()) {
+  if (!app) {
     return told(app.error(), "synod run --help");
   }
-  if (!target.ok()) {
+  if (!target) {
     return told(target.error());
   }
   const Status uploaded = upload_image_file(session, *target, options.image, &*app);
-  if (const Status posted = uploaded.ok() ? post_app(session, *target, *app) : uploaded;
-      !posted.ok()) {
+  if (const Status posted = uploaded ? post_app(session, *target, *app) : uploaded; !posted) {
     return told(posted.error(), namespace_advice(posted.error(), options.name));
   }
   return options.is_attached() ? run_attached(session, *target, options.name, options.conversation)

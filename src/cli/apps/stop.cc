@@ -50,20 +50,19 @@ int for_each_app(const std::vector<std::string>& arguments, const std::string& c
   }
   Session session;
   const auto target = find_target_of(session, options, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail(command, target.error());
   }
   for (const std::string& typed : names) {
     const auto apps = names_of_apps(session, *target, command, typed);
-    if (!apps.ok()) {
+    if (!apps) {
       return fail(command, apps.error().error, apps.error().advice);
     }
     int exit = exit_success;
     // One that fails, such as a global app, does not keep the others of its namespace as they are.
     for (const std::string& name : *apps) {
       const auto app = find_app(session, *target, name);
-      const int own =
-          app.ok() ? act(session, *target, change, name, *app) : fail(command, app.error());
+      const int own = app ? act(session, *target, change, name, *app) : fail(command, app.error());
       exit = own == exit_success ? exit : own;
       if (session.interrupted()) {
         break;

@@ -61,7 +61,7 @@ std::vector<std::string> unreachable_task_warnings(const json::Value& view,
 void warn_of_unreachable_tasks(Session& session, const Target& target,
                                const std::vector<std::string>& names) {
   const auto view = read_cluster_view(session, target);
-  if (!view.ok()) {
+  if (!view) {
     return;
   }
   std::fflush(stdout);

@@ -30,7 +30,7 @@ std::string detail_line(const Spec& app, const std::string& path, const Json& er
 
 Json details_of(const http::Response& response) {
   const auto answer = json::parse(response.body);
-  return answer.ok() ? (*answer)["details"] : Json();
+  return answer ? (*answer)["details"] : Json();
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ std::string problem_line(const Spec& spec, const SpecProblem& problem) {
   const Json* value = spec.json.at_path(fmt::format("{}", fmt::join(problem.steps, ".")));
   const auto unquoted = json::parse(value == nullptr ? "" : value->as_string());
   return located_error(spec, problem.steps, problem.field, Json::array().push(problem.message)) +
-         (unquoted.ok() && unquoted->is_number() ? " (the quotes make this number a string)" : "");
+         (unquoted && unquoted->is_number() ? " (the quotes make this number a string)" : "");
 }
 
 SpecKind kind_of(const Spec& spec) {

@@ -79,7 +79,7 @@ int print_whole_versions(Session& session, const Target& target, const std::stri
   Json all = Json::array();
   for (const Json& version : versions.items()) {
     const auto app = read_app_version(session, target, name, version["version"].as_string());
-    if (app.ok()) {  // else it was forgotten meanwhile
+    if (app) {  // else it was forgotten meanwhile
       // `apply` ignores versionInfo, so an item can be applied as it is.
       Json info = (*app)["versionInfo"].is_object() ? (*app)["versionInfo"] : Json::object();
       info.set("number", version["number"])
@@ -143,7 +143,7 @@ void announce_rollback(Session& session, const Target& target, const Json& app,
       versions, [&time](const Json& one) { return one["version"].as_string() == time; });
   const auto current = read_app_version(session, target, name, versions[0]["version"].as_string());
   const auto then = read_app_version(session, target, name, time);
-  if (current.ok() && then.ok()) {
+  if (current && then) {
     stdio::println(" {}: {}", name, rollback_notice(*current, *then, *version));
     std::fflush(stdout);
   }
@@ -169,22 +169,22 @@ int history_main(const std::vector<std::string>& arguments) {
   Session session;
   session.display_as(options.output);
   const auto target = find_target_of(session, options, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail("history", target.error());
   }
   const bool as_json = options.output == "json";
   const auto named = find_named(session, *target, names.front());
-  if (named.ok() && named->kind == Named::Kind::job) {
+  if (named && named->kind == Named::Kind::job) {
     return show_job_history(session, *target, named->name, as_json);
   }
-  if (!named.ok() || named->app.empty()) {
+  if (!named || named->app.empty()) {
     return fail("history",
-                named.ok() ? Error{ErrorCode::not_found, named->name + " does not belong to an app"}
-                           : named.error(),
+                named ? Error{ErrorCode::not_found, named->name + " does not belong to an app"}
+                      : named.error(),
                 "synod ps");
   }
   const auto app = find_app(session, *target, named->app);
-  if (!app.ok()) {
+  if (!app) {
     return fail("history", app.error());
   }
   const Json& versions = (*app)["versions"];
@@ -226,19 +226,19 @@ int rollback_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target_of(session, options, words, 1);
-  if (!target.ok()) {
+  if (!target) {
     return fail("rollback", target.error());
   }
   const auto name = name_of_app(session, *target, "rollback", words[0]);
-  if (!name.ok()) {
+  if (!name) {
     return fail("rollback", name.error().error, name.error().advice);
   }
   const auto app = find_app(session, *target, *name);
-  if (!app.ok()) {
+  if (!app) {
     return fail("rollback", app.error());
   }
   const auto version = version_of(*app, words.size() == 2 ? words[1] : "");
-  if (!version.ok()) {
+  if (!version) {
     return fail("rollback", version.error(), "synod history " + *name);
   }
   if (!change.as_json()) {

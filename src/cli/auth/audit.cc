@@ -38,11 +38,11 @@ std::vector<Json> lines_of_agents(Session& session, const Target& target,
                                   const std::string& place) {
   std::vector<Json> lines;
   const auto view = ask_master(session, target, "/synod/v1/cluster");
-  for (const Json& agent : view.ok() ? (*view)["agents"].items() : Json::Array()) {
+  for (const Json& agent : view ? (*view)["agents"].items() : Json::Array()) {
     const auto answer = ask_master(session, target,
                                    "/synod/v1/agents/" + std::string(agent["id"].as_string()) +
                                        "/synod/v1/audit?place=" + http::percent_encode(place));
-    for (const Json& line : answer.ok() ? (*answer)["lines"].items() : Json::Array()) {
+    for (const Json& line : answer ? (*answer)["lines"].items() : Json::Array()) {
       lines.push_back(line);
     }
   }
@@ -52,7 +52,7 @@ std::vector<Json> lines_of_agents(Session& session, const Target& target,
 std::vector<std::string> servers_of(Session& session, const Target& target) {
   std::set<std::string> all(target.masters.begin(), target.masters.end());
   all.insert(target.services.begin(), target.services.end());
-  if (const auto view = ask_master(session, target, "/synod/v1/cluster"); view.ok()) {
+  if (const auto view = ask_master(session, target, "/synod/v1/cluster"); view) {
     for (const char* role : {"masters", "schedulers"}) {
       for (const Json& server : (*view)[role].items()) {
         all.emplace(server["address"].as_string());
@@ -60,7 +60,7 @@ std::vector<std::string> servers_of(Session& session, const Target& target) {
     }
   }
   // The master may not list the leader yet.
-  if (const auto leader = leading_services(session, target); leader.ok()) {
+  if (const auto leader = leading_services(session, target); leader) {
     all.insert(*leader);
   }
   all.erase("");
@@ -101,14 +101,14 @@ int audit_main(const std::vector<std::string>& arguments) {
   Session session;
   session.display_as(options.output);
   const auto target = find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("audit", target.error());
   }
   std::vector<Json> lines = lines_of_agents(session, *target, place);
   int code = exit_success;
   for (const std::string& server : servers_of(session, *target)) {
     auto of_one = lines_of(session, server, place);
-    if (!of_one.ok()) {
+    if (!of_one) {
       code = fail("audit", with_context(server, of_one.error()));
       continue;
     }

@@ -69,7 +69,7 @@ int context_main(const std::vector<std::string>& arguments) {
     return fail("context", {ErrorCode::invalid_argument, "--output is text or json"});
   }
   if (const Status changed = words.empty() ? Status() : change_context(words[0], words[1]);
-      !changed.ok()) {
+      !changed) {
     return fail("context", changed.error(), "synod context ls");
   }
   print_contexts(output == "json");

@@ -186,7 +186,7 @@ Result<Json> ask_who(Session& session, const Target& target) {
   const auto tokens = proof.starts_with(by_token)
                           ? ask_rights(session, target, "GET", "/synod/v1/tokens")
                           : Result<Json>(Json());
-  for (const Json& token : tokens.ok() ? (*tokens)["tokens"].items() : Json::Array()) {
+  for (const Json& token : tokens ? (*tokens)["tokens"].items() : Json::Array()) {
     if (token["id"].as_string() == proof.substr(by_token.size())) {
       who.set("until", token["until"].as_int());
     }
@@ -209,20 +209,20 @@ int login_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("login", target.error());
   }
   if (by_page) {
     session.show({});
   }
   const auto token = by_page ? log_in_by_page(session, *target) : read_token(session, token_file);
-  if (!token.ok()) {
+  if (!token) {
     return fail("login", token.error());
   }
   const bool is_overruled = session.proof().source == "SYNOD_TOKEN";
   session.show({*token, token_file.empty() ? "standard input" : token_file});
   const auto who = ask_who(session, *target);
-  if (!who.ok()) {
+  if (!who) {
     return fail("login", who.error());
   }
   if (session.hid_proof()) {
@@ -233,7 +233,7 @@ int login_main(const std::vector<std::string>& arguments) {
                                "the cluster does not accept this token: it has expired, was "
                                "revoked, or belongs to another cluster. Nothing was saved"});
   }
-  if (const Status kept = keep_login(session, *target, *token); !kept.ok()) {
+  if (const Status kept = keep_login(session, *target, *token); !kept) {
     return fail("login", kept.error());
   }
   if (options.output == "json") {
@@ -256,17 +256,17 @@ int logout_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("logout", target.error());
   }
   Proof kept = kept_proof(known_servers(*target));
   const auto forgotten = forget_proof(known_servers(*target));
-  if (!forgotten.ok()) {
+  if (!forgotten) {
     return fail("logout", forgotten.error());
   }
   if (!kept.token.empty() && !access::looks_like_token(kept.token)) {
     session.show(std::move(kept));
-    if (const auto ended = ask_rights(session, *target, "DELETE", "/synod/v1/login"); !ended.ok()) {
+    if (const auto ended = ask_rights(session, *target, "DELETE", "/synod/v1/login"); !ended) {
       return fail("logout", with_context("the saved login was removed, but not revoked (signing "
                                          "out of the web console does that)",
                                          ended.error()));
@@ -274,7 +274,7 @@ int logout_main(const std::vector<std::string>& arguments) {
   }
   if (const auto context = read_context(); context && current_context() == default_context &&
                                            kept_proof(context->masters).token.empty()) {
-    if (const Status removed = remove_context(); !removed.ok()) {
+    if (const Status removed = remove_context(); !removed) {
       return fail("logout", removed.error());
     }
   }
@@ -295,11 +295,11 @@ int whoami_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("whoami", target.error());
   }
   const auto who = ask_who(session, *target);
-  if (!who.ok()) {
+  if (!who) {
     return fail("whoami", who.error());
   }
   options.output == "json" ? print_json(*who) : print_who(*who);

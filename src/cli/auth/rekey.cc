@@ -20,7 +20,7 @@ Status check_masters_have(Session& session, const Target& target, const std::str
   for (const json::Value& master : view.json["masters"].items()) {
     const std::string address(master["address"].as_string());
     const auto answer = session.get(address, rekey_route);
-    if (answer.ok() && answer->find("key") != nullptr && (*answer)["key"].as_string() != key_id) {
+    if (answer && answer->find("key") != nullptr && (*answer)["key"].as_string() != key_id) {
       return Error{ErrorCode::busy, "the master at " + address +
                                         " does not have the new key yet: copy the file to it"};
     }
@@ -55,12 +55,12 @@ int rekey(Session& session, const Target& target, const std::string& key_file) {
                 "synod secret rekey --key FILE");
   }
   const std::string path = is_shared ? secrets_key_in(target.directory) : key_file;
-  if (const auto keys = read_secrets_key(path); !keys.ok()) {
+  if (const auto keys = read_secrets_key(path); !keys) {
     return fail("secret", keys.error());
   }
   if (rotation_started(path).empty()) {
     const Status added = add_secrets_key(path, moment_in_words(session.lane().wall().millis));
-    if (!added.ok()) {
+    if (!added) {
       return fail("secret", added.error());
     }
     if (!is_shared) {
@@ -71,10 +71,10 @@ int rekey(Session& session, const Target& target, const std::string& key_file) {
   }
   const std::string started = rotation_started(path);
   const auto keys = read_secrets_key(path);
-  Status done = keys.ok() ? reencrypt(session, target, access::id_of_secret_key(keys->front()))
-                          : Status(keys.error());
-  done = done.ok() ? drop_former_keys(path) : done;
-  if (!done.ok()) {
+  Status done = keys ? reencrypt(session, target, access::id_of_secret_key(keys->front()))
+                     : Status(keys.error());
+  done = done ? drop_former_keys(path) : done;
+  if (!done) {
     stdio::println(stderr,
                    " the rotation is not finished: {} keeps all keys. Run this again to finish it",
                    path);

@@ -83,7 +83,7 @@ class RightsCommand {
   }
   // The exit code, once the answer was printed as JSON or was an error; else nullopt.
   std::optional<int> told(const Result<Json>& answer) const {
-    if (!answer.ok()) {
+    if (!answer) {
       return fail("rights", answer.error());
     }
     if (flags_.target.output == "json") {
@@ -152,14 +152,14 @@ void RightsCommand::tell_of_nobody(const std::string& who) {
     return;
   }
   const auto answer = ask("GET", "");
-  const Json::Array names = answer.ok() ? (*answer)["names"].items() : Json::Array();
+  const Json::Array names = answer ? (*answer)["names"].items() : Json::Array();
   const bool is_known = std::any_of(names.begin(), names.end(), [&](const Json& one) {
     const auto& groups = one["groups"].items();
     return is_group ? std::any_of(groups.begin(), groups.end(),
                                   [&](const Json& group) { return group == Json(who.substr(1)); })
                     : one["name"].as_string() == who;
   });
-  if (answer.ok() && !names.empty() && !is_known) {
+  if (answer && !names.empty() && !is_known) {
     stdio::println(" ({}: synod user list)", is_group
                                                  ? ("no user is in " + who + " yet").c_str()
                                                  : ("there is no user " + who + " yet").c_str());
@@ -251,8 +251,8 @@ Result<Json> RightsCommand::gather_rehearsed() {
     http::Request request;
     request.target = path;
     const auto answer = call_services(session_, target_, std::move(request));
-    const auto json = answer.ok() ? json::parse(answer->body) : Result<Json>(answer.error());
-    if (json.ok() && answer->status == 200) {
+    const auto json = answer ? json::parse(answer->body) : Result<Json>(answer.error());
+    if (json && answer->status == 200) {
       add(*json);
     }
   }
@@ -303,8 +303,8 @@ int RightsCommand::set_provider() {
   const std::string& file = flags_.words[1];
   const bool drops = file == "none";
   const auto text = drops ? Result<std::string>("{}") : read_content(file);
-  const auto body = text.ok() ? json::parse(*text) : Result<Json>(text.error());
-  if (!body.ok()) {
+  const auto body = text ? json::parse(*text) : Result<Json>(text.error());
+  if (!body) {
     return fail("rights", with_context(file, body.error()));
   }
   const auto answer = drops ? ask("DELETE", "/provider") : ask("PUT", "/provider", *body);
@@ -325,15 +325,15 @@ int RightsCommand::set_provider() {
 int RightsCommand::set_state(const std::string& state) {
   if (flags_.from_registry) {
     const Status opened = open_rights_record(session_, target_, flags_.target.zk, flags_.local);
-    const auto code = told(opened.ok() ? Result<Json>(Json::object({{"state", state}}))
-                                       : Result<Json>(opened.error()));
+    const auto code = told(opened ? Result<Json>(Json::object({{"state", state}}))
+                                  : Result<Json>(opened.error()));
     if (!code) {
       stdio::println(" access control is off, written directly to the cluster state");
     }
     return code.value_or(exit_success);
   }
   if (const Status kept = state == "on" ? keep_users_of_idle_volumes(session_, target_) : Status();
-      !kept.ok()) {
+      !kept) {
     stdio::println(stderr, " stopped apps may lose access to their volumes: {}",
                    kept.error().message);
   } else if (state == "on") {
@@ -377,8 +377,7 @@ int RightsCommand::set_state(const std::string& state) {
 std::optional<int> rights_usage_error(const RightsFlags& flags) {
   if (!flags.words.empty() && flags.words.front() == "limit") {
     const auto wish = limits_of_words(flags.words);
-    return wish.ok() ? std::nullopt
-                     : std::optional(fail("rights", wish.error(), "synod acl --help"));
+    return wish ? std::nullopt : std::optional(fail("rights", wish.error(), "synod acl --help"));
   }
   const std::string verb = flags.words.empty() ? "" : flags.words.front();
   const auto refuse = [](const std::string& message) {
@@ -388,7 +387,7 @@ std::optional<int> rights_usage_error(const RightsFlags& flags) {
     return refuse("--for and --why apply only to grant");
   }
   const auto lasts = parse_duration(flags.lasts);
-  if (!flags.lasts.empty() && (!lasts.ok() || *lasts <= Duration())) {
+  if (!flags.lasts.empty() && (!lasts || *lasts <= Duration())) {
     return refuse("--for must be a duration such as 2h, not \"" + flags.lasts + "\"");
   }
   if (verb != "on" && !flags.admin.empty()) {
@@ -437,7 +436,7 @@ int rights_main(const std::vector<std::string>& arguments) {
     session.display_as(rights.target.output);
   }
   const auto target = find_target(session, rights.target);
-  if (!target.ok()) {
+  if (!target) {
     return fail("rights", target.error());
   }
   return RightsCommand(session, rights, *target).run();

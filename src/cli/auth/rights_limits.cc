@@ -156,21 +156,21 @@ Result<Json> limits_of_words(const std::vector<std::string>& words) {
 int set_limits(Session& session, const Target& target, const std::vector<std::string>& words,
                bool as_json) {
   const auto wish = limits_of_words(words);
-  if (!wish.ok()) {
+  if (!wish) {
     return fail("rights", wish.error(), limit_form);
   }
   const std::string place((*wish)["place"].as_string());
   const auto earlier = ask_rights(session, target, "GET", "/synod/v1/rights");
-  const Json before = earlier.ok() ? limits_at(*earlier, place) : Json();
-  const auto whole = earlier.ok() ? with_additions(*wish, before) : earlier;
+  const Json before = earlier ? limits_at(*earlier, place) : Json();
+  const auto whole = earlier ? with_additions(*wish, before) : earlier;
   std::string route = "/synod/v1/rights/limits?add=";
   for (const auto& [key, value] : wish->members()) {
     const std::string name = key.substr(0, key.size() - 1);
     route += key.ends_with('+') && wish->find(name) == nullptr ? name + "," : "";
   }
-  const auto done = whole.ok() ? ask_rights(session, target, "POST", route, *whole) : whole;
-  const auto now = done.ok() ? ask_rights(session, target, "GET", "/synod/v1/rights") : done;
-  if (!now.ok()) {
+  const auto done = whole ? ask_rights(session, target, "POST", route, *whole) : whole;
+  const auto now = done ? ask_rights(session, target, "GET", "/synod/v1/rights") : done;
+  if (!now) {
     return fail("rights", now.error());
   }
   warn_of_removed_items(before, *whole);
@@ -208,10 +208,10 @@ void print_beyond(Session& session, const Target& target, std::FILE* out) {
   request.target = "/synod/v1/rights/beyond";
   const auto answer = call_services(session, target, std::move(request));
   const auto json =
-      answer.ok() && answer->status == 200 ? json::parse(answer->body) : Result<Json>(Error{});
+      answer && answer->status == 200 ? json::parse(answer->body) : Result<Json>(Error{});
   Json::Array found;
   for (const char* list : {"beyond", "user_changes"}) {
-    for (const Json& one : json.ok() ? (*json)[list].items() : Json::Array()) {
+    for (const Json& one : json ? (*json)[list].items() : Json::Array()) {
       found.push_back(one);
     }
   }
@@ -231,7 +231,7 @@ void print_root_notices(Session& session, const Target& target, const std::strin
     session.show(proof);
   }
   const auto answer = ask_rights(session, target, "GET", "/synod/v1/notices");
-  if (!answer.ok()) {
+  if (!answer) {
     stdio::println(stderr, " cannot determine what still runs as root ({}); synod status lists it",
                    answer.error().message);
     return;

@@ -39,7 +39,7 @@ std::string zk_of_masters(const Target& target) {
 Result<zkclient::ConnectString> with_credentials(const Target& target, const std::string& typed) {
   for (const std::string& text : {typed, zk_of_masters(target), target.zk}) {
     auto connect = zkclient::parse_connect_string(text);
-    if (connect.ok() && take_login(&*connect).ok() && !connect->digest.empty()) {
+    if (connect && take_login(&*connect) && !connect->digest.empty()) {
       return connect;
     }
   }

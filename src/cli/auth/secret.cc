@@ -74,7 +74,7 @@ int restart_users(Session& session, const Target& target, const std::set<std::st
   int code = exit_success;
   for (const std::string& app : apps) {
     const Status done = restart_app(session, target, app);
-    if (done.ok()) {
+    if (done) {
       stdio::println(" {}: rolling restart started", app);
     } else {
       code = fail("secret", with_context(app, done.error()));
@@ -88,9 +88,9 @@ int tell_users(Session& session, const Target& target, const SecretFlags& flags,
                const std::string& place) {
   const auto users = find_secret_users(session, target);
   const std::set<std::string> apps =
-      users.ok() && users->apps.contains(place) ? users->apps.at(place) : std::set<std::string>();
+      users && users->apps.contains(place) ? users->apps.at(place) : std::set<std::string>();
   if (flags.restart) {
-    return users.ok() ? restart_users(session, target, apps) : fail("secret", users.error());
+    return users ? restart_users(session, target, apps) : fail("secret", users.error());
   }
   if (!apps.empty() && flags.target.output != "json") {
     stdio::println(
@@ -105,7 +105,7 @@ int tell_users(Session& session, const Target& target, const SecretFlags& flags,
 int set_secret(Session& session, const Target& target, const SecretFlags& flags) {
   const std::string place = access::place_of_app(flags.words[1]);
   const auto value = value_from_input(flags.exact);
-  if (!value.ok()) {
+  if (!value) {
     return fail("secret", value.error(), "synod secret set " + place + " <FILE");
   }
   http::Request request;
@@ -114,9 +114,9 @@ int set_secret(Session& session, const Target& target, const SecretFlags& flags)
   request.headers.set("Content-Type", "application/octet-stream");
   request.body = *value;
   const auto answer = call_master(session, target, request);
-  if (!answer.ok() || answer->status != 200) {
+  if (!answer || answer->status != 200) {
     return fail("secret",
-                answer.ok() ? Error{ErrorCode::internal, sentence_of(*answer)} : answer.error());
+                answer ? Error{ErrorCode::internal, sentence_of(*answer)} : answer.error());
   }
   if (flags.target.output == "json") {
     print_json(Json::object({{"secret", place}, {"size", value->size()}}));
@@ -130,7 +130,7 @@ int set_secret(Session& session, const Target& target, const SecretFlags& flags)
 int go_back(Session& session, const Target& target, const SecretFlags& flags) {
   const std::string place = access::place_of_app(flags.words[1]);
   const auto answer = ask_rights(session, target, "POST", secrets_path + place, Json::object());
-  if (!answer.ok()) {
+  if (!answer) {
     return fail("secret", answer.error());
   }
   if (flags.target.output == "json") {
@@ -143,7 +143,7 @@ int go_back(Session& session, const Target& target, const SecretFlags& flags) {
 
 int list_secrets(Session& session, const Target& target, const SecretFlags& flags) {
   const auto answer = ask_rights(session, target, "GET", secrets_path);
-  if (!answer.ok()) {
+  if (!answer) {
     return fail("secret", answer.error());
   }
   const auto users = find_secret_users(session, target);  // without a scheduler nobody uses any
@@ -152,7 +152,7 @@ int list_secrets(Session& session, const Target& target, const SecretFlags& flag
       {"secret", "version", "bytes", "set", "by", "used by"}};
   for (const Json& secret : (*answer)["secrets"].items()) {
     const std::string place(secret["secret"].as_string());
-    const std::set<std::string> used_by = users.ok() ? users->of(place) : std::set<std::string>();
+    const std::set<std::string> used_by = users ? users->of(place) : std::set<std::string>();
     rows.push_back({place, std::to_string(secret["version"].as_int()),
                     std::to_string(secret["size"].as_int()), moment_in_words(secret["at"].as_int()),
                     std::string(secret["by"].as_string()), names_of(used_by)});
@@ -175,7 +175,7 @@ int remove_secret(Session& session, const Target& target, const SecretFlags& fla
   const std::string place = access::place_of_app(flags.words[1]);
   const auto users =
       flags.force ? Result<SecretUsers>(SecretUsers()) : find_secret_users(session, target);
-  if (!users.ok()) {
+  if (!users) {
     return fail("secret", users.error());
   }
   if (const std::set<std::string> names = users->of(place); !names.empty()) {
@@ -184,7 +184,7 @@ int remove_secret(Session& session, const Target& target, const SecretFlags& fla
                 "synod secret remove " + place + " --force");
   }
   const auto answer = ask_rights(session, target, "DELETE", secrets_path + place);
-  if (!answer.ok()) {
+  if (!answer) {
     return fail("secret", answer.error());
   }
   if (flags.target.output == "json") {
@@ -225,7 +225,7 @@ int secret_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target(session, given.target);
-  if (!target.ok()) {
+  if (!target) {
     return fail("secret", target.error());
   }
   return verb == "set"      ? set_secret(session, *target, given)

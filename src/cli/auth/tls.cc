@@ -239,7 +239,7 @@ bool do_masters_sign(const TlsFlags& flags) {
   }
   Session session;
   const auto target = find_target(session, flags.target);
-  return target.ok() && !target->tls.empty();
+  return target && !target->tls.empty();
 }
 
 void declare_tls_flags(Flags& flags, TlsFlags* tls) {
@@ -301,7 +301,7 @@ int tls_main(const std::vector<std::string>& arguments) {
   const bool has_authority = std::filesystem::exists(tls.directory + "/authority.pem");
   if (verb == "ls" && !names_cluster && has_authority) {
     const Status listed = list_directory(tls);
-    return listed.ok() ? exit_success : refuse(listed.error());
+    return listed ? exit_success : refuse(listed.error());
   }
   // As in other commands, --dir may also be the directory of a cluster.
   if (!is_offline && verb != "client" && !has_authority && flags.given().contains("dir")) {
@@ -310,10 +310,10 @@ int tls_main(const std::vector<std::string>& arguments) {
   }
   if (is_offline) {
     const Status made = verb == "renew" ? renew_files(tls) : make_all(tls);
-    return made.ok() ? exit_success : refuse(made.error());
+    return made ? exit_success : refuse(made.error());
   }
   const Status done = run_in_cluster(tls);
-  return done.ok() ? exit_success : fail("tls", done.error());
+  return done ? exit_success : fail("tls", done.error());
 }
 
 }  // namespace synod::cli

@@ -83,11 +83,11 @@ void print_certificates(const json::Value& rows, WallTime now) {
 Result<json::Value> ClusterCertificates::ask(const json::Value& change) {
   auto answer =
       ask_rights(session_, target_, change.is_null() ? "GET" : "POST", "/synod/v1/tls", change);
-  if (!answer.ok() && answer.error().code == ErrorCode::not_found) {
+  if (!answer && answer.error().code == ErrorCode::not_found) {
     return Error{ErrorCode::unsupported, "the leading master does not use TLS"};
   }
-  if (answer.ok() && change.is_null()) {
-    if (const Status kept = remember_revocations(*answer); !kept.ok()) {
+  if (answer && change.is_null()) {
+    if (const Status kept = remember_revocations(*answer); !kept) {
       stdio::println(stderr, "synod tls: warning: {}", kept.error().message);
     }
   }
@@ -102,7 +102,7 @@ Status ClusterCertificates::remember_revocations(const json::Value& state) const
   for (const machine::CertificateFacts& one : own) {
     chain += one.pem;
   }
-  if (!machine::verify_chain(chain, authority).ok()) {
+  if (!machine::verify_chain(chain, authority)) {
     return {};
   }
   machine::Revocations revoked;
@@ -230,7 +230,7 @@ Status ClusterCertificates::issue_user(const std::string& name) {
                                                       {"public_key", pair.public_key},
                                                       {"days", flags_.days},
                                                       {"force", flags_.force}}));
-  if (!answer.ok()) {
+  if (!answer) {
     return answer.error().code != ErrorCode::not_found
                ? answer.error()
                : Error{ErrorCode::unsupported, "the leading master does not use TLS"};
@@ -354,12 +354,12 @@ Status ClusterCertificates::begin_rotation() {
   SYNOD_TRY(check_rotatable());
   auto former = read_authority(files_.path("former"));
   auto next = read_authority(files_.path("next"));
-  if (former.ok() && !next.ok()) {
+  if (former && !next) {
     return Error{
         ErrorCode::busy,
         "the rotation has begun. Once all users have their new files: synod tls rotate --finish"};
   }
-  if (!next.ok()) {
+  if (!next) {
     const std::string name = "Synod authority " + text::utc_seconds(session_.lane().wall());
     SYNOD_TRY_ASSIGN(
         next, machine::make_authority({.name = name, .days = static_cast<int>(flags_.days)}));
@@ -368,7 +368,7 @@ Status ClusterCertificates::begin_rotation() {
   SYNOD_TRY_ASSIGN(const json::Value answer,
                    ask(json::Value::object({{"trust", next->certificate}})));
   SYNOD_TRY(await({.revision = answer["revision"].as_int(), .by_all = true}));
-  if (!former.ok()) {
+  if (!former) {
     former = files_.authority();
     SYNOD_TRY(write_authority(files_.path("former"), *former));
   }

@@ -48,7 +48,7 @@ int list_tokens(const Json& answer) {
 int rotate_login_key(Session& session, const Target& target, bool at_once, bool as_json) {
   const auto answer =
       ask_rights(session, target, "POST", "/synod/v1/rights/key", Json::object({{"now", at_once}}));
-  if (!answer.ok()) {
+  if (!answer) {
     return fail("token", answer.error());
   }
   if (as_json) {
@@ -100,28 +100,28 @@ int token_main(const std::vector<std::string>& arguments) {
   }
   const std::string& verb = words.front();
   const auto only = only_text.empty() ? Result<Json>(Json()) : narrowed_to(only_text);
-  if (!only.ok() || (verb != "new" && (!only_text.empty() || flags.given().contains("for")))) {
+  if (!only || (verb != "new" && (!only_text.empty() || flags.given().contains("for")))) {
     return fail("token",
-                only.ok() ? Error{ErrorCode::invalid_argument, "--for and --only apply only to new"}
-                          : only.error());
+                only ? Error{ErrorCode::invalid_argument, "--for and --only apply only to new"}
+                     : only.error());
   }
   if (at_once && verb != "rekey") {
     return fail("token", Error{ErrorCode::invalid_argument, "--now applies only to rekey"});
   }
   const auto life = parse_duration(lasts);
-  if (!life.ok()) {
+  if (!life) {
     return fail("token", with_context("--for", life.error()));
   }
   Session session;
   const auto target = find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("token", target.error());
   }
   if (verb == "rekey") {
     return rotate_login_key(session, *target, at_once, options.output == "json");
   }
   const auto answer = ask_tokens(session, *target, words, *life, *only);
-  if (!answer.ok()) {
+  if (!answer) {
     return fail("token", answer.error());
   }
   if (options.output == "json") {

@@ -71,7 +71,7 @@ std::string outcome_of(const std::string& verb, const Json& groups, const std::s
 
 int list_users(Session& session, const Target& target, bool as_json) {
   const auto answer = ask_rights(session, target, "GET", "/synod/v1/rights");
-  if (!answer.ok()) {
+  if (!answer) {
     return fail("user", answer.error());
   }
   if (as_json) {
@@ -117,7 +117,7 @@ int user_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("user", target.error());
   }
   const bool as_json = options.output == "json";
@@ -133,7 +133,7 @@ int user_main(const std::vector<std::string>& arguments) {
   }
   if (const Status typed =
           has_password || sets ? add_passwords(session, *target, words[1], sets, &body) : Status();
-      !typed.ok()) {
+      !typed) {
     return fail("user", typed.error());
   }
   const std::string path = "/synod/v1/names";
@@ -141,7 +141,7 @@ int user_main(const std::vector<std::string>& arguments) {
   const auto answer = adds   ? ask_rights(session, *target, "POST", path, body)
                       : sets ? ask_rights(session, *target, "PUT", of_one + "/password", body)
                              : ask_rights(session, *target, "DELETE", of_one);
-  if (!answer.ok()) {
+  if (!answer) {
     return fail("user", answer.error());
   }
   if (as_json) {

@@ -76,15 +76,15 @@ bool is_live(const Json& task) {
 int end_task(Session& session, const Target& target, const std::string& which) {
   const Instant started = session.lane().now();
   auto view = read_cluster_view(session, target);
-  if (!view.ok()) {
+  if (!view) {
     return fail("kill", view.error());
   }
   const auto task = find_live(*view, which);
-  if (!task.ok()) {
+  if (!task) {
     return fail("kill", task.error(), "synod ps");
   }
   const auto answer = ask_for_end(session, target, *task);
-  if (!answer.ok()) {
+  if (!answer) {
     return fail("kill", answer.error());
   }
   if (answer->status / 100 != 2) {
@@ -92,7 +92,7 @@ int end_task(Session& session, const Target& target, const std::string& which) {
                             .value_or(Error{ErrorCode::refused, sentence_of(*answer)}));
   }
   const std::string id((*task)["id"].as_string());
-  while (view.ok() && find_live(*view, id).ok()) {
+  while (view && find_live(*view, id)) {
     if (session.lane().now() - started > gone_patience) {
       return fail("kill",
                   Error{ErrorCode::timed_out, id + " was told to stop and is still running"});
@@ -102,7 +102,7 @@ int end_task(Session& session, const Target& target, const std::string& which) {
     }
     view = read_cluster_view(session, target);
   }
-  if (!view.ok()) {
+  if (!view) {
     return fail("kill", view.error());
   }
   stdio::println(" {} killed   {}", id, span_in_words((session.lane().now() - started).millis()));

@@ -80,7 +80,7 @@ Result<Json> change_jobs(Session& session, const Target& target, const std::stri
                    call_services(session, target, std::move(request)));
   const auto answer = json::parse(response.body);
   if (response.status / 100 == 2) {
-    return answer.ok() ? *answer : Json();
+    return answer ? *answer : Json();
   }
   const ErrorCode code = response.status == 404       ? ErrorCode::not_found
                          : response.status == 409     ? ErrorCode::already_exists
@@ -94,13 +94,13 @@ Result<Json> put_job(Session& session, const Target& target, const std::string& 
   const std::string path = "/v0/scheduled-jobs";
   const std::string own = path + "/" + http::percent_encode(id) + "?keepPause=true";
   auto changed = change_jobs(session, target, "PUT", own, job);
-  if (changed.ok() || changed.error().code != ErrorCode::not_found) {
+  if (changed || changed.error().code != ErrorCode::not_found) {
     return changed;
   }
   auto created = change_jobs(session, target, "POST", path, job);
   // Somebody else, or a repetition of that request, may have come first.
-  return !created.ok() && created.error().code == ErrorCode::already_exists &&
-                 find_job(session, target, id).ok()
+  return !created && created.error().code == ErrorCode::already_exists &&
+                 find_job(session, target, id)
              ? change_jobs(session, target, "PUT", own, job)
              : created;
 }
@@ -122,7 +122,7 @@ Status enable_schedule(Session& session, const Target& target, const std::string
                                        http::percent_encode(schedule["id"].as_string()));
   const auto changed =
       change_jobs(session, target, "PUT", path, schedule.set("enabled", is_enabled));
-  return changed.ok() ? Status() : changed.error();
+  return changed ? Status() : changed.error();
 }
 
 const Json& newest_run(const Json& job) {
@@ -143,7 +143,7 @@ Launch last_launch(Session& session, const Target& target, const std::string& jo
   Launch last;
   std::int64_t created = -1;
   for (const char* list : {"failed", "succeeded", "runs"}) {
-    for (const Json& run : found.ok() ? (*found)[list].items() : Json::Array()) {
+    for (const Json& run : found ? (*found)[list].items() : Json::Array()) {
       const auto& tasks = run["tasks"].items();
       if (!tasks.empty() && run["created_ms"].as_int() > created) {
         created = run["created_ms"].as_int();

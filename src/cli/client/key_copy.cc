@@ -18,7 +18,7 @@ std::string key_copy_line(Session& session, const Target& target) {
     return "";
   }
   const auto secrets = ask_master(session, target, "/synod/v1/secrets");
-  if (!secrets.ok() || (*secrets)["secrets"].items().empty()) {
+  if (!secrets || (*secrets)["secrets"].items().empty()) {
     return "";
   }
   std::ofstream(told) << "`synod status` has asked for a copy of the key beside this file.\n";

@@ -24,7 +24,7 @@ Status open_to(Session& session, const Target& target, const std::string& local)
   const auto changed =
       ask_rights(session, target, "POST", std::string(local_rights_path) + "/state",
                  json::Value::object({{"state", "open"}, {"local", local}}));
-  return changed.ok() ? Status() : Status(changed.error());
+  return changed ? Status() : Status(changed.error());
 }
 
 std::string open_to_in_words(const std::string& local) {
@@ -37,7 +37,7 @@ std::string open_to_in_words(const std::string& local) {
 std::string open_line(Session& session, const Target& target) {
   const auto now = target.tls.empty() ? ask_rights(session, target, "GET", local_rights_path)
                                       : Result<json::Value>(json::Value());
-  const bool is_open = now.ok() && (*now)["state"].as_string() == "open" &&
+  const bool is_open = now && (*now)["state"].as_string() == "open" &&
                        (*now)["local"].as_string() == access::for_everyone;
   return is_open ? as_typed(
                        " open     every user of its machines has full access; restrict it to root "

@@ -26,8 +26,8 @@ std::uint64_t number_in_header(std::string_view text) {
 Error error_of_log(const http::Response& answer) {
   const auto json = json::parse(answer.body);
   // A master that cannot reach the agent says why in plain text.
-  const std::string words = json.ok() ? std::string((*json)["error"].as_string())
-                                      : std::string(text::trim(answer.body).substr(0, 300));
+  const std::string words = json ? std::string((*json)["error"].as_string())
+                                 : std::string(text::trim(answer.body).substr(0, 300));
   return Error{answer.status == 404   ? ErrorCode::not_found
                : answer.status == 403 ? ErrorCode::permission_denied
                                       : ErrorCode::unreachable,
@@ -73,19 +73,19 @@ Result<http::Response> AgentBook::get(const std::string& agent_id, const std::st
       !session_.proof().token.empty() || session_.tls().enabled() || ports::is_socket_path(master_);
   if (!may_be_denied && !by_master_.contains(agent_id)) {
     auto answer = session_.call(address->second, request, log_timeout);
-    if (answer.ok() && answer->status != 403) {
+    if (answer && answer->status != 403) {
       return answer;
     }
   }
   request.target = "/synod/v1/agents/" + agent_id + path;
   auto answer = session_.call(master_, std::move(request), log_timeout);
-  if (answer.ok() && answer->status < 500) {
+  if (answer && answer->status < 500) {
     by_master_.insert(agent_id);
     return answer;
   }
   addresses_.erase(address);  // it may be back elsewhere, or another master leads
   by_master_.erase(agent_id);
-  return answer.ok() ? Result<http::Response>(error_of_log(*answer)) : answer;
+  return answer ? Result<http::Response>(error_of_log(*answer)) : answer;
 }
 
 Result<LogTail::Piece> LogTail::read() {
@@ -137,8 +137,7 @@ Status LogTail::skip_to_last(std::uint64_t lines) {
   const auto read_raw = [this](std::uint64_t offset, std::uint64_t length) {
     const std::string range = fmt::format("&offset={}&length={}&format=raw", offset, length);
     auto answer = agents_.get(launch_.agent_id, log_path(launch_, stream_, range));
-    return answer.ok() && answer->status != 200 ? Result<http::Response>(error_of_log(*answer))
-                                                : answer;
+    return answer && answer->status != 200 ? Result<http::Response>(error_of_log(*answer)) : answer;
   };
   SYNOD_TRY_ASSIGN(const http::Response head, read_raw(0, 0));
   const std::uint64_t size = number_in_header(head.headers.get("x-synod-size"));
@@ -214,7 +213,7 @@ void LogTail::find_times() {
                   log_path(launch_, stream_,
                            fmt::format("&offset={}&length={}&times=true", *from, offset_ - *from)));
   const Json told =
-      answer.ok() ? json::parse(answer->body, {.size_bytes_max = 64 << 20}).value_or({}) : Json();
+      answer ? json::parse(answer->body, {.size_bytes_max = 64 << 20}).value_or({}) : Json();
   if (told["offset"].as_unsigned() != *from) {
     return;
   }
@@ -281,8 +280,8 @@ Launch newest_launch(const Json& app, const std::string& task) {
 std::string last_log_line(AgentBook& agents, const Launch& launch, const std::string& stream) {
   const auto answer = agents.get(
       launch.agent_id, log_path(launch, stream, fmt::format("&offset=-{}", last_line_bytes)));
-  const auto piece = answer.ok() ? json::parse(answer->body) : Result<Json>(answer.error());
-  if (!piece.ok()) {
+  const auto piece = answer ? json::parse(answer->body) : Result<Json>(answer.error());
+  if (!piece) {
     return "";
   }
   std::string text((*piece)["data"].as_string());
@@ -295,8 +294,8 @@ std::string last_log_line(AgentBook& agents, const Launch& launch, const std::st
 
 std::optional<int> exit_code_of(AgentBook& agents, const Launch& launch) {
   const auto answer = agents.get(launch.agent_id, log_path(launch, "stdout", "&length=0"));
-  const auto piece = answer.ok() ? json::parse(answer->body) : Result<Json>(answer.error());
-  const Json* code = piece.ok() ? piece->find("exit_code") : nullptr;
+  const auto piece = answer ? json::parse(answer->body) : Result<Json>(answer.error());
+  const Json* code = piece ? piece->find("exit_code") : nullptr;
   return code == nullptr ? std::nullopt : std::optional(static_cast<int>(code->as_int()));
 }
 

@@ -228,36 +228,35 @@ Result<Named> find_named(Session& session, const Target& target, const std::stri
   // Most names are those of apps and their instances, of which others need not be read.
   for (const std::string& app : {name, app_behind(name)}) {
     const auto one = app.empty() ? Result<Json>(Json()) : ask_services(session, target, app);
-    known.apps = one.ok() ? (*one)["apps"] : Json();
+    known.apps = one ? (*one)["apps"] : Json();
     auto found = find_named(known, typed);
-    if (found.ok()) {
+    if (found) {
       return found;
     }
-    if (!one.ok()) {
+    if (!one) {
       silent = one.error();
       break;
     }
   }
   const auto all = silent ? Result<Json>(*silent) : ask_services(session, target, "");
-  const auto jobs = all.ok() ? ask_jobs(session, target, "") : all;
+  const auto jobs = all ? ask_jobs(session, target, "") : all;
   const auto view = read_cluster_view(session, target);
-  known.apps = all.ok() ? (*all)["apps"] : Json();
-  known.jobs = jobs.ok() ? (*jobs)["jobs"] : Json();
-  known.tasks = view.ok() ? view->json["tasks"] : Json();
+  known.apps = all ? (*all)["apps"] : Json();
+  known.jobs = jobs ? (*jobs)["jobs"] : Json();
+  known.tasks = view ? view->json["tasks"] : Json();
   auto found = find_named(known, typed);
-  if (found.ok() || found.error().code != ErrorCode::not_found || (all.ok() && view.ok())) {
+  if (found || found.error().code != ErrorCode::not_found || (all && view)) {
     return found;
   }
-  return view.ok() ? all.error() : view.error();  // nobody knows whether there is one
+  return view ? all.error() : view.error();  // nobody knows whether there is one
 }
 
 Error with_nearest(Session& session, const Target& target, const std::string& typed, Error error) {
   if (error.code == ErrorCode::not_found) {
     const auto apps = ask_services(session, target, "");
-    const auto jobs = apps.ok() ? ask_jobs(session, target, "") : apps;
-    const Known known{apps.ok() ? (*apps)["apps"] : Json(), jobs.ok() ? (*jobs)["jobs"] : Json(),
-                      Json()};
-    error.message += find_named(known, typed).ok() ? "" : suggestion(plain_name(typed), known);
+    const auto jobs = apps ? ask_jobs(session, target, "") : apps;
+    const Known known{apps ? (*apps)["apps"] : Json(), jobs ? (*jobs)["jobs"] : Json(), Json()};
+    error.message += find_named(known, typed) ? "" : suggestion(plain_name(typed), known);
   }
   return error;
 }
@@ -265,7 +264,7 @@ Error with_nearest(Session& session, const Target& target, const std::string& ty
 Result<std::string, NoApp> name_of_app(Session& session, const Target& target,
                                        const std::string& command, const std::string& typed) {
   const auto named = find_named(session, target, typed);
-  if (!named.ok()) {
+  if (!named) {
     return NoApp{named.error(), "synod ps"};
   }
   const auto refused = [&](const std::string& why, const std::string& advice) {
@@ -299,13 +298,13 @@ std::vector<std::string> apps_in_namespace(Session& session, const Target& targe
       names.emplace_back(app["name"].as_string());
     }
   }
-  if (names.empty() || find_job(session, target, job_id_of(typed)).ok()) {
+  if (names.empty() || find_job(session, target, job_id_of(typed))) {
     return {};
   }
   http::Request request;
   request.target = "/synod/v1/ensembles";
   const auto response = call_services(session, target, std::move(request));
-  if (!response.ok()) {
+  if (!response) {
     return {};
   }
   const Json answer = json::parse(response->body).value_or({});
@@ -321,7 +320,7 @@ Result<std::vector<std::string>, NoApp> names_of_apps(Session& session, const Ta
                                                       const std::string& command,
                                                       const std::string& typed) {
   const auto name = name_of_app(session, target, command, typed);
-  if (name.ok()) {
+  if (name) {
     return std::vector{*name};
   }
   if (name.error().error.code != ErrorCode::unreachable) {

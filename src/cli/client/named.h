@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "platform/base/result.h"
 #include "platform/json/value.h"
 #include "server/session/session.h"
 
@@ -60,6 +61,11 @@ Error with_nearest(Session& session, const Target& target, const std::string& ty
 struct NoApp {
   Error error;
   std::string advice;
+
+  template <typename T>
+  operator Result<T, NoApp>(this NoApp self) {
+    return std::unexpected(std::move(self));
+  }
 };
 Result<std::string, NoApp> name_of_app(Session& session, const Target& target,
                                        const std::string& command, const std::string& typed);

@@ -27,7 +27,7 @@ Known known() {
 // "kind name app task", or the error's text.
 std::string read(const std::string& typed) {
   const auto found = find_named(known(), typed);
-  if (!found.ok()) {
+  if (!found) {
     return found.error().message;
   }
   constexpr const char* kinds[] = {"app", "job", "instance", "task"};

@@ -35,7 +35,7 @@ json::Value expiry_notices(Session& session, const Target& target) {
                                   zkclient::parse_connect_string(target.zk).value_or({}).tls};
   ports::Disk& disk = session.machine().disk();
   for (const std::string& path : own_zoo_configs(disk, target)) {
-    if (const auto config = read_zoo_config(disk, path); config.ok()) {
+    if (const auto config = read_zoo_config(disk, path); config) {
       used.push_back(coordinator::client_tls_of(*config));
       used.push_back(coordinator::peer_tls_of(*config).listen);
     }
@@ -67,9 +67,8 @@ json::Value snapshot_notices(Session& session, const Target& target) {
   json::Value notices = json::Value::array();
   for (const std::string& path : own_zoo_configs(disk, target)) {
     const auto config = read_zoo_config(disk, path);
-    if (config.ok() && config->admin_enabled && config->admin_port &&
-        config->admin_gives_snapshots && config->super_digest.empty() &&
-        config->auth.x509_super.empty()) {
+    if (config && config->admin_enabled && config->admin_port && config->admin_gives_snapshots &&
+        config->super_digest.empty() && config->auth.x509_super.empty()) {
       notices.push(json::Value::object(
           {{"id", "admin_snapshot"},
            {"text", "the admin server's snapshot needs a super user, and " + path + " names none"},
@@ -89,8 +88,7 @@ json::Value gather_notices(Session& session, const Target& target, const Cluster
   json::Value all = json::Value::array();
   std::set<std::string> known;
   const auto add = [&](const Result<json::Value>& answer) {
-    for (const json::Value& notice :
-         answer.ok() ? (*answer)["notices"].items() : json::Value::Array()) {
+    for (const json::Value& notice : answer ? (*answer)["notices"].items() : json::Value::Array()) {
       if (known.insert(json::to_string(notice)).second) {
         all.push(notice);
       }
@@ -103,7 +101,7 @@ json::Value gather_notices(Session& session, const Target& target, const Cluster
   }
   // One that does not stand for election is in no view. Joined machines have it at the usual port.
   for (const std::string& coordinator : target.coordinators) {
-    if (const auto at = ports::parse_host_port(coordinator, 0); at.ok() && target.joined) {
+    if (const auto at = ports::parse_host_port(coordinator, 0); at && target.joined) {
       masters.insert(ports::to_string(ports::HostPort{at->host, usual_master_port}));
     }
   }
@@ -112,7 +110,7 @@ json::Value gather_notices(Session& session, const Target& target, const Cluster
     add(session.get(master, notices_path, patience));
   }
   if (view.subscribed("synod-services")) {
-    if (const auto scheduler = leading_services(session, target); scheduler.ok()) {
+    if (const auto scheduler = leading_services(session, target); scheduler) {
       add(session.get(*scheduler, notices_path, Duration::millis(300)));
       add(session.get(*scheduler, "/synod/v1/certificates", Duration::millis(300)));
     }

@@ -12,9 +12,9 @@ json::Value with_backup_ages(Session& session, const Target& target, json::Value
   }
   const auto backups = ask_master(session, target, "/synod/v1/backups");
   // Only a cluster of `join --secure` has that route.
-  const bool is_known = backups.ok() || backups.error().code == ErrorCode::not_found;
+  const bool is_known = backups || backups.error().code == ErrorCode::not_found;
   std::map<std::string, json::Value> times;
-  for (const json::Value& app : backups.ok() ? (*backups)["apps"].items() : json::Value::Array()) {
+  for (const json::Value& app : backups ? (*backups)["apps"].items() : json::Value::Array()) {
     times[std::string(app["id"].as_string())] = app["last_backup_at_ms"];
   }
   json::Value rows = json::Value::array();

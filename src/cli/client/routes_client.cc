@@ -63,8 +63,7 @@ Result<json::Value> route_definition(Session& session, const Target& target,
 }
 
 int delete_route(Session& session, const Target& target, const std::string& typed) {
-  if (const auto done = change_jobs(session, target, "DELETE", path_of_route(typed), {});
-      !done.ok()) {
+  if (const auto done = change_jobs(session, target, "DELETE", path_of_route(typed), {}); !done) {
     return fail("kill", done.error(), "synod ingress routes");
   }
   stdio::println(" {} is deleted", typed);
@@ -99,7 +98,7 @@ int explain_url(Session& session, const Target& target, const std::string& url,
     path += "&header=" + http::percent_encode(header);
   }
   const auto found = change_jobs(session, target, "GET", path, {});
-  if (!found.ok()) {
+  if (!found) {
     return fail("explain", found.error(), "synod ingress routes");
   }
   as_json ? print_json(*found) : print_winning_rule(*found);

@@ -62,7 +62,7 @@ bool is_instance_of(std::string_view task, const std::string& app) {
 Result<bool> is_whole_name(Session& session, const Target& target, const std::string& name) {
   SYNOD_TRY_ASSIGN(const Json apps, ask_services(session, target, ""));
   SYNOD_TRY_ASSIGN(const Json jobs, ask_jobs(session, target, ""));
-  return find_named({apps["apps"], jobs["jobs"], Json()}, name).ok() ||
+  return find_named({apps["apps"], jobs["jobs"], Json()}, name) ||
          std::ranges::any_of(apps["apps"].items(), [&name](const Json& app) {
            const std::string own(app["name"].as_string());
            return is_instance_of(name, own) && name.find('.', own.size() + 1) == std::string::npos;
@@ -73,18 +73,18 @@ Result<bool> is_whole_name(Session& session, const Target& target, const std::st
 Result<Json> find_meant_task(Session& session, const Target& target, const ClusterView& view,
                              const std::string& typed, Living living) {
   auto exact = find_task(view, typed, living, Match::whole);
-  if (exact.ok() || exact.error().code != ErrorCode::not_found) {
+  if (exact || exact.error().code != ErrorCode::not_found) {
     return exact;
   }
   auto begun = find_task(view, typed, living, Match::beginning);
-  if (!begun.ok() && begun.error().code == ErrorCode::not_found) {
+  if (!begun && begun.error().code == ErrorCode::not_found) {
     return begun;
   }
   const Result<bool> is_whole = is_whole_name(session, target, plain_name(typed));
-  if (is_whole.ok()) {
+  if (is_whole) {
     return *is_whole ? exact : begun;
   }
-  const bool is_of_app = begun.ok() && (*begun)["framework"].as_string() == "synod-services";
+  const bool is_of_app = begun && (*begun)["framework"].as_string() == "synod-services";
   return is_of_app ? Result<Json>(is_whole.error()) : begun;
 }
 
@@ -145,13 +145,13 @@ Result<Json> find_task(Session& session, const Target& target, const std::string
   SYNOD_TRY_ASSIGN(ClusterView view, read_cluster_view(session, target));
   auto task = find_meant_task(session, target, view, typed, living);
   // The picture may still lack a new task, or have a replaced one beside it.
-  const bool may_be_stale = !task.ok() && (task.error().code == ErrorCode::not_found ||
-                                           task.error().code == ErrorCode::invalid_argument);
+  const bool may_be_stale = !task && (task.error().code == ErrorCode::not_found ||
+                                      task.error().code == ErrorCode::invalid_argument);
   if (may_be_stale && session.wait(picture_wait)) {
     SYNOD_TRY_ASSIGN(view, read_cluster_view(session, target));
     task = find_meant_task(session, target, view, typed, living);
   }
-  if (task.ok() || task.error().code != ErrorCode::not_found) {
+  if (task || task.error().code != ErrorCode::not_found) {
     return task;
   }
   if (const Launch run = last_launch(session, target, plain_name(typed))) {  // a job's
@@ -165,7 +165,7 @@ Result<Json> find_task(Session& session, const Target& target, const std::string
 
 Result<Json> find_any_task(Session& session, const Target& target, const std::string& typed) {
   auto task = find_task(session, target, typed, Living::only);
-  if (task.ok() || task.error().code != ErrorCode::invalid_argument) {
+  if (task || task.error().code != ErrorCode::invalid_argument) {
     return task;
   }
   Json::Array instances =
@@ -219,11 +219,11 @@ Result<TaskAgent> TaskAgent::reach(Session& session, const Target& target, const
   };
   const auto by_master = try_way(relaying_master(target, view), "/synod/v1/agents/" + id);
   // With rights on agents leave it to their masters who may ask them.
-  if (by_master.ok() || by_master.error().code == ErrorCode::permission_denied) {
+  if (by_master || by_master.error().code == ErrorCode::permission_denied) {
     return by_master;
   }
   auto straight = try_way(address, "");
-  if (straight.ok()) {
+  if (straight) {
     return straight;
   }
   if (by_master.error().code == ErrorCode::permission_denied) {

@@ -18,7 +18,7 @@ std::string task(const std::string& id, const std::string& name, const std::stri
 // The id that is meant, or the error's text.
 std::string found(const ClusterView& view, const std::string& typed, Living living = Living::only) {
   const auto one = find_task(view, typed, living);
-  return one.ok() ? std::string((*one)["id"].as_string()) : one.error().message;
+  return one ? std::string((*one)["id"].as_string()) : one.error().message;
 }
 
 TEST(FindTask, people_name_tasks_in_many_ways) {

@@ -30,7 +30,7 @@ constexpr std::uint16_t installed_agent_port = 5051;
 enum class Standing { silent, serves, does_not_serve };
 
 Standing standing_of(const WordQuestion* question) {
-  if (question == nullptr || !question->answer() || !question->answer()->ok()) {
+  if (question == nullptr || !question->answer() || !question->answer()->has_value()) {
     return Standing::silent;
   }
   auto lines = lines_of_mntr(**question->answer());
@@ -88,8 +88,8 @@ std::optional<std::string> quorum_trouble(Session& session, const Target& target
   std::vector<std::unique_ptr<WordQuestion>> questions;
   for (const std::string& server : target.coordinators) {
     const auto at = ports::parse_host_port(server, 2181);
-    questions.push_back(
-        at.ok() ? std::make_unique<WordQuestion>(session, *at, "mntr", quorum_patience) : nullptr);
+    questions.push_back(at ? std::make_unique<WordQuestion>(session, *at, "mntr", quorum_patience)
+                           : nullptr);
   }
   const std::size_t all = questions.size();
   const Instant deadline = session.lane().now() + quorum_patience;
@@ -147,7 +147,7 @@ std::string tasks_of_agents(Session& session, const Target& target) {
   for (const std::string& agent : agents) {
     const auto answer = session.get(agent, "/synod/v1/agent", agent_answer_patience);
     const std::string name = name_of(target, agent);
-    if (!answer.ok()) {
+    if (!answer) {
       const std::string found = tasks_by_processes(session, agent);
       if (found.empty() && answer.error().code == ErrorCode::permission_denied) {
         text += fmt::format(

@@ -56,9 +56,8 @@ Status check_coordinators(Session& session, const Target& target,
   }
   const bool is_synod = std::ranges::any_of(target.coordinators, [&](const std::string& server) {
     const auto at = ports::parse_host_port(server, 0);
-    return at.ok() &&
-           lines_of_mntr(ask_word(session, *at, "mntr", Duration::seconds(5)).value_or(""))
-               .contains("zk_synod_serving");
+    return at && lines_of_mntr(ask_word(session, *at, "mntr", Duration::seconds(5)).value_or(""))
+                     .contains("zk_synod_serving");
   });
   return is_synod ? Status()
                   : Error{ErrorCode::unsupported,
@@ -183,7 +182,7 @@ Status add_super_user(ports::Entropy& entropy, UpPlan* plan) {
 
 Status keep_adopted_layout(ports::Disk& disk, const Result<ClusterFile>& earlier,
                            UpOptions* options) {
-  if (!earlier.ok()) {
+  if (!earlier) {
     return {};
   }
   const std::string& directory = options->directory;

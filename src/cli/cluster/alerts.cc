@@ -36,8 +36,8 @@ int alerts_main(const std::vector<std::string>& arguments) {
       enables ? json::Value::object({{"url", words.back()}, {"delay_s", delay.seconds()}})
               : json::Value();
   const auto answer =
-      target.ok() ? ask_rights(session, *target, method, "/synod/v1/alerts", body) : target.error();
-  if (!answer.ok()) {
+      target ? ask_rights(session, *target, method, "/synod/v1/alerts", body) : target.error();
+  if (!answer) {
     return fail("alerts", answer.error());
   }
   const json::Value& status = *answer;

@@ -32,7 +32,7 @@ void examine_agent(Session& session, const ClusterView& view, const json::Value&
       session.get(view.master_leader(),
                   fmt::format("/synod/v1/agents/{}/synod/v1/node", agent["id"].as_string()));
   const std::int64_t after = session.lane().wall().millis;
-  if (!node.ok()) {
+  if (!node) {
     facts->unanswered.push_back(server.name + ": " + node.error().message);
     return;
   }
@@ -53,7 +53,7 @@ void examine_coordinator(Session& session, const Target& target, const json::Val
                          DoctorFacts* facts) {
   const std::string address(coordinator["address"].as_string());
   const auto at = ports::parse_host_port(address, 0);
-  if (!at.ok() || coordinator["state"].as_string() == "unreachable") {
+  if (!at || coordinator["state"].as_string() == "unreachable") {
     return;
   }
   ServerFacts server{"coordinator " + name_of(target, address)};
@@ -80,16 +80,16 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
   facts.masters_use_tls = session.tls().enabled();
   const auto zk = zkclient::parse_connect_string(target.zk);
   // With --master alone, they are asked as the master is.
-  if (!zk.ok() && facts.masters_use_tls) {
+  if (!zk && facts.masters_use_tls) {
     session.reach_coordinators_as("zk://localhost:2181?any_host=true&tls=" + target.tls);
   }
   for (const json::Value& coordinator : view.json["coordinators"].items()) {
     examine_coordinator(session, target, coordinator, &facts);
   }
   facts.coordinators_use_tls =
-      zk.ok() ? zk->tls.enabled() : facts.masters_use_tls && !facts.coordinators.empty();
-  facts.coordinators_unseen = !zk.ok() && facts.masters_use_tls && facts.coordinators.empty() &&
-                              !session.proof().by_certificate;
+      zk ? zk->tls.enabled() : facts.masters_use_tls && !facts.coordinators.empty();
+  facts.coordinators_unseen =
+      !zk && facts.masters_use_tls && facts.coordinators.empty() && !session.proof().by_certificate;
   if (facts.coordinators_unseen) {
     facts.unanswered.clear();
   }
@@ -98,7 +98,7 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
   }
   const auto ask = [&](const std::string& path) {
     auto answer = ask_master(session, target, path);
-    if (!answer.ok()) {
+    if (!answer) {
       facts.unanswered.push_back(path + ": " + answer.error().message);
     }
     return std::move(answer).value_or({});
@@ -113,7 +113,7 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
       view.subscribed("synod-services") ? all_ensembles(session, target) : json::Value();
   if (view.subscribed("synod-services")) {
     auto loss = ask_about_loss(session, target, "");
-    if (!loss.ok()) {
+    if (!loss) {
       facts.unanswered.push_back("the loss of a node: " + loss.error().message);
     }
     facts.loss = with_backup_ages(session, target, std::move(loss).value_or({}));
@@ -164,14 +164,14 @@ int doctor_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("doctor", target.error());
   }
   if (const auto trouble = quorum_trouble(session, *target)) {
     return fail("doctor", {ErrorCode::unreachable, *trouble}, "synod status");
   }
   const auto view = read_cluster_view(session, *target);
-  if (!view.ok()) {
+  if (!view) {
     return fail("doctor", view.error());
   }
   const std::vector<Finding> findings = diagnose(examine(session, *target, *view));

@@ -72,8 +72,8 @@ class EtcdProbe {
     const auto& urls = member["clientURLs"].items();
     const std::string url(urls.empty() ? "" : urls.front().as_string());
     const auto metrics = ask(url, "/metrics");
-    const bool serves = metrics.ok() && value_in(*metrics, "etcd_server_has_leader") == 1;
-    const char* state = !metrics.ok()                                       ? "unreachable"
+    const bool serves = metrics && value_in(*metrics, "etcd_server_has_leader") == 1;
+    const char* state = !metrics                                            ? "unreachable"
                         : !serves                                           ? "without a leader"
                         : value_in(*metrics, "etcd_server_is_leader") == 1  ? "the leader"
                         : value_in(*metrics, "etcd_server_is_learner") == 1 ? "a learner"
@@ -103,13 +103,12 @@ class EtcdProbe {
     request.method = request.body.empty() ? "GET" : "POST";
     request.target = path;
     Result<std::string> text = Error{ErrorCode::closed, "interrupted"};
-    const auto call =
-        client.request(parsed.endpoint, std::move(request), {.timeout = Duration::seconds(5)},
-                       [&](const Result<http::Response>& answer) {
-                         text = answer.ok() ? Result<std::string>(answer->body)
-                                            : with_context(url, answer.error());
-                         session_.machine().stop();
-                       });
+    const auto call = client.request(
+        parsed.endpoint, std::move(request), {.timeout = Duration::seconds(5)},
+        [&](const Result<http::Response>& answer) {
+          text = answer ? Result<std::string>(answer->body) : with_context(url, answer.error());
+          session_.machine().stop();
+        });
     session_.turn();
     return text;
   }
@@ -147,7 +146,7 @@ std::optional<int> report_etcd(const std::string& command, const TargetOptions& 
                          .inspect(url.empty()                            ? own_etcd_url(config)
                                   : url.find("://") == std::string::npos ? "http://" + url
                                                                          : url);
-  if (!found.ok()) {
+  if (!found) {
     return fail(command, found.error());
   }
   const json::Value& report = *found;

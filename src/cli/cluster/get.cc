@@ -29,7 +29,7 @@ Result<json::Value::Array> read_objects(Session& session, const Target& target,
       session, target, "GET",
       fmt::format("/synod/v1/objects/{}?selector={}", http::percent_encode(flags.words.front()),
                   http::percent_encode(flags.selector)));
-  if (!listed.ok()) {
+  if (!listed) {
     return listed.error();
   }
   json::Value::Array objects = (*listed)["objects"].items();
@@ -86,7 +86,7 @@ int watch_objects(Session& session, const Target& target, const GetFlags& flags,
     if (std::fflush(stdout) != 0 || !session.wait(Duration::seconds(1))) {
       return exit_success;
     }
-    if (auto next = read_objects(session, target, flags); next.ok()) {
+    if (auto next = read_objects(session, target, flags); next) {
       objects = *std::move(next);
     } else if (next.error().code == ErrorCode::permission_denied) {
       return fail("get", next.error());
@@ -119,8 +119,8 @@ int get_main(const std::vector<std::string>& arguments) {
   Session session;
   session.display_as(given.target.output);
   const auto target = find_target(session, given.target);
-  const auto objects = target.ok() ? read_objects(session, *target, given) : target.error();
-  if (!objects.ok()) {
+  const auto objects = target ? read_objects(session, *target, given) : target.error();
+  if (!objects) {
     return fail("get", objects.error());
   }
   if (given.watches) {

@@ -172,17 +172,17 @@ Result<TaskListing> list_tasks(Session& session, const Target& target,
                                const std::vector<std::string>& names) {
   SYNOD_TRY_ASSIGN(ClusterView view, read_cluster_view(session, target));
   const auto services = ask_services(session, target, "");
-  Json apps = services.ok() ? (*services)["apps"] : Json();
+  Json apps = services ? (*services)["apps"] : Json();
   if (!names.empty()) {
-    auto selected = services.ok() ? selected_apps(apps, names) : services;
-    if (!selected.ok()) {
+    auto selected = services ? selected_apps(apps, names) : services;
+    if (!selected) {
       return with_nearest(session, target, names.front(), selected.error());
     }
     apps = std::move(*selected);
     view.json.set("tasks", tasks_of_apps(apps, view));
   }
   return TaskListing{std::move(view), std::move(apps),
-                     services.ok() ? Status() : Status(services.error())};
+                     services ? Status() : Status(services.error())};
 }
 
 // The lines of the rows that are not among `known`, which it replaces, and of the tasks that are
@@ -222,8 +222,8 @@ int watch_tasks(Session& session, const Target& target, const std::vector<std::s
       return exit_success;
     }
     auto next = list_tasks(session, target, names);
-    const Status read = next.ok() ? next->scheduler : Status(next.error());
-    if (next.ok() && (read.ok() || !listed.scheduler.ok())) {
+    const Status read = next ? next->scheduler : Status(next.error());
+    if (next && (read || !listed.scheduler)) {
       listed = *std::move(next);
     } else if (read.error().code == ErrorCode::permission_denied ||
                read.error().code == ErrorCode::not_found) {
@@ -257,11 +257,11 @@ int ps_main(const std::vector<std::string>& arguments) {
   Session session;
   session.display_as(options.output);
   const auto target = find_target_of(session, options, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail("ps", target.error());
   }
   auto listed = list_tasks(session, *target, names);
-  if (!listed.ok()) {
+  if (!listed) {
     return fail("ps", listed.error());
   }
   if (watches) {
@@ -272,7 +272,7 @@ int ps_main(const std::vector<std::string>& arguments) {
     return exit_success;
   }
   stdio::print("{}", table(task_rows(listed->apps, listed->view)));
-  if (!listed->scheduler.ok()) {
+  if (!listed->scheduler) {
     stdio::println(stderr, "synod ps: the app scheduler does not respond: {}",
                    listed->scheduler.error().message);
   }

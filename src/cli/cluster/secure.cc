@@ -24,7 +24,7 @@ Status write_registry(const std::string& path, const UpPlan& plan, std::uint64_t
   std::ifstream before(path, std::ios::binary);
   const auto old =
       zkclient::parse_connect_string(std::string(std::istreambuf_iterator<char>(before), {}));
-  const std::string digest = old.ok() ? old->digest : fmt::format("synod:{:016x}", random);
+  const std::string digest = old ? old->digest : fmt::format("synod:{:016x}", random);
   const std::string fresh = path + ".new";
   std::error_code error;
   std::filesystem::remove(fresh, error);
@@ -36,14 +36,14 @@ Status write_registry(const std::string& path, const UpPlan& plan, std::uint64_t
 
 bool closes_registry(const Result<ClusterFile>& earlier, const UpOptions& options) {
   std::error_code none;
-  const bool is_new = !earlier.ok() && options.local != access::for_everyone;
+  const bool is_new = !earlier && options.local != access::for_everyone;
   return options.zk.empty() && options.masters > 0 &&
          (is_new || std::filesystem::exists(registry_file(options.directory), none));
 }
 
 Status settle_security(const Result<ClusterFile>& earlier, const std::string& directory,
                        bool* secure) {
-  if (!earlier.ok() || earlier->of_role("coordinator").empty()) {
+  if (!earlier || earlier->of_role("coordinator").empty()) {
     return {};
   }
   if (*secure && earlier->tls.empty()) {

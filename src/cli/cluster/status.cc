@@ -220,10 +220,10 @@ std::string coordinator_lines(Session& session, const Target& target) {
   for (const std::string& server : target.coordinators) {
     const auto at = ports::parse_host_port(server, 0);
     const auto answer =
-        at.ok() ? ask_word(session, *at, "mntr", word_patience) : Result<std::string>(at.error());
-    if (!answer.ok()) {
+        at ? ask_word(session, *at, "mntr", word_patience) : Result<std::string>(at.error());
+    if (!answer) {
       const bool failed_tls =
-          answer.error().code == ErrorCode::io && at.ok() && session.tls_towards(*at).enabled();
+          answer.error().code == ErrorCode::io && at && session.tls_towards(*at).enabled();
       text += failed_tls ? fmt::format("          {}: {}\n", name_of(target, server),
                                        answer.error().message)
                          : "";
@@ -248,7 +248,7 @@ void print_tls(Session& session, const Target& target) {
                    session.tls().certificate_path.empty() ? "the cluster's CA" : "your certificate",
                    short_path(target.tls));
     const auto zk = zkclient::parse_connect_string(target.zk);
-    if (zk.ok() && !zk->tls.enabled()) {
+    if (zk && !zk->tls.enabled()) {
       stdio::println(" open     the coordinators use plaintext and need no certificate");
     }
   }
@@ -316,7 +316,7 @@ int status_main(const std::vector<std::string>& arguments) {
   Session session;
   session.display_as(options.output);
   const auto target = find_target_or_socket(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("status", target.error());
   }
   const auto lost = path.empty() && options.output == "text"
@@ -327,7 +327,7 @@ int status_main(const std::vector<std::string>& arguments) {
     return *lost;
   }
   const auto view = read_cluster_view(session, *target);
-  if (!view.ok()) {
+  if (!view) {
     stdio::print(stderr, "{}", coordinator_lines(session, *target));
     return fail("status", view.error());
   }

@@ -94,7 +94,7 @@ std::vector<std::string> supervise_command(const UpFlags& up) {
 
 Status settle_access(const Result<ClusterFile>& earlier, UpOptions* options) {
   SYNOD_TRY(settle_security(earlier, options->directory, &options->secure));
-  const bool needs_users = !earlier.ok() && !options->secure && options->local != "everyone";
+  const bool needs_users = !earlier && !options->secure && options->local != "everyone";
   return needs_users ? check_local_users_are_known() : Status();
 }
 
@@ -104,7 +104,7 @@ Status check_ports(Session& session, const UpPlan& plan) {
     SYNOD_TRY_ASSIGN(const ports::HostPort at, ports::parse_host_port(process.address, 0));
     const auto listener = session.machine().network().listen(session.lane(), {at.host, at.port}, {},
                                                              [](std::unique_ptr<ports::Stream>) {});
-    if (!listener.ok()) {
+    if (!listener) {
       const std::string& why = listener.error().message;
       const bool taken = listener.error().code == ErrorCode::already_exists;
       if (taken && !is_listened_at(at.port)) {
@@ -128,7 +128,7 @@ Status check_ports(Session& session, const UpPlan& plan) {
 Status check_disk(const ports::Host& host, const std::string& directory) {
   constexpr std::uint64_t least_bytes = 32ULL << 20;
   const auto space = host.disk_space(directory);
-  if (space.ok() && space->available_bytes < least_bytes) {
+  if (space && space->available_bytes < least_bytes) {
     return Error{ErrorCode::full,
                  fmt::format("only {} KiB are free in {}; a cluster needs {} MiB to start",
                              space->available_bytes >> 10, directory, least_bytes >> 20)};
@@ -154,7 +154,7 @@ void tell_of_task_ports(const UpOptions& options, const UpPlan& plan) {
 // Only `join` gives an agent no name. A new cluster would take over its tasks and volumes.
 Status check_not_a_node(Session& session, const Result<ClusterFile>& earlier,
                         const std::string& directory) {
-  const ClusterProcess* agent = earlier.ok() ? earlier->find("a1") : nullptr;
+  const ClusterProcess* agent = earlier ? earlier->find("a1") : nullptr;
   const auto names_it = [](const std::string& word) { return word.starts_with("--attributes="); };
   if (agent == nullptr || std::ranges::any_of(agent->command, names_it) ||
       session.machine().processes().alive(earlier->supervisor)) {
@@ -169,7 +169,7 @@ Status check_not_a_node(Session& session, const Result<ClusterFile>& earlier,
 // An ensemble keeps its size: another number of voters would be another ensemble on old data.
 Status check_earlier(ports::Disk& disk, const UpPlan& plan) {
   const auto earlier = read_cluster_file(disk, plan.directory);
-  if (!earlier.ok()) {
+  if (!earlier) {
     return {};
   }
   std::size_t planned = 0;
@@ -222,7 +222,7 @@ Status adopt_running(const ClusterFile& file, const UpPlan& plan, UpOptions* opt
 // An agent that is left out takes its volumes with it, so only --agents lowers their number.
 void keep_earlier_agents(const Result<ClusterFile>& earlier, const Flags& flags,
                          UpOptions* options) {
-  if (earlier.ok() && options->masters > 0 && !flags.given().contains("agents")) {
+  if (earlier && options->masters > 0 && !flags.given().contains("agents")) {
     options->agents =
         std::max<std::int64_t>(options->agents, std::ssize(earlier->of_role("agent")));
   }
@@ -230,7 +230,7 @@ void keep_earlier_agents(const Result<ClusterFile>& earlier, const Flags& flags,
 
 // A new cluster that is not the machine's usual one; later as it was made.
 bool has_own_addresses(const Result<ClusterFile>& earlier, std::int64_t base_port) {
-  if (!earlier.ok()) {
+  if (!earlier) {
     return base_port != 0;
   }
   const ClusterProcess* agent = earlier->find("a1");
@@ -337,7 +337,7 @@ std::string found_by_agents(Session& session, const Target& target) {
   std::string text;
   for (const std::string& address : addresses_of(target, "agent")) {
     const auto agent = session.get(address, "/synod/v1/agent", patience);
-    if (!agent.ok()) {
+    if (!agent) {
       continue;
     }
     const std::string runtime((*agent)["runtime"].as_string());
@@ -448,14 +448,13 @@ Result<ClusterView> wait_ready(Session& session, const UpFlags& up, ports::Proce
   std::string lacks = "everything";
   while (!deadline.has_passed()) {
     auto target = find_target(session, by_directory);
-    if (target.ok() && target->file->supervisor == supervisor) {
+    if (target && target->file->supervisor == supervisor) {
       target->patient = false;  // this loop is the patience
       auto view = read_cluster_view(session, *target);
-      if (!view.ok() && view.error().code == ErrorCode::permission_denied) {
+      if (!view && view.error().code == ErrorCode::permission_denied) {
         return ClusterView();  // a master that judges knows its cluster
       }
-      lacks =
-          view.ok() ? missing(session.machine().disk(), *view, up.options) : view.error().message;
+      lacks = view ? missing(session.machine().disk(), *view, up.options) : view.error().message;
       if (lacks.empty()) {
         return view;
       }
@@ -514,7 +513,7 @@ void tell_last_errors(const std::string& directory) {
 int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Instant started,
           bool found) {
   const auto view = wait_ready(session, up, supervisor);
-  if (!view.ok()) {
+  if (!view) {
     const int code = fail("up", view.error());
     tell_last_errors(up.options.directory);
     return code;
@@ -522,13 +521,13 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
   TargetOptions by_directory;
   by_directory.directory = up.options.directory;
   const auto target = find_target(session, by_directory);
-  if (!target.ok()) {
+  if (!target) {
     return fail("up", target.error());
   }
   set_typed_flags(flags_to_find(up.options.directory));
   // A cluster that was there before keeps what it was told then, unless this asks for another.
   if (!up.options.local.empty() && up.options.masters > 0) {
-    if (const Status open = open_to(session, *target, up.options.local); !open.ok()) {
+    if (const Status open = open_to(session, *target, up.options.local); !open) {
       return fail("up", open.error());
     }
   }
@@ -557,8 +556,8 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
 }
 
 void warn_of_second_cluster(ports::Disk& disk, const Flags& flags, const std::string& directory) {
-  if (!flags.given().contains("dir") && !read_cluster_file(disk, directory).ok() &&
-      read_cluster_file(disk, machine_cluster_directory()).ok()) {
+  if (!flags.given().contains("dir") && !read_cluster_file(disk, directory) &&
+      read_cluster_file(disk, machine_cluster_directory())) {
     stdio::println(stderr,
                    " warning: this is a second cluster, without the projects and volumes of {}. "
                    "Commands use it from here until you delete {}",
@@ -580,7 +579,7 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
   }
   up.options.directory = absolute_path(up.options.directory);
   set_typed_flags(flags_to_find(up.options.directory));
-  if (const Status settled = settle_counts(&up.options); !settled.ok()) {
+  if (const Status settled = settle_counts(&up.options); !settled) {
     return fail("up", settled.error(), "synod up --help");
   }
   Session session;
@@ -588,18 +587,17 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
   ports::Disk& disk = session.machine().disk();
   const auto earlier = read_cluster_file(disk, up.options.directory);
   const Status own = check_not_a_node(session, earlier, up.options.directory);
-  if (const Status settled = own.ok() ? settle_access(earlier, &up.options) : own; !settled.ok()) {
+  if (const Status settled = own ? settle_access(earlier, &up.options) : own; !settled) {
     return fail("up", settled.error());
   }
   warn_of_second_cluster(disk, flags, up.options.directory);
-  if (earlier.ok() && up.options.base_port == 0) {
+  if (earlier && up.options.base_port == 0) {
     up.options.base_port = base_port_of(*earlier);
   }
-  if (const Status prepared = workload.prepare(session, flags, !earlier.ok(), &up.options);
-      !prepared.ok()) {
+  if (const Status prepared = workload.prepare(session, flags, !earlier, &up.options); !prepared) {
     return fail("up", prepared.error());
   }
-  if (const Status kept = keep_adopted_layout(disk, earlier, &up.options); !kept.ok()) {
+  if (const Status kept = keep_adopted_layout(disk, earlier, &up.options); !kept) {
     return fail("up", kept.error());
   }
   keep_earlier_agents(earlier, flags, &up.options);
@@ -607,11 +605,11 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
   up.options.outgoing = outgoing_ports();
   up.options.closes_registry = closes_registry(earlier, up.options);
   const auto plan = plan_up(up.options, own_path(), session.machine().host());
-  if (!plan.ok()) {
+  if (!plan) {
     return fail("up", plan.error(), "synod up --help");
   }
-  if (earlier.ok() && session.machine().processes().alive(earlier->supervisor)) {
-    if (const Status same = adopt_running(*earlier, *plan, &up.options); !same.ok()) {
+  if (earlier && session.machine().processes().alive(earlier->supervisor)) {
+    if (const Status same = adopt_running(*earlier, *plan, &up.options); !same) {
       return fail("up", same.error(), "synod down");
     }
     stdio::println(" already running in {}", short_path(up.options.directory));
@@ -619,21 +617,21 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
   }
   // Servers that outlived a killed supervisor make way; tasks run on and are found again.
   end_servers(session, up.options.directory);
-  if (const Status ok = check_earlier(disk, *plan); !ok.ok()) {
+  if (const Status ok = check_earlier(disk, *plan); !ok) {
     return fail("up", ok.error());
   }
-  if (const Status free = check_ports(session, *plan); !free.ok()) {
+  if (const Status free = check_ports(session, *plan); !free) {
     return fail("up", free.error(), "synod up --base-port P, or stop what listens there");
   }
-  if (const Status written = write_files(session, up.options, *plan); !written.ok()) {
+  if (const Status written = write_files(session, up.options, *plan); !written) {
     return fail("up", written.error());
   }
-  if (const Status room = check_disk(session.machine().host(), plan->directory); !room.ok()) {
+  if (const Status room = check_disk(session.machine().host(), plan->directory); !room) {
     return fail("up", room.error(), "synod up --dir DIRECTORY");
   }
   tell_of_task_ports(up.options, *plan);
   const auto supervisor = start_supervisor(session, up);
-  if (!supervisor.ok()) {
+  if (!supervisor) {
     return fail("up", supervisor.error());
   }
   return ready(session, up, *supervisor, started, false);
@@ -651,7 +649,7 @@ int supervise_main(const std::vector<std::string>& arguments) {
   up.options.outgoing = outgoing_ports();
   up.options.closes_registry = std::filesystem::exists(registry_file(up.options.directory));
   const auto plan = plan_up(up.options, own_path(), machine.host());
-  if (!plan.ok()) {
+  if (!plan) {
     return fail("supervise", plan.error());
   }
   SupervisorOptions options;
@@ -663,7 +661,7 @@ int supervise_main(const std::vector<std::string>& arguments) {
     return name.starts_with("MESOS_") || name.starts_with("LIBPROCESS_") || name == "SYNOD_TLS";
   });
   Supervisor supervisor(machine.main_lane(), machine.processes(), machine.disk(), *plan, options);
-  if (const Status started = supervisor.start(); !started.ok()) {
+  if (const Status started = supervisor.start(); !started) {
     machine.log().error("up", "{}", started.error().message);
   }
   machine.run();

@@ -137,7 +137,7 @@ int compose_main(const std::vector<std::string>& arguments) {
   call.project.services.assign(words.begin() + 1, words.end());
   call.warns_of_other_groups = name != "up";  // which looks for the project before it exists
   const Result<int> exit = verb->run(call);
-  if (!exit.ok()) {
+  if (!exit) {
     static_cast<void>(fail("compose", exit.error()));
     return exit_failed;
   }

@@ -38,7 +38,7 @@ Json written_scalar(const compose::Node& node, Form form) {
       return number % 1000 == 0 ? fmt::format("{}s", number / 1000) : fmt::format("{}ms", number);
     case Form::opaque:
       // Its type is not known, but a plain true or 5 should not become text.
-      if (const auto plain = json::parse(node.text); node.is_plain && plain.ok()) {
+      if (const auto plain = json::parse(node.text); node.is_plain && plain) {
         return *plain;
       }
       [[fallthrough]];

@@ -197,7 +197,7 @@ class Copier {
     SYNOD_TRY_ASSIGN(const Target target, find_target(session, call_.cluster));
     SYNOD_TRY_ASSIGN(const json::Value task, find_any_task(session, target, task_));
     const auto agent = TaskAgent::reach(session, target, task);
-    return agent.ok() || agent.error().code != ErrorCode::unreachable
+    return agent || agent.error().code != ErrorCode::unreachable
                ? Status()
                : with_context("the task's node does not answer", agent.error());
   }
@@ -267,9 +267,9 @@ class CopyVerb final : public ComposeVerb {
     SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
     const auto services = project.chosen(call.project.services);
     auto running = running_containers(session, project, call.project.services[0], index_);
-    if (running.ok() || running.error().code != ErrorCode::not_found || services.empty() ||
+    if (running || running.error().code != ErrorCode::not_found || services.empty() ||
         compose::layer_of(services[0].definition).empty() ||
-        !ask_scheduler(session, project.target, "GET", "/synod/v1/projects").ok()) {
+        !ask_scheduler(session, project.target, "GET", "/synod/v1/projects")) {
       return running;
     }
     SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, project.target, services[0].app));

@@ -24,7 +24,7 @@ std::int64_t creation_time_ms(Session& session, const Target& target,
     const std::string time(version.as_string());
     const auto app = ask_scheduler(session, target, "GET", route + "/" + time);
     const auto at = text::parse_utc(time);
-    if (!app.ok() || !at || compose::layer_of(*app) != compose::layer_of(service.definition)) {
+    if (!app || !at || compose::layer_of(*app) != compose::layer_of(service.definition)) {
       break;
     }
     since_ms = at->millis;
@@ -67,7 +67,7 @@ std::map<Launch, std::string> earlier_runs(Session& session, const Target& targe
   std::map<std::string, int> counts;
   for (const std::string& agent : agents_of_app(app)) {
     const auto answer = agents.get(agent, "/synod/v1/runs?task=" + http::percent_encode(prefix));
-    const json::Value runs = answer.ok() ? json::parse(answer->body).value_or({}) : json::Value();
+    const json::Value runs = answer ? json::parse(answer->body).value_or({}) : json::Value();
     for (const json::Value& run : runs.items()) {
       const std::string task(run["task"].as_string());
       std::string instance = task.substr(0, task.rfind('.'));

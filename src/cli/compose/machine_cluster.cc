@@ -29,7 +29,7 @@ class NoWorkload final : public UpWorkload {
 bool is_missing(const TargetOptions& options) {
   Session session;
   const auto target = find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return target.error().code == ErrorCode::not_found && !has_units(session.machine().disk());
   }
   return target->directory == machine_cluster_directory() && target->file &&

@@ -101,7 +101,7 @@ void add_start(Session& session, const DeployedProject& project, const DeployedS
   if (!restarts && !has_ended(session, project.target, service.definition)) {
     return;
   }
-  if (const auto edits = refresh_mounted_files(session, project, service); edits.ok()) {
+  if (const auto edits = refresh_mounted_files(session, project, service); edits) {
     request->changes.set("/" + service.app, *edits);
   } else {
     stdio::println(stderr, " warning: {} keeps its configs and secrets: {}", service.service,

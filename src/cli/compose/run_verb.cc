@@ -58,7 +58,7 @@ class RunVerb final : public ComposeVerb {
     }
     const std::string app = open.group + "/" + compose::id_of(name);
     Result<int> exit = start(call, open, extended, name);
-    if (detaches_ && exit.ok() && *exit == exit_success) {
+    if (detaches_ && exit && *exit == exit_success) {
       stdio::println("{}", app.substr(1));
       return exit;
     }

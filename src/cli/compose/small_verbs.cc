@@ -105,7 +105,7 @@ class PushVerb final : public ComposeVerb {
           (!named.empty() && !chosen.contains(service.key))) {
         continue;
       }
-      if (const Status pushed = push_image(session, open, service, is_quiet_); !pushed.ok()) {
+      if (const Status pushed = push_image(session, open, service, is_quiet_); !pushed) {
         SYNOD_TRY(ignores_failures_ && !session.interrupted() ? Status() : pushed);
         stdio::println(stderr, " warning: {}", pushed.error().message);
       }

@@ -106,7 +106,7 @@ class UpVerb final : public ComposeVerb {
       return exit;
     }
     SYNOD_TRY_ASSIGN(const int stopped, stop_services(call));
-    return exit.ok() && stopped != exit_success && (*exit == exit_success || !has_container_exit_)
+    return exit && stopped != exit_success && (*exit == exit_success || !has_container_exit_)
                ? Result<int>(stopped)
                : exit;
   }
@@ -189,7 +189,7 @@ class UpVerb final : public ComposeVerb {
     attaching.meanwhile = [&] {
       if (stream != nullptr) {
         stream->poll();
-      } else if (const auto project = find_deployed_project(session, call); project.ok()) {
+      } else if (const auto project = find_deployed_project(session, call); project) {
         const std::vector<DeployedService> attached = project->chosen(open.flags.services);
         stream = attach_to(session, target, attached, known, logs_of(attached));
       }
@@ -248,7 +248,7 @@ class UpVerb final : public ComposeVerb {
         ask_scheduler(session, project.target, "GET", "/synod/v1/deployments/" + deployment_)
             .value_or({});
     const auto seen = watch.look(attached, may_succeed(project.open));
-    if (!seen.ok()) {
+    if (!seen) {
       const bool is_gone = seen.error().code == ErrorCode::not_found;
       return is_gone ? std::optional<Result<int>>(seen.error()) : std::nullopt;
     }
@@ -262,7 +262,7 @@ class UpVerb final : public ComposeVerb {
           fmt::format("{}: {}", deployment["app"].as_string(), deployment["message"].as_string())});
     }
     const auto own = exit_service_.empty() ? seen : watch.look(project.chosen({exit_service_}));
-    if (own.ok() && (own->exit || exit_service_.empty())) {
+    if (own && (own->exit || exit_service_.empty())) {
       return Result<int>(own->exit.value_or(exit_success));
     }
     // Tests that are cut short have not passed, however they answer the signal.

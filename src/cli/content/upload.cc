@@ -113,7 +113,7 @@ Status Upload::read(const std::function<Status(const std::string&, ByteView)>& t
 
 Status Upload::scan() {
   const Status scanned = read([](const std::string&, ByteView) { return Status(); });
-  return scanned.ok() ? scanned : with_context(name_, scanned.error());
+  return scanned ? scanned : with_context(name_, scanned.error());
 }
 
 // Outlasts a change of leader, and the loss of a node, in whose place the scheduler takes another.
@@ -126,13 +126,13 @@ Result<json::Value> put_content(Session& session, const Target& target, const st
   request.body = body;
   for (const Instant end = session.lane().now() + upload_patience;;) {
     const auto answer = call_services(session, target, request, Duration::seconds(60));
-    if (answer.ok() && answer->status == 200) {
+    if (answer && answer->status == 200) {
       return json::parse(answer->body, {.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX});
     }
-    const bool may_pass = answer.ok() ? answer->status == 409 || answer->status == 429
-                                      : answer.error().code == ErrorCode::unreachable;
+    const bool may_pass = answer ? answer->status == 409 || answer->status == 429
+                                 : answer.error().code == ErrorCode::unreachable;
     if (!may_pass || session.lane().now() >= end || !session.wait(Duration::millis(300))) {
-      return answer.ok() ? Error{ErrorCode::refused, message_of(*answer)} : answer.error();
+      return answer ? Error{ErrorCode::refused, message_of(*answer)} : answer.error();
     }
   }
 }
@@ -163,10 +163,10 @@ Status Upload::send_chunks(const Target& target, const json::Value& missing) {
 
 Status Upload::send(const Target& target) {
   Status status;
-  for (int round = 0; round < upload_rounds_max && status.ok(); ++round) {
+  for (int round = 0; round < upload_rounds_max && status; ++round) {
     const auto answer =
         put_content(session_, target, group_, object().digest, content::to_text(index_));
-    if (answer.ok() && (*answer)["missing"].items().empty()) {
+    if (answer && (*answer)["missing"].items().empty()) {
       if (const std::int64_t copies = (*answer)["copies"].as_int(); sent_ != 0) {
         stdio::println(stderr, " uploaded {}: {}, stored on {} node{}", name_, megabytes(sent_),
                        copies, copies == 1 ? "" : "s");
@@ -174,11 +174,10 @@ Status Upload::send(const Target& target) {
       sent_ = 0;
       return {};
     }
-    status = answer.ok() ? send_chunks(target, (*answer)["missing"]) : answer.error();
+    status = answer ? send_chunks(target, (*answer)["missing"]) : answer.error();
   }
-  return with_context(
-      name_ + " was not uploaded",
-      status.ok() ? Error{ErrorCode::io, "its nodes keep failing"} : status.error());
+  return with_context(name_ + " was not uploaded",
+                      status ? Error{ErrorCode::io, "its nodes keep failing"} : status.error());
 }
 
 Result<std::string> upload_image(Session& session, const Target& target, const std::string& group,

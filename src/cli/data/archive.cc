@@ -156,10 +156,10 @@ Result<Copied> copy_into_archive(ports::Disk& disk, const coordinator::DataPlace
 Result<std::optional<ArchiveManifest>> read_manifest(ports::Disk& disk,
                                                      const std::string& archive) {
   const auto text = ports::read_file(disk, archive + manifest_name, manifest_size_bytes_max);
-  if (!text.ok() && text.error().code == ErrorCode::not_found) {
+  if (!text && text.error().code == ErrorCode::not_found) {
     return std::optional<ArchiveManifest>{};
   }
-  SYNOD_TRY(text.ok() ? Status() : Status(text.error()));
+  SYNOD_TRY(text ? Status() : Status(text.error()));
   SYNOD_TRY_ASSIGN(const Json json, json::parse(*text));
   if (json["format"].as_int() != archive_format) {
     return Error{ErrorCode::unsupported, archive + manifest_name + " has an unsupported format"};

@@ -73,7 +73,7 @@ Result<std::optional<Zxid>> ask_applied(Session& session, const coordinator::Zoo
     SYNOD_TRY(show_own_certificate(session, coordinator::client_tls_of(config), password));
   }
   const auto answer = ask_word(session, at, "mntr", word_timeout);
-  if (!answer.ok()) {
+  if (!answer) {
     return std::optional<Zxid>{};
   }
   const auto lines = lines_of_mntr(*answer);
@@ -105,7 +105,7 @@ Result<BackupEnd> ask_backup_end(Session& session, const coordinator::ZooConfig&
     return end;
   }
   const auto lock = session.machine().disk().lock(config.data_log_dir + "/log");
-  if (!lock.ok() && lock.error().code == ErrorCode::busy) {
+  if (!lock && lock.error().code == ErrorCode::busy) {
     return Error{ErrorCode::unreachable,
                  "the server runs, but does not answer at its client port, so acknowledged writes "
                  "could be missing. Try again, or stop it to back up what it has"};
@@ -128,10 +128,10 @@ Result<coordinator::Replayed> gather(Session& session, const coordinator::DataPl
   for (int attempt = 1;; ++attempt) {
     const bool last_attempt = attempt >= copies_max;
     Result<Copied> done = copy_into_archive(disk, from, archive, before);
-    if (!done.ok() && (done.error().code != ErrorCode::not_found || last_attempt)) {
+    if (!done && (done.error().code != ErrorCode::not_found || last_attempt)) {
       return done.error();
     }
-    if (done.ok()) {
+    if (done) {
       copied = std::move(done).value();
       coordinator::ReplayLimit limit;
       limit.reached = end.zxid;
@@ -239,7 +239,7 @@ Result<coordinator::ReplayLimit> limit_of(const RestoreFlags& flags,
 std::string say_next_moment(ports::Disk& disk, const std::string& archive, Slot behind) {
   const coordinator::DataPlace place = place_of_archive(archive);
   const auto names = disk.list(place.snapshots);
-  for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
+  for (const std::string& name : names ? *names : std::vector<std::string>()) {
     const std::optional<Slot> slot = storage::snapshot_slot(name);
     if (!slot.has_value() || *slot < behind) {
       continue;
@@ -247,7 +247,7 @@ std::string say_next_moment(ports::Disk& disk, const std::string& archive, Slot 
     coordinator::ReplayLimit limit;
     limit.slot = slot;
     const auto next = coordinator::replay(disk, place, limit);
-    if (next.ok() && next->slot == *slot) {
+    if (next && next->slot == *slot) {
       return "; it is complete from zxid " + zxid_text(next->state.last_zxid()) + " on";
     }
   }
@@ -297,7 +297,7 @@ Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
   }
   const bool whole = flags.zxid.empty() && flags.time.empty();
   auto found = coordinator::replay(disk, place_of_archive(flags.from), limit);
-  if (!found.ok() && found.error().code == ErrorCode::not_found && !whole) {
+  if (!found && found.error().code == ErrorCode::not_found && !whole) {
     return Error{ErrorCode::not_found, "the backup does not go back that far" +
                                            say_next_moment(disk, flags.from, Slot())};
   }
@@ -340,7 +340,7 @@ Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
 }
 
 int say_outcome(const char* command, const Result<int>& done) {
-  if (!done.ok()) {
+  if (!done) {
     stdio::println(stderr, "synod {}: {}", command, done.error().message);
     return done.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
   }

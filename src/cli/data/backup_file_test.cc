@@ -56,14 +56,14 @@ TEST(BackupFile, EveryChangeIsNoticed) {
   const Bytes file = p[0] + p[1] + p[2] + p[3];
   for (std::size_t at = 0; at < file.size(); ++at) {
     EXPECT_EQ(decoded_backup(file, cheap_backup_key, at + 1).value_or({}), sample_records);
-    EXPECT_FALSE(decoded_backup(file.substr(0, at), cheap_backup_key, 64).ok()) << at;
+    EXPECT_FALSE(decoded_backup(file.substr(0, at), cheap_backup_key, 64)) << at;
     Bytes changed = file;
     changed[at] = static_cast<char>(changed[at] ^ 1);
-    EXPECT_FALSE(decoded_backup(changed, cheap_backup_key, 64).ok()) << at;
+    EXPECT_FALSE(decoded_backup(changed, cheap_backup_key, 64)) << at;
   }
   for (const Bytes& other :
        {p[0] + p[2] + p[1] + p[3], p[0] + p[1] + p[3], file + p[3], file + "x"}) {
-    EXPECT_FALSE(decoded_backup(other, cheap_backup_key, 64).ok());
+    EXPECT_FALSE(decoded_backup(other, cheap_backup_key, 64));
   }
 }
 
@@ -72,7 +72,7 @@ TEST(VolumeFile, HeadersHoldSizesBeyondEightGibibytes) {
     Bytes header = tar_header("volume-1.tar", size, 1'700'000'000);
     EXPECT_EQ(parse_tar_header(header).value_or({}), std::pair(std::string("volume-1.tar"), size));
     header[0] = 'w';
-    EXPECT_FALSE(parse_tar_header(header).ok());
+    EXPECT_FALSE(parse_tar_header(header));
   }
 }
 

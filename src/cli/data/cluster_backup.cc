@@ -60,7 +60,7 @@ std::string backup_variable(const char* name) {
 std::vector<std::string> local_zoo_configs(ports::Disk& disk, const std::string& directory) {
   std::vector<std::string> paths;
   const auto file = read_cluster_file(disk, directory);
-  if (!directory.empty() && file.ok()) {
+  if (!directory.empty() && file) {
     for (const ClusterProcess* process : file->of_role("coordinator")) {
       paths.push_back(directory + "/" + process->id + "/zoo.cfg");
     }
@@ -84,16 +84,16 @@ Result<znode::State> state_after_start(Session& session, const std::string& conf
   for (int attempt = 0; attempt < attempts; ++attempt) {
     auto replayed = coordinator::replay(disk, place, limit);
     const znode::Node* start =
-        replayed.ok()
+        replayed
             ? replayed->state.tree().find(path + rights::records_path + "/" + backup_start_node)
             : nullptr;
     if (start != nullptr && start->mzxid >= limit.reached->value() &&
         stored_cluster(replayed->state, path).is_open_to(std::string(order["login"].as_string()))) {
       return std::move(replayed->state);
     }
-    last = replayed.ok() ? Error{ErrorCode::not_found,
-                                 "the coordinator of " + config_path + " lacks the latest writes"}
-                         : replayed.error();
+    last = replayed ? Error{ErrorCode::not_found,
+                            "the coordinator of " + config_path + " lacks the latest writes"}
+                    : replayed.error();
     if (!session.wait(Duration::millis(200))) {
       break;
     }
@@ -105,10 +105,10 @@ Result<json::Value> manifest_of(Session& session, const znode::State& state,
                                 const json::Value& order, const std::string& directory) {
   const std::string key_file(order["secrets_key"].as_string());
   const auto keys = read_secrets_key(key_file);
-  if (!keys.ok() && keys.error().code != ErrorCode::not_found) {
+  if (!keys && keys.error().code != ErrorCode::not_found) {
     return keys.error();
   }
-  const access::SecretKeys all = keys.ok() ? *keys : access::SecretKeys();
+  const access::SecretKeys all = keys ? *keys : access::SecretKeys();
   std::set<std::string> missing =
       stored_cluster(state, std::string(order["path"].as_string())).key_ids;
   for (const Bytes& key : all) {
@@ -131,11 +131,11 @@ Status write_local_backup(Session& session, const json::Value& order, const std:
                           const ByteSink& sink) {
   Result<znode::State> state = Error{ErrorCode::not_found, "this machine has no coordinator"};
   for (const std::string& config : local_zoo_configs(session.machine().disk(), directory)) {
-    if (!state.ok()) {
+    if (!state) {
       state = state_after_start(session, config, order);
     }
   }
-  if (!state.ok()) {
+  if (!state) {
     return state.error();
   }
   SYNOD_TRY_ASSIGN(const json::Value manifest, manifest_of(session, *state, order, directory));
@@ -162,8 +162,8 @@ int serve_backup_order(const std::string& order) {
         const bool written = print_verbatim(stdout, bytes);
         return written ? Status() : Error{ErrorCode::io, "the master has stopped reading"};
       });
-  stdio::print(stderr, "{}", done.ok() ? "" : done.error().message.c_str());
-  return done.ok() ? exit_success : exit_failed;
+  stdio::print(stderr, "{}", done ? "" : done.error().message.c_str());
+  return done ? exit_success : exit_failed;
 }
 
 // ---- on any machine
@@ -226,8 +226,8 @@ class ClusterBackup {
     }
     password_place_ = "the password of the cluster state, or of the super user that it is made of";
     zkclient::ConnectString named = zk_;
-    return take_login(&named).ok() && !named.digest.empty() ? std::vector{named.digest}
-                                                            : std::vector<std::string>();
+    return take_login(&named) && !named.digest.empty() ? std::vector{named.digest}
+                                                       : std::vector<std::string>();
   }
 
   Status log_in() {
@@ -240,9 +240,9 @@ class ClusterBackup {
     for (const std::string& login : logins) {
       login_ = login;
       const auto zxid = write_node(backup_start_node, R"({"format":1})");
-      if (zxid.ok() || zxid.error().code != ErrorCode::permission_denied) {
-        zxid_ = zxid.ok() ? *zxid : 0;
-        return zxid.ok() ? Status() : zxid.error();
+      if (zxid || zxid.error().code != ErrorCode::permission_denied) {
+        zxid_ = zxid ? *zxid : 0;
+        return zxid ? Status() : zxid.error();
       }
     }
     return Error{ErrorCode::permission_denied,
@@ -256,7 +256,7 @@ class ClusterBackup {
   Status check_login(ZkConnection& connection) const {
     const auto acl = std::make_shared<std::optional<zkwire::AclList>>();
     connection.client().get_acl(zk_.path + rights::records_path, [acl](const auto& answer) {
-      *acl = answer.ok() ? answer->first : zkwire::AclList();
+      *acl = answer ? answer->first : zkwire::AclList();
     });
     connection.turn_until([&] { return acl->has_value(); }, backup_write_patience);
     std::set<std::string> logins;
@@ -291,7 +291,7 @@ class ClusterBackup {
                                  [answer](auto stat) { answer->emplace(std::move(stat)); });
     connection.turn_until([&] { return answer->has_value(); }, backup_write_patience);
     connection.leave();
-    if (answer->has_value() && (*answer)->ok()) {
+    if (answer->has_value() && (*answer)->has_value()) {
       return (*answer)->value().mzxid;
     }
     if (!answer->has_value()) {
@@ -311,7 +311,7 @@ class ClusterBackup {
     const bool is_named = !flags_.target.zk.empty() || !flags_.target.master.empty();
     const std::string key =
         target_.directory.empty() ? installed_secrets_key : secrets_key_in(target_.directory);
-    if (!is_named && read_secrets_key(key).ok()) {
+    if (!is_named && read_secrets_key(key)) {
       SYNOD_TRY_ASSIGN(NewFile file, NewFile::create(disk_, path_));
       const json::Value order = json::Value::object({{"login", login_},
                                                      {"path", zk_.path},
@@ -321,7 +321,7 @@ class ClusterBackup {
       const Status local =
           write_local_backup(session_, order, target_.directory,
                              [&file](ByteView bytes) { return file.append(bytes); });
-      if (local.ok()) {
+      if (local) {
         return file;
       }
       failures = "\n  this machine: " + local.error().message;
@@ -329,7 +329,7 @@ class ClusterBackup {
     for (const std::string& master : masters()) {
       SYNOD_TRY_ASSIGN(NewFile file, NewFile::create(disk_, path_));
       const Status remote = download(master, file);
-      if (remote.ok()) {
+      if (remote) {
         return file;
       }
       failures += "\n  " + master + ": " + remote.error().message;
@@ -347,7 +347,7 @@ class ClusterBackup {
       all.push_back(ports::to_string(ports::HostPort{coordinator.host, usual_port}));
     }
     const auto view = read_cluster_view(session_, target_);
-    if (view.ok()) {
+    if (view) {
       all.clear();
       for (const json::Value& master : view->json["masters"].items()) {
         all.emplace(master["leader"].as_bool() ? all.end() : all.begin(),
@@ -369,27 +369,27 @@ class ClusterBackup {
     Status written;
     std::optional<Status> ended;
     http::Client client(session_.lane(), session_.machine().network(), {.tls = session_.tls()});
-    const auto call = client.stream(
-        to, std::move(request),
-        {.timeout = backup_master_patience,
-         .connect_timeout = Duration::seconds(3),
-         .silence_max = Duration::seconds(60)},
-        {[&](const http::Response& response) { head = response; },
-         [&](ByteView piece) {
-           head.body += head.status == 200 ? ByteView() : piece;
-           written = written.ok() && head.status == 200 ? file.append(piece) : written;
-         },
-         [&](const Status& end) {
-           ended = end;
-           session_.machine().stop();
-         }});
+    const auto call =
+        client.stream(to, std::move(request),
+                      {.timeout = backup_master_patience,
+                       .connect_timeout = Duration::seconds(3),
+                       .silence_max = Duration::seconds(60)},
+                      {[&](const http::Response& response) { head = response; },
+                       [&](ByteView piece) {
+                         head.body += head.status == 200 ? ByteView() : piece;
+                         written = written && head.status == 200 ? file.append(piece) : written;
+                       },
+                       [&](const Status& end) {
+                         ended = end;
+                         session_.machine().stop();
+                       }});
     if (session_.interrupted() || !session_.turn() || !ended) {
       return Error{ErrorCode::closed, "interrupted"};
     }
     if (head.status != 200) {
       return Error{ErrorCode::refused, sentence_of(head)};
     }
-    return ended->ok() ? written : *ended;
+    return ended->has_value() ? written : *ended;
   }
 
   void report(const OpenedBackup& backup) const {
@@ -477,8 +477,8 @@ int back_up_cluster(const ClusterFlags& flags) {
   }
   Session session(LogLevel::error, machine::Others::nothing);
   const auto target = target_with_coordinators(session, flags.target);
-  const Status done = target.ok() ? ClusterBackup(session, *target, flags).run() : target.error();
-  return done.ok() ? exit_success : fail("cluster", done.error());
+  const Status done = target ? ClusterBackup(session, *target, flags).run() : target.error();
+  return done ? exit_success : fail("cluster", done.error());
 }
 
 }  // namespace

@@ -94,9 +94,8 @@ Target with_members(Target target, const coordinator::Replayed& replayed) {
 Status check_is_newest(Session& session, const Target& target, const std::string& own_host,
                        const coordinator::DataPlace& place) {
   const auto replayed = coordinator::replay(session.machine().disk(), place, {});
-  SYNOD_TRY_ASSIGN(
-      Survivors others,
-      ask_survivors(session, replayed.ok() ? with_members(target, *replayed) : target));
+  SYNOD_TRY_ASSIGN(Survivors others,
+                   ask_survivors(session, replayed ? with_members(target, *replayed) : target));
   const auto running = others.extract(own_host);
   if (others.empty()) {
     stdio::println("No other coordinator answers.");
@@ -104,7 +103,7 @@ Status check_is_newest(Session& session, const Target& target, const std::string
   }
   LogProgress own = running.empty() ? LogProgress() : running.mapped();
   if (running.empty()) {
-    if (!replayed.ok()) {
+    if (!replayed) {
       return {};  // the recovery reports that, or resumes an interrupted one
     }
     own = {std::max(replayed->chosen, replayed->snapshot).value(), replayed->slot.value()};
@@ -138,7 +137,7 @@ Status await_service(Session& session, const ports::HostPort& own) {
 Status check_address(Session& session, const NodePaths& paths, const std::string& former,
                      const std::string& wanted) {
   if (wanted.empty() || wanted == former) {
-    return check_own_address(session, former).ok()
+    return check_own_address(session, former)
                ? Status()
                : Error{ErrorCode::invalid_argument, "this machine no longer has the address " +
                                                         former + ": pass --ip with its new one"};
@@ -226,7 +225,7 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
   if (paths.has_units()) {
     SYNOD_TRY(run_program(session, {"chown", "-R", paths.user() + ":", config.data_dir}));
   }
-  if (code.ok() && *code == exit_success) {
+  if (code && *code == exit_success) {
     if (!flags.ip.empty() && flags.ip != line->peer.host) {
       lock.reset();
       return found_again_at(session, paths, flags.ip);
@@ -234,12 +233,12 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
     SYNOD_TRY(replace_private_file(paths.zoo_config, without_other_servers(text, own)));
   }
   SYNOD_TRY(resume_node(session, paths));
-  if (code.ok() && !flags.yes && !flags.await_nodes) {
+  if (code && !flags.yes && !flags.await_nodes) {
     stdio::println(
         "If a node with volumes is off and will return, also pass --await-nodes: it may have data "
         "that this node has not heard of.");
   }
-  if (!code.ok() || *code != exit_success) {
+  if (!code || *code != exit_success) {
     return code;
   }
   SYNOD_TRY(await_service(session, {line->peer.host, 2181}));
@@ -257,7 +256,7 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
 int recover_cluster(const ClusterFlags& flags) {
   Session session(LogLevel::error, machine::Others::nothing);
   const Result<int> code = recover_here(session, flags);
-  return code.ok() ? *code : fail("cluster", code.error());
+  return code ? *code : fail("cluster", code.error());
 }
 
 }  // namespace synod::cli

@@ -113,7 +113,7 @@ class ClusterRestore {
     Error last;
     for (const std::string& login : logins_of(credentials_)) {
       auto opened = open_backup(disk_, flags_.file, login);
-      if (opened.ok()) {
+      if (opened) {
         backup_ = *std::move(opened);
         login_ = login;
         return {};
@@ -148,7 +148,7 @@ class ClusterRestore {
           session_.lane(), agent.second, {.timeout = Duration::seconds(3)},
           [&found, &ended, agent](const Result<std::unique_ptr<ports::Stream>>& stream) {
             ++ended;
-            if (stream.ok()) {
+            if (stream) {
               found.set(agent.first, agent.second.host);
             }
           }));
@@ -340,7 +340,7 @@ int restore_cluster(const ClusterFlags& flags) {
     Session session(LogLevel::error, machine::Others::nothing);
     return ClusterRestore(session, flags).run();
   }();
-  if (!start.ok()) {
+  if (!start) {
     return fail("cluster", start.error());
   }
   const int code = start->main == nullptr ? exit_success : start->main(start->arguments);

@@ -79,7 +79,7 @@ SnapshotFinding look_at_snapshot(ports::Disk& disk, const std::string& directory
       }
     }
   };
-  if (Status checked = check(); !checked.ok()) {
+  if (Status checked = check(); !checked) {
     finding.damage = checked.error().message;
   }
   return finding;
@@ -95,8 +95,8 @@ Status find_unreadable(storage::LogSalvage& salvage, DataFindings& findings) {
     bool good = value.has_value();
     if (good && chain.has_value()) {
       const auto entry = coordinator::decode_entry(value->bytes);
-      good = entry.ok() &&
-             paxos::chain_after(paxos::Chain(*chain), slot, *entry).value() == value->chain;
+      good =
+          entry && paxos::chain_after(paxos::Chain(*chain), slot, *entry).value() == value->chain;
     }
     chain = good ? std::optional<std::uint64_t>(value->chain) : std::nullopt;
     if (!good && !findings.unreadable.empty() && findings.unreadable.back().last.next() == slot) {
@@ -227,7 +227,7 @@ void say_as_json(const DataFindings& f) {
 Result<int> verify(ports::Disk& disk, const DataPlace& place, bool json) {
   const auto lock = disk.lock(place.log);
   SYNOD_TRY_ASSIGN(DataFindings findings, look(disk, place));
-  findings.in_use = !lock.ok() && lock.error().code == ErrorCode::busy;
+  findings.in_use = !lock && lock.error().code == ErrorCode::busy;
   json ? say_as_json(findings) : say_in_words(place, findings);
   return findings.sound() ? exit_sound : exit_damaged;
 }
@@ -332,7 +332,7 @@ int data_main(const std::vector<std::string>& arguments) {
                               : leave_to_owner({dir, snapshots},
                                                recover(machine, place, dir, snapshots, recovery));
   }();
-  if (!done.ok()) {
+  if (!done) {
     stdio::println(stderr, "synod data: {}", done.error().message);
     return done.error().code == ErrorCode::not_found ? exit_usage : exit_failed;
   }

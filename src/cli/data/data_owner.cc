@@ -56,7 +56,7 @@ Result<int> leave_to_owner(const std::vector<std::string>& directories, Result<i
         owner.st_uid == 0) {
       continue;
     }
-    if (const Status given = give_entries(directory.get(), owner, 0); !given.ok() && outcome.ok()) {
+    if (const Status given = give_entries(directory.get(), owner, 0); !given && outcome) {
       outcome = given.error();
     }
   }

@@ -41,7 +41,7 @@ Result<http::Response> read_etcd_page(Session& session, const coordinator::EtcdK
 Result<std::optional<Slot>> ask_etcd_position(Session& session, const coordinator::EtcdKeys& etcd) {
   // This page is a linearizable read: the member has caught up when it answers.
   const auto ready = read_etcd_page(session, etcd, "/readyz");
-  if (!ready.ok()) {
+  if (!ready) {
     return std::optional<Slot>();
   }
   if (ready->status != 200) {

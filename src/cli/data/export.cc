@@ -41,7 +41,7 @@ Result<coordinator::Replayed> read_stopped(ports::Disk& disk, const ExportFlags&
                      "dataLogDir, if that differs) or a backup"};
   }
   const auto lock = disk.lock(place.log);
-  if (!lock.ok() && lock.error().code == ErrorCode::busy) {
+  if (!lock && lock.error().code == ErrorCode::busy) {
     return Error{ErrorCode::busy, "a coordinator uses " + flags.from +
                                       ": stop it, or export a backup made by `synod backup`"};
   }
@@ -149,7 +149,7 @@ int export_main(const std::vector<std::string>& arguments) {
     return exit_usage;
   }
   const Result<int> done = leave_to_owner({options.to}, export_data(options));
-  if (!done.ok()) {
+  if (!done) {
     stdio::println(stderr, "synod export: {}", done.error().message);
     return done.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
   }

@@ -42,7 +42,7 @@ Result<int> import_etcd(machine::Machine& machine, const ImportFlags& flags,
   }
   std::vector<std::string> warnings;
   auto keys = etcdwire::read_snapshot(file, token_key.bytes(), &warnings);
-  if (!keys.ok()) {
+  if (!keys) {
     return with_context(flags.etcd, keys.error());
   }
   for (const std::string& warning : warnings) {
@@ -136,7 +136,7 @@ int import_main(const std::vector<std::string>& arguments) {
   machine::Machine machine(
       {.log_path = "", .log_level = LogLevel::error, .others = machine::Others::nothing});
   const Result<int> done = leave_to_owner({options.to}, import_data(machine, options));
-  if (!done.ok()) {
+  if (!done) {
     const bool has_way_out =
         !options.anyway && options.etcd.empty() &&
         (done.error().code == ErrorCode::corrupt || done.error().code == ErrorCode::not_found);

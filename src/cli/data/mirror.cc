@@ -61,7 +61,7 @@ class MirrorCommand {
   Result<int> follow() {
     while (true) {
       const Status looked = look();
-      if (!looked.ok()) {
+      if (!looked) {
         return looked.error().code == ErrorCode::closed ? Result<int>(exit_success)
                                                         : Result<int>(looked.error());
       }
@@ -113,9 +113,9 @@ Status MirrorCommand::join() {
 Result<std::vector<ports::HostPort>> MirrorCommand::find_followers(const OldEnsemble& ensemble) {
   const auto members = coordinator::parse_members(now().config);
   const auto voters =
-      members.ok() ? std::count_if(members->servers.begin(), members->servers.end(),
-                                   [](const coordinator::ServerLine& s) { return !s.observer; })
-                   : 0;
+      members ? std::count_if(members->servers.begin(), members->servers.end(),
+                              [](const coordinator::ServerLine& s) { return !s.observer; })
+              : 0;
   Modes modes = ask_modes(session_, ensemble.clients);
   if (modes.leader.empty() || std::cmp_not_equal(modes.followers.size() + 1, voters)) {
     return Error{
@@ -253,7 +253,7 @@ int mirror_main(const std::vector<std::string>& arguments) {
   }
   Session session(LogLevel::info, machine::Others::nothing);
   const Result<int> done = leave_to_owner({options.to}, mirror_ensemble(session, options));
-  if (!done.ok()) {
+  if (!done) {
     stdio::println(stderr, "synod mirror: {}", done.error().message);
     return done.error().code == ErrorCode::invalid_argument ? exit_usage
            : done.error().code == ErrorCode::unreachable    ? exit_unreachable

@@ -24,7 +24,7 @@ Result<std::unique_ptr<Mirroring>> Mirroring::begin(Session& session, const std:
   ports::Disk& disk = session.machine().disk();
   SYNOD_TRY(disk.make_directories(directory));
   auto lock = disk.lock(directory);
-  if (!lock.ok()) {
+  if (!lock) {
     return lock.error().code == ErrorCode::busy
                ? Error{ErrorCode::busy, "another synod mirror is running in " + directory}
                : lock.error();

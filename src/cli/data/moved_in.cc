@@ -48,7 +48,7 @@ Result<NodeId> own_id(ports::Disk& disk, std::int64_t given, const std::string& 
   }
   const auto text = ports::read_file(disk, directory + "/myid", limits::my_id_size);
   std::uint32_t id = 1;  // of a server that is alone
-  if (text.ok()) {
+  if (text) {
     const std::string_view digits = text::trim(*text);
     id = 0;  // what is no number is refused below
     std::from_chars(digits.data(), digits.data() + digits.size(), id);

@@ -19,7 +19,7 @@ void remove_abandoned_parts(ports::Disk& disk, const std::filesystem::path& path
     const std::size_t dash = rest.find_first_not_of("0123456789");
     if (dash != std::string::npos && rest[dash] == '-' && rest.size() == dash + 9 &&
         !disk.exists("/proc/" + rest.substr(0, dash)).value_or(true)) {
-      static_cast<void>(disk.remove(path.parent_path() / name).ok());
+      static_cast<void>(disk.remove(path.parent_path() / name).has_value());
     }
   }
 }

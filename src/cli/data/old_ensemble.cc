@@ -78,11 +78,11 @@ Result<OldEnsemble> ensemble_of_servers(Session& session, const std::string& zk)
   }
   std::optional<Result<std::string>> text;
   connection.client().get_data(config_path, nullptr, [&](const auto& answer) {
-    text = answer.ok() ? Result<std::string>(answer->data)
-                       : Result<std::string>(Error{
-                             ErrorCode::not_found,
-                             std::string(config_path) +
-                                 " cannot be read; pass a zoo.cfg of the ensemble with --config"});
+    text = answer ? Result<std::string>(answer->data)
+                  : Result<std::string>(
+                        Error{ErrorCode::not_found,
+                              std::string(config_path) +
+                                  " cannot be read; pass a zoo.cfg of the ensemble with --config"});
   });
   connection.turn_until([&] { return text.has_value(); }, answer_timeout);
   connection.leave();
@@ -102,7 +102,7 @@ Modes ask_modes(Session& session, const std::vector<ports::HostPort>& clients) {
   Modes modes;
   for (const ports::HostPort& server : clients) {
     const auto answer = ask_word(session, server, "srvr", answer_timeout);
-    const std::string text = answer.ok() ? *answer : answer.error().message;
+    const std::string text = answer ? *answer : answer.error().message;
     if (text.find("Mode: leader") != std::string::npos) {
       modes.leader = to_string(server);
     } else if (text.find("Mode: follower") != std::string::npos) {
@@ -131,7 +131,7 @@ void FrozenWatch::ask() {
 // One that is dead agrees to nothing either.
 bool FrozenWatch::all_silent() {
   const bool silent = std::all_of(questions_.begin(), questions_.end(), [](const auto& question) {
-    return !question->answer().has_value() || !question->answer()->ok();
+    return !question->answer().has_value() || !question->answer()->has_value();
   });
   if (!silent && session_.lane().now() - since_ >= ask_interval) {
     ask();

@@ -250,7 +250,7 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
   NodeId self = options.id == 0 ? replayed.node : NodeId(static_cast<std::uint32_t>(options.id));
   if (self == NodeId()) {
     const auto owner = coordinator::read_owner(disk, place.snapshots);
-    self = owner.ok() && owner->has_value() ? (*owner)->node : NodeId();
+    self = owner && owner->has_value() ? (*owner)->node : NodeId();
   }
   if (self == NodeId()) {
     return Error{ErrorCode::invalid_argument, "the log does not record its server ID: pass --id=N"};

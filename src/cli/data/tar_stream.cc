@@ -81,7 +81,7 @@ Result<TarEntry> read_tar_entry(PieceReader& archive) {
       return entry;
     }
     const auto header = parse_tar_header(block);
-    const std::uint64_t size = header.ok() ? decimal_or(pax["size"], header->second) : UINT64_MAX;
+    const std::uint64_t size = header ? decimal_or(pax["size"], header->second) : UINT64_MAX;
     const bool is_extension = block[tar_type_at] == 'x' && entry.header.empty();
     if (size > (is_extension ? pax_header_size_max : entry_size_max)) {
       return damaged_archive();

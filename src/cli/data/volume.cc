@@ -150,8 +150,8 @@ std::pair<std::string, std::string> app_and_instance(Session& session, const Tar
   const std::string number = dot == std::string::npos ? "" : name.substr(dot + 1);
   const bool is_number = !number.empty() && number.size() <= digits_max &&
                          number.find_first_not_of("0123456789") == std::string::npos;
-  return is_number && !find_app(session, target, name).ok() ? std::pair(name.substr(0, dot), number)
-                                                            : std::pair(name, std::string());
+  return is_number && !find_app(session, target, name) ? std::pair(name.substr(0, dot), number)
+                                                       : std::pair(name, std::string());
 }
 
 // The scheduler needs a moment to start an instance, or to find out why it cannot.
@@ -234,7 +234,7 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
       : verb == "restore" ? restore_volumes(session, target, operation, request, words[2])
                           : operation.begin(request),
       instance);
-  return done.ok() || verb != "move"
+  return done || verb != "move"
              ? done
              : with_instances_down(session, target, operation.state(), done.error());
 }
@@ -284,7 +284,7 @@ int volume_main(const std::vector<std::string>& arguments) {
   }
   Session session(LogLevel::error, machine::Others::nothing);
   const Status done = run_volume_verb(session, given, words);
-  return done.ok() ? exit_success : fail("volume", done.error());
+  return done ? exit_success : fail("volume", done.error());
 }
 
 }  // namespace synod::cli

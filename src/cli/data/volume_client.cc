@@ -47,9 +47,8 @@ Result<Bytes> call_volumes(Session& session, const Target& target, const char* m
 }
 
 Result<json::Value> as_json(const Result<Bytes>& answer) {
-  return answer.ok()
-             ? json::parse(*answer, {.size_bytes_max = answer->size(), .values_max = SIZE_MAX})
-             : answer.error();
+  return answer ? json::parse(*answer, {.size_bytes_max = answer->size(), .values_max = SIZE_MAX})
+                : answer.error();
 }
 
 // "db", or "db.2" if its other instances keep running.
@@ -131,7 +130,7 @@ Status VolumeOperation::await(const std::string& step) {
       waiting.moved();
     }
     // A change of leader does not end the operation.
-    if (const Status read = refresh(); !read.ok() && read.error().code != ErrorCode::unreachable) {
+    if (const Status read = refresh(); !read && read.error().code != ErrorCode::unreachable) {
       return read;
     }
     // The limit is for the app, not for the copy.
@@ -159,7 +158,7 @@ void VolumeOperation::keep_alive() {
   if (!state_.is_null() && !has_stalled() &&
       session_.lane().now() - touched_at_ > Duration::seconds(3)) {
     static_cast<void>(
-        call_volumes(session_, target_, "GET", route(), {}, Duration::seconds(5)).ok());
+        call_volumes(session_, target_, "GET", route(), {}, Duration::seconds(5)).has_value());
     touched_at_ = session_.lane().now();
   }
 }
@@ -169,7 +168,7 @@ Result<Bytes> VolumeOperation::exchange(Bytes piece) {
   Result<Bytes> answer = call_volumes(
       session_, target_, "POST", fmt::format("{}?piece={}", route(), pieces_++), std::move(piece));
   progressed_at_ = session_.lane().now();
-  return answer.ok() || !is_late
+  return answer || !is_late
              ? std::move(answer)
              : Error{ErrorCode::io, "writing the backup has stalled, so the app was started again"};
 }
@@ -214,14 +213,15 @@ Status VolumeOperation::wait_until_running(const std::string& name, std::int64_t
 }
 
 Status VolumeOperation::finish(const Status& outcome, const std::string& instance) {
-  const Status ended = outcome.ok() ? await("done") : outcome;
-  if (!ended.ok() && !state_.is_null()) {
+  const Status ended = outcome ? await("done") : outcome;
+  if (!ended && !state_.is_null()) {
     const auto cancelled =
         call_volumes(session_, target_, "DELETE", route(), {}, Duration::seconds(5));
-    if (!cancelled.ok()) {
+    if (!cancelled) {
       print_step("the app scheduler ends the operation by itself: " + cancelled.error().message);
     } else if (!session_.interrupted()) {
-      static_cast<void>(await("done").ok());  // so that the app is wanted again when we return
+      static_cast<void>(
+          await("done").has_value());  // so that the app is wanted again when we return
     }
   }
   SYNOD_TRY(ended);

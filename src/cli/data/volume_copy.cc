@@ -49,10 +49,10 @@ Result<std::vector<std::string>> reader_of(ports::Disk& disk, const std::string&
       return std::vector<std::string>{program, "-dc", "--", source};
     }
   }
-  if (!parse_tar_header(head).ok()) {
+  if (!parse_tar_header(head)) {
     return Error{ErrorCode::invalid_argument, source + " is neither a directory nor a tar archive"};
   }
-  if (read_volume_manifest(*file).ok()) {
+  if (read_volume_manifest(*file)) {
     return Error{ErrorCode::invalid_argument,
                  source + " is a backup: synod volume restore APP " + source};
   }
@@ -225,7 +225,7 @@ Status restore_volumes(Session& session, const Target& target, VolumeOperation& 
                        json::Value request, const std::string& file) {
   SYNOD_TRY_ASSIGN(const auto in, session.machine().disk().open(file, ports::OpenMode::read));
   const auto manifest = read_volume_manifest(*in);
-  if (!manifest.ok()) {
+  if (!manifest) {
     return with_context(file, manifest.error());
   }
   SYNOD_TRY_ASSIGN(const auto members, list_members(*in));

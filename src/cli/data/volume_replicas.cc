@@ -35,7 +35,7 @@ Result<json::Value> call_replicated(Session& session, const Target& target, cons
 }
 
 bool may_pass(const Result<json::Value>& answer) {
-  return !answer.ok() &&
+  return !answer &&
          (answer.error().code == ErrorCode::busy || answer.error().code == ErrorCode::unreachable);
 }
 

@@ -254,7 +254,7 @@ class AppBackup {
           visited_.contains({app, number}) ? Status() : save_copy(copy_around(app, number));
       // Any other failure may repeat itself with the next instance, after that was stopped too.
       SYNOD_TRY(is_lost || was_refused_ ? Status() : saved);
-      all = all.ok() ? saved : all;
+      all = all ? saved : all;
     }
     return all;
   }
@@ -363,7 +363,7 @@ class AppBackup {
       if (!saves_one_replica(users_.at(app).app) || finished_.contains({app, "any"})) {
         continue;
       }
-      if (const Result<std::string> replica = choose_replica(app, agent, avoided); replica.ok()) {
+      if (const Result<std::string> replica = choose_replica(app, agent, avoided); replica) {
         replicas_[app] = *replica;
         agent = volumes.instances.at(*replica).agent;
       } else {
@@ -398,7 +398,7 @@ class AppBackup {
         Error{ErrorCode::busy, (name == name_ ? "it" : name) + " has no healthy replica"};
     for (const std::string& number : running(name, numbers)) {
       checked = check_now(name, number);
-      if (checked.ok()) {
+      if (checked) {
         return number;
       }
     }
@@ -686,7 +686,7 @@ class AppBackup {
     VolumeOperation last(session_, target_, app_wait_max);
     const Status copied =
         writer.read_volumes(last, request_for(part, copy, still, is_live), has_two_passes);
-    if (!copied.ok()) {
+    if (!copied) {
       was_refused_ = last.state().is_null();
       return last.finish(copied, part.instance);
     }
@@ -706,7 +706,7 @@ class AppBackup {
   Status check_may_stop(const Copy& copy) {
     for (const auto& [app, numbers] : copy.members) {
       const Status may = check_may_stop(app, running(app, numbers));
-      SYNOD_TRY(may.ok() || app == name_ ? may : with_context(app, may.error()));
+      SYNOD_TRY(may || app == name_ ? may : with_context(app, may.error()));
     }
     return {};
   }

@@ -50,7 +50,7 @@ class Znodes {
       const std::string path = std::move(paths.back());
       paths.pop_back();
       const Status read = read_one(path, &nodes, &paths);
-      SYNOD_TRY(read.ok() || read.error().code == ErrorCode::not_found ? Status() : read);
+      SYNOD_TRY(read || read.error().code == ErrorCode::not_found ? Status() : read);
     }
     return nodes;
   }
@@ -59,10 +59,9 @@ class Znodes {
     SYNOD_TRY(connect());
     zkclient::Client& client = connection_.client();
     const auto removed = remove_tree(connection_, root_, state_timeout);
-    if (removed.ok() ? !removed->kept.empty() : removed.error().code != ErrorCode::not_found) {
-      return removed.ok()
-                 ? Error{ErrorCode::io, removed->kept[0].path + ": " + removed->kept[0].why}
-                 : removed.error();
+    if (removed ? !removed->kept.empty() : removed.error().code != ErrorCode::not_found) {
+      return removed ? Error{ErrorCode::io, removed->kept[0].path + ": " + removed->kept[0].why}
+                     : removed.error();
     }
     const std::string parent = root_.substr(0, root_.rfind('/'));
     SYNOD_TRY(call<void>(parent, [&](const auto& done) { client.create_path(parent, done); }));
@@ -208,10 +207,10 @@ Result<json::Value> read_app_state(Session& session, const Target& target, const
     for (const std::string& path :
          text::to_strings(text::fields(labels["backup." + kind].as_string(), ", "))) {
       const Status is_own = check_own_path(app, path);
-      const auto items = !is_own.ok()     ? is_own.error()
+      const auto items = !is_own          ? is_own.error()
                          : kind == "keys" ? read_keys(session, target, path)
                                           : Znodes(session, target, path).read();
-      if (!items.ok()) {
+      if (!items) {
         return with_context("backup." + kind, items.error());
       }
       state.push(json::Value::object({{"kind", kind}, {"path", path}, {"items", *items}}));

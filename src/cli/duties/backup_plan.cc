@@ -111,7 +111,7 @@ Status add_state_without_volumes(Session& session, const Target& target, const S
 Result<Duration> backup_timeout(const json::Value& app) {
   const std::string text(app["labels"]["backup.timeout"].as_string());
   auto limit = text.empty() ? Duration() : parse_duration(text);
-  if (!limit.ok() ||
+  if (!limit ||
       (!text.empty() && (*limit < Duration::seconds(1) || *limit > Duration::seconds(604'800)))) {
     return Error{ErrorCode::invalid_argument, "the label backup.timeout must be from 1s to 7d"};
   }

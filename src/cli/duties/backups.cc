@@ -165,10 +165,10 @@ Result<json::Value> await_backup(Session& session, const Target& target, json::V
       return Error{ErrorCode::timed_out, "the backup continues: synod backups status"};
     }
     const auto read = ask_duty(session, target, "GET", "backups");
-    if (!read.ok() && read.error().code == ErrorCode::permission_denied) {
+    if (!read && read.error().code == ErrorCode::permission_denied) {
       return read.error();
     }
-    schedule = read.ok() ? *read : schedule;
+    schedule = read ? *read : schedule;
     if (!schedule["enabled"].as_bool()) {
       const std::string problem(schedule["last_problem"].as_string());
       return Error{ErrorCode::io, problem.empty() ? "backups were disabled meanwhile"
@@ -236,7 +236,7 @@ Status read_through_cluster(Session& session, const BackupsFlags& given, const s
       return Error{ErrorCode::timed_out, "it continues: synod status"};
     }
     const auto read = ask_duty(session, target, "GET", "backups");
-    if (!read.ok()) {
+    if (!read) {
       SYNOD_TRY(read.error().code == ErrorCode::permission_denied ? read.error() : Status());
       continue;
     }
@@ -390,7 +390,7 @@ int backups_main(const std::vector<std::string>& arguments) {
     summarize_as(given.choice.target.output);
   }
   const Status done = run_backups_verb(given, words);
-  return done.ok() ? exit_success : fail("backups", done.error());
+  return done ? exit_success : fail("backups", done.error());
 }
 
 }  // namespace synod::cli

@@ -122,7 +122,7 @@ SavedContent save_content(Session& session, const Target& target, Repository& re
                           const std::vector<Repository::Snapshot>& snapshots) {
   SavedContent saved;
   const auto objects = list_named_objects(session, target);
-  if (!objects.ok()) {
+  if (!objects) {
     saved.problems["/"] = "the content store: " + problem_line(objects.error());
     return saved;
   }
@@ -139,8 +139,8 @@ SavedContent save_content(Session& session, const Target& target, Repository& re
                  ? save_object(session, target, repository, object, marker)
                  : Error{ErrorCode::timed_out, "it waits for the next backup"};
     }
-    done = done.ok() ? write_secret(repository.path_of(marker), object.text()) : done;
-    if (done.ok()) {
+    done = done ? write_secret(repository.path_of(marker), object.text()) : done;
+    if (done) {
       saved.members.push_back(marker);
     } else {
       saved.problems["/" + object.name_space] = "an upload: " + problem_line(done);
@@ -153,7 +153,7 @@ Status restore_content(Session& session, const Target& target, const OpenReposit
                        const RestoreChoice& choice,
                        const std::function<void(const std::string&)>& say) {
   const auto objects = list_named_objects(session, target);
-  if (!objects.ok()) {  // a team's user may still restore its volumes
+  if (!objects) {  // a team's user may still restore its volumes
     return objects.error().code == ErrorCode::permission_denied ? Status() : objects.error();
   }
   Status outcome;
@@ -165,8 +165,7 @@ Status restore_content(Session& session, const Target& target, const OpenReposit
     const std::string marker = find_marker(source.snapshots, object);
     if (marker.empty()) {
       say("warning: no node and no backup has " + object.text());
-    } else if (const Status done = restore_object(session, target, source, object, marker);
-               done.ok()) {
+    } else if (const Status done = restore_object(session, target, source, object, marker); done) {
       say("restored " + object.text());
     } else {
       outcome = with_context(object.text(), done.error());

@@ -158,12 +158,12 @@ int export_volume_main(const std::vector<std::string>& arguments) {
   Status done = out == nullptr || ::chdir(arguments[1].c_str()) != 0
                     ? Error{ErrorCode::not_found, "cannot enter " + arguments[1]}
                     : pass(arguments[2], sink_into(out.get()));
-  done = done.ok() ? was_written(std::fflush(out.get()) == 0) : done;
-  if (!done.ok()) {
+  done = done ? was_written(std::fflush(out.get()) == 0) : done;
+  if (!done) {
     std::remove(arguments[2].c_str());
     stdio::println(stderr, "{}", done.error().message);
   }
-  return done.ok() ? exit_success : exit_failed;
+  return done ? exit_success : exit_failed;
 }
 
 }  // namespace synod::cli

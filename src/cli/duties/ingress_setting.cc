@@ -83,11 +83,11 @@ std::optional<int> ingress_setting_main(const std::vector<std::string>& argument
   session.display_as(options.output);
   const auto target = find_target(session, options);
   const auto setting =
-      !target.ok() ? target.error()
+      !target ? target.error()
       : verb == "enable"
           ? enable_ingress(session, *target, body, limit)
           : ask_duty(session, *target, verb == "status" ? "GET" : "DELETE", "ingress");
-  if (!setting.ok()) {
+  if (!setting) {
     return fail("ingress", setting.error());
   }
   options.output == "json" ? print_json(*setting) : print_ingress(*setting);

@@ -176,16 +176,15 @@ int node_backup_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   const auto order = json::parse(own_environment()[scheduled_backup_variable]);
-  if (node_file.empty() || !order.ok()) {
+  if (node_file.empty() || !order) {
     return fail("node-backup", {ErrorCode::invalid_argument, "use: synod backups now"});
   }
   Session session(LogLevel::error, machine::Others::nothing);
   const auto done = run_ordered_backup(session, NodePaths::of_node_file(node_file), *order);
   const json::Value outcome =
-      done.ok()
-          ? *done
-          : json::Value::object({{"problem", fmt::format("{} (on {})", problem_line(done.error()),
-                                                         session.machine().host().name())}});
+      done ? *done
+           : json::Value::object({{"problem", fmt::format("{} (on {})", problem_line(done.error()),
+                                                          session.machine().host().name())}});
   stdio::println("{}", json::to_string(outcome));
   return exit_success;
 }

@@ -46,8 +46,8 @@ Result<Bytes> read_all(const PieceSource& source) {
 }
 
 Result<json::Value> parse_own_json(const Result<Bytes>& text) {
-  return text.ok() ? json::parse(*text, {.size_bytes_max = text->size(), .values_max = SIZE_MAX})
-                   : text.error();
+  return text ? json::parse(*text, {.size_bytes_max = text->size(), .values_max = SIZE_MAX})
+              : text.error();
 }
 
 std::string Repository::Snapshot::member_after(std::string_view prefix) const {
@@ -82,16 +82,16 @@ Result<std::unique_ptr<Repository>> Repository::open(Session& session, const jso
   for (int slot = 1; made->lock_ == nullptr; ++slot) {
     const std::string own = fmt::format("{}/{}", staging, slot);
     SYNOD_TRY(make_private_directory(own));
-    if (auto lock = disk.lock(own); lock.ok() || slot == staging_slots) {
+    if (auto lock = disk.lock(own); lock || slot == staging_slots) {
       SYNOD_TRY_ASSIGN(made->lock_, std::move(lock));
     }
     made->directory_ = own + "/files";
   }
-  static_cast<void>(disk.remove_tree(made->directory_).ok());
+  static_cast<void>(disk.remove_tree(made->directory_).has_value());
   SYNOD_TRY(make_private_directory(made->directory_));
   // restic drops the mark from a password file. 0.7.0 has created repositories with it.
   if (std::string& password = environment["RESTIC_PASSWORD"];
-      password.starts_with(byte_order_mark) && !made->probe(false, false).ok()) {
+      password.starts_with(byte_order_mark) && !made->probe(false, false)) {
     password = std::string(text::trim(std::string_view(password).substr(byte_order_mark.size())));
   }
   return made;
@@ -99,7 +99,7 @@ Result<std::unique_ptr<Repository>> Repository::open(Session& session, const jso
 
 Repository::~Repository() {
   if (lock_ != nullptr) {
-    static_cast<void>(session_.machine().disk().remove_tree(directory_).ok());
+    static_cast<void>(session_.machine().disk().remove_tree(directory_).has_value());
   }
 }
 
@@ -129,12 +129,11 @@ Result<std::string> Repository::probe(bool may_create, bool writes) {
   // It comes first, since restic retries for long if the bucket does not exist yet.
   const auto created = may_create ? restic({"init"}, probe_time_max) : Bytes();
   const auto config = parse_own_json(restic(read, probe_time_max));
-  if (config.ok()) {
+  if (config) {
     return std::string((*config)["id"].as_string());
   }
-  return Error{ErrorCode::io,
-               (created.ok() ? "" : created.error().message.substr(0, 250) + "; then ") +
-                   config.error().message};
+  return Error{ErrorCode::io, (created ? "" : created.error().message.substr(0, 250) + "; then ") +
+                                  config.error().message};
 }
 
 // Without a lock, as read(): a lost node may have left one, and the access may be read-only.

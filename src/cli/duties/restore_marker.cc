@@ -92,7 +92,7 @@ int restore_marker_main(const std::vector<std::string>& arguments) {
     const Status done = volume.is_open()
                             ? record_restore_event(volume.get(), arguments[0], arguments[1])
                             : Status();
-    if (!done.ok()) {
+    if (!done) {
       stdio::println(stderr, "{}", done.error().message);
       return exit_failed;
     }

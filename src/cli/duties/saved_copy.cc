@@ -119,7 +119,7 @@ Result<json::Value> CopyWriter::store(VolumeOperation& operation, const std::str
     SYNOD_TRY(repository_.save_stream(name, [&] {
       operation.note_progress();
       Result<Bytes> piece = staged();
-      return piece.ok() && piece->empty() ? next() : piece;
+      return piece && piece->empty() ? next() : piece;
     }));
   }
   return json::Value::object({{"name", name}, {"size", size}, {"crc32c", checksum}});
@@ -192,7 +192,7 @@ Status CopyWriter::commit(const std::vector<std::pair<std::string, json::Value>>
     }
     members.insert(members.end(), staged_.begin(), staged_.end());
     const Status saved = repository_.save_at(time, snapshot.first, members);
-    repository_.remove_files(!saved.ok() || &snapshot == &snapshots.back() ? members : own);
+    repository_.remove_files(!saved || &snapshot == &snapshots.back() ? members : own);
     SYNOD_TRY(saved);
   }
   return {};

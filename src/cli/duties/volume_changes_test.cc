@@ -30,16 +30,14 @@ Bytes changes_between(const Files& before, Files after) {
   Bytes index;
   Bytes changes;
   EXPECT_TRUE(index_archive(
-                  source_of(archive_of(before)), [](const TarEntry&) { return "stamp"; },
-                  appending_to(&index))
-                  .ok());
+      source_of(archive_of(before)), [](const TarEntry&) { return "stamp"; },
+      appending_to(&index)));
   const auto unchanged =
       find_unchanged(source_of(index), [&](const std::string& name, const auto&) {
         return after.contains(name) && after.at(name) == before.at(name) && after.erase(name) == 1;
       });
   EXPECT_TRUE(write_changes(source_of(archive_of(after)), source_of(index), *unchanged,
-                            appending_to(&changes))
-                  .ok());
+                            appending_to(&changes)));
   return changes;
 }
 
@@ -64,7 +62,7 @@ TEST(VolumeChanges, GiveTheLaterArchiveAndNoPartOfThemDoes) {
     };
     ASSERT_TRUE(applied(changes.size()).value_or("") == archive_of(after)) << seed;
     ASSERT_FALSE(
-        applied(changes_magic.size() + random.below(changes.size() - changes_magic.size())).ok())
+        applied(changes_magic.size() + random.below(changes.size() - changes_magic.size())))
         << seed;
   }
 }

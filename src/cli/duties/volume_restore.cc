@@ -90,7 +90,7 @@ class VolumeRestore {
     SYNOD_TRY(choose());
     std::string failures;
     const auto note = [&](const std::string& name, const Status& done) {
-      failures += done.ok() ? "" : fmt::format("\n  {}: {}", name, done.error().message);
+      failures += done ? "" : fmt::format("\n  {}: {}", name, done.error().message);
       return session_.interrupted() ? done : Status();
     };
     SYNOD_TRY(
@@ -222,7 +222,7 @@ class VolumeRestore {
       const Status clear = replaces() && choice_.before.empty() && volumes.target.is_null()
                                ? check_one_life(session_, target_, name, snapshots_)
                                : Status();
-      SYNOD_TRY(clear.ok() ? clear : with_context(name, clear.error()));
+      SYNOD_TRY(clear ? clear : with_context(name, clear.error()));
     }
     return {};
   }
@@ -620,17 +620,17 @@ class VolumeRestore {
     std::map<std::string, std::int64_t> counts;
     has_changed_data_ = false;
     Status done = replaces() ? stop_all(names, &counts) : Status();
-    done = done.ok() ? work() : done;
-    const bool is_partial = !done.ok() && has_changed_data_;
+    done = done ? work() : done;
+    const bool is_partial = !done && has_changed_data_;
     for (const auto& [name, count] : counts) {
       if (is_partial) {
         // A backup that is made meanwhile would have the partial data.
         say_(fmt::format(
             "{0} stays stopped. Repeat the restore with --time {1}Z, and then: synod start {0}",
             name, source_.snapshots.front().time));
-      } else if (const Status started = scale_app(session_, target_, name, count); !started.ok()) {
+      } else if (const Status started = scale_app(session_, target_, name, count); !started) {
         say_(fmt::format("{0} may still be stopped: synod start {0}", name));
-        done = done.ok() ? with_context(name, started.error()) : done;
+        done = done ? with_context(name, started.error()) : done;
       }
     }
     return done;
@@ -678,7 +678,7 @@ class VolumeRestore {
       }
       SYNOD_TRY(upload_part(operation, [&]() -> Result<Bytes> {
         Result<Bytes> piece = source();
-        if (piece.ok() && piece->empty() && &part == &parts.back()) {
+        if (piece && piece->empty() && &part == &parts.back()) {
           SYNOD_TRY(check_still_lost(what));
           has_changed_data_ = true;
           for (const auto& [name, state] : what.states) {
@@ -708,7 +708,7 @@ class VolumeRestore {
     VolumeOperation operation(session_, target_, {});
     const KeepAlive alive(*source_.repository, operation);
     SYNOD_TRY(operation.begin(request));
-    if (const Status done = upload(operation, what); !done.ok()) {
+    if (const Status done = upload(operation, what); !done) {
       return operation.finish(done, "");
     }
     for (const json::Value& note : operation.state()["notes"].items()) {

@@ -101,7 +101,7 @@ Status forget_unreachable(Session& session, const Target& target, const Json& id
   const Status marked = call_operator_api(
       session, target, Json::object({{"type", "MARK_AGENT_GONE"}, {"mark_agent_gone", agent}}));
   // The master may be removing it at this moment. follow() checks the outcome.
-  return marked.ok() || marked.error().code == ErrorCode::not_found ? Status() : marked;
+  return marked || marked.error().code == ErrorCode::not_found ? Status() : marked;
 }
 
 // Says how many tasks are left, until none is; with `is_gone`, until the agent is removed.
@@ -112,13 +112,13 @@ int follow(Session& session, const Target& target, const Json& agent, bool is_go
   std::vector<std::string> left;
   do {
     const auto view = read_cluster_view(session, target);
-    if (!view.ok()) {
+    if (!view) {
       waiting.tell(name, "no master", view.error().message);
       continue;
     }
     left = tasks_on(*view, agent["id"].as_string());
     const auto now = find_agent(*view, std::string(agent["id"].as_string()));
-    const std::string state(now.ok() ? (*now)["state"].as_string() : "gone");
+    const std::string state(now ? (*now)["state"].as_string() : "gone");
     if (state == "active") {
       return fail("drain",
                   Error{ErrorCode::refused, "somebody has returned " + name + " to service"});
@@ -126,7 +126,7 @@ int follow(Session& session, const Target& target, const Json& agent, bool is_go
     if (is_gone && left.empty() && state != "gone") {
       const Status asked =
           state == "unreachable" ? forget_unreachable(session, target, agent["id"]) : Status();
-      if (!asked.ok()) {
+      if (!asked) {
         return fail("drain", asked.error());
       }
       waiting.tell(name, "not removed", "the master has not removed it yet");
@@ -191,7 +191,7 @@ std::optional<Json::Array> guarded_apps(Session& session, const Target& target, 
                                         bool evicts = false) {
   const auto answer =
       post_leave(session, target, Json::object({{"data_on", agent["id"]}, {"evict", evicts}}));
-  if (!answer.ok() || answer->status / 100 == 5) {
+  if (!answer || answer->status / 100 == 5) {
     return std::nullopt;
   }
   return json::parse(answer->body).value_or({})["guarded"].items();
@@ -213,13 +213,13 @@ bool tell_of_minimum(const Json::Array& guarded, const std::string& name, Waitin
 Result<std::set<std::string>> apps_that_leave(Session& session, const Target& target,
                                               const Json& agent) {
   const auto answer = post_leave(session, target, Json::object({{"agent_id", agent["id"]}}));
-  const bool is_denied = !answer.ok() && answer.error().code == ErrorCode::permission_denied;
-  if (is_denied || (answer.ok() && answer->status != 200)) {
+  const bool is_denied = !answer && answer.error().code == ErrorCode::permission_denied;
+  if (is_denied || (answer && answer->status != 200)) {
     return Error{ErrorCode::refused, is_denied ? answer.error().message : message_of(*answer)};
   }
-  const auto json = answer.ok() ? json::parse(answer->body) : Json();
+  const auto json = answer ? json::parse(answer->body) : Json();
   std::set<std::string> apps;
-  for (const Json& app : json.ok() ? (*json)["apps"].items() : Json::Array()) {
+  for (const Json& app : json ? (*json)["apps"].items() : Json::Array()) {
     apps.emplace(app.as_string());
   }
   return apps;
@@ -246,7 +246,7 @@ Result<Json> find_agent(const ClusterView& view, const std::string& which) {
       }
     }
     const auto at = ports::parse_host_port(address_of_agent(agent), 0);
-    if (at.ok() && (at->host == which || to_string(*at) == which)) {
+    if (at && (at->host == which || to_string(*at) == which)) {
       there.push_back(&agent);
     }
   }
@@ -277,7 +277,7 @@ Result<Json> find_agent(const ClusterView& view, const std::string& which) {
 
 bool has_app_with_minimum(Session& session, const Target& target, const Json& agent) {
   const auto view = read_cluster_view(session, target);
-  return view.ok() && view->subscribed("synod-services") &&
+  return view && view->subscribed("synod-services") &&
          !guarded_apps(session, target, agent).value_or(Json::Array()).empty();
 }
 
@@ -285,7 +285,7 @@ bool let_apps_leave(Session& session, const Target& target, const Json& agent, W
                     const std::set<std::string>& bound_apps, bool now) {
   const std::string name(agent["name"].as_string());
   auto leaving = now ? std::set<std::string>() : apps_that_leave(session, target, agent);
-  if (!leaving.ok()) {
+  if (!leaving) {
     stdio::println(stderr, " warning: apps on {} are stopped before their replacements start: {}",
                    name, leaving.error().message);
   }
@@ -319,7 +319,7 @@ bool stays_away(Session& session, const Target& target, const Json& agent) {
     if (!session.wait(Duration::millis(200))) {
       break;
     }
-    if (const auto view = read_cluster_view(session, target); view.ok()) {
+    if (const auto view = read_cluster_view(session, target); view) {
       seen = find_agent(*view, std::string(agent["id"].as_string())).value_or(Json());
     }
   }
@@ -358,7 +358,7 @@ std::optional<int> drain_by_controller(Session& session, const Target& target,
     print_what_stays(session, target, agent);
   }
   const auto begun = ask_rights(session, target, "POST", nodes::drains_route, body);
-  if (!begun.ok()) {
+  if (!begun) {
     const bool is_unknown = begun.error().code == ErrorCode::not_found;
     return is_unknown && options.deadline.empty()
                ? std::nullopt
@@ -403,24 +403,24 @@ std::optional<int> drain_by_controller(Session& session, const Target& target,
 bool has_taken_effect(Session& session, const Target& target, const DrainOptions& options,
                       const Json& agent) {
   const auto view = read_cluster_view(session, target);
-  if (!view.ok() || (!options.off && !options.gone)) {
+  if (!view || (!options.off && !options.gone)) {
     return false;
   }
   const auto now = find_agent(*view, std::string(agent["id"].as_string()));
   const std::string_view wanted = options.off ? "active" : "gone";
   return agent["state"].as_string() != wanted &&
-         (now.ok() ? (*now)["state"].as_string() : "gone") == wanted;
+         (now ? (*now)["state"].as_string() : "gone") == wanted;
 }
 
 int drain(Session& session, const Target& target, const DrainOptions& options,
           const std::string& which) {
   Waiting waiting(session, options.limit);
   const auto view = read_cluster_view(session, target);
-  if (!view.ok()) {
+  if (!view) {
     return fail("drain", view.error());
   }
   const auto agent = find_agent(*view, which);
-  if (!agent.ok()) {
+  if (!agent) {
     return fail("drain", agent.error(), "synod status --output json");
   }
   const std::string_view id = (*agent)["id"].as_string();
@@ -430,7 +430,7 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
   if (options.off) {
     const auto cancelled =
         ask_rights(session, target, "DELETE", fmt::format("{}/{}", nodes::drains_route, id));
-    if (!cancelled.ok() && cancelled.error().code == ErrorCode::already_exists) {
+    if (!cancelled && cancelled.error().code == ErrorCode::already_exists) {
       return fail("drain", cancelled.error());
     }
   } else if (!options.keep && needs_controller(session, target, *view, options, *agent)) {
@@ -440,15 +440,15 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
   }
   if (options.gone && is_away) {
     const Status forgotten = forget_unreachable(session, target, (*agent)["id"]);
-    return forgotten.ok() ? follow(session, target, *agent, true, waiting)
-                          : not_drained(session, *view, forgotten.error());
+    return forgotten ? follow(session, target, *agent, true, waiting)
+                     : not_drained(session, *view, forgotten.error());
   }
   if (is_graceful) {
     return fail("drain", Error{ErrorCode::not_found, which + " is not registered with the master"},
                 "synod nodes");
   }
   const Status called = call_operator_api(session, target, call_of(options, id));
-  if (!called.ok() && !has_taken_effect(session, target, options, *agent)) {
+  if (!called && !has_taken_effect(session, target, options, *agent)) {
     return not_drained(session, *view, called.error());
   }
   const std::string name((*agent)["name"].as_string());
@@ -481,7 +481,7 @@ int drain_all_as_json(Session& session, const Target& target, const DrainOptions
   const auto view = read_cluster_view(session, target);
   Json rows = Json::array();
   for (const std::string& which : options.agents) {
-    if (const auto agent = view.ok() ? find_agent(*view, which) : view.error(); agent.ok()) {
+    if (const auto agent = view ? find_agent(*view, which) : view.error(); agent) {
       const std::vector<std::string> tasks = tasks_on(*view, (*agent)["id"].as_string());
       rows.push(Json::object({{"id", (*agent)["id"]},
                               {"name", (*agent)["name"]},
@@ -530,7 +530,7 @@ int drain_main(const std::vector<std::string>& arguments) {
   }
   for (const auto& [flag, text] :
        {std::pair("--grace", options.grace), {"--deadline", options.deadline}}) {
-    if (const auto span = parse_duration(text); !text.empty() && !span.ok()) {
+    if (const auto span = parse_duration(text); !text.empty() && !span) {
       return fail("drain", with_context(flag, span.error()));
     }
   }
@@ -544,7 +544,7 @@ int drain_main(const std::vector<std::string>& arguments) {
   options.no_wait |= options.detach;
   Session session;
   const auto target = find_target(session, options.target);
-  if (!target.ok()) {
+  if (!target) {
     return fail("drain", target.error());
   }
   return (options.target.output == "json" ? drain_all_as_json : drain_all)(session, *target,

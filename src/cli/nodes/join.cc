@@ -148,7 +148,7 @@ class Join {
       return {};
     }
     const auto found = coordinator::replay(disk, {data + "/log", data + "/snapshots"}, {});
-    if (!found.ok()) {
+    if (!found) {
       return {};  // the coordinator repairs it, or says why not
     }
     if (found->membership.members().size() > 1) {
@@ -172,7 +172,7 @@ class Join {
   Status settle_first_key(const KeyRequest& key) const {
     const auto own = read_secrets_key(key.file);
     std::set<std::string> missing = stored_.key_ids;
-    for (const Bytes& one : own.ok() ? *own : access::SecretKeys()) {
+    for (const Bytes& one : own ? *own : access::SecretKeys()) {
       missing.erase(access::id_of_secret_key(one));
     }
     const bool needs_derived =
@@ -185,7 +185,7 @@ class Join {
           "cluster's secrets key to {} (mode 600{})",
           key.file, units_ ? ", owner synod" : "");
     }
-    return stored_.has_masters && own.ok() && !needs_derived
+    return stored_.has_masters && own && !needs_derived
                ? Status()
                : put_joined_secrets_key(key.file, key.super, key.user);
   }
@@ -235,7 +235,7 @@ class Join {
     wishes_.closed = true;
     session_.reach_coordinators_as(zk_through());
     const auto answer = ask_word(session_, wishes_.through, "srvr", answer_patience);
-    if (!answer.ok()) {
+    if (!answer) {
       wishes_.closed = false;
       session_.reach_coordinators_as(zk_through());
       without_tls_because_ = answer.error().message;
@@ -246,7 +246,7 @@ class Join {
   // The others hear a server only by a certificate for the address from which it comes.
   Status check_certificate(const std::string& path) const {
     SYNOD_TRY_ASSIGN(machine::KeyStore store, machine::read_key_store(path, {}));
-    if (const Status ordered = machine::order_chain(store); !ordered.ok()) {
+    if (const Status ordered = machine::order_chain(store); !ordered) {
       return with_context(path, ordered.error());
     }
     const std::string& own = wishes_.own_address;
@@ -263,11 +263,11 @@ class Join {
   Status check_readable(const std::string& path) {
     const Status read =
         run_program(session_, {"runuser", "-u", installed_user, "--", "test", "-r", path});
-    return read.ok() ? read
-                     : Status(Error{ErrorCode::permission_denied,
-                                    fmt::format("the user {} cannot read {}; try: chgrp {} {} && "
-                                                "chmod g+r {}",
-                                                installed_user, path, installed_user, path, path)});
+    return read ? read
+                : Status(Error{ErrorCode::permission_denied,
+                               fmt::format("the user {} cannot read {}; try: chgrp {} {} && "
+                                           "chmod g+r {}",
+                                           installed_user, path, installed_user, path, path)});
   }
 
   // What may be wrong if nobody answers.
@@ -284,11 +284,11 @@ class Join {
     ports::Disk& disk = session_.machine().disk();
     const std::string path = units_ ? installed_zoo_config(disk) : wishes_.zoo_config;
     const auto text = ports::read_file(disk, path, limits::zoo_cfg_size);
-    const auto config = coordinator::parse_zoo_config(text.ok() ? *text : "");
-    if (!config.ok() || std::none_of(config->servers.begin(), config->servers.end(),
-                                     [&](const coordinator::ServerLine& server) {
-                                       return server.peer.host == wishes_.own_address;
-                                     })) {
+    const auto config = coordinator::parse_zoo_config(text ? *text : "");
+    if (!config || std::none_of(config->servers.begin(), config->servers.end(),
+                                [&](const coordinator::ServerLine& server) {
+                                  return server.peer.host == wishes_.own_address;
+                                })) {
       return {};
     }
     wishes_.own_zoo_config = path;
@@ -304,15 +304,15 @@ class Join {
 
   Result<coordinator::ZooConfig> ask_members() {
     Ensemble ensemble(session_, zk_through(), "");
-    if (const Status connected = ensemble.connect(); !connected.ok()) {
+    if (const Status connected = ensemble.connect(); !connected) {
       return unanswered(connected.error());
     }
     SYNOD_TRY_ASSIGN(const std::string text, ensemble.read("/zookeeper/config"));
     const auto rights = ensemble.read(wishes_.path + rights::records_path);
-    const bool is_closed = !rights.ok() && rights.error().code == ErrorCode::permission_denied;
+    const bool is_closed = !rights && rights.error().code == ErrorCode::permission_denied;
     wishes_.has_login = wishes_.closed || is_closed;  // a voter that is told of others stays one
     // A control plane node brings a master, so it can join a cluster that has lost them all.
-    const bool needs_master = !wishes_.coordinator || !ensemble.children(wishes_.path).ok();
+    const bool needs_master = !wishes_.coordinator || !ensemble.children(wishes_.path);
     ensemble.leave();
     if (needs_master) {
       SYNOD_TRY_ASSIGN(master_, leading_master(session_, zk_through()));
@@ -333,7 +333,7 @@ class Join {
   Status check_data(const JoinPlan& plan) {
     ports::Disk& disk = session_.machine().disk();
     const auto earlier = ports::read_file(disk, wishes_.zoo_config, limits::zoo_cfg_size);
-    if ((earlier.ok() && earlier->find(plan.server_line) != std::string::npos) ||
+    if ((earlier && earlier->find(plan.server_line) != std::string::npos) ||
         !disk.exists(wishes_.data_dir + "/log").value_or(false)) {
       return {};
     }
@@ -381,10 +381,10 @@ class Join {
                          });
     SYNOD_TRY_ASSIGN(plan, member.reserve());
     Status started = plan.is_member ? Status() : check_data(plan);
-    if (started.ok()) {
+    if (started) {
       started = start(plan);
     }
-    if (!started.ok()) {
+    if (!started) {
       (void)member.release();  // otherwise the next attempt uses the reservation
       return started;
     }
@@ -397,7 +397,7 @@ class Join {
     Error lacks{ErrorCode::timed_out, "no response"};
     do {
       const Status there = ask_agent(agent);
-      if (there.ok()) {
+      if (there) {
         return {};
       }
       lacks = there.error();
@@ -414,7 +414,7 @@ class Join {
   Status ask_agent(const std::string& agent) {
     SYNOD_TRY_ASSIGN(master_, leading_master(session_, zk_through()));
     const auto answer = session_.get(agent, "/synod/v1/agent");
-    if (!answer.ok()) {
+    if (!answer) {
       // That rights are on it has heard from its master: it belongs to one.
       return answer.error().code == ErrorCode::permission_denied ? Status() : answer.error();
     }

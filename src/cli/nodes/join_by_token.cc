@@ -88,12 +88,13 @@ class TokenJoin {
   // A repeated join restarts only servers whose settings are outdated, and needs no token.
   Status start() {
     const auto earlier = read_node_file(disk_, paths_.node_file);
-    if (earlier.ok() && earlier->host == host_) {
+    if (earlier && earlier->host == host_) {
       SYNOD_TRY(check_same_cluster());
       SYNOD_TRY(resume_node(session_, paths_));
       await_renewal();
       session_.reach_members_by(paths_.certificate);
-      const bool is_valid = machine::verify_chain(own_certificates(), own_certificates()).ok();
+      const bool is_valid =
+          machine::verify_chain(own_certificates(), own_certificates()).has_value();
       const bool may_become_eligible = token_ && token_->is_control_plane &&
                                        !is_named(nodes::node_certificate_name(true, host_));
       if (is_valid && !may_become_eligible && is_accepted()) {
@@ -104,7 +105,7 @@ class TokenJoin {
                    ? start_servers()
                    : follow_moved_control_plane(session_, paths_, host_, details);
       }
-    } else if (earlier.ok()) {
+    } else if (earlier) {
       SYNOD_TRY(check_same_cluster());
       stdio::println(" this machine had the address {}", earlier->host);
     } else {
@@ -122,16 +123,16 @@ class TokenJoin {
 
   // HOST may have left since the first join: this machine's own files name the others.
   bool is_accepted() {
-    if (session_.get(target_.masters.front(), "/version").ok()) {
-      return ask_self("hello").ok();
+    if (session_.get(target_.masters.front(), "/version")) {
+      return ask_self("hello").has_value();
     }
     TargetOptions here;
     here.directory = paths_.directory;
     const Result<Target> own = find_target(session_, here);
     session_.show({});
     session_.reach_members_by(paths_.certificate);
-    const Target named = std::exchange(target_, own.ok() ? *own : target_);
-    const bool accepts = own.ok() && ask_self("hello").ok();
+    const Target named = std::exchange(target_, own ? *own : target_);
+    const bool accepts = own && ask_self("hello");
     target_ = accepts ? target_ : named;
     return accepts;
   }
@@ -162,7 +163,7 @@ class TokenJoin {
   Status check_same_cluster() {
     session_.reach_members_by(paths_.certificate);
     if (!token_ || own_certificates().empty() || !pinned_root(own_certificates()).empty() ||
-        session_.get(target_.masters.front(), "/version").ok()) {
+        session_.get(target_.masters.front(), "/version")) {
       return {};
     }
     return Error{ErrorCode::already_exists,
@@ -189,10 +190,10 @@ class TokenJoin {
   Result<std::string> fetch_root() {
     Deadline deadline = session_.deadline(master_restart_timeout);
     Result<http::Response> answer = request_ca();
-    while (!answer.ok() && !deadline.has_passed() && session_.wait(Duration::millis(300))) {
+    while (!answer && !deadline.has_passed() && session_.wait(Duration::millis(300))) {
       answer = request_ca();
     }
-    if (!answer.ok()) {
+    if (!answer) {
       return Error{
           ErrorCode::unreachable,
           fmt::format("no master answers over TLS at {} ({}). HOST must be a control plane "
@@ -204,7 +205,7 @@ class TokenJoin {
                    "this cluster accepts no join tokens while access control "
                    "is off, or if it was not created with --secure"};
     }
-    const std::string root = pinned_root(answer->body);
+    std::string root = pinned_root(answer->body);
     if (root.empty()) {
       return Error{ErrorCode::permission_denied,
                    master_.host +
@@ -219,15 +220,15 @@ class TokenJoin {
     http::Request request;
     request.target = std::string(nodes::nodes_route) + "/ca";
     const auto answer = session_.call(named_, request, Duration::seconds(5));
-    const std::string address(answer.ok() ? answer->headers.get(master_address_header) : "");
+    const std::string address(answer ? answer->headers.get(master_address_header) : "");
     return address.empty() ? Status() : use_master({address, joined_master_port});
   }
 
   // The agent does it, and needs no token for that.
   void await_renewal() {
     Deadline deadline = session_.deadline(expired_renewal_timeout);
-    while (!check_unexpired(paths_.certificate, session_.lane().wall()).ok() &&
-           !deadline.has_passed() && session_.wait(Duration::millis(300))) {
+    while (!check_unexpired(paths_.certificate, session_.lane().wall()) && !deadline.has_passed() &&
+           session_.wait(Duration::millis(300))) {
     }
   }
 

@@ -43,7 +43,7 @@ Result<ports::Address> resolve_host(Session& session, const ports::HostPort& hos
   if (!found.has_value()) {
     return Error{ErrorCode::closed, "interrupted"};
   }
-  if (!found->ok()) {
+  if (!found->has_value()) {
     return found->error();
   }
   return (*found)->front();
@@ -98,7 +98,7 @@ int join_main(const std::vector<std::string>& arguments) {
                             ? create_secure_cluster(session, join, paths)
                         : is_managed || !join.token.empty() ? join_by_token(session, join, paths)
                                                             : join_by_address(session, join);
-  return joined.ok() ? exit_success : fail("join", joined.error());
+  return joined ? exit_success : fail("join", joined.error());
 }
 
 }  // namespace synod::cli

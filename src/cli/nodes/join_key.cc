@@ -43,7 +43,7 @@ Result<std::set<std::string>> key_ids_in_use(Session& session, const KeyRequest&
   SYNOD_TRY(ensemble.connect());
   auto names = ensemble.children(wanted.path + rights::records_path + "/sealed");
   ensemble.leave();
-  if (!names.ok() && names.error().code != ErrorCode::not_found) {
+  if (!names && names.error().code != ErrorCode::not_found) {
     return names.error();
   }
   std::set<std::string> ids;
@@ -77,11 +77,11 @@ Status use_known_key(Session& session, const KeyRequest& wanted, const Error& wh
 
 Status obtain_secrets_key(Session& session, const KeyRequest& request) {
   const auto keys = keys_of_leader(session, request);
-  if (!keys.ok()) {
+  if (!keys) {
     return use_known_key(session, request, keys.error());
   }
   const auto own = read_secrets_key(request.file);
-  if (own.ok() && *own == *keys) {
+  if (own && *own == *keys) {
     return {};
   }
   ports::Disk& disk = session.machine().disk();
@@ -93,7 +93,7 @@ Status obtain_secrets_key(Session& session, const KeyRequest& request) {
 
 Result<bool> surrender_secrets_key(Session& session, const KeyRequest& request) {
   const auto own = read_secrets_key(request.file);
-  if (!own.ok()) {
+  if (!own) {
     return own.error().code == ErrorCode::not_found;
   }
   SYNOD_TRY_ASSIGN(const access::SecretKeys theirs, keys_of_leader(session, request));

@@ -33,7 +33,7 @@ Status JoiningMember::repeat(const Attempt& attempt, const char* timeout_message
   SYNOD_TRY(ensemble.connect());
   const auto once = [&]() -> Result<bool> {
     const Result<std::string> text = ensemble.read("/zookeeper/config");
-    if (!text.ok()) {
+    if (!text) {
       return false;  // the connection may be lost while another machine's change is made
     }
     SYNOD_TRY_ASSIGN(const coordinator::ZooConfig members, coordinator::parse_members(*text));
@@ -41,11 +41,11 @@ Status JoiningMember::repeat(const Attempt& attempt, const char* timeout_message
   };
   Deadline deadline = session_.deadline(reconfig_timeout);
   Result<bool> done = once();
-  while (done.ok() && !*done && !deadline.has_passed() && session_.wait(reconfig_retry_delay)) {
+  while (done && !*done && !deadline.has_passed() && session_.wait(reconfig_retry_delay)) {
     done = once();
   }
   ensemble.leave();
-  if (!done.ok()) {
+  if (!done) {
     return done.error();
   }
   return *done ? Status() : Status(Error{ErrorCode::timed_out, timeout_message});

@@ -50,7 +50,7 @@ class SecureCluster {
     host_ = own.host;
     SYNOD_TRY(check_own_address(session_, host_));
     SYNOD_TRY_ASSIGN(const auto lock, lock_node(session_, paths_));
-    if (const auto earlier = read_node_file(disk_, paths_.node_file); earlier.ok()) {
+    if (const auto earlier = read_node_file(disk_, paths_.node_file); earlier) {
       return resume(*earlier);
     }
     SYNOD_TRY(check_not_joined(disk_, paths_));
@@ -113,7 +113,7 @@ class SecureCluster {
       SYNOD_TRY_ASSIGN(const machine::KeyPair pair, machine::make_key());
       SYNOD_TRY_ASSIGN(const std::string given, super_of(flags_.auth));
       const std::string login = registry_login(given.empty() ? read_secret(paths_.super) : given);
-      if (!issuer_of(*stored, login).ok()) {
+      if (!issuer_of(*stored, login)) {
         return Error{ErrorCode::permission_denied,
                      paths_.data +
                          " holds a secure cluster: pass --auth digest:super:PASSWORD with the "
@@ -184,8 +184,8 @@ std::optional<std::string> restored_overlay(ports::Disk& disk, const NodePaths& 
   const auto found =
       coordinator::replay(disk, {paths.data + "/log", paths.data + "/snapshots"}, {});
   const znode::Node* node =
-      found.ok() ? found->state.tree().find(path + rights::records_path + "/" + nodes::nodes_node)
-                 : nullptr;
+      found ? found->state.tree().find(path + rights::records_path + "/" + nodes::nodes_node)
+            : nullptr;
   const nodes::StoredNodes stored =
       nodes::decode_nodes(node == nullptr ? "" : std::string(node->data())).value_or({});
   if (!stored.records.is_managed) {

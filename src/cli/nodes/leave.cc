@@ -67,17 +67,17 @@ class Leave {
 
   int run() {
     for (const auto step : {&Leave::find_self, &Leave::check_members, &Leave::check_data}) {
-      if (const Status ok = (this->*step)(); !ok.ok()) {
+      if (const Status ok = (this->*step)(); !ok) {
         return may_leave_alone(ok.error()) ? stop_here(false) : fail("leave", ok.error());
       }
     }
     if (!agent_.is_null() && !is_last_) {
-      if (const Status empty = empty_agent(); !empty.ok()) {
+      if (const Status empty = empty_agent(); !empty) {
         return fail("leave", empty.error());
       }
       end_agent();
     }
-    if (const Status left = leave_ensemble(); !left.ok()) {
+    if (const Status left = leave_ensemble(); !left) {
       return fail("leave", left.error());
     }
     return stop_here(true);
@@ -98,8 +98,7 @@ class Leave {
     if (has_cluster) {
       give_up_access();
     }
-    if (const Status moved = set_local_state_aside(session_.machine().disk(), paths());
-        !moved.ok()) {
+    if (const Status moved = set_local_state_aside(session_.machine().disk(), paths()); !moved) {
       return fail("leave", moved.error());
     }
     stdio::println(" this machine has left its cluster{}", remaining_in_words());
@@ -121,7 +120,7 @@ class Leave {
       const auto agents = target_.file->of_role("agent");
       const auto at = agents.size() == 1 ? ports::parse_host_port(agents.front()->address, 0)
                                          : Result<ports::HostPort>(Error{});
-      if (!at.ok() || (!target_.joined && ports::is_loopback({at->host, 0}))) {
+      if (!at || (!target_.joined && ports::is_loopback({at->host, 0}))) {
         return alone("synod down");
       }
       agent = agents.front()->address;
@@ -191,7 +190,7 @@ class Leave {
     std::size_t answer = 0;
     for (const ports::HostPort& server : others_.servers) {
       const auto said = ask_word(session_, server, "srvr", srvr_patience);
-      answer += said.ok() && said->find("Mode:") != std::string::npos ? 1 : 0;
+      answer += said && said->find("Mode:") != std::string::npos ? 1 : 0;
     }
     const operations::VoterRisk risk = operations::risk_of_change({voters_left_, answer}, true);
     if (risk == operations::VoterRisk::another_is_down) {
@@ -297,9 +296,9 @@ class Leave {
       return {};
     }
     const auto apps = apps_with_data();
-    SYNOD_TRY(apps.ok() ? check_replicated() : Status());
+    SYNOD_TRY(apps ? check_replicated() : Status());
     std::string found;
-    for (const std::string& app : apps.ok() ? *apps : std::vector<std::string>()) {
+    for (const std::string& app : apps ? *apps : std::vector<std::string>()) {
       found += "\n  app     " + app;
     }
     std::string members;
@@ -313,7 +312,7 @@ class Leave {
     if (!members.empty()) {
       found += members + "\nMove the members of ensembles with: synod drain " + own_host_;
     }
-    if (flags_.lose_data || (apps.ok() && found.empty())) {
+    if (flags_.lose_data || (apps && found.empty())) {
       return {};
     }
     if (found.empty()) {
@@ -336,7 +335,7 @@ class Leave {
   // As the masters know it now; null: they do not.
   Json agent_now() const {
     const auto view = read_cluster_view(session_, target_);
-    for (const Json& one : view.ok() ? view->json["agents"].items() : Json::Array()) {
+    for (const Json& one : view ? view->json["agents"].items() : Json::Array()) {
       if (one["id"].as_string() == agent_["id"].as_string()) {
         return one;
       }
@@ -372,10 +371,10 @@ class Leave {
       // A volume may have moved here since the first check; no more can once it is cordoned.
       outcome = check_data();
     }
-    if (outcome.ok()) {
+    if (outcome) {
       return {};
     }
-    return with_context(disk.remove(sign).ok() ? "this machine stays" : "to stay, remove " + sign,
+    return with_context(disk.remove(sign) ? "this machine stays" : "to stay, remove " + sign,
                         outcome.error());
   }
 
@@ -385,7 +384,7 @@ class Leave {
                                                          "--signal=SIGUSR1", "synod-agent.service"})
                                 : session_.machine().processes().signal(
                                       target_.file->of_role("agent").front()->process, SIGUSR1);
-    if (asked.ok()) {
+    if (asked) {
       wait_until(agent_patience, [this] {
         const Json agent = agent_now();
         return agent.is_null() || agent["state"].as_string() != "active";
@@ -431,9 +430,9 @@ class Leave {
       Result<bool> erased = false;
       wait_until(Duration::seconds(3), [&] {
         erased = surrender_secrets_key(session_, request);
-        return erased.ok();
+        return erased.has_value();
       });
-      if (!erased.ok() || !*erased) {
+      if (!erased || !*erased) {
         stdio::println(
             " {} is kept, because no other master confirmed that it has this key: erase it "
             "yourself",
@@ -445,10 +444,9 @@ class Leave {
       const Json body =
           Json::object({{"address", ports::to_string(ports::HostPort{own_host_, agent_port})}});
       const auto revoked = ask_rights(session_, others, "POST", "/synod/v1/tls/leave", body);
-      stdio::println("{}",
-                     revoked.ok()
-                         ? " its certificate is revoked"
-                         : (" its certificate stays valid: " + revoked.error().message).c_str());
+      stdio::println(
+          "{}", revoked ? " its certificate is revoked"
+                        : (" its certificate stays valid: " + revoked.error().message).c_str());
     }
   }
 

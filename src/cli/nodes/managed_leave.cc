@@ -62,8 +62,7 @@ Result<bool> await_own_removal(Session& session, const NodePaths& paths, const T
       waiting.tell(host, "leaving", "its apps and servers are being replaced; see synod nodes");
       const auto role =
           ask_controller(session, target, "self", json::Value::object({{"host", host}}));
-      if (role.ok() && !(*role)["leaving"].as_bool() &&
-          disk.exists(paths.node_file).value_or(false)) {
+      if (role && !(*role)["leaving"].as_bool() && disk.exists(paths.node_file).value_or(false)) {
         return Error{ErrorCode::refused, "the removal of this machine was cancelled"};
       }
     }
@@ -115,13 +114,13 @@ Result<bool> request_own_removal(Session& session, const NodePaths& paths, bool 
   auto target = find_target(session, {.directory = paths.directory, .tls = paths.certificate});
   session.show({});
   const auto begun =
-      target.ok()
+      target
           ? ask_controller(
                 session, *target, "self",
                 json::Value::object(
                     {{"host", own.host}, {"leave", true}, {"now", now}, {"lose_data", lose_data}}))
           : target.error();
-  if (begun.ok()) {
+  if (begun) {
     SYNOD_TRY_ASSIGN(const bool has_stopped,
                      await_own_removal(session, paths, *target, own.host, waiting));
     SYNOD_TRY(has_stopped ? await_end_of_removal(session, paths, *target, pem) : Status());
@@ -143,7 +142,7 @@ Result<bool> request_own_removal(Session& session, const NodePaths& paths, bool 
 int leave_managed_cluster(Session& session, const NodePaths& paths, bool now, bool lose_data) {
   Waiting waiting(session);
   const Result<bool> left = request_own_removal(session, paths, now, lose_data, waiting);
-  if (!left.ok()) {
+  if (!left) {
     return fail("leave", left.error());
   }
   stdio::println("{}", *left ? " this machine has left its cluster"

@@ -43,16 +43,16 @@ std::set<std::string> MoveProgress::tell(const std::set<std::string>& apps) {
   std::string why;
   for (const std::string& app : apps) {
     const auto found = find_app(session_, target_, app);
-    const bool gone = !found.ok() && found.error().code == ErrorCode::not_found;
-    const std::size_t there = found.ok() ? instances_on(*found, id_) : (gone ? 0 : 1);
+    const bool gone = !found && found.error().code == ErrorCode::not_found;
+    const std::size_t there = found ? instances_on(*found, id_) : (gone ? 0 : 1);
     left += there;
     if (there == 0) {
       continue;
     }
     remaining.insert(app);
-    if (found.ok() && (*found)["why"]["kind"].as_string() == "held" && paused_.insert(app).second) {
+    if (found && (*found)["why"]["kind"].as_string() == "held" && paused_.insert(app).second) {
       tell_of_pause(app, name_);
-    } else if (found.ok() && session_.lane().now() - changed_ > capacity_told_after) {
+    } else if (found && session_.lane().now() - changed_ > capacity_told_after) {
       const std::string waits = why_waiting(session_, target_, *found);
       why += waits.empty() ? "" : "\n   " + app + ": " + waits;
     }

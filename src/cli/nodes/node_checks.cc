@@ -116,7 +116,7 @@ Status check_overlay(Session& session, const std::string& range, const std::stri
 Result<std::string> choose_overlay(Session& session, const std::string& wanted,
                                    const std::string& host) {
   if (!wanted.empty()) {
-    const std::string range = wanted == "off" ? "" : wanted;
+    std::string range = wanted == "off" ? "" : wanted;
     SYNOD_TRY(check_overlay(session, range, host));
     return range;
   }
@@ -126,10 +126,10 @@ Result<std::string> choose_overlay(Session& session, const std::string& wanted,
     std::swap(ranges[0], ranges[1]);
   }
   std::erase_if(ranges, [&](const std::string& range) {
-    return ports::is_loopback({host, 0}) || !check_overlay_range(session, range, host).ok();
+    return ports::is_loopback({host, 0}) || !check_overlay_range(session, range, host);
   });
   const auto unused = std::ranges::find(ranges, "", use_within);
-  const std::string range = unused != ranges.end() ? *unused : ranges.empty() ? "" : ranges.front();
+  std::string range = unused != ranges.end() ? *unused : ranges.empty() ? "" : ranges.front();
   SYNOD_TRY(check_overlay(session, range, host));
   return range;
 }

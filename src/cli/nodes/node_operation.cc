@@ -32,7 +32,7 @@ std::string host_part(const json::Value& server) {
 // machine has had, the unreachable one is meant.
 Result<json::Value> removal_of(const ClusterView& view, const std::string& which) {
   const auto agent = find_agent(view, which);
-  if (agent.ok()) {
+  if (agent) {
     return json::Value::object({{"agent_id", (*agent)["id"]}, {"host", host_part(*agent)}});
   }
   std::vector<json::Value> there;
@@ -60,7 +60,7 @@ Status let_masters_reconfigure(Session& session, const Target& target, const Clu
   const bool has_master = std::ranges::any_of(
       view.json["masters"].items(), [&](const auto& one) { return host_part(one) == host; });
   if (host == "127.0.0.1" ||
-      (!is_listed && !has_master && auth.empty() && !super_login(target, auth).ok())) {
+      (!is_listed && !has_master && auth.empty() && !super_login(target, auth))) {
     return {};
   }
   if (target.zk.empty()) {
@@ -71,7 +71,7 @@ Status let_masters_reconfigure(Session& session, const Target& target, const Clu
   Ensemble ensemble(session, target.zk, "digest:" + super);
   SYNOD_TRY(ensemble.connect());
   Status allowed = ensemble.check_right();
-  if (allowed.ok()) {
+  if (allowed) {
     allowed = ensemble.allow_changes_by(coordinator::digest_identity(registry_login(super)));
   }
   ensemble.leave();
@@ -101,8 +101,8 @@ Result<bool> follow_removal(Session& session, const Target& target, const json::
         all, [&key](const json::Value& one) { return one["key"].as_string() == key; });
     if (own == all.end() && !state.is_null()) {
       const auto view = read_cluster_view(session, target);
-      const auto agent = view.ok() ? find_agent(*view, key) : view.error();
-      if (agent.ok() && (*agent)["state"].as_string() != "gone") {
+      const auto agent = view ? find_agent(*view, key) : view.error();
+      if (agent && (*agent)["state"].as_string() != "gone") {
         return Error{ErrorCode::refused, "somebody has cancelled the removal of " + name};
       }
       return true;
@@ -130,7 +130,7 @@ json::Value ask_about_data(Session& session, const Target& target, const json::V
   request.headers.set("content-type", "application/json");
   request.body = json::to_string(json::Value::object({{"data_on", agent_id}}));
   const auto answer = call_services(session, target, std::move(request));
-  return json::parse(answer.ok() ? answer->body : "").value_or({});
+  return json::parse(answer ? answer->body : "").value_or({});
 }
 
 }  // namespace
@@ -152,15 +152,15 @@ int remove_node(Session& session, const Target& target, const RemovalFlags& flag
                 const std::string& which) {
   Waiting waiting(session, flags.limit);
   const auto view = read_cluster_view(session, target);
-  auto body = view.ok() ? removal_of(*view, which) : view.error();
-  if (!body.ok()) {
+  auto body = view ? removal_of(*view, which) : view.error();
+  if (!body) {
     return fail("nodes", body.error());
   }
   const bool is_managed = read_node_controller(session, target)["managed"].as_bool();
   const std::string host((*body)["host"].as_string());
   if (const Status allowed =
           is_managed ? Status() : let_masters_reconfigure(session, target, *view, host, flags.auth);
-      !allowed.ok()) {
+      !allowed) {
     return fail("nodes", allowed.error());
   }
   const json::Value agent = std::as_const(*body)["agent_id"];
@@ -169,7 +169,7 @@ int remove_node(Session& session, const Target& target, const RemovalFlags& flag
                                : ask_about_data(session, target, agent);
   body->set("remove", true).set("now", flags.now).set("lose_data", flags.lose_data);
   const auto begun = ask_rights(session, target, "POST", nodes::drains_route, *body);
-  if (!begun.ok()) {
+  if (!begun) {
     return fail("nodes", with_context(which, begun.error()));
   }
   for (const json::Value& volume : data["volumes"].items()) {
@@ -179,7 +179,7 @@ int remove_node(Session& session, const Target& target, const RemovalFlags& flag
     }
   }
   const auto ended = flags.detach ? false : follow_removal(session, target, *begun, which, waiting);
-  if (!ended.ok()) {
+  if (!ended) {
     return fail("nodes", ended.error());
   }
   if (!*ended) {

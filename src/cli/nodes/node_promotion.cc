@@ -20,7 +20,7 @@ int change_promotion(Session& session, const Target& target, const Promotion& wa
   const auto stored =
       ask_rights(session, target, "POST", nodes::nodes_route,
                  json::Value::object({{"node", wanted.node}, {"preference", preference}}));
-  if (!stored.ok()) {
+  if (!stored) {
     return fail("nodes", with_context(wanted.node, stored.error()));
   }
   do {

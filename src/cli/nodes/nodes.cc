@@ -97,7 +97,7 @@ void add_roles(const json::Value& controller, const ClusterView& view,
 
 int list_nodes(Session& session, const Target& target, bool as_json) {
   const auto view = read_cluster_view(session, target);
-  if (!view.ok()) {
+  if (!view) {
     return fail("nodes", view.error());
   }
   const json::Value controller = read_node_controller(session, target);
@@ -174,7 +174,7 @@ int nodes_main(const std::vector<std::string>& arguments) {
   session.display_as(options.output);
   const auto target =
       verb == "ls" ? find_target_or_socket(session, options) : find_target(session, options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("nodes", target.error());
   }
   if (verb == "ls") {
@@ -191,7 +191,7 @@ int nodes_main(const std::vector<std::string>& arguments) {
   const Status done =
       verb == "label" ? label_node(session, *target, words, options.output == "json")
                       : change_nodes(session, *target, settings, words, options.output == "json");
-  return done.ok() ? exit_success : fail("nodes", done.error());
+  return done ? exit_success : fail("nodes", done.error());
 }
 
 }  // namespace synod::cli

@@ -34,7 +34,7 @@ Status run_buildah(Session& session, std::vector<std::string> arguments, bool is
   std::fflush(stdout);
   ports::Processes& processes = session.machine().processes();
   const auto child = processes.spawn(session.lane(), spec);
-  if (!child.ok()) {
+  if (!child) {
     return child.error().code == ErrorCode::not_found
                ? Error{ErrorCode::not_found, "building needs buildah: apt install buildah"}
                : child.error();
@@ -57,7 +57,7 @@ Status run_buildah(Session& session, std::vector<std::string> arguments, bool is
 // The content of the first that can be read; "" if none can.
 std::string first_readable(const std::vector<std::string>& paths) {
   for (const std::string& path : paths) {
-    if (auto content = DiskFiles().read(path); content.ok()) {
+    if (auto content = DiskFiles().read(path); content) {
       return std::move(*content);
     }
   }
@@ -180,7 +180,7 @@ Result<std::string> build_in(const std::string& scratch, Session& session, const
   SYNOD_TRY(run_buildah(session, std::move(arguments), is_quiet, secrets));
   SYNOD_TRY_ASSIGN(const std::string written, DiskFiles().read(scratch + "/id"));
   const std::string id(text::trim(std::string_view(written).substr(written.find(':') + 1)));
-  const std::string archive =
+  std::string archive =
       image_directory(target, open) + "/" + name + "-" + id.substr(0, 16) + ".tar";
   if (DiskFiles().exists(archive)) {
     return archive;
@@ -219,7 +219,7 @@ Result<std::string> build_image(Session& session, const Target& target, const Op
   }
   auto archive = build_in(scratch, session, target, open, service, is_quiet);
   std::filesystem::remove_all(scratch, error);
-  if (!archive.ok()) {
+  if (!archive) {
     return with_context(service["build"].where + ": services." + service.key + ".build",
                         archive.error());
   }
@@ -239,9 +239,8 @@ Status push_image(Session& session, const OpenProject& open, const compose::Node
   }
   arguments.insert(arguments.end(), {local_tag(open, service), image.sources.back()});
   const Status pushed = run_buildah(session, std::move(arguments), is_quiet);
-  return pushed.ok()
-             ? pushed
-             : with_context("the image of " + service.key + " was not pushed", pushed.error());
+  return pushed ? pushed
+                : with_context("the image of " + service.key + " was not pushed", pushed.error());
 }
 
 std::string last_built_image(const Target& target, const OpenProject& open,

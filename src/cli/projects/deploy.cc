@@ -156,7 +156,7 @@ class Deployer {
     SYNOD_TRY(projects::check_ownership(request(), survey_.apps));
     SYNOD_TRY(check_published_ports(session_, open_, survey_, site_, translation_));
     auto planned = plan_within_limits();
-    if (!planned.ok()) {
+    if (!planned) {
       Error error = planned.error();
       // No limit helps against a missing permission.
       const std::string advice =
@@ -210,11 +210,10 @@ class Deployer {
       SYNOD_TRY(check_dependencies_are_healthy(translation_, survey_, writers, exited_.whole));
     }
     const Status ready = replace_files(writers, suspends, limit);
-    auto deployment = ready.ok() ? begin_deployment(operation) : ready.error();
+    auto deployment = ready ? begin_deployment(operation) : ready.error();
     // An unanswered request may yet be deployed. If it is not, the pause ends by itself.
-    if (!ready.ok() ? !writers.empty() : !deployment.ok() && !stopped.empty()) {
-      const bool restarts =
-          (!ready.ok() || !operation.view()["rejection"].is_null()) && pause_.end().ok();
+    if (!ready ? !writers.empty() : !deployment && !stopped.empty()) {
+      const bool restarts = (!ready || !operation.view()["rejection"].is_null()) && pause_.end();
       stdio::println(stderr, " {}",
                      restarts ? "the stopped services are being started again"
                               : "warning: if services stay stopped, run: synod compose start");
@@ -415,7 +414,7 @@ class Deployer {
     const Instant end = session_.lane().now() + Duration::seconds(5);
     for (;;) {
       auto planned = ask_for_plan(session_, target_, specs_for_plan(), true);
-      if (planned.ok() || added.empty() || session_.lane().now() >= end ||
+      if (planned || added.empty() || session_.lane().now() >= end ||
           !session_.wait(Duration::millis(100))) {
         return planned;
       }
@@ -657,16 +656,16 @@ class Deployer {
 int deploy_project(Session& session, const Target& target, const OpenProject& open,
                    ChangeOptions options, const DeployChoices& choices) {
   Deployer deployer(session, target, open, options.as_json(), choices);
-  if (const auto checked = deployer.check(); !checked.ok()) {
+  if (const auto checked = deployer.check(); !checked) {
     return fail(options.command, checked.error());
   }
-  if (const Status pulled = deployer.pull(options); !pulled.ok()) {
+  if (const Status pulled = deployer.pull(options); !pulled) {
     const int exit = fail(options.command, pulled.error());
     return session.interrupted() ? exit_interrupted : exit;
   }
   ProjectOperation operation(session, target, options.limit, options.as_json());
   const auto id = deployer.submit(operation, options.limit);
-  if (!id.ok()) {
+  if (!id) {
     return fail(options.command, id.error());
   }
   if (choices.unfollowed != nullptr) {
@@ -683,11 +682,11 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
   }
   if (*exit == exit_success) {
     if (const Status pruned = open.flags.removes_orphans ? operation.follow(true) : Status();
-        !pruned.ok()) {
+        !pruned) {
       stdio::println(stderr, " warning: unused secrets may remain: {}", pruned.error().message);
     }
     deployer.finish();
-    if (const Status checked = deployer.check_awaited_health(); !checked.ok()) {
+    if (const Status checked = deployer.check_awaited_health(); !checked) {
       static_cast<void>(fail(options.command, checked.error()));
       return exit_failed;
     }
@@ -716,7 +715,7 @@ Status pull_project(Session& session, const Target& target, const OpenProject& o
 int plan_project(Session& session, const Target& target, const OpenProject& open, bool as_json) {
   Deployer deployer(session, target, open, as_json);
   const auto planned = deployer.check();
-  if (!planned.ok()) {
+  if (!planned) {
     static_cast<void>(fail("plan", planned.error()));
     return exit_failed;
   }
@@ -756,20 +755,20 @@ int plan_project(Session& session, const Target& target, const OpenProject& open
 
 int validate_project(const ProjectFlags& flags, bool as_json) {
   const auto open = open_project(flags);
-  const auto translation = open.ok() ? translate_for_any_cluster(*open) : open.error();
+  const auto translation = open ? translate_for_any_cluster(*open) : open.error();
   const std::vector<std::string> warnings =
-      translation.ok() ? warnings_of(*open, *translation) : std::vector<std::string>();
+      translation ? warnings_of(*open, *translation) : std::vector<std::string>();
   if (as_json) {
     Json errors = Json::array();
-    if (!translation.ok()) {
+    if (!translation) {
       errors.push(Json::object({{"message", translation.error().message}}));
     }
     print_json(Json::array().push(
         Json::object({{"file", flags.files.front()},
-                      {"valid", translation.ok()},
+                      {"valid", translation.has_value()},
                       {"errors", errors},
                       {"warnings", Json::Array(warnings.begin(), warnings.end())}})));
-  } else if (!translation.ok()) {
+  } else if (!translation) {
     stdio::println(stderr, "{}", translation.error().message);
   } else {
     for (const std::string& warning : warnings) {
@@ -781,7 +780,7 @@ int validate_project(const ProjectFlags& flags, bool as_json) {
     }
     stdio::println(" {} is valid: {}", flags.files.front(), fmt::join(names, ", "));
   }
-  return translation.ok() ? exit_success : exit_failed;
+  return translation ? exit_success : exit_failed;
 }
 
 }  // namespace synod::cli

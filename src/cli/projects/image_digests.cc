@@ -82,10 +82,10 @@ Resolution resolution_of(const ServiceImage& one, const PullOutcomes& outcomes) 
   bool has_image = false;
   for (const std::string& agent : one.agents) {
     const Result<std::string>& outcome = outcomes.at({one.image, agent, one.refreshes, one.login});
-    has_image = has_image || outcome.ok();
-    if (outcome.ok() && !outcome->empty()) {
+    has_image = has_image || outcome;
+    if (outcome && !outcome->empty()) {
       found.digests.insert(*outcome);
-    } else if (!outcome.ok() && (!found.failure || outcome.error().code == ErrorCode::not_found)) {
+    } else if (!outcome && (!found.failure || outcome.error().code == ErrorCode::not_found)) {
       found.failure = outcome.error();
     }
   }
@@ -180,7 +180,7 @@ Result<Digests> resolve_images(Session& session, const Target& target, const Ope
     // Built images are files too.
     const auto reference = containerizer::parse_reference(
         std::string(app.app["container"]["docker"]["image"].as_string()));
-    if (reference.ok() && reference->file.empty() && reference->host != content::store_host &&
+    if (reference && reference->file.empty() && reference->host != content::store_host &&
         compose::replicas_of(service) != 0 &&
         (!one.is_deployed || one.refreshes || pulls != Pulls::changed)) {
       choose_agents(survey, site, running[std::string(app.app["id"].as_string())], service, &one);

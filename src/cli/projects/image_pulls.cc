@@ -37,7 +37,7 @@ Result<json::Value> ask_about_pull(Session& session, const std::string& master,
 }
 
 Result<std::string> outcome_of_pull(const Result<json::Value>& answer) {
-  if (!answer.ok()) {
+  if (!answer) {
     return Error{ErrorCode::unsupported, answer.error().message};
   }
   if ((*answer)["state"].as_string() != "ready") {
@@ -65,7 +65,7 @@ Result<PullOutcomes> pull_images(Session& session, const std::string& master,
     for (auto it = running.begin(); it != running.end();) {
       auto& [pull, state] = *it;
       const auto answer = ask_about_pull(session, master, group, pull, state.id);
-      if (!answer.ok() || (*answer)["state"].as_string() != "pulling") {
+      if (!answer || (*answer)["state"].as_string() != "pulling") {
         outcomes.emplace(pull, outcome_of_pull(answer));
         it = running.erase(it);
         has_news = true;

@@ -23,7 +23,7 @@ namespace {
 std::optional<access::Walls> namespace_limits(Session& session, const Target& target,
                                               const std::string& group) {
   const auto rights = ask_rights(session, target, "GET", "/synod/v1/rights");
-  if (!rights.ok() || (*rights)["state"].as_string() != "on") {
+  if (!rights || (*rights)["state"].as_string() != "on") {
     return std::nullopt;
   }
   access::LimitsBook book;

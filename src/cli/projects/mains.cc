@@ -34,7 +34,7 @@ class ComposeFormat final : public OtherFormat {
                          const ChangeOptions& options) override {
     if (!names_compose_files(files)) {
       const Status none = reject_project_flags(flags);
-      return none.ok() ? std::nullopt : std::optional(give_up(none.error()));
+      return none ? std::nullopt : std::optional(give_up(none.error()));
     }
     project_.files = files;
     for (const std::string flag : {"canary", "detach", "complete", "partial", "var"}) {
@@ -46,13 +46,13 @@ class ComposeFormat final : public OtherFormat {
       return validate_project(project_, options.as_json());
     }
     const auto open = open_project(project_);
-    const auto translation = open.ok() ? translate_for_any_cluster(*open) : open.error();
-    if (!translation.ok()) {
+    const auto translation = open ? translate_for_any_cluster(*open) : open.error();
+    if (!translation) {
       return give_up(translation.error());
     }
     Session session;
     const auto target = find_target(session, options.target);
-    if (!target.ok()) {
+    if (!target) {
       return give_up(target.error());
     }
     DeployChoices choices;
@@ -176,11 +176,10 @@ int down_main(const std::vector<std::string>& arguments) {
                                                                       : options.directory));
   }
   const auto open = open_project(project);
-  const auto target = open.ok() ? find_target(session, options) : open.error();
-  const Status removed = target.ok()
-                             ? remove_project(session, *target, *open, limit, removes_volumes)
-                             : target.error();
-  return removed.ok() ? exit_success : fail("down", removed.error());
+  const auto target = open ? find_target(session, options) : open.error();
+  const Status removed =
+      target ? remove_project(session, *target, *open, limit, removes_volumes) : target.error();
+  return removed ? exit_success : fail("down", removed.error());
 }
 
 }  // namespace synod::cli

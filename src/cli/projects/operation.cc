@@ -21,8 +21,8 @@ Result<http::Response> ProjectOperation::call(projects::Call call) {
 }
 
 Status ProjectOperation::take(const Result<http::Response>& response) {
-  if (!response.ok() || response->status / 100 != 2) {
-    return response.ok() ? Error{ErrorCode::refused, message_of(*response)} : response.error();
+  if (!response || response->status / 100 != 2) {
+    return response ? Error{ErrorCode::refused, message_of(*response)} : response.error();
   }
   SYNOD_TRY_ASSIGN(view_, json::parse(response->body));
   return {};
@@ -32,7 +32,7 @@ Status ProjectOperation::run(const projects::Request& request,
                              decltype(projects::Call::query) query) {
   const auto response = call({"POST", "/synod/v1/projects/operations", std::move(query),
                               json::to_string(to_json(request))});
-  const bool is_denied = !response.ok() && response.error().code == ErrorCode::permission_denied;
+  const bool is_denied = !response && response.error().code == ErrorCode::permission_denied;
   // Whoever may change only some of the project's apps may still stop and start these.
   if (is_denied && request.deploy.empty() && request.remove.empty() && request.secrets.empty() &&
       !request.prunes && request.pause_seconds == 0) {
@@ -107,13 +107,13 @@ Status ProjectOperation::follow(bool past_deployment) {
             ErrorCode::timed_out,
             object + (stops ? " is still stopping: " : " is not ready: ") + waiting.how_it_ended()};
       }
-      const bool has_ended = local_ || cancel().ok();
+      const bool has_ended = local_ || cancel();
       return Error{ErrorCode::closed,
                    has_ended ? "interrupted" : "interrupted; the cluster carries on"};
     }
     // A change of leader does not end it.
     if (Status read = local_ ? advance_here(*local_) : take(call({"GET", route}));
-        !read.ok() && !session_.interrupted() &&
+        !read && !session_.interrupted() &&
         !(waits && read.error().code == ErrorCode::unreachable)) {
       return read;
     }
@@ -125,7 +125,7 @@ Status ProjectOperation::advance_here(projects::Operation& operation) {
   projects::Projects none;
   const auto body =
       json::parse(response.body, {.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX});
-  projects::advance(&operation, &none, response.status, body.ok() ? *body : json::Value());
+  projects::advance(&operation, &none, response.status, body ? *body : json::Value());
   view_ = view_of(operation);
   return {};
 }
@@ -138,7 +138,7 @@ Result<int> run_operation(Session& session, const Target& target, const projects
   if (session.interrupted()) {
     return exit_interrupted;
   }
-  return done.ok() ? Result<int>(exit_success) : done.error();
+  return done ? Result<int>(exit_success) : done.error();
 }
 
 }  // namespace synod::cli

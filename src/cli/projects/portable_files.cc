@@ -274,7 +274,7 @@ Status release_unwritten_paths(Session& session, const Target& target,
 Status check_not_renamed(Session& session, const Target& target, const json::Value::Array& apps,
                          const OpenProject& open) {
   const auto stored = ask_scheduler(session, target, "GET", "/synod/v1/projects");
-  if (!stored.ok()) {
+  if (!stored) {
     return stored.error();
   }
   for (const json::Value& row : (*stored)["projects"].items()) {
@@ -719,14 +719,15 @@ Status PortableFiles::overwrite(bool is_paused, const std::function<Status()>& c
       return {};
     };
     Status done = operation.begin(request);
-    done = done.ok() ? read_program(session_, archiver(path), send) : done;
-    done = done.ok() ? confirm() : done;
-    done = done.ok() ? send({}) : done;
-    done = done.ok() && is_paused ? operation.await("done") : done;
-    SYNOD_TRY(done.ok() && is_paused ? done : operation.finish(done, ""));
+    done = done ? read_program(session_, archiver(path), send) : done;
+    done = done ? confirm() : done;
+    done = done ? send({}) : done;
+    done = done && is_paused ? operation.await("done") : done;
+    SYNOD_TRY(done && is_paused ? done : operation.finish(done, ""));
     // Otherwise it counts as changed until the new version starts, which it may never do.
     static_cast<void>(
-        compare_with_seed(session_, target_, open_.group, volume, seeds_.at(volume).sum).ok());
+        compare_with_seed(session_, target_, open_.group, volume, seeds_.at(volume).sum)
+            .has_value());
   }
   return {};
 }

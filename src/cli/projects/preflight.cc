@@ -30,11 +30,11 @@ bool is_bound(Session& session, const ports::Address& at, const std::string& pro
   if (protocol == "udp") {
     const auto network = machine::make_datagram_network();
     const auto socket = network->open(session.lane(), at, [](const ports::Address&, ByteView) {});
-    return !socket.ok() && socket.error().code == ErrorCode::already_exists;
+    return !socket && socket.error().code == ErrorCode::already_exists;
   }
   const auto listener = session.machine().network().listen(session.lane(), at, {},
                                                            [](std::unique_ptr<ports::Stream>) {});
-  return !listener.ok() && listener.error().code == ErrorCode::already_exists;
+  return !listener && listener.error().code == ErrorCode::already_exists;
 }
 
 std::optional<std::string> server_at(const compose::PublishedPort& port) {

@@ -114,7 +114,7 @@ Result<std::string> DiskFiles::read(const std::string& path) const {
     return Error{ErrorCode::too_large, limits::past(limits::document_size)};
   }
   auto content = read_content(path);
-  if (!content.ok()) {
+  if (!content) {
     return Error{content.error().code, content.error().message.substr(path.size() + 1)};
   }
   return content;
@@ -178,7 +178,7 @@ std::vector<Spec> specs_of(const OpenProject& open, const compose::Translation& 
 
 Result<compose::Translation> translate_project(const OpenProject& open, const compose::Site& site) {
   auto translation = compose::translate(open.project, DiskFiles(), site);
-  if (!translation.ok()) {
+  if (!translation) {
     return translation;
   }
   std::vector<std::string> problems;

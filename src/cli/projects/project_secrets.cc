@@ -58,8 +58,8 @@ std::string nearest_secret(Session& session, const Target& target, const std::st
   for (std::string group = path; !group.empty();) {
     group.resize(group.rfind('/'));
     const auto stored = compare_secret(session, target, group + name, "-");
-    if (!stored.ok() || stored->exists) {
-      return stored.ok() ? group + name : path;
+    if (!stored || stored->exists) {
+      return stored ? group + name : path;
     }
   }
   return path;

@@ -34,7 +34,7 @@ const std::map<std::string, compose::Agent>& PublishedPorts::agents() {
     return *agents_;
   }
   auto& agents = agents_.emplace();
-  if (const auto view = read_cluster_view(session_, target_); view.ok()) {
+  if (const auto view = read_cluster_view(session_, target_); view) {
     for (const json::Value& row : view->json["agents"].items()) {
       agents.emplace(row["id"].as_string(), agent_of(row, session_));
     }

@@ -27,10 +27,10 @@ Result<bool> is_in_registry(Session& session, const Target& target, const std::s
       SYNOD_TRY_ASSIGN(
           const PullOutcomes outcomes,
           pull_images(session, view.master_leader(), group, {"compose", {}, {}}, {pull}));
-      if (!outcomes.at(pull).ok()) {
+      if (!outcomes.at(pull)) {
         stdio::println(stderr, " warning: {}", outcomes.at(pull).error().message);
       }
-      return outcomes.at(pull).ok();
+      return outcomes.at(pull).has_value();
     }
   }
   return false;

@@ -14,7 +14,7 @@ namespace {
 
 // A Docker config.json with this registry's login and no other; "" if the caller has none.
 Result<std::string> own_login(Session& session, const std::string& registry) {
-  const std::string config =
+  std::string config =
       agent::usual_credentials(session.machine().disk(), own_environment(), registry);
   if (config.empty()) {
     return config;
@@ -29,8 +29,7 @@ Result<std::string> own_login(Session& session, const std::string& registry) {
   if (!found.helper.empty() && read_program(session,
                                             {"sh", "-c", R"(printf %s "$1" | "$0" get)",
                                              "docker-credential-" + found.helper, found.server},
-                                            take)
-                                   .ok()) {
+                                            take)) {
     SYNOD_TRY_ASSIGN(found.file, containerizer::with_answer(found, answer));
   }
   SYNOD_TRY_ASSIGN(const json::Value all, json::parse(found.file));

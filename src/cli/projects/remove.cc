@@ -18,7 +18,7 @@ namespace synod::cli {
 
 bool has_ended(Session& session, const Target& target, const json::Value& app) {
   const auto now = find_app(session, target, std::string(app["id"].as_string().substr(1)));
-  return now.ok() && services::view::has_ended(*now);
+  return now && services::view::has_ended(*now);
 }
 
 std::set<std::string> find_orphans(Session& session, const Target& target, const OpenProject& open,

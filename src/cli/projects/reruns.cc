@@ -39,7 +39,7 @@ int start_exited_replicas(Session& session, const Target& target, const ChangeOp
                           const ExitedServices& exited) {
   for (const json::Value& before : exited.partial) {
     const auto app = find_app(session, target, std::string(before["name"].as_string()));
-    if (!app.ok()) {
+    if (!app) {
       return fail(options.command, app.error());
     }
     // A new version has started them all.

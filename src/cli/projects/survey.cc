@@ -52,7 +52,7 @@ Result<projects::Plan> plan_in_client(Session& session, const Target& target,
   projects::ClusterState state{survey.apps, survey.view.json, {}, {}, open.directories, open.spans};
   if (projects::needs_volumes(request, state)) {
     auto listed = list_stored_volumes(session, target, "", false);
-    if (!listed.ok() && listed.error().code != ErrorCode::permission_denied) {
+    if (!listed && listed.error().code != ErrorCode::permission_denied) {
       return with_context("the volumes are not known", listed.error());
     }
     state.volumes = std::move(listed).value_or({});
@@ -196,7 +196,7 @@ Status check_agents_are_root(Session& session, const Target& target, const Clust
     }
     const std::string id(agent["id"].as_string());
     const auto node = ask_master(session, target, "/synod/v1/agents/" + id + "/synod/v1/node");
-    return !node.ok() || (*node)["is_root"].as_bool();
+    return !node || (*node)["is_root"].as_bool();
   };
   const Json::Array& agents = view.json["agents"].items();
   if (agents.empty() || std::ranges::any_of(agents, may_be_root)) {

@@ -74,7 +74,7 @@ class Proposal {
   Status run(bool commits) {
     SYNOD_TRY(ensemble_.connect());
     Status done = propose();
-    if (done.ok() && commits) {
+    if (done && commits) {
       done = commit();
     }
     ensemble_.leave();
@@ -90,11 +90,11 @@ class Proposal {
 
   Result<std::string> read_nodes() {
     auto agents = connected_agents(session_, target_);
-    if (!agents.ok()) {
+    if (!agents) {
       return not_convertible("every node must take part, or be removed: " + agents.error().message);
     }
     agents_ = *std::move(agents);
-    SYNOD_TRY_ASSIGN(const std::string text, ensemble_.read("/zookeeper/config"));
+    SYNOD_TRY_ASSIGN(std::string text, ensemble_.read("/zookeeper/config"));
     SYNOD_TRY_ASSIGN(const coordinator::ZooConfig members, members_with_tls(text));
     for (const coordinator::ServerLine& server : members.servers) {
       if (!agents_.contains(server.peer.host)) {
@@ -122,9 +122,8 @@ class Proposal {
                                  {"members", members},
                                  {"nodes", nodes},
                                  {"has_users", has_users}});
-    if (const Status created = ensemble_.write({create("", json::to_string(plan_))});
-        !created.ok()) {
-      return ensemble_.read(conversion_znode(path_)).ok()
+    if (const Status created = ensemble_.write({create("", json::to_string(plan_))}); !created) {
+      return ensemble_.read(conversion_znode(path_))
                  ? not_convertible("another `synod cluster secure` is running")
                  : created;
     }
@@ -158,9 +157,9 @@ class Proposal {
     request.method = "POST";
     request.target = securing_route;
     const auto answer = session_.call(address, request, Duration::seconds(10));
-    if (!answer.ok() || answer->status != 200) {
+    if (!answer || answer->status != 200) {
       return not_convertible(
-          host + (answer.ok() ? " needs an agent of `synod join`" : ": " + answer.error().message));
+          host + (answer ? " needs an agent of `synod join`" : ": " + answer.error().message));
     }
     const json::Value report = json::parse(answer->body).value_or({});
     if (report["id"].as_string() != id_) {
@@ -247,7 +246,7 @@ class Proposal {
         ensemble_.write({zkclient::remove_part(conversion_znode(path_), -1),
                          create("", json::to_string(plan_.set("committed", true)),
                                 zkclient::CreateMode::persistent)});
-    if (!written.ok()) {
+    if (!written) {
       return with_context("run the command again: the commit is in doubt", written.error());
     }
     print_progress("all servers now restart with TLS; this continues without the command");
@@ -274,7 +273,7 @@ std::string what_remains(Session& session, const Target& own, const json::Value&
                                       : std::string(state["problem"].as_string());
   }
   const auto agents = connected_agents(session, own);
-  return agents.ok() ? "" : agents.error().message;
+  return agents ? "" : agents.error().message;
 }
 
 Status follow_conversion(Session& session, const Target& own, const NodePaths& paths,
@@ -306,7 +305,7 @@ Result<int> secure_from_here(Session& session, const TargetOptions& options, boo
   }
   const auto config = coordinator::parse_zoo_config(read_content(paths.zoo_config).value_or(""));
   const coordinator::ServerLine* line =
-      config.ok() && config->my_id ? config->find_server(*config->my_id) : nullptr;
+      config && config->my_id ? config->find_server(*config->my_id) : nullptr;
   if (line == nullptr || read_secret(paths.super).empty()) {
     return Error{
         ErrorCode::not_found,
@@ -344,7 +343,7 @@ int secure_cluster(const TargetOptions& options, bool yes) {
   summarize_as(options.output);
   Session session;
   const Result<int> code = secure_from_here(session, options, yes);
-  return code.ok() ? *code : fail("cluster", code.error());
+  return code ? *code : fail("cluster", code.error());
 }
 
 }  // namespace synod::cli

@@ -150,7 +150,7 @@ Result<std::optional<int>> Conversation::listen() {
   wait_for_end(wait);
   open(call, [] {});
   const auto code = turn();
-  if (!code.ok() && code.error().code == ErrorCode::closed && session_.interrupted()) {
+  if (!code && code.error().code == ErrorCode::closed && session_.interrupted()) {
     return std::optional<int>();
   }
   SYNOD_TRY_ASSIGN(const int known, code);
@@ -191,7 +191,7 @@ void Conversation::open(const Call& call, std::function<void()> begun) {
   consumer.on_end = [this](const Status& end) {
     if (refused_ != 0) {
       failed_ = error_of_answer(refused_, refusal_);
-    } else if (!end.ok()) {
+    } else if (!end) {
       failed_ = Error{ErrorCode::unreachable, "the agent is gone: " + end.error().message};
     }
     heard_all_ = true;
@@ -229,7 +229,7 @@ void Conversation::take(ByteView piece) {
   const Status fed = records_.feed(piece, records);
   for (const Bytes& record : records) {
     ProcessIO io;
-    if (mesos::decode_protobuf(record, io).ok() && io.type() == ProcessIO::DATA) {
+    if (mesos::decode_protobuf(record, io) && io.type() == ProcessIO::DATA) {
       // Who has nobody to read it, as `| head`, ends with what wrote it.
       if (!print(io.data().type() == ProcessIO::Data::STDERR, io.data().data())) {
         failed_ = Error{ErrorCode::io, "its output is no longer being read"};
@@ -238,7 +238,7 @@ void Conversation::take(ByteView piece) {
       }
     }
   }
-  if (!fed.ok()) {
+  if (!fed) {
     failed_ = fed.error();
     session_.machine().stop();
   }
@@ -323,7 +323,7 @@ void Conversation::forward_signal(int number) {
   session_.sign(agent_.endpoint(), &request);
   signal_ = client_.request(agent_.endpoint(), std::move(request), {},
                             [this, number](const Result<http::Response>& answer) {
-                              if (!answer.ok() || answer->status != 200) {
+                              if (!answer || answer->status != 200) {
                                 forward_signal(number);
                               }
                             });
@@ -352,11 +352,11 @@ void Conversation::wait_for_end(const Call& call) {
   end_ = client_.request(
       agent_.endpoint(), std::move(request), options, [this](Result<http::Response> answer) {
         Response response;
-        if (!answer.ok()) {
+        if (!answer) {
           failed_ = answer.error();
         } else if (answer->status != 200) {
           failed_ = error_of_answer(answer->status, answer->body);
-        } else if (const Status read = mesos::decode_protobuf(answer->body, response); !read.ok()) {
+        } else if (const Status read = mesos::decode_protobuf(answer->body, response); !read) {
           failed_ = read.error();
         } else {
           exit_code_ = exit_code_from(response.has_wait_container()

@@ -23,7 +23,7 @@ Status pull_beside(Session& session, const Target& target, const json::Value& ta
       fmt::format("/synod/v1/agents/{}/synod/v1/pulls?group={}&", task["agent_id"].as_string(),
                   http::percent_encode(name.substr(0, name.rfind('.'))));
   auto pull = ask_rights(session, target, "POST", path + "image=" + http::percent_encode(image));
-  for (int round = 0; pull.ok() && (*pull)["state"].as_string() == "pulling"; ++round) {
+  for (int round = 0; pull && (*pull)["state"].as_string() == "pulling"; ++round) {
     if (round == 5) {
       stdio::println(stderr, " pulling {}", image);
     }
@@ -34,7 +34,7 @@ Status pull_beside(Session& session, const Target& target, const json::Value& ta
         ask_rights(session, target, "GET", fmt::format("{}id={}", path, (*pull)["id"].as_string()));
   }
   // Any other error is the session's to report.
-  return pull.ok() && (*pull)["state"].as_string() == "failed"
+  return pull && (*pull)["state"].as_string() == "failed"
              ? Error{ErrorCode::not_found, std::string((*pull)["message"].as_string())}
              : Status();
 }
@@ -71,12 +71,11 @@ int debug_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target_of(session, options, words);
-  const auto task = target.ok() ? find_any_task(session, *target, words[0]) : target.error();
-  if (const Status pulled = task.ok() ? pull_beside(session, *target, *task, image) : task.error();
-      !pulled.ok()) {
+  const auto task = target ? find_any_task(session, *target, words[0]) : target.error();
+  if (const Status pulled = task ? pull_beside(session, *target, *task, image) : task.error();
+      !pulled) {
     // An app in a crash loop has no task to enter.
-    fail("debug", pulled.error(),
-         target.ok() && !task.ok() ? "synod run -it --like APP -- sh" : "");
+    fail("debug", pulled.error(), target && !task ? "synod run -it --like APP -- sh" : "");
     return exit_not_run;
   }
   return exec_in(session, *target, std::string((*task)["id"].as_string()), conversation);

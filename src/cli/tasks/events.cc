@@ -95,18 +95,17 @@ int events_main(const std::vector<std::string>& arguments) {
   Session session;
   session.display_as(options.output);
   const auto target = find_target_of(session, options, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail("events", target.error());
   }
   EventReader reader(session, *target, names.empty() ? "" : plain_name(names.front()));
   auto count = static_cast<std::size_t>(tail);
   do {
     auto events = reader.read(count);
-    if (!events.ok() &&
-        (count != SIZE_MAX || events.error().code == ErrorCode::permission_denied)) {
+    if (!events && (count != SIZE_MAX || events.error().code == ErrorCode::permission_denied)) {
       return fail("events", events.error());
     }
-    if (events.ok() && events->empty() && !names.empty() && !follows && tail != 0) {
+    if (events && events->empty() && !names.empty() && !follows && tail != 0) {
       stdio::println(stderr, "synod events: there are no events about \"{}\"; check the name",
                      names.front());
     }

@@ -33,15 +33,15 @@ int exec_in(Session& session, const Target& target, const std::string& task_name
   // Every other code is the command's.
   const auto not_run = [](int /*told*/) { return static_cast<int>(exit_not_run); };
   const auto task = find_any_task(session, target, task_name);
-  if (!task.ok()) {
+  if (!task) {
     return not_run(fail("exec", task.error(), "synod ps"));
   }
   const auto agent = TaskAgent::reach(session, target, *task);
-  if (!agent.ok()) {
+  if (!agent) {
     return not_run(fail("exec", agent.error()));
   }
   const auto container = agent->container();
-  if (!container.ok()) {
+  if (!container) {
     return not_run(fail("exec", container.error(), "synod ps"));
   }
   std::optional<Result<int>> code;
@@ -49,7 +49,7 @@ int exec_in(Session& session, const Target& target, const std::string& task_name
     Conversation conversation(session, *agent, *container);
     code = conversation.run(options);
   }  // the terminal is as it was
-  if (code->ok()) {
+  if (code->has_value()) {
     return **code;
   }
   if (session.interrupted()) {
@@ -61,8 +61,8 @@ int exec_in(Session& session, const Target& target, const std::string& task_name
     return not_started;
   }
   const auto view = read_cluster_view(session, target);
-  return not_run(view.ok() ? refused_to_strangers(session, "exec", code->error(), *view)
-                           : fail("exec", code->error()));
+  return not_run(view ? refused_to_strangers(session, "exec", code->error(), *view)
+                      : fail("exec", code->error()));
 }
 
 int exec_main(const std::vector<std::string>& arguments) {
@@ -92,7 +92,7 @@ int exec_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target_of(session, options, words, 1);
-  if (!target.ok()) {
+  if (!target) {
     return fail("exec", target.error());
   }
   wishes.command.assign(words.begin() + 1, words.end());
@@ -113,24 +113,24 @@ int attach_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target_of(session, options, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail("attach", target.error());
   }
   const auto task = find_task(session, *target, names.front(), Living::only);
-  if (!task.ok()) {
+  if (!task) {
     return fail("attach", task.error(), "synod ps");
   }
   const auto agent = TaskAgent::reach(session, *target, *task);
-  const auto container = agent.ok() ? agent->container() : Result<std::string>(agent.error());
-  if (!container.ok()) {
+  const auto container = agent ? agent->container() : Result<std::string>(agent.error());
+  if (!container) {
     return fail("attach", container.error());
   }
   Conversation conversation(session, *agent, *container);
   const auto code = conversation.listen();
-  if (!code.ok()) {
+  if (!code) {
     const auto view = read_cluster_view(session, *target);
-    return view.ok() ? refused_to_strangers(session, "attach", code.error(), *view)
-                     : fail("attach", code.error());
+    return view ? refused_to_strangers(session, "attach", code.error(), *view)
+                : fail("attach", code.error());
   }
   if (!*code) {
     stdio::println(stderr, "\n {} keeps running", std::string((*task)["name"].as_string()));

@@ -192,7 +192,7 @@ int copy_main(Session& session, const Target& target, const std::vector<std::str
   }
   const auto sandbox = Sandbox::find(
       session, target, in_namespace(default_namespace(target), words[1].substr(0, colon)));
-  if (!sandbox.ok()) {
+  if (!sandbox) {
     return fail("files", sandbox.error(), "synod ps");
   }
   const std::string from = words[1].substr(colon + 1);
@@ -203,7 +203,7 @@ int copy_main(Session& session, const Target& target, const std::vector<std::str
     to += "/" + (name.empty() || name == "." ? words[1].substr(0, colon) : name);
   }
   const Status copied = copy_out(*sandbox, from, to);
-  return copied.ok() ? exit_success : fail("files", copied.error());
+  return copied ? exit_success : fail("files", copied.error());
 }
 
 }  // namespace
@@ -226,19 +226,19 @@ int files_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto target = find_target_of(session, options, words, copies ? 0 : 1);
-  if (!target.ok()) {
+  if (!target) {
     return fail("files", target.error());
   }
   if (copies) {
     return copy_main(session, *target, words);
   }
   const auto sandbox = Sandbox::find(session, *target, words.front());
-  if (!sandbox.ok()) {
+  if (!sandbox) {
     return fail("files", sandbox.error(), "synod ps");
   }
   const std::string path = words.size() > 1 ? words[1] : "";
   const auto files = sandbox->list(path);
-  if (!files.ok()) {
+  if (!files) {
     return fail("files", files.error());
   }
   if (files->size() != 1 || !sandbox->is(files->front(), path)) {
@@ -246,7 +246,7 @@ int files_main(const std::vector<std::string>& arguments) {
   }
   const Status read = sandbox->read(
       path, [](ByteView piece) { return machine::Console::write(STDOUT_FILENO, piece); });
-  return read.ok() ? exit_success : fail("files", read.error());
+  return read ? exit_success : fail("files", read.error());
 }
 
 }  // namespace synod::cli

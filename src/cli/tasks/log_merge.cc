@@ -37,8 +37,8 @@ std::vector<Status> LogMerge::print(const std::vector<std::unique_ptr<LogTail>>&
     for (std::size_t i = 0; i < tails.size(); ++i) {
       if (has_more[i] && tails[i]->next() == nullptr) {
         const Result<bool> fetched = tails[i]->fetch();
-        has_more[i] = fetched.ok() && *fetched;
-        statuses[i] = fetched.ok() ? Status() : fetched.error();
+        has_more[i] = fetched && *fetched;
+        statuses[i] = fetched ? Status() : fetched.error();
       }
       if (tails[i]->next() != nullptr) {
         ready.push_back(tails[i].get());

@@ -118,7 +118,7 @@ bool LogSubject::find_task() {
   const std::string above = typed_.substr(0, typed_.rfind('.'));
   const bool is_container = above != typed_ && !app_of_instance(above).empty();  // "pair.1.web"
   const auto view = read_cluster_view(session_, target_);
-  const Json::Array tasks = view.ok() ? view->json["tasks"].items() : Json::Array();
+  const Json::Array tasks = view ? view->json["tasks"].items() : Json::Array();
   const Json* newest = nullptr;
   for (const Json& task : tasks) {
     const bool by_id = task["id"].as_string() == typed_;
@@ -142,7 +142,7 @@ bool LogSubject::find_task() {
 
 bool LogSubject::find_members(const std::vector<std::string>& names) {
   for (const std::string& app : names) {
-    if (!members_.emplace_back(session_, target_, app).find().ok()) {
+    if (!members_.emplace_back(session_, target_, app).find()) {
       members_.pop_back();  // deleted meanwhile
     }
   }
@@ -169,11 +169,11 @@ Status LogSubject::find() {
   Error silent{ErrorCode::not_found, "no task \"" + typed_ + "\" is known"};
   for (const std::string& app : {typed, app_of_instance(typed)}) {
     const auto found = app.empty() ? Result<Json>(silent) : find_app(session_, target_, app);
-    if (!found.ok() && found.error().code != ErrorCode::not_found) {
+    if (!found && found.error().code != ErrorCode::not_found) {
       silent = found.error();
       break;  // tasks of others are known without a scheduler
     }
-    if (found.ok()) {
+    if (found) {
       kind_ = Kind::app;
       name_ = app;
       instance_ = app == typed ? "" : typed;
@@ -186,7 +186,7 @@ Status LogSubject::find() {
   if (find_task() || (session_.wait(picture_age_max) && find_task())) {
     return {};
   }
-  if (const auto job = find_job(session_, target_, job_id_of(typed)); job.ok()) {
+  if (const auto job = find_job(session_, target_, job_id_of(typed)); job) {
     kind_ = Kind::job;
     name_ = job_id_of(typed);
     return read_job(*job, true) ? Status()
@@ -198,11 +198,11 @@ Status LogSubject::find() {
   }
   // The beginning of a task's id; else the names that come nearest.
   const auto named = find_named(session_, target_, typed_);
-  if (named.ok() && !named->task_id.empty() && named->task_id != typed_) {
+  if (named && !named->task_id.empty() && named->task_id != typed_) {
     typed_ = named->task_id;
     return find_task() ? Status() : Status(silent);
   }
-  return named.ok() ? silent : named.error();
+  return named ? silent : named.error();
 }
 
 void LogSubject::look() {
@@ -216,7 +216,7 @@ void LogSubject::look() {
   }
   const auto found =
       kind_ == Kind::app ? find_app(session_, target_, name_) : find_job(session_, target_, name_);
-  if (found.ok()) {
+  if (found) {
     kind_ == Kind::app ? read_app(*found, false) : read_job(*found, false);
   } else if (found.error().code == ErrorCode::not_found) {
     goes_on_ = false;  // nobody wants it any more
@@ -280,9 +280,9 @@ Result<std::map<Launch, std::string>> LogSubject::previous(AgentBook& agents) co
   for (const std::string& id : ids) {
     const auto answer = agents.get(id, "/synod/v1/runs?task=" + http::percent_encode(prefix));
     const auto runs =
-        answer.ok() && answer->status == 200 ? json::parse(answer->body) : Result<Json>(Error{});
-    silent += runs.ok() ? "" : " " + id;
-    for (const Json& run : runs.ok() ? runs->items() : Json::Array()) {
+        answer && answer->status == 200 ? json::parse(answer->body) : Result<Json>(Error{});
+    silent += runs ? "" : " " + id;
+    for (const Json& run : runs ? runs->items() : Json::Array()) {
       const std::string task(run["task"].as_string());
       const std::string number = task.substr(all.size(), task.find('.', all.size()) - all.size());
       const std::int64_t began = run["began_at_ms"].as_int();

@@ -52,7 +52,7 @@ class Printer {
     add(launches);
     Status all = skip_old_lines();
     for (Status& printed : print_new()) {
-      if (!printed.ok()) {
+      if (!printed) {
         all = std::move(printed);
       }
     }
@@ -65,12 +65,12 @@ class Printer {
     add(subject_.launches());
     // A task that has not started yet has no old lines.
     if (const Status skipped = skip_old_lines();
-        !skipped.ok() && skipped.error().code == ErrorCode::permission_denied) {
+        !skipped && skipped.error().code == ErrorCode::permission_denied) {
       return fail("logs", skipped.error());
     }
     do {
       const Result<bool> is_over = print_round();
-      if (!is_over.ok()) {
+      if (!is_over) {
         return fail("logs", is_over.error());
       }
       if (*is_over) {
@@ -86,14 +86,14 @@ class Printer {
     bool ended = false;
     const std::vector<Status> statuses = print_new();
     for (const Status& printed : statuses) {
-      if (!printed.ok() && printed.error().code == ErrorCode::permission_denied) {
+      if (!printed && printed.error().code == ErrorCode::permission_denied) {
         return printed.error();
       }
     }
     for (std::size_t i = 0; i < tails_.size(); ++i) {
       std::unique_ptr<LogTail>& tail = tails_[i];
       // One that never began, or whose agent is lost, has nothing more to say.
-      if (tail->is_over() || (!statuses[i].ok() && !subject_.is_current(tail->launch()))) {
+      if (tail->is_over() || (!statuses[i] && !subject_.is_current(tail->launch()))) {
         ended = true;
         tail.reset();
       }
@@ -124,7 +124,7 @@ class Printer {
       Status skipped = options_.tail < 0
                            ? Status()
                            : tail->skip_to_last(static_cast<std::uint64_t>(options_.tail));
-      if (!skipped.ok()) {
+      if (!skipped) {
         all = std::move(skipped);
       }
     }
@@ -253,7 +253,7 @@ std::optional<int> print_without_master(Session& session, const Target& target,
     return std::nullopt;
   }
   const auto servers = ask_master(session, target, "/synod/v1/cluster?servers_only=true");
-  if (servers.ok() ||
+  if (servers ||
       (servers.error().code != ErrorCode::unreachable &&
        servers.error().code != ErrorCode::timed_out) ||
       !print_local_logs(target, plain_name(options.names.front()), options.only, options.tail)) {
@@ -268,7 +268,7 @@ int print_logs(Session& session, const Target& target, const LogsOptions& option
     return *exit;
   }
   LogSubject subject(session, target, options.names.front());
-  if (const Status found = subject.find(); !found.ok()) {
+  if (const Status found = subject.find(); !found) {
     return fail("logs", found.error(), "synod ps");
   }
   AgentBook agents(session, target);
@@ -278,12 +278,12 @@ int print_logs(Session& session, const Target& target, const LogsOptions& option
   }
   auto launches = options.previous ? subject.previous(agents)
                                    : Result<std::map<Launch, std::string>>(subject.launches());
-  if (!launches.ok()) {
+  if (!launches) {
     return fail("logs", launches.error());
   }
   if (launches->empty() && subject.is_stopped()) {
     launches = subject.previous(agents);
-    if (!launches.ok()) {
+    if (!launches) {
       return fail("logs", with_context(options.names.front() + " is stopped", launches.error()));
     }
   }
@@ -291,7 +291,7 @@ int print_logs(Session& session, const Target& target, const LogsOptions& option
   const Status printed = launches->empty()
                              ? Error{ErrorCode::not_found, name + " has not been started yet"}
                              : printer.print(*launches);
-  if (printed.ok()) {
+  if (printed) {
     return exit_success;
   }
   // It may have run on a node that is lost.
@@ -323,7 +323,7 @@ int print_merged_logs(Session& session, const Target& target, const MergedLogs& 
   }
   launches.insert(subject.launches().begin(), subject.launches().end());
   const Status printed = printer.print(launches);
-  return printed.ok() || printed.error().code == ErrorCode::not_found
+  return printed || printed.error().code == ErrorCode::not_found
              ? exit_success
              : fail(logs.command, printed.error());
 }
@@ -374,12 +374,12 @@ int logs_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto times = log_times_of(timestamps, since, session.lane().wall());
-  if (!times.ok()) {
+  if (!times) {
     return fail("logs", times.error());
   }
   options.times = *times;
   const auto target = find_target_of(session, options.target, options.names);
-  return target.ok() ? print_logs(session, *target, options) : fail("logs", target.error());
+  return target ? print_logs(session, *target, options) : fail("logs", target.error());
 }
 
 }  // namespace synod::cli

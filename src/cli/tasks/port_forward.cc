@@ -92,7 +92,7 @@ class PortForwarder {
         is_idle_ = true;
         session_.turn();
         is_idle_ = false;
-      } else if (const Status found = find_agent(); !found.ok()) {
+      } else if (const Status found = find_agent(); !found) {
         return session_.interrupted() ? Status() : found;
       } else {
         for (auto& [port, connection] : std::exchange(accepted_, {})) {
@@ -123,16 +123,15 @@ class PortForwarder {
   Status find_agent() {
     const Instant deadline = session_.lane().now() + failover_patience;
     auto found = agent_.container();
-    while (!found.ok()) {
+    while (!found) {
       const auto agent = TaskAgent::reach(session_, target_, task_);
-      agent_ = agent.ok() ? *agent : agent_;
+      agent_ = agent ? *agent : agent_;
       // A new leader answers 404 as well, until it has learned whose task this is.
-      const bool is_answering = agent.ok() && agent_.get("/synod/v1/agent").ok();
-      found = agent.ok() ? agent_.container() : agent.error();
-      if (!found.ok() &&
-          (found.error().code == ErrorCode::permission_denied ||
-           (is_answering && found.error().code == ErrorCode::not_found) ||
-           session_.lane().now() > deadline || !session_.wait(Duration::millis(500)))) {
+      const bool is_answering = agent && agent_.get("/synod/v1/agent");
+      found = agent ? agent_.container() : agent.error();
+      if (!found && (found.error().code == ErrorCode::permission_denied ||
+                     (is_answering && found.error().code == ErrorCode::not_found) ||
+                     session_.lane().now() > deadline || !session_.wait(Duration::millis(500)))) {
         return found.error();
       }
     }
@@ -145,10 +144,10 @@ class PortForwarder {
     one->relay({containerizer::connect_command, port}, std::move(connection),
                [this, one](const Status& relayed) {
                  session_.lane().post(scope_.wrap([this, one] { open_.erase(one); }));
-                 if (!relayed.ok() && relayed.error().code == ErrorCode::permission_denied) {
+                 if (!relayed && relayed.error().code == ErrorCode::permission_denied) {
                    end_ = relayed;
                    wake();
-                 } else if (!relayed.ok()) {
+                 } else if (!relayed) {
                    stdio::println(stderr, " lost a connection: {}", relayed.error().message);
                  }
                });
@@ -213,7 +212,7 @@ int port_forward_main(const std::vector<std::string>& arguments) {
                 "synod port-forward web 8080:80");
   }
   const Status forwarded = forward_ports(options, address, words);
-  return forwarded.ok() ? exit_success : fail("port-forward", forwarded.error());
+  return forwarded ? exit_success : fail("port-forward", forwarded.error());
 }
 
 }  // namespace synod::cli

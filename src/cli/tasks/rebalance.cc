@@ -107,7 +107,7 @@ int rebalance_main(const std::vector<std::string>& arguments) {
     return exit_usage;
   }
   const Result<bool> is_done = run_rebalance(given);
-  if (!is_done.ok()) {
+  if (!is_done) {
     return fail("rebalance", is_done.error());
   }
   return *is_done ? exit_success : exit_failed;

@@ -122,18 +122,18 @@ int top_main(const std::vector<std::string>& arguments) {
   Session session;
   session.display_as(options.output);
   const auto target = find_target_of(session, options, names);
-  if (!target.ok()) {
+  if (!target) {
     return fail("top", target.error());
   }
   const bool as_json = options.output == "json";
   Looker looker(session, *target, as_json);
-  if (const Status chosen = names.empty() ? Status() : looker.choose(names.front()); !chosen.ok()) {
+  if (const Status chosen = names.empty() ? Status() : looker.choose(names.front()); !chosen) {
     return fail("top", chosen.error(), "synod ps");
   }
   const bool again = !once && !as_json && machine::Console::is_terminal(STDOUT_FILENO);
   do {
     const auto text = looker.look();
-    if (!text.ok()) {
+    if (!text) {
       return fail("top", text.error());
     }
     print_verbatim(stdout, again ? clear_screen : "");

@@ -44,7 +44,7 @@ class UpgradeCommand {
 
   int run() {
     const auto begun = submit();
-    if (!begun.ok()) {
+    if (!begun) {
       return fail("cluster", begun.error().code != ErrorCode::not_found
                                  ? begun.error()
                                  : Error{ErrorCode::unsupported,
@@ -110,19 +110,19 @@ class UpgradeCommand {
         return detaches ? exit_success : waiting_.exit_code();
       }
       const auto answer = ask();
-      if (!answer.ok() && answer.error().code == ErrorCode::permission_denied) {
+      if (!answer && answer.error().code == ErrorCode::permission_denied) {
         return fail("cluster", answer.error());
       }
-      has_answer = answer.ok() && answer->status == 200;
+      has_answer = answer && answer->status == 200;
       const json::Value next = has_answer ? json::parse(answer->body).value_or(state_) : state_;
       if (next["id"] != state_["id"]) {
         return fail("cluster", {ErrorCode::internal, "another upgrade has replaced this one"});
       }
       state_ = next;
       print_news();
-      const std::string why = has_answer    ? std::string(state_["waits_for"].as_string())
-                              : answer.ok() ? answer->body
-                                            : answer.error().message;
+      const std::string why = has_answer ? std::string(state_["waits_for"].as_string())
+                              : answer   ? answer->body
+                                         : answer.error().message;
       if (!why.empty() && !(has_answer && uploads())) {
         waiting_.tell("upgrade", why, why);
       }
@@ -219,9 +219,9 @@ std::optional<int> upgrade_cluster(const Flags& parsed, const std::vector<std::s
   }
   auto package = flags.file.empty() ? Bytes() : read_package(flags.file);
   Session session;
-  const auto target = package.ok() ? find_target(session, options) : package.error();
-  return target.ok() ? UpgradeCommand(session, *target, flags, *std::move(package)).run()
-                     : fail("cluster", target.error());
+  const auto target = package ? find_target(session, options) : package.error();
+  return target ? UpgradeCommand(session, *target, flags, *std::move(package)).run()
+                : fail("cluster", target.error());
 }
 
 }  // namespace synod::cli

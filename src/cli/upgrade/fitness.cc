@@ -48,15 +48,15 @@ bool staged_package_fits() {
     return true;
   }
   Session session;
-  if (!run_program(session, {"/bin/sh", "-c", run_staged_preinst}).ok()) {
+  if (!run_program(session, {"/bin/sh", "-c", run_staged_preinst})) {
     return false;
   }
   const auto target = find_target_or_socket(session, {});
-  const Status nodes = target.ok() ? check_node_releases(session, *target) : Status();
-  if (!nodes.ok()) {
+  const Status nodes = target ? check_node_releases(session, *target) : Status();
+  if (!nodes) {
     stdio::println(stderr, "synod: {}", nodes.error().message);
   }
-  return nodes.ok();
+  return nodes.has_value();
 }
 
 }  // namespace synod::cli

@@ -126,7 +126,7 @@ class KeysCommand {
     const std::int64_t revision = integer_in(now["header"]["revision"]);
     const auto through = json::Value::object({{"revision", revision}});
     if (const auto done = gateway_.call("kv/compaction", through);
-        !done.ok() && done.error().code != ErrorCode::not_found) {
+        !done && done.error().code != ErrorCode::not_found) {
       return done.error();
     }
     return tell(through, fmt::format("compacted the history before revision {}\n", revision));
@@ -167,8 +167,8 @@ int keys_main(const std::vector<std::string>& arguments) {
   Session session;
   const auto target = find_target(session, keys.target);
   const Status done =
-      target.ok() ? KeysCommand(session, *target, keys).run(verb) : Status(target.error());
-  return done.ok() ? exit_success : fail("keys", done.error());
+      target ? KeysCommand(session, *target, keys).run(verb) : Status(target.error());
+  return done ? exit_success : fail("keys", done.error());
 }
 
 }  // namespace synod::cli

@@ -13,8 +13,8 @@ Status KeysGateway::connect() {
     client_ = std::make_unique<http::Client>(
         session_.lane(), network_, http::ClientOptions{.tls = session_.tls_towards(server_)});
     const auto answer = call("maintenance/status", json::Value::object());
-    last = answer.ok() ? Status() : Status(answer.error());
-    if (last.ok() || session_.interrupted()) {
+    last = answer ? Status() : Status(answer.error());
+    if (last || session_.interrupted()) {
       break;
     }
   }
@@ -34,7 +34,7 @@ Result<json::Value> KeysGateway::call(const std::string& method, const json::Val
         session_.machine().stop();
       });
   session_.turn();
-  if (!answer.ok()) {
+  if (!answer) {
     return with_context("coordinator " + ports::to_string(server_), answer.error());
   }
   if (answer->status != 200) {

@@ -49,10 +49,10 @@ TicketNetwork::TicketNetwork(Session& session, const Target& cluster, std::strin
 Result<Target> TicketNetwork::open() {
   const auto known =
       ask_master(session_, cluster_, std::string(access::state_quotas_route) + "?fresh=1");
-  if (!known.ok() && known.error().code != ErrorCode::not_found) {
+  if (!known && known.error().code != ErrorCode::not_found) {
     return known.error();
   }
-  if (known.ok() && (*known)["serving"].as_int() == 0) {
+  if (known && (*known)["serving"].as_int() == 0) {
     return Error{ErrorCode::unreachable, "no coordinator is serving"};
   }
   // A master's socket has no TLS, but its node knows the CA.
@@ -61,7 +61,7 @@ Result<Target> TicketNetwork::open() {
       !by_socket ? session_.tls()
                  : ports::tls_of_file(cluster_.tls.empty() ? own_tls(session_.machine().disk())
                                                            : cluster_.tls);
-  if (!known.ok() || (*known)["ticket_servers"].items().empty() || !tls.enabled()) {
+  if (!known || (*known)["ticket_servers"].items().empty() || !tls.enabled()) {
     return Error{ErrorCode::invalid_argument,
                  std::string("a login reaches only coordinators that admit "
                              "tasks, as those of `join --secure` do; ") +
@@ -100,7 +100,7 @@ std::unique_ptr<ports::Dial> TicketNetwork::dial(ports::Lane& lane, const ports:
   return plain_.dial(lane, to, options,
                      [line = fmt::format("task {} {}\n", protocol_, ticket_),
                       done = std::move(done)](Result<std::unique_ptr<ports::Stream>> made) {
-                       if (made.ok()) {
+                       if (made) {
                          *made = std::make_unique<StreamWithTicket>(std::move(*made), line);
                        }
                        done(std::move(made));

@@ -134,7 +134,7 @@ int ZkCommand::list_tree() {
     auto children = ask<zkclient::Children>(connection_, next, flags_.timeout, [&](auto done) {
       client().get_children(next, nullptr, std::move(done));
     });
-    if (children.ok()) {
+    if (children) {
       std::ranges::sort(children->names, std::greater());
       for (const std::string& name : children->names) {
         pending.push_back(fmt::format("{}/{}", next == "/" ? "" : next, name));
@@ -165,7 +165,7 @@ int ZkCommand::list() {
   }
   auto children = await<zkclient::Children>(
       [&](auto done) { client().get_children(path(), nullptr, std::move(done)); });
-  if (!children.ok()) {
+  if (!children) {
     return told(children.error());
   }
   std::sort(children->names.begin(), children->names.end());
@@ -185,7 +185,7 @@ int ZkCommand::list() {
 int ZkCommand::get() {
   const auto data = await<zkclient::Data>(
       [&](auto done) { client().get_data(path(), nullptr, std::move(done)); });
-  if (!data.ok()) {
+  if (!data) {
     return told(data.error());
   }
   if (json()) {
@@ -216,23 +216,23 @@ int ZkCommand::set() {
                 "synod zk set [-c] /path data");
   }
   const auto typed = data_from(2);
-  if (!typed.ok()) {
+  if (!typed) {
     return told(typed.error());
   }
   const Bytes& data = *typed;
   const auto version = static_cast<std::int32_t>(flags_.version);
   auto done_set = await<zkwire::Stat>(
       [&](auto done) { client().set_data(path(), data, version, std::move(done)); });
-  if (!done_set.ok() && done_set.error().code == ErrorCode::not_found && flags_.create_parents) {
-    if (const auto made = make_parents(path()); !made.ok()) {
+  if (!done_set && done_set.error().code == ErrorCode::not_found && flags_.create_parents) {
+    if (const auto made = make_parents(path()); !made) {
       return told(made.error());
     }
     const auto created = await<zkclient::Created>([&](auto done) {
       client().create(path(), data, zkclient::CreateMode::persistent, std::move(done));
     });
-    return created.ok() ? exit_success : told(created.error());
+    return created ? exit_success : told(created.error());
   }
-  if (!done_set.ok()) {
+  if (!done_set) {
     return fail(
         "zk", done_set.error(),
         done_set.error().code == ErrorCode::not_found ? "synod zk set -c " + path() + " ..." : "");
@@ -242,7 +242,7 @@ int ZkCommand::set() {
 
 int ZkCommand::create() {
   const auto data = data_from(2);
-  if (!data.ok()) {
+  if (!data) {
     return told(data.error());
   }
   zkclient::CreateMode mode = zkclient::CreateMode::persistent;
@@ -253,13 +253,13 @@ int ZkCommand::create() {
     mode = zkclient::CreateMode::persistent_sequential;
   }
   if (flags_.create_parents) {
-    if (const auto made = make_parents(path()); !made.ok()) {
+    if (const auto made = make_parents(path()); !made) {
       return told(made.error());
     }
   }
   const auto created = await<zkclient::Created>(
       [&](auto done) { client().create(path(), *data, mode, std::move(done)); });
-  if (!created.ok()) {
+  if (!created) {
     return told(created.error());
   }
   const std::string line =
@@ -270,7 +270,7 @@ int ZkCommand::create() {
     stdio::println(stderr,
                    "the node exists while this command runs: press Ctrl-C to exit and delete it");
     while (session_.wait(Duration::seconds(1))) {
-      if (const Status renewed = renew_ticket(); !renewed.ok()) {
+      if (const Status renewed = renew_ticket(); !renewed) {
         return told(renewed.error());
       }
     }
@@ -285,7 +285,7 @@ int ZkCommand::remove() {
   const auto removed = await<void>([&](auto done) {
     client().remove(path(), static_cast<std::int32_t>(flags_.version), std::move(done));
   });
-  return removed.ok() ? exit_success : told(removed.error());
+  return removed ? exit_success : told(removed.error());
 }
 
 int ZkCommand::remove_all() {
@@ -294,7 +294,7 @@ int ZkCommand::remove_all() {
                       "--version applies to a single node and cannot be combined with -r"});
   }
   const auto result = remove_tree(connection_, path(), flags_.timeout);
-  if (!result.ok()) {
+  if (!result) {
     return told(result.error());
   }
   return tell_removal(*result, path(), json());
@@ -303,7 +303,7 @@ int ZkCommand::remove_all() {
 int ZkCommand::copy() {
   Target there;
   const auto connect = zkclient::parse_connect_string(flags_.to);
-  if (!connect.ok() || connect->servers.empty()) {
+  if (!connect || connect->servers.empty()) {
     return fail("zk",
                 Error{ErrorCode::invalid_argument, "copy needs --to, the destination servers"},
                 "synod zk copy " + path() + " --to zk://host:2181");
@@ -319,13 +319,13 @@ int ZkCommand::copy() {
   if (const std::string parent = path().substr(0, path().rfind('/')); !parent.empty()) {
     const auto made =
         await<void>([&](auto done) { to.client().create_path(parent, std::move(done)); });
-    if (!made.ok()) {
+    if (!made) {
       return told(made.error());
     }
   }
   const auto result = copy_tree(session_, connection_, to, path(), flags_.timeout);
   to.leave();
-  return result.ok() ? tell_copy(*result, json()) : told(result.error());
+  return result ? tell_copy(*result, json()) : told(result.error());
 }
 
 int ZkCommand::quota() {
@@ -364,7 +364,7 @@ int ZkCommand::share() {
   }
   auto known = await<std::pair<zkwire::AclList, zkwire::Stat>>(
       [&](auto done) { client().get_acl(path(), std::move(done)); });
-  if (!known.ok()) {
+  if (!known) {
     return told(known.error());
   }
   const zkwire::Id whom{"synod", flags_.words[2]};
@@ -376,13 +376,13 @@ int ZkCommand::share() {
   const auto changed = await<zkwire::Stat>([&](auto done) {
     client().set_acl(path(), known->first, known->second.aversion, std::move(done));
   });
-  return changed.ok() ? exit_success : told(changed.error());
+  return changed ? exit_success : told(changed.error());
 }
 
 int ZkCommand::stat() {
   const auto found = await<std::optional<zkwire::Stat>>(
       [&](auto done) { client().exists(path(), nullptr, std::move(done)); });
-  if (!found.ok()) {
+  if (!found) {
     return told(found.error());
   }
   if (!found->has_value()) {
@@ -405,7 +405,7 @@ int ZkCommand::stat() {
 // The text ends without a newline, as ZooKeeper's does.
 int ZkCommand::config() {
   const auto synced = await<void>([&](auto done) { client().sync(path(), std::move(done)); });
-  return synced.ok() ? get() : told(synced.error());
+  return synced ? get() : told(synced.error());
 }
 
 int ZkCommand::reconfig() {
@@ -415,7 +415,7 @@ int ZkCommand::reconfig() {
   const auto changed = await<zkclient::Data>([&](auto done) {
     client().reconfig(flags_.add, flags_.remove, flags_.members, from, std::move(done));
   });
-  if (!changed.ok()) {
+  if (!changed) {
     return told(changed.error());
   }
   stdio::println("{}", changed->data);
@@ -460,7 +460,7 @@ int ZkCommand::watch() {
           },
           [](const Answer<zkclient::Children>&) {});
     }
-    if (const Status renewed = renew_ticket(); !renewed.ok()) {
+    if (const Status renewed = renew_ticket(); !renewed) {
       return told(renewed.error());
     }
     if (client().state() == zkclient::State::expired) {
@@ -518,8 +518,8 @@ int run_zk(Session& session, const ZkFlags& flags, const Target& target) {
   TicketNetwork tickets(session, target, "zookeeper",
                         flags.words.size() < 2 ? "/" : flags.words[1]);
   const auto servers = tickets.open();
-  return servers.ok() ? ZkCommand(session, flags, *servers, &tickets).run(flags.words.front())
-                      : fail("zk", servers.error());
+  return servers ? ZkCommand(session, flags, *servers, &tickets).run(flags.words.front())
+                 : fail("zk", servers.error());
 }
 
 }  // namespace
@@ -569,7 +569,7 @@ int zk_main(const std::vector<std::string>& arguments) {
     session.slowness().ignore();
   }
   const auto target = find_target(session, zk.target);
-  if (!target.ok()) {
+  if (!target) {
     return fail("zk", target.error());
   }
   if (target->file && !may_recover(session, *target)) {

@@ -26,7 +26,7 @@ Result<T> ask(ZkConnection& connection, const std::string& path, Duration timeou
     return Error{ErrorCode::timed_out,
                  fmt::format("no answer within {} ms; outcome unknown", timeout.millis())};
   }
-  if (!(*answer)->ok()) {
+  if (!(*answer)->has_value()) {
     return to_error((*answer)->error(), path);
   }
   if constexpr (std::is_void_v<T>) {

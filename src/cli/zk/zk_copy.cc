@@ -64,7 +64,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
     const auto self = shared_from_this();
     from_->get_data(node->path, nullptr, [self, node](Answer<zkclient::Data> answer) {
       ++self->heard_;
-      if (answer.ok()) {
+      if (answer) {
         node->data = std::move(answer).value();
       } else {
         node->failure = answer.error();
@@ -72,17 +72,17 @@ class Copier : public std::enable_shared_from_this<Copier> {
     });
     from_->get_acl(node->path,
                    [self, node](Answer<std::pair<zkwire::AclList, zkwire::Stat>> answer) {
-                     if (answer.ok()) {
+                     if (answer) {
                        node->acl = std::move(answer).value().first;
                      } else {
                        node->failure = answer.error();
                      }
                    });
     from_->get_children(node->path, nullptr, [self, node](Answer<zkclient::Children> answer) {
-      if (!answer.ok()) {
+      if (!answer) {
         node->failure = answer.error();
       }
-      self->heard_node(node, answer.ok() ? std::move(answer->names) : std::vector<std::string>());
+      self->heard_node(node, answer ? std::move(answer->names) : std::vector<std::string>());
     });
   }
 
@@ -120,10 +120,10 @@ class Copier : public std::enable_shared_from_this<Copier> {
     to_->create(
         node->path, node->data.data, zkclient::CreateMode::persistent,
         [self, node](const Answer<zkclient::Created>& answer) {
-          if (!answer.ok() && answer.error().code == zkwire::Code::node_exists) {
+          if (!answer && answer.error().code == zkwire::Code::node_exists) {
             self->overwrite(node);
           } else {
-            self->end(node, answer.ok() ? "" : zkclient::to_string(answer.error()), answer.ok());
+            self->end(node, answer ? "" : zkclient::to_string(answer.error()), answer.has_value());
           }
         },
         node->acl);
@@ -135,12 +135,12 @@ class Copier : public std::enable_shared_from_this<Copier> {
     }
     const auto self = shared_from_this();
     to_->set_data(node->path, node->data.data, -1, [node](const Answer<zkwire::Stat>& answer) {
-      if (!answer.ok()) {
+      if (!answer) {
         node->failure = answer.error();
       }
     });
     to_->set_acl(node->path, node->acl, -1, [self, node](const Answer<zkwire::Stat>& answer) {
-      if (!answer.ok()) {
+      if (!answer) {
         node->failure = answer.error();
       }
       self->end(node, node->failure ? zkclient::to_string(*node->failure) : "", !node->failure);

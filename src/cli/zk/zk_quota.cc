@@ -56,10 +56,10 @@ class Quotas {
 Result<std::vector<std::string>> Quotas::children_of(const std::string& path) {
   auto children = ask_for<zkclient::Children>(
       path, [&](auto done) { client().get_children(path, nullptr, std::move(done)); });
-  if (!children.ok() && children.error().code == ErrorCode::not_found) {
+  if (!children && children.error().code == ErrorCode::not_found) {
     return std::vector<std::string>();
   }
-  if (!children.ok()) {
+  if (!children) {
     return children.error();
   }
   std::sort(children->names.begin(), children->names.end());
@@ -183,10 +183,10 @@ Result<void> Quotas::set(const std::string& path, const QuotaFlags& flags) {
   znode::QuotaLimits limits;
   const std::string node = quotas_of + path + "/" + std::string(znode::limits_name);
   const Result<Bytes> now = data_of(node);
-  if (!now.ok() && now.error().code != ErrorCode::not_found) {
+  if (!now && now.error().code != ErrorCode::not_found) {
     return now.error();
   }
-  if (!now.ok()) {
+  if (!now) {
     SYNOD_TRY(change(limits, flags));
     SYNOD_TRY(check_alone(path));
     return make(path, limits);
@@ -217,7 +217,7 @@ Result<void> Quotas::remove(const std::string& path) {
   for (; at != quotas_of; at.resize(at.rfind('/'))) {
     const auto removed =
         ask_for<void>(at, [&](auto done) { client().remove(at, -1, std::move(done)); });
-    if (!removed.ok()) {
+    if (!removed) {
       break;  // it has others below it
     }
   }
@@ -275,15 +275,15 @@ int zk_quota(ZkConnection& connection, const std::string& path, const QuotaFlags
   }
   if (flags.remove) {
     const auto removed = quotas.remove(path);
-    return removed.ok() ? exit_success : fail("zk", removed.error());
+    return removed ? exit_success : fail("zk", removed.error());
   }
   if (flags.sets()) {
-    if (const auto set = quotas.set(path, flags); !set.ok()) {
+    if (const auto set = quotas.set(path, flags); !set) {
       return fail("zk", set.error());
     }
   }
   const auto found = quotas.find(path);
-  if (!found.ok()) {
+  if (!found) {
     return fail("zk", found.error());
   }
   if (found->empty() && !path.empty() && !as_json) {

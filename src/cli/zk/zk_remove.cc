@@ -70,7 +70,7 @@ class Remover : public std::enable_shared_from_this<Remover> {
     if (client_ == nullptr) {
       return;
     }
-    if (!answer.ok()) {  // gone meanwhile, or closed to us: its removal will tell
+    if (!answer) {  // gone meanwhile, or closed to us: its removal will tell
       root_missing_ =
           root_missing_ || (parent == 0 && answer.error().code == zkwire::Code::no_node);
       list_more();
@@ -89,7 +89,7 @@ class Remover : public std::enable_shared_from_this<Remover> {
   void heard_removed(std::size_t which, const zkclient::Answer<void>& answer) {
     --under_way_;
     ++heard_;
-    if (answer.ok()) {
+    if (answer) {
       ++result_.removed;
     } else if (answer.error().code == zkwire::Code::not_empty) {
       full_.push_back(all_[which]);

@@ -48,13 +48,13 @@ TEST(LogFormat, WhatSlotsHold) {
   ByteReader in(kept);
   for (const paxos::Entry& entry : kept_entries()) {
     const Result<paxos::Entry> read = decode_entry(Bytes(in.sized()));
-    ASSERT_TRUE(read.ok());
+    ASSERT_TRUE(read);
     EXPECT_EQ(read->kind, entry.kind);
     EXPECT_EQ(*read->value, *entry.value);
   }
   EXPECT_TRUE(in.done());
   // Release 0.1.0 takes this kind for one without effect: nobody may write it.
-  EXPECT_FALSE(decode_entry(Bytes("\x03value")).ok());
+  EXPECT_FALSE(decode_entry(Bytes("\x03value")));
 }
 
 // Founders in the log, and the members in a snapshot.
@@ -76,11 +76,11 @@ TEST(LogFormat, TheDiskOfAServerOfTheFirstRelease) {
                            "snapshots/snapshot-0000000000000018", "snapshots/manifest"}) {
     const std::string path = std::string("/data/") + name;
     const Bytes bytes = script::read_kept(kept_in("release_0_1_0", name));
-    ASSERT_TRUE(disk.make_directories(path.substr(0, path.rfind('/'))).ok());
-    ASSERT_TRUE(ports::write_file_atomically(disk, path, bytes).ok());
+    ASSERT_TRUE(disk.make_directories(path.substr(0, path.rfind('/'))));
+    ASSERT_TRUE(ports::write_file_atomically(disk, path, bytes));
   }
   const auto replayed = replay(disk, DataPlace{"/data/log", "/data/snapshots"}, {});
-  ASSERT_TRUE(replayed.ok()) << replayed.error().message;
+  ASSERT_TRUE(replayed) << replayed.error().message;
   EXPECT_EQ(replayed->missing, Slot());
   EXPECT_EQ(replayed->snapshot, Slot(0x18));
   e.start_all();

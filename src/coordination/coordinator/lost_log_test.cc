@@ -20,8 +20,8 @@ class LosingEnsemble : public RestartedEnsemble {
 
   void lose_log(int id) {
     machine(id).power_off();
-    EXPECT_TRUE(machine(id).disk().remove_tree(lost_path).ok());
-    EXPECT_TRUE(machine(id).disk().sync_directory("/data").ok());
+    EXPECT_TRUE(machine(id).disk().remove_tree(lost_path));
+    EXPECT_TRUE(machine(id).disk().sync_directory("/data"));
   }
   bool has(int id, const std::string& prefix) { return !machine(id).disk().peek(prefix).empty(); }
   bool votes(int id) {
@@ -106,9 +106,9 @@ TEST(LostLog, AnOldCopyOfTheLogIsNoLog) {
   e.world().run_for(Duration::seconds(2));
   e.lose_log(1);
   sim::SimDisk& disk = e.machine(1).disk();
-  ASSERT_TRUE(disk.make_directories(lost_path).ok());
+  ASSERT_TRUE(disk.make_directories(lost_path));
   for (const auto& [path, bytes] : copy) {
-    ASSERT_TRUE(ports::write_file_atomically(disk, path, bytes).ok());
+    ASSERT_TRUE(ports::write_file_atomically(disk, path, bytes));
   }
   e.restart(1);
   e.world().run_for(Duration::seconds(5));

@@ -264,7 +264,7 @@ struct Node::Parts {
 
   void listen(const ports::HostPort& at, const ports::Tls& tls) {
     const auto resolved = scope.wrap([this, tls](auto&& addresses) {
-      if (!addresses.ok()) {
+      if (!addresses) {
         tell_failed(with_context("client address", addresses.error()));
         return;
       }
@@ -274,7 +274,7 @@ struct Node::Parts {
       auto listening = lanes.network.listen(
           *lanes.edges[0], with_ipv6(addresses->front()), listen_options,
           [this](std::unique_ptr<ports::Stream> stream) { accept(std::move(stream)); });
-      if (!listening.ok()) {
+      if (!listening) {
         tell_failed(with_context("client port", listening.error()));
         return;
       }
@@ -304,7 +304,7 @@ struct Node::Parts {
     const auto resolved = scope.wrap([this, listener, is_main](auto&& addresses) {
       const EtcdKeys& keys = options.config.etcd;
       const char* more = listener.serves_calls ? "synod.etcd.listenUrls" : "synod.etcd.metricsUrls";
-      if (!addresses.ok()) {
+      if (!addresses) {
         return tell_failed(with_context(is_main ? "synod.etcd.address" : more, addresses.error()));
       }
       auto listening =
@@ -313,7 +313,7 @@ struct Node::Parts {
                                [this, listener](std::unique_ptr<ports::Stream> stream) {
                                  accept_etcd(std::move(stream), listener);
                                });
-      if (!listening.ok()) {
+      if (!listening) {
         return tell_failed(with_context(is_main ? "synod.etcd.port" : more, listening.error()));
       }
       listeners.push_back(std::move(listening).value());
@@ -367,9 +367,9 @@ struct Node::Parts {
       lanes.network.resolve(
           *lanes.edges[0], {door.address, *door.port}, scope.wrap([this](auto&& addresses) {
             Log& log = lanes.edges[0]->log();
-            const Status listening = addresses.ok() ? admin->listen(with_ipv6(addresses->front()))
-                                                    : Status(addresses.error());
-            if (listening.ok()) {
+            const Status listening = addresses ? admin->listen(with_ipv6(addresses->front()))
+                                               : Status(addresses.error());
+            if (listening) {
               log.info("admin", "listening on http://{}", to_string(admin->address()));
             } else {
               log.warning("admin", "no admin server: {}", to_string(listening.error()));

@@ -111,7 +111,7 @@ class Ensemble {
       text += "server." + std::to_string(i) + "=" + network + std::to_string(i) + ":2888:3888\n";
     }
     ZooConfig config = parse_zoo_config(text).value();
-    EXPECT_TRUE(complete_zoo_config(config, std::to_string(self)).ok());
+    EXPECT_TRUE(complete_zoo_config(config, std::to_string(self)));
     return config;
   }
 
@@ -229,7 +229,7 @@ TEST(Coordinators, a_wiped_voter_is_readmitted) {
   ASSERT_TRUE(ensemble.soon(Duration::seconds(10), [&] { return ensemble.leader() != 0; }));
   const std::size_t wiped = ensemble.leader() == 1 ? 2 : 1;
   ensemble.kill(wiped);
-  ASSERT_TRUE(ensemble.machine(wiped).disk().remove_tree("/data").ok());
+  ASSERT_TRUE(ensemble.machine(wiped).disk().remove_tree("/data"));
   ensemble.start(wiped);
   const NodeId id(static_cast<std::uint32_t>(wiped));
   EXPECT_TRUE(ensemble.soon(Duration::seconds(5), [&] {

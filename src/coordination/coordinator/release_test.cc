@@ -19,9 +19,9 @@ Bytes batch_of(std::uint32_t rules) {
 TEST(Releases, AnEntryIsRefusedThatNewerRulesWrote) {
   const auto entry = paxos::make_entry(paxos::EntryKind::batch, batch_of(3));
   EXPECT_EQ(rules_of(entry), RulesVersion(3));
-  EXPECT_TRUE(check_rules(Slot(9), rules_of(entry), RulesVersion(3)).ok());
+  EXPECT_TRUE(check_rules(Slot(9), rules_of(entry), RulesVersion(3)));
   const Status refused = check_rules(Slot(9), rules_of(entry), RulesVersion(2));
-  ASSERT_FALSE(refused.ok());
+  ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::unsupported);
   EXPECT_EQ(refused.error().message,
             "slot 9 has log format version 3, but this release supports only up to 2: start the "

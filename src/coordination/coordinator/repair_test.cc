@@ -211,10 +211,10 @@ TEST(Repair, ASnapshotThatIsNotTheStateThatItSaysIsNotUsed) {
   e.machine(1).power_off();
   sim::SimDisk& disk = e.machine(1).disk();
   auto store = storage::SnapshotStore::open(disk, snapshots_path, {});
-  ASSERT_TRUE(store.ok());
+  ASSERT_TRUE(store);
   const storage::SnapshotRef newest = (*store)->latest().value();
   auto reader = (*store)->read(newest.id.slot);
-  ASSERT_TRUE(reader.ok());
+  ASSERT_TRUE(reader);
   Bytes content;
   for (Bytes piece = (*reader)->next().value(); !piece.empty(); piece = (*reader)->next().value()) {
     content += piece;
@@ -223,9 +223,8 @@ TEST(Repair, ASnapshotThatIsNotTheStateThatItSaysIsNotUsed) {
   const std::size_t at = content.find("data of /n5");
   ASSERT_NE(at, Bytes::npos);
   content[at] = 'D';
-  ASSERT_TRUE(storage::write_snapshot(**store, newest.id, {}, [&content] {
-                return std::exchange(content, {});
-              }).ok());
+  ASSERT_TRUE(storage::write_snapshot(**store, newest.id, {},
+                                      [&content] { return std::exchange(content, {}); }));
   store->reset();
   e.restart(1);
   ASSERT_TRUE(e.go_on(30));

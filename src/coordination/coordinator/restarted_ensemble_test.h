@@ -219,8 +219,8 @@ class RestartedEnsemble {
       }
     }
     auto parsed = parse_zoo_config(text);
-    EXPECT_TRUE(parsed.ok());
-    EXPECT_TRUE(complete_zoo_config(*parsed, std::to_string(id)).ok());
+    EXPECT_TRUE(parsed);
+    EXPECT_TRUE(complete_zoo_config(*parsed, std::to_string(id)));
     return std::move(parsed).value();
   }
 

@@ -6,7 +6,7 @@ namespace synod::election {
 
 std::optional<ports::HostPort> candidate_address(ByteView data) {
   const auto info = json::parse(data);
-  if (!info.ok()) {
+  if (!info) {
     return std::nullopt;
   }
   const json::Value& address = (*info)["address"];

@@ -117,7 +117,7 @@ class Detector::Watcher final : public std::enable_shared_from_this<Detector::Wa
     client_->get_children(path_, watch(),
                           [this, had_watch](zkclient::Answer<zkclient::Children> found) {
                             busy_ = false;
-                            if (found.ok()) {
+                            if (found) {
                               on_children(found->names);
                               return;
                             }
@@ -137,7 +137,7 @@ class Detector::Watcher final : public std::enable_shared_from_this<Detector::Wa
     client_->exists(path_, watch(),
                     [this, had_watch](zkclient::Answer<std::optional<zkwire::Stat>> stat) {
                       busy_ = false;
-                      if (!stat.ok()) {
+                      if (!stat) {
                         watching_ = had_watch && watching_;
                         retry(stat.error());
                       } else if (*stat) {
@@ -164,7 +164,7 @@ class Detector::Watcher final : public std::enable_shared_from_this<Detector::Wa
     busy_ = true;
     client_->get_data(path, nullptr, [this, path](zkclient::Answer<zkclient::Data> read) {
       busy_ = false;
-      if (read.ok()) {
+      if (read) {
         leader_read_ = true;
         set_leader(Leader{path, std::move(read->data)});
       } else if (read.error().code == Code::no_node) {

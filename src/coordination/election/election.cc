@@ -147,7 +147,7 @@ void Election::Contest::make_paths() {
       options_.path,
       [this](zkclient::Answer<void> made) {
         busy_ = false;
-        if (!made.ok()) {
+        if (!made) {
           retry("create the election path", made.error());
           return;
         }
@@ -164,7 +164,7 @@ void Election::Contest::stand() {
       options_.path + "/" + candidate_prefix, options_.candidate, CreateMode::ephemeral_sequential,
       [this, asked](zkclient::Answer<zkclient::Created> created) {
         busy_ = false;
-        if (!created.ok()) {
+        if (!created) {
           stand_unknown_ = created.error().certainty == Certainty::unknown;
           paths_made_ = created.error().code != Code::no_node;
           retry("stand", created.error());
@@ -195,7 +195,7 @@ void Election::Contest::withdraw() {
   withdrawing_ = true;
   client_->remove(own_path_, -1, [this](const zkclient::Answer<void>& removed) {
     busy_ = false;
-    if (!removed.ok() && removed.error().code != Code::no_node) {
+    if (!removed && removed.error().code != Code::no_node) {
       retry("withdraw", removed.error());
       return;
     }
@@ -212,7 +212,7 @@ void Election::Contest::find_own() {
   client_->sync(options_.path, [](zkclient::Answer<void>) {});
   client_->get_children(options_.path, nullptr, [this](zkclient::Answer<zkclient::Children> found) {
     busy_ = false;
-    if (!found.ok()) {
+    if (!found) {
       retry("look for our candidate", found.error());
       return;
     }
@@ -236,7 +236,7 @@ void Election::Contest::look_at(std::vector<std::string> names) {
   const Instant asked = lane_.now();
   client_->exists(path, nullptr,
                   [this, path, asked, names](zkclient::Answer<std::optional<zkwire::Stat>> stat) {
-                    if (!stat.ok()) {
+                    if (!stat) {
                       busy_ = false;
                       retry("look for our candidate", stat.error());
                       return;
@@ -266,7 +266,7 @@ void Election::Contest::list() {
       },
       [this](zkclient::Answer<zkclient::Children> found) {
         busy_ = false;
-        if (!found.ok()) {
+        if (!found) {
           watching_ = false;
           retry("list the candidates", found.error());
           return;
@@ -307,7 +307,7 @@ void Election::Contest::read_leader(const std::string& path) {
   busy_ = true;
   client_->get_data(path, nullptr, [this, path](zkclient::Answer<zkclient::Data> read) {
     busy_ = false;
-    if (read.ok()) {
+    if (read) {
       set_leader(Leader{path, std::move(read->data)});
       return;
     }
@@ -333,16 +333,16 @@ void Election::Contest::raise() {
   busy_ = true;
   client_->get_data(options_.epoch_path, nullptr, [this](zkclient::Answer<zkclient::Data> read) {
     busy_ = false;
-    if (!read.ok() && read.error().code == Code::no_node) {
+    if (!read && read.error().code == Code::no_node) {
       write_epoch(std::nullopt, 0);
       return;
     }
-    if (!read.ok()) {
+    if (!read) {
       retry("read the epoch", read.error());
       return;
     }
     const auto record = decode_epoch_record(read->data);
-    if (!record.ok()) {
+    if (!record) {
       // Nobody may lead with an epoch that could be lower than one given out before.
       lane_.log().error("election", "{}: {}; restore or remove it", options_.epoch_path,
                         to_string(record.error()));
@@ -373,7 +373,7 @@ void Election::Contest::write_epoch(const std::optional<EpochRecord>& before,
   client_->multi(std::move(parts), [this, record, asked = lane_.now()](
                                        zkclient::Answer<std::vector<zkwire::MultiResult>> written) {
     busy_ = false;
-    if (written.ok()) {
+    if (written) {
       confirmed_at_ = std::max(confirmed_at_, asked);  // it checked our candidate
       on_raised(record);
       return;
@@ -418,8 +418,8 @@ void Election::Contest::mark_epoch() {
   };
   client_->get_data(
       options_.epoch_path, nullptr, [this, again](const zkclient::Answer<zkclient::Data>& read) {
-        auto record = read.ok() ? decode_epoch_record(read->data) : Result<EpochRecord>(Error{});
-        if (!record.ok()) {
+        auto record = read ? decode_epoch_record(read->data) : Result<EpochRecord>(Error{});
+        if (!record) {
           again();
           return;
         }
@@ -429,7 +429,7 @@ void Election::Contest::mark_epoch() {
         record->needs_rights = *needs_rights_;
         client_->set_data(options_.epoch_path, encode(*record), read->stat.version,
                           [again](const zkclient::Answer<zkwire::Stat>& written) {
-                            if (!written.ok()) {
+                            if (!written) {
                               again();
                             }
                           });
@@ -494,13 +494,14 @@ void Election::Contest::confirm() {
   ++confirming_;
   const Instant asked = lane_.now();
   auto synced = std::make_shared<bool>(false);
-  client_->sync(own_path_, [synced](zkclient::Answer<void> answer) { *synced = answer.ok(); });
+  client_->sync(own_path_,
+                [synced](zkclient::Answer<void> answer) { *synced = answer.has_value(); });
   client_->exists(
       own_path_, nullptr,
       [this, asked, synced, path = own_path_](zkclient::Answer<std::optional<zkwire::Stat>> stat) {
         const auto keep = shared_from_this();
         --confirming_;
-        if (is_over() || !stat.ok() || !*synced || withdrawing_ || path != own_path_) {
+        if (is_over() || !stat || !*synced || withdrawing_ || path != own_path_) {
           return;
         }
         if (!*stat || (**stat).ephemeral_owner != client_->credentials().id.value()) {

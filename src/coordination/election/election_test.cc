@@ -234,7 +234,7 @@ TEST_F(ElectionTest, while_rights_are_on_the_epoch_says_so_from_leader_to_leader
     real.on_lane([&] {
       by.election->client().get_data("/mesos.synod/epoch", nullptr,
                                      [answer](const zkclient::Answer<zkclient::Data>& read) {
-                                       *answer = read.ok() ? read->data : "";
+                                       *answer = read ? read->data : "";
                                      });
     });
     return real.eventually([&] { return answer->has_value(); }) ? answer->value_or("") : "";
@@ -246,7 +246,7 @@ TEST_F(ElectionTest, while_rights_are_on_the_epoch_says_so_from_leader_to_leader
     epoch = read_epoch(a);
   }
   ASSERT_TRUE(epoch.starts_with("synod-epoch 2\n"));
-  EXPECT_TRUE(decode_epoch_record(epoch).ok());
+  EXPECT_TRUE(decode_epoch_record(epoch));
   Candidate& b = stand("b");
   end_session(a);
   ASSERT_TRUE(real.eventually([&] { return b.leadership.has_value(); }));

@@ -111,7 +111,7 @@ class FailoverTest : public testing::Test {
       spec.argv = {own_program(), "--gtest_filter=Child.is_a_master"};
       spec.env = {{"TEST_ROLE", "master"}, {"TEST_ZK", server.address()}};
       auto child = real.machine().processes().spawn(real.lane(), spec);
-      ASSERT_TRUE(child.ok());
+      ASSERT_TRUE(child);
       masters[std::to_string((*child)->id().pid)] = (*child)->id();
     });
   }
@@ -122,7 +122,7 @@ class FailoverTest : public testing::Test {
     Instant killed_at;
     real.on_lane([&] {
       killed_at = real.lane().now();
-      EXPECT_TRUE(real.machine().processes().signal(masters[before], signal).ok());
+      EXPECT_TRUE(real.machine().processes().signal(masters[before], signal));
     });
     EXPECT_TRUE(real.eventually([&] { return !leader.empty() && leader != before; }));
     return changed_at - killed_at;
@@ -153,7 +153,7 @@ TEST_F(FailoverTest, a_killed_master_is_replaced_at_once_and_a_stopped_one_after
   });
   ASSERT_TRUE(real.eventually([&] {
     client->get_children("/mesos", nullptr, [&](zkclient::Answer<zkclient::Children> found) {
-      standing = found.ok() ? found->names.size() : 0;
+      standing = found ? found->names.size() : 0;
     });
     const auto sentinels =
         real.machine().processes().find_by_environment("TEST_SENTINEL_OF", server.address());
@@ -170,8 +170,7 @@ TEST_F(FailoverTest, a_killed_master_is_replaced_at_once_and_a_stopped_one_after
   std::printf("stopped: another leads after %lld ms\n", static_cast<long long>(gap.millis()));
   EXPECT_GT(gap, Duration::seconds(2));
   // Woken, it finds its session gone and ends.
-  real.on_lane(
-      [&] { EXPECT_TRUE(real.machine().processes().signal(masters[stopped], SIGCONT).ok()); });
+  real.on_lane([&] { EXPECT_TRUE(real.machine().processes().signal(masters[stopped], SIGCONT)); });
   EXPECT_TRUE(real.eventually([&] { return !real.machine().processes().alive(masters[stopped]); }));
   // No master, no sentinel.
   real.on_lane([&] {
@@ -197,7 +196,7 @@ TEST_F(FailoverTest, a_sentinel_that_dies_is_replaced) {
   ports::ProcessId first;
   real.on_lane([&] {
     first = sentinels()[0].id;
-    EXPECT_TRUE(real.machine().processes().signal(first, SIGKILL).ok());
+    EXPECT_TRUE(real.machine().processes().signal(first, SIGKILL));
   });
   EXPECT_TRUE(real.eventually([&] {
     const auto now = sentinels();

@@ -38,10 +38,10 @@ TEST(EpochRecord, has_one_form) {
                                  std::string("epoch 7"), std::string("-")}) {
     Bytes broken = bytes;
     broken.erase(broken.find(cut), cut.size());
-    EXPECT_FALSE(decode_epoch_record(broken).ok()) << cut;
+    EXPECT_FALSE(decode_epoch_record(broken)) << cut;
   }
-  EXPECT_FALSE(decode_epoch_record("").ok());
-  EXPECT_FALSE(decode_epoch_record(Bytes(1000, '\xff')).ok());
+  EXPECT_FALSE(decode_epoch_record(""));
+  EXPECT_FALSE(decode_epoch_record(Bytes(1000, '\xff')));
 }
 
 TEST(SentinelOrder, travels_whole_or_not_at_all) {
@@ -53,20 +53,20 @@ TEST(SentinelOrder, travels_whole_or_not_at_all) {
   const Bytes bytes = encode(order);
   for (std::size_t size = 0; size + 1 < bytes.size(); ++size) {
     const auto part = decode_sentinel_order(ByteView(bytes).substr(0, size));
-    ASSERT_TRUE(part.ok());
+    ASSERT_TRUE(part);
     EXPECT_FALSE(part->has_value());
   }
   const auto whole = decode_sentinel_order(bytes);
-  ASSERT_TRUE(whole.ok() && whole->has_value());
+  ASSERT_TRUE(whole && whole->has_value());
   EXPECT_EQ(zkclient::servers_text((*whole)->connect), "h:1,[::1]:2");
   EXPECT_EQ((*whole)->connect.digest, "u:p w");
   EXPECT_EQ((*whole)->connect.tls.certificate_path, "/my key.pem");
   EXPECT_EQ((*whole)->credentials.id, SessionId(0x10c));
   EXPECT_EQ((*whole)->credentials.password, order.credentials.password);
   EXPECT_EQ((*whole)->session_timeout, order.session_timeout);
-  EXPECT_FALSE(decode_sentinel_order("nonsense\n\n").ok());
-  EXPECT_FALSE(decode_sentinel_order("synod-sentinel 1\nservers h\n\n").ok());
-  EXPECT_FALSE(decode_sentinel_order(Bytes(100'000, 'x')).ok());
+  EXPECT_FALSE(decode_sentinel_order("nonsense\n\n"));
+  EXPECT_FALSE(decode_sentinel_order("synod-sentinel 1\nservers h\n\n"));
+  EXPECT_FALSE(decode_sentinel_order(Bytes(100'000, 'x')));
 }
 
 }  // namespace

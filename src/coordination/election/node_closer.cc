@@ -27,7 +27,7 @@ NodeCloser::NodeCloser(ports::Lane& lane, zkclient::Client& client, zkwire::AclL
 void NodeCloser::close(const std::string& path) {
   using Found = std::pair<zkwire::AclList, zkwire::Stat>;
   client_.get_acl(path, scope_.wrap([this, path](const zkclient::Answer<Found>& found) {
-    if (!found.ok()) {
+    if (!found) {
       failed(path, found.error());
     } else if ((world_permissions(found->first) & ~world_permissions(wanted_)) != 0) {
       change(path);
@@ -41,7 +41,7 @@ void NodeCloser::change(const std::string& path) {
   constexpr std::int32_t any_version = -1;
   client_.set_acl(path, wanted_, any_version,
                   scope_.wrap([this, path](const zkclient::Answer<zkwire::Stat>& changed) {
-                    if (!changed.ok()) {
+                    if (!changed) {
                       failed(path, changed.error());
                       return;
                     }
@@ -57,7 +57,7 @@ void NodeCloser::change(const std::string& path) {
 void NodeCloser::look_below(const std::string& path) {
   client_.get_children(
       path, nullptr, scope_.wrap([this, path](zkclient::Answer<zkclient::Children> found) {
-        if (!found.ok()) {
+        if (!found) {
           failed(path, found.error());
           return;
         }

@@ -57,7 +57,7 @@ TEST(NodeCloser, what_everybody_may_read_stays_readable) {
   const auto write = [&] {
     return service
         .ask<zkwire::Stat>([&](auto done) { stranger.set_data("/a", "new", -1, std::move(done)); })
-        .ok();
+        .has_value();
   };
   ASSERT_TRUE(write());
   std::unique_ptr<NodeCloser> closer;

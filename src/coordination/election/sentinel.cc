@@ -107,7 +107,7 @@ class SentinelKeeper::Keeper final : public ports::StreamHandler {
 
   void spawn() {
     auto made = processes_.spawn(lane_, spec_);
-    if (!made.ok()) {
+    if (!made) {
       lane_.log().error("sentinel", "{}", to_string(made.error()));
       again();
       return;
@@ -173,7 +173,7 @@ class Sentinel::Watchman final : public ports::StreamHandler {
       return;
     }
     auto order = decode_sentinel_order(input_);
-    if (!order.ok()) {
+    if (!order) {
       lane_.log().error("sentinel", "{}", to_string(order.error()));
       finish(1);
       return;

@@ -306,7 +306,7 @@ Result<std::vector<Bytes>> from_json(std::string_view type, std::string_view bod
   limits.size_bytes_max = body.size() + 2;  // the server has limited it
   Result<json::Value> whole = json::parse(text::trim(body).empty() ? "{}" : body, limits);
   std::vector<Bytes> messages;
-  if (whole.ok()) {
+  if (whole) {
     SYNOD_TRY_ASSIGN(messages.emplace_back(), read_json_message(type, *whole));
     return messages;
   }
@@ -314,7 +314,7 @@ Result<std::vector<Bytes>> from_json(std::string_view type, std::string_view bod
     const std::string_view object = first_object(rest);
     rest = text::trim(rest.substr(object.size()));
     const Result<json::Value> one = json::parse(object, limits);
-    if (!one.ok()) {
+    if (!one) {
       return Error{ErrorCode::invalid_argument, whole.error().message};
     }
     SYNOD_TRY_ASSIGN(messages.emplace_back(), read_json_message(type, *one));

@@ -11,7 +11,7 @@ bool is_enum(std::int64_t value, std::int64_t last) { return value >= 0 && value
 
 Result<Op, Failure> decode_range(const Message& m) {
   if (!is_enum(m.number(5), 2) || !is_enum(m.number(6), 4)) {
-    return Failure::invalid_sort;
+    return std::unexpected(Failure::invalid_sort);
   }
   return Op{keyspace::Range{.keys = {m.bytes(1), m.bytes(2)},
                             .limit = m.number(3),
@@ -69,7 +69,7 @@ Result<Op, Failure> decode_txn(int depth, const Message& m) {
                   : decode_child(depth, *part, field.number == 2 ? txn.success : txn.failure);
   });
   if (failure != Failure::none) {
-    return failure;
+    return std::unexpected(failure);
   }
   return Op{std::move(txn)};
 }

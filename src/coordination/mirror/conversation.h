@@ -35,7 +35,7 @@ inline std::vector<Bytes> conversations() {
 inline std::vector<zkdata::ObserverEffect> heard_of(ByteView conversation, Zxid held) {
   zkdata::Observer observer(77, held);
   std::vector<zkdata::ObserverEffect> effects;
-  EXPECT_TRUE(observer.step(conversation, effects).ok());
+  EXPECT_TRUE(observer.step(conversation, effects));
   return effects;
 }
 

@@ -52,12 +52,11 @@ Result<zkdata::DataTree> newest_tree(ports::Disk& disk, const std::string& direc
   for (auto file = files.rbegin(); file != files.rend(); ++file) {
     zkdata::DataTree tree;
     const Result<Bytes> content = content_of(disk, file->path);
-    if (!content.ok() && content.error().code != ErrorCode::corrupt) {
+    if (!content && content.error().code != ErrorCode::corrupt) {
       return content.error();
     }
-    const Status loaded =
-        content.ok() ? tree.load(*content, Zxid(file->zxid)) : Status(content.error());
-    if (loaded.ok()) {
+    const Status loaded = content ? tree.load(*content, Zxid(file->zxid)) : Status(content.error());
+    if (loaded) {
       *zxid = file->zxid;
       return tree;
     }
@@ -95,7 +94,7 @@ Result<zkdata::DataTree> read_data(ports::Disk& disk, const std::string& snapsho
   std::int64_t begun = 0;
   Result<zkdata::DataTree> newest = newest_tree(disk, snapshot_directory, note, &begun);
   SYNOD_TRY_ASSIGN(std::vector<NamedFile> files, files_named(disk, log_directory, logs));
-  const bool alone = !newest.ok() && newest.error().code == ErrorCode::not_found && !files.empty();
+  const bool alone = !newest && newest.error().code == ErrorCode::not_found && !files.empty();
   if (alone && (is_first(files.front().zxid) || lacking == Lacking::passed_over)) {
     if (!is_first(files.front().zxid)) {
       note("no snapshot contains the data written before " + files.front().path + ": it is lost");
@@ -116,7 +115,7 @@ Result<zkdata::DataTree> read_data(ports::Disk& disk, const std::string& snapsho
       return Error{ErrorCode::not_found, "the data written before " + file->path +
                                              " is missing, and no snapshot contains it"};
     }
-    if (const Status replayed = tree.replay(content); !replayed.ok()) {
+    if (const Status replayed = tree.replay(content); !replayed) {
       return Error{replayed.error().code, file->path + ": " + replayed.error().message};
     }
   }

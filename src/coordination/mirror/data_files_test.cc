@@ -14,16 +14,15 @@ constexpr char version_2[] = "/data/version-2";
 class DataFiles : public testing::Test {
  protected:
   void put(const std::string& name) {
-    ASSERT_TRUE(disk.make_directories(version_2).ok());
+    ASSERT_TRUE(disk.make_directories(version_2));
     const Bytes bytes = script::read_kept(std::string(SYNOD_SOURCE_DIR) +
                                           "/../zkdata/testdata/3.8/" + name + ".hex");
-    ASSERT_TRUE(
-        ports::write_file_atomically(disk, std::string(version_2) + "/" + name, bytes).ok());
+    ASSERT_TRUE(ports::write_file_atomically(disk, std::string(version_2) + "/" + name, bytes));
   }
   std::string read(Lacking lacking = Lacking::refused) {
     const auto tree = read_data(
         disk, version_2, version_2, [](const std::string&) {}, lacking);
-    return tree.ok() ? std::to_string(tree->last_zxid().value()) : tree.error().message;
+    return tree ? std::to_string(tree->last_zxid().value()) : tree.error().message;
   }
 
   sim::ManualDiskClock clock;

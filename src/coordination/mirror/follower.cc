@@ -43,7 +43,7 @@ Follower::~Follower() = default;
 void Follower::knock() {
   const ports::HostPort& server = options_.servers[next_];
   network_.resolve(lane_, server, scope_.wrap([this, server](auto&& found) {
-    found.ok() ? dial(server, found->front()) : refused(found.error());
+    found ? dial(server, found->front()) : refused(found.error());
   }));
 }
 
@@ -57,7 +57,7 @@ void Follower::dial(const ports::HostPort& server, const ports::Address& address
     options.tls.peer_host = server.host;
   }
   dial_ = network_.dial(lane_, address, options, scope_.wrap([this, server](auto&& made) {
-    made.ok() ? begin(server, std::move(made).value()) : refused(made.error());
+    made ? begin(server, std::move(made).value()) : refused(made.error());
   }));
 }
 
@@ -106,7 +106,7 @@ void Follower::on_bytes(ByteView bytes) {
   }
   waiting_size_bytes_ += heard.size_bytes;
   to_.send(std::move(heard));
-  if (!stepped.ok()) {
+  if (!stepped) {
     part(stepped.error().message);
   } else if (waiting_size_bytes_ > waiting_size_bytes_max && !paused_) {
     paused_ = true;

@@ -20,7 +20,7 @@ namespace {
 struct Line final : ports::StreamHandler {
   void on_bytes(ByteView bytes) override {
     reader.feed(bytes);
-    for (auto next = reader.next(); next.ok() && next->has_value(); next = reader.next()) {
+    for (auto next = reader.next(); next && next->has_value(); next = reader.next()) {
       said.push_back(std::get<zkdata::Packet>(**next));
     }
   }
@@ -61,7 +61,7 @@ class FollowerTest : public testing::Test {
                                }
                              })
                      .value();
-      EXPECT_TRUE(store.open().ok());
+      EXPECT_TRUE(store.open());
       keeper = std::make_unique<Keeper>(
           real.lane(), store, to<Taken>([this](const Taken& taken) { follower->on_taken(taken); }),
           to<Progress>([this](Progress p) { progress = std::move(p); }),

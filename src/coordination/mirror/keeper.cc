@@ -26,10 +26,10 @@ void Keeper::hear(Heard heard) {
   }
   if (!ignored_) {
     const Status taken = store_.take(heard.effects);
-    if (!taken.ok() && taken.error().code == ErrorCode::corrupt) {
+    if (!taken && taken.error().code == ErrorCode::corrupt) {
       ignored_ = answer.start_over = true;
       start_over(taken.error());
-    } else if (!taken.ok()) {
+    } else if (!taken) {
       broken_ = true;
       static_cast<void>(failed_.try_send(taken.error()));
       return;
@@ -51,7 +51,7 @@ void Keeper::hear(Heard heard) {
 void Keeper::start_over(const Error& error) {
   lane_.log().warning("mirror", "starting over: {}", error.message);
   store_.part();
-  if (const Status cleared = store_.clear(); !cleared.ok()) {
+  if (const Status cleared = store_.clear(); !cleared) {
     broken_ = true;
     static_cast<void>(failed_.try_send(cleared.error()));
   }

@@ -42,7 +42,7 @@ Result<std::string> Store::open() {
   std::string why;
   Result<zkdata::DataTree> tree =
       read_data(disk_, directory_, directory_, [&why](const std::string& note) { why = note; });
-  if (!tree.ok()) {
+  if (!tree) {
     SYNOD_TRY(clear());
     return why + (why.empty() ? "" : "; ") + tree.error().message;
   }

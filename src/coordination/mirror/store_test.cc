@@ -36,7 +36,7 @@ TEST_F(StoreTest, keeps_in_step_and_goes_on_after_a_restart) {
     Store store(disk, place);
     EXPECT_EQ(store.open().value(), "");
     EXPECT_EQ(store.held(), Zxid());
-    ASSERT_TRUE(store.take(first).ok());
+    ASSERT_TRUE(store.take(first));
     const Progress now = store.progress();
     EXPECT_EQ(now.zxid, first_end);
     EXPECT_EQ(now.transactions, 2U);
@@ -48,24 +48,24 @@ TEST_F(StoreTest, keeps_in_step_and_goes_on_after_a_restart) {
   EXPECT_EQ(store.open().value(), "");
   EXPECT_EQ(store.held(), first_end);
   // What it has already is told once more, as behind a snapshot.
-  ASSERT_TRUE(store.take(heard_of(conversations()[1], Zxid(0x100000002))).ok());
+  ASSERT_TRUE(store.take(heard_of(conversations()[1], Zxid(0x100000002))));
   EXPECT_EQ(store.held(), second_end);
   EXPECT_EQ(store.progress().transactions, 1U);
   EXPECT_TRUE(store.progress().proven);
   const auto state = store.took_all();
-  ASSERT_TRUE(state.ok()) << state.error().message;
+  ASSERT_TRUE(state) << state.error().message;
   EXPECT_EQ(state->tree().find("/a")->data(), "new");
   EXPECT_EQ(state->tree().find("/b")->data(), "yy");
 }
 
 TEST_F(StoreTest, a_transaction_that_is_not_told_is_missed) {
   Store store(disk, place);
-  ASSERT_TRUE(store.open().ok());
+  ASSERT_TRUE(store.open());
   first.erase(std::find_if(first.begin(), first.end(), [](const auto& each) {
     return std::holds_alternative<zkdata::Transaction>(each);
   }));
   const Status taken = store.take(first);
-  ASSERT_FALSE(taken.ok());
+  ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().code, ErrorCode::corrupt);
   EXPECT_EQ(taken.error().message,
             "the transactions between zxid 0x100000003 and 0x100000005 were not received");
@@ -73,8 +73,8 @@ TEST_F(StoreTest, a_transaction_that_is_not_told_is_missed) {
 
 TEST_F(StoreTest, another_tree_than_zookeepers_is_noticed) {
   Store store(disk, place);
-  ASSERT_TRUE(store.open().ok());
-  ASSERT_TRUE(store.take(first).ok());
+  ASSERT_TRUE(store.open());
+  ASSERT_TRUE(store.take(first));
   std::vector<zkdata::ObserverEffect> second = heard_of(conversations()[1], Zxid(0x100000002));
   auto& change = std::get<zkdata::Transaction>(
       *std::find_if(second.begin(), second.end(), [](const auto& each) {
@@ -83,9 +83,9 @@ TEST_F(StoreTest, another_tree_than_zookeepers_is_noticed) {
       }));
   change.bytes[change.bytes.find("new")] = 'N';
   const Status taken = store.take(second);
-  ASSERT_FALSE(taken.ok());
+  ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().code, ErrorCode::corrupt);
-  ASSERT_TRUE(store.clear().ok());
+  ASSERT_TRUE(store.clear());
   EXPECT_EQ(store.held(), Zxid());
   EXPECT_TRUE(disk.list(place)->empty());
 }
@@ -95,25 +95,25 @@ TEST_F(StoreTest, what_a_power_cut_leaves_is_gone_on_with_or_begun_anew) {
     sim::SimDisk cut(clock, seed);
     {
       Store store(cut, place);
-      ASSERT_TRUE(store.open().ok());
-      ASSERT_TRUE(store.take(first).ok());
+      ASSERT_TRUE(store.open());
+      ASSERT_TRUE(store.take(first));
     }
     cut.power_cut();
     Store store(cut, place);
     const auto opened = store.open();
-    ASSERT_TRUE(opened.ok()) << opened.error().message;
+    ASSERT_TRUE(opened) << opened.error().message;
     const Zxid held = store.held();
     ASSERT_TRUE(held == Zxid() || (held >= Zxid(0x100000003) && held <= first_end)) << seed;
     // Whoever leads goes on from there.
-    ASSERT_TRUE(store.take(held == Zxid() ? first : heard_of(conversations()[1], held)).ok());
+    ASSERT_TRUE(store.take(held == Zxid() ? first : heard_of(conversations()[1], held)));
     EXPECT_EQ(store.held(), held == Zxid() ? first_end : second_end);
   }
 }
 
 TEST_F(StoreTest, an_ensemble_that_lost_what_we_have_makes_it_worthless) {
   Store store(disk, place);
-  ASSERT_TRUE(store.open().ok());
-  ASSERT_TRUE(store.take(first).ok());
+  ASSERT_TRUE(store.open());
+  ASSERT_TRUE(store.take(first));
   EXPECT_EQ(store.take({zkdata::HeldTooMuch{}}).error().code, ErrorCode::corrupt);
 }
 

@@ -24,14 +24,14 @@ Bytes golden(const std::string& name) { return script::read_kept(kept_path(name)
 
 Bytes whole(ports::Disk& disk, const std::string& path) {
   auto bytes = ports::read_file(disk, path, 1 << 20);
-  EXPECT_TRUE(bytes.ok()) << path;
+  EXPECT_TRUE(bytes) << path;
   return std::move(bytes).value_or({});
 }
 
 void put(ports::Disk& disk, const std::string& directory, const std::string& name,
          const Bytes& bytes) {
-  ASSERT_TRUE(disk.make_directories(directory).ok());
-  ASSERT_TRUE(ports::write_file_atomically(disk, directory + "/" + name, bytes).ok());
+  ASSERT_TRUE(disk.make_directories(directory));
+  ASSERT_TRUE(ports::write_file_atomically(disk, directory + "/" + name, bytes));
 }
 
 struct Disks {
@@ -67,12 +67,12 @@ TEST(Format, LogVersionOne) {
     log.append(Adopt{{1, NodeId(3)}, Slot(0), Slot(0), 0});
     log.append(Value{{1, NodeId(3)}, Slot(1), 0xa1, "apple"});
     log.append(Note{3, "heard"});
-    ASSERT_TRUE(log.flush().ok());
+    ASSERT_TRUE(log.flush());
     log.append(Chosen{Slot(1)});
     log.append(Stage{{2, NodeId(1)}, Slot(2), 0xa2, "pear"});
     log.append(Promise{{2, NodeId(1)}});
     log.append(Adopt{{2, NodeId(1)}, Slot(1), Slot(2), 0xa2});
-    ASSERT_TRUE(log.flush_witness().ok());
+    ASSERT_TRUE(log.flush_witness());
   }
   expect_golden("log", whole(written.disk, std::string("log/") + segment_one));
   EXPECT_EQ(describe_log(written.disk, "log", true).value(), expected_log);
@@ -80,13 +80,13 @@ TEST(Format, LogVersionOne) {
   Disks kept;
   put(kept.disk, "log", segment_one, golden("log"));
   auto opened = Log::open(kept.disk, "log", LogOptions{}, 1);
-  ASSERT_TRUE(opened.ok());
+  ASSERT_TRUE(opened);
   ASSERT_FALSE(opened->damage.has_value());
   EXPECT_EQ(opened->tail, Tail::clean);
   EXPECT_EQ(opened->state.identity->founders, "abc");
   EXPECT_EQ(opened->state.adopted, (Ballot{2, NodeId(1)}));
   const auto slots = opened->log->read(Slot(1), Slot(9), 1 << 20);
-  ASSERT_TRUE(slots.ok());
+  ASSERT_TRUE(slots);
   ASSERT_EQ(slots->size(), 2U);
   EXPECT_EQ(slots->at(0).bytes, "apple");
   EXPECT_EQ(slots->at(1).bytes, "pear");
@@ -99,14 +99,14 @@ TEST(Format, JournalVersionOne) {
     auto opened = RecordJournal::open(written.disk, "journal", {}, 0x1122334455667788);
     opened->journal->append("first");
     opened->journal->append("second");
-    ASSERT_TRUE(opened->journal->flush().ok());
+    ASSERT_TRUE(opened->journal->flush());
   }
   expect_golden("journal", whole(written.disk, "journal/" + name));
 
   Disks kept;
   put(kept.disk, "journal", name, golden("journal"));
   const auto opened = RecordJournal::open(kept.disk, "journal", {}, 1);
-  ASSERT_TRUE(opened.ok());
+  ASSERT_TRUE(opened);
   EXPECT_EQ(opened->records, (std::vector<Bytes>{"first", "second"}));
 }
 
@@ -119,9 +119,8 @@ TEST(Format, SnapshotVersionOne) {
     options.chunk_size_bytes = 100;
     auto store = SnapshotStore::open(written.disk, "snapshots", options);
     const SnapshotId id{ClusterId(0xc1), Slot(7), 0xa7, 0xd16e57, "members"};
-    ASSERT_TRUE(write_snapshot(**store, id, options, [rest = content]() mutable {
-                  return std::exchange(rest, {});
-                }).ok());
+    ASSERT_TRUE(write_snapshot(**store, id, options,
+                               [rest = content]() mutable { return std::exchange(rest, {}); }));
   }
   expect_golden("snapshot", whole(written.disk, "snapshots/" + name));
   expect_golden("manifest", whole(written.disk, "snapshots/manifest"));
@@ -130,8 +129,8 @@ TEST(Format, SnapshotVersionOne) {
   put(kept.disk, "snapshots", name, golden("snapshot"));
   put(kept.disk, "snapshots", "manifest", golden("manifest"));
   auto store = SnapshotStore::open(kept.disk, "snapshots", {});
-  ASSERT_TRUE(store.ok());
-  ASSERT_TRUE((*store)->verify(Slot(7)).ok());
+  ASSERT_TRUE(store);
+  ASSERT_TRUE((*store)->verify(Slot(7)));
   auto reader = (*store)->read(Slot(7));
   Bytes found;
   for (Bytes piece = (*reader)->next().value(); !piece.empty(); piece = (*reader)->next().value()) {

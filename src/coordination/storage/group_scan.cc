@@ -38,7 +38,7 @@ Result<std::optional<GroupHeader>> find_header(FileWindow& window, const GroupPl
 Result<Bytes> FileWindow::fetch(std::uint64_t offset, std::size_t size) {
   if (past_cache_) {
     Result<Bytes> bytes = file_.read_medium_at(offset, size);
-    if (bytes.ok() || bytes.error().code != ErrorCode::unsupported) {
+    if (bytes || bytes.error().code != ErrorCode::unsupported) {
       return bytes;
     }
     past_cache_ = false;

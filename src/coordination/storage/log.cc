@@ -104,7 +104,7 @@ Status Log::Impl::fail(Error error) {
 Status Log::Impl::flush_file() {
   const bool skip = options.planted == PlantedBug::skip_flush;
   const bool ignore = options.planted == PlantedBug::ignore_failed_flush;
-  if (Status flushed = skip ? Status() : segments.back().file->flush(); !flushed.ok() && !ignore) {
+  if (Status flushed = skip ? Status() : segments.back().file->flush(); !flushed && !ignore) {
     // Never tried again, whatever it says: what it failed to write may be marked clean by now.
     Error error = flushed.error();
     error.code = ErrorCode::io;
@@ -131,7 +131,7 @@ Status Log::Impl::write_group(PendingGroup& group) {
   header.predecessor_chain = written_chain;
   header.record_count = group.record_count;
   const Bytes bytes = encode_group(header, group.payload.bytes());
-  if (Status written = segments.back().file->write_at(group.offset, bytes); !written.ok()) {
+  if (Status written = segments.back().file->write_at(group.offset, bytes); !written) {
     return fail(written.error());
   }
   written_sequence = header.sequence;

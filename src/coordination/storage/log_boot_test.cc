@@ -18,7 +18,7 @@ struct LogBoot : testing::Test {
     options.boot_id = boot;
     options.planted = planted;
     auto opened = Log::open(disk, "d/log", options, ++nonce);
-    ASSERT_TRUE(opened.ok()) << to_string(opened.error());
+    ASSERT_TRUE(opened) << to_string(opened.error());
     ASSERT_FALSE(opened->damage.has_value()) << opened->damage->reason;
     log = std::move(opened->log);
   }
@@ -33,13 +33,13 @@ struct LogBoot : testing::Test {
   void append() {
     const Slot slot = log->state().last.next();
     log->append(Value{first_ballot, slot, slot.value() + 100, "v"});
-    ASSERT_TRUE(log->flush().ok());
+    ASSERT_TRUE(log->flush());
   }
   // The coordinator's answer to a doubt.
   void claim(std::uint64_t incarnation) {
     log->append(Identity{ClusterId(1), NodeId(1), Incarnation(incarnation), ""});
     log->append(doubt_note(incarnation));
-    ASSERT_TRUE(log->flush().ok());
+    ASSERT_TRUE(log->flush());
   }
   std::optional<std::uint64_t> doubt() const { return doubt_of(log->state().notes); }
 
@@ -98,10 +98,10 @@ TEST_F(LogBoot, AnOldCopyIsDoubted) {
   log.reset();
   for (const auto& [path, bytes] : copy) {
     auto file = disk.open(path, ports::OpenMode::write);
-    ASSERT_TRUE(file.ok());
-    ASSERT_TRUE((*file)->truncate(0).ok());
-    ASSERT_TRUE((*file)->write_at(0, bytes).ok());
-    ASSERT_TRUE((*file)->flush().ok());
+    ASSERT_TRUE(file);
+    ASSERT_TRUE((*file)->truncate(0));
+    ASSERT_TRUE((*file)->write_at(0, bytes));
+    ASSERT_TRUE((*file)->flush());
   }
   open("tuesday");
   EXPECT_EQ(log->state().last, Slot(1));

@@ -16,7 +16,7 @@ class Bench {
   bool reopen() {
     log.reset();
     auto opened = Log::open(disk, "d/log", small_log_options(), nonces_.next());
-    if (!opened.ok()) {
+    if (!opened) {
       ADD_FAILURE() << "open: " << to_string(opened.error());
       return false;
     }
@@ -57,12 +57,12 @@ class Bench {
       case 4:
       case 5: {
         const auto more = log->prepare_step();
-        status = more.ok() ? Status{} : Status(more.error());
+        status = more ? Status{} : Status(more.error());
         break;
       }
       case 6: {
         const auto removed = log->remove_through(model.state().chosen, prng.below(4));
-        status = removed.ok() ? Status{} : Status(removed.error());
+        status = removed ? Status{} : Status(removed.error());
         break;
       }
       default: {
@@ -72,13 +72,13 @@ class Bench {
         break;
       }
     }
-    return status.ok() || status.error().code != ErrorCode::io;
+    return status || status.error().code != ErrorCode::io;
   }
 
   Status flush() {
     const std::size_t appended = model.records();
     Status status = log->flush();
-    if (status.ok()) {
+    if (status) {
       durable = appended;
       EXPECT_EQ(log->durable_lsn(), log->last_lsn());
     }
@@ -88,7 +88,7 @@ class Bench {
   Status witness() {
     const std::size_t appended = model.records();
     Status status = log->flush_witness();
-    if (status.ok()) {
+    if (status) {
       durable = appended;
     }
     return status;
@@ -144,7 +144,7 @@ TEST(LogCrash, PowerGoesAgainAndAgainRecoveryIncluded) {
       for (int i = 0; i < 5; ++i) {
         ASSERT_TRUE(bench.act());
       }
-      ASSERT_TRUE(bench.flush().ok());
+      ASSERT_TRUE(bench.flush());
       ASSERT_TRUE(bench.reopen());
       ASSERT_EQ(bench.tail, Tail::clean) << "seed " << seed << " life " << life;
     }
@@ -181,7 +181,7 @@ TEST(LogCrash, AFailedFlushFencesForGood) {
       ++fenced;
       bench.disk.faults().flush_fails_once_in = 0;
       const Status again = bench.log->flush();
-      ASSERT_FALSE(again.ok());
+      ASSERT_FALSE(again);
       EXPECT_EQ(again.error().code, ErrorCode::io);
     }
     bench.disk.faults().flush_fails_once_in = 0;
@@ -204,10 +204,10 @@ TEST(LogCrash, AFullDiskLosesNothingAndGoesOnWhenThereIsSpace) {
         ASSERT_TRUE(bench.act());
       }
       const Status flushed = bench.flush();
-      full += flushed.ok() ? 0 : 1;
+      full += flushed ? 0 : 1;
       bench.disk.set_capacity(1 << 30);
       const Status now = bench.flush();
-      ASSERT_TRUE(now.ok()) << to_string(now.error());
+      ASSERT_TRUE(now) << to_string(now.error());
       if (bench.model.prng().chance(1, 2)) {
         bench.disk.power_cut();
         ASSERT_TRUE(bench.reopen()) << "seed " << seed;

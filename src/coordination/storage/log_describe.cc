@@ -37,7 +37,7 @@ void Describer::group(const FoundGroup& group) {
   std::uint64_t lsn = h.first_lsn;
   while (!in.at_end()) {
     const auto record = decode_record(in);
-    if (!record.ok()) {
+    if (!record) {
       out_ << "    " << record.error().message << '\n';
       return;
     }

@@ -13,7 +13,7 @@ constexpr const char* directory = "d/log";
 struct SmallLog {
   explicit SmallLog(std::uint64_t seed, bool witness) : disk(clock, seed), model(seed) {
     auto opened = Log::open(disk, directory, small_log_options(), seed + 1);
-    EXPECT_TRUE(opened.ok());
+    EXPECT_TRUE(opened);
     Log& log = *opened->log;
     for (int i = 0; i < 24; ++i) {
       Record record = model.draw();
@@ -21,12 +21,12 @@ struct SmallLog {
       log.append(std::move(record));
       if (i % 3 == 2) {
         before_last_group = model.records() - 3;
-        EXPECT_TRUE(log.flush().ok());
+        EXPECT_TRUE(log.flush());
       }
     }
-    EXPECT_TRUE(log.flush().ok());
+    EXPECT_TRUE(log.flush());
     if (witness) {
-      EXPECT_TRUE(log.flush_witness().ok());
+      EXPECT_TRUE(log.flush_witness());
     }
   }
 
@@ -59,7 +59,7 @@ struct Tally {
 // Opens the damaged log; `least` records must be there unless damage is said.
 void check_damaged(SmallLog& small, std::size_t least, const std::string& what, Tally& tally) {
   auto opened = Log::open(small.disk, directory, small_log_options(), 99);
-  ASSERT_TRUE(opened.ok()) << what << ": " << to_string(opened.error());
+  ASSERT_TRUE(opened) << what << ": " << to_string(opened.error());
   if (opened->damage.has_value()) {
     EXPECT_EQ(opened->log, nullptr);
     ++tally.damage;
@@ -73,7 +73,7 @@ void check_damaged(SmallLog& small, std::size_t least, const std::string& what, 
     EXPECT_EQ(doubt_of(opened->state.notes).has_value(), doubtful) << what;
     opened->log.reset();
     auto again = Log::open(small.disk, directory, small_log_options(), 100);
-    ASSERT_TRUE(again.ok() && again->log != nullptr) << what;
+    ASSERT_TRUE(again && again->log != nullptr) << what;
     EXPECT_EQ(again->tail, Tail::clean) << what;
     EXPECT_EQ(doubt_of(again->state.notes).has_value(), doubtful) << what;
     ++tally.doubtful;
@@ -123,8 +123,8 @@ TEST(LogFlip, AGroupThatReadsAsZerosIsMissedByThoseBehindIt) {
     for (std::uint64_t offset = 0; offset < size; offset += block_size_bytes) {
       SmallLog small(11, true);
       auto file = small.disk.open(path, ports::OpenMode::write);
-      ASSERT_TRUE(file.ok());
-      ASSERT_TRUE((*file)->write_at(offset, Bytes(block_size_bytes, '\0')).ok());
+      ASSERT_TRUE(file);
+      ASSERT_TRUE((*file)->write_at(offset, Bytes(block_size_bytes, '\0')));
       file->reset();
       check_damaged(small, small.model.records(), path + "@" + std::to_string(offset), tally);
     }
@@ -138,23 +138,23 @@ TEST(LogFlip, ALostSegmentIsDamage) {
   sim::SimDisk disk(clock, 5);
   {
     auto opened = Log::open(disk, directory, options, 1);
-    ASSERT_TRUE(opened.ok());
+    ASSERT_TRUE(opened);
     for (std::uint64_t slot = 1; slot <= 60; ++slot) {
       opened->log->append(Value{{1, NodeId(1)}, Slot(slot), slot, Bytes(2000, 'x')});
-      ASSERT_TRUE(opened->log->flush().ok());
+      ASSERT_TRUE(opened->log->flush());
     }
     ASSERT_GT(opened->log->segment_count(), 3U);
   }
-  ASSERT_TRUE(disk.remove("d/log/segment-0000000000000002").ok());
+  ASSERT_TRUE(disk.remove("d/log/segment-0000000000000002"));
   auto opened = Log::open(disk, directory, options, 2);
-  ASSERT_TRUE(opened.ok());
+  ASSERT_TRUE(opened);
   ASSERT_TRUE(opened->damage.has_value());
   EXPECT_EQ(opened->damage->file, "segment-0000000000000002");
 
   // The way out: begin anew, beside the old files.
-  ASSERT_TRUE(Log::set_aside(disk, directory).ok());
+  ASSERT_TRUE(Log::set_aside(disk, directory));
   opened = Log::open(disk, directory, options, 3);
-  ASSERT_TRUE(opened.ok());
+  ASSERT_TRUE(opened);
   EXPECT_TRUE(opened->fresh);
   EXPECT_TRUE(*disk.exists("d/log.damaged-1/segment-0000000000000003"));
 }
@@ -166,14 +166,14 @@ TEST(LogFlip, RemainsBehindAnEndedSegmentAreNoDoubt) {
   sim::SimDisk disk(clock, 5);
   {
     auto opened = Log::open(disk, directory, small_log_options(), 1);
-    ASSERT_TRUE(opened.ok());
+    ASSERT_TRUE(opened);
     for (std::uint64_t slot = 1; slot <= 60; ++slot) {
       opened->log->append(Value{{1, NodeId(1)}, Slot(slot), slot, Bytes(2000, 'x')});
-      ASSERT_TRUE(opened->log->flush().ok());
+      ASSERT_TRUE(opened->log->flush());
     }
   }
   auto file = disk.open("d/log/segment-0000000000000001", ports::OpenMode::write);
-  ASSERT_TRUE(file.ok());
+  ASSERT_TRUE(file);
   Bytes remains = *(*file)->read_at(0, block_size_bytes);
   const Bytes zeros(block_size_bytes, '\0');
   std::uint64_t end = *(*file)->size() / block_size_bytes * block_size_bytes;
@@ -181,10 +181,10 @@ TEST(LogFlip, RemainsBehindAnEndedSegmentAreNoDoubt) {
     end -= block_size_bytes;
   }
   remains[group_header_size_bytes / 2] ^= 1;
-  ASSERT_TRUE((*file)->write_at(end, remains).ok());
+  ASSERT_TRUE((*file)->write_at(end, remains));
   file->reset();
   auto opened = Log::open(disk, directory, small_log_options(), 2);
-  ASSERT_TRUE(opened.ok());
+  ASSERT_TRUE(opened);
   EXPECT_FALSE(opened->damage.has_value());
   EXPECT_EQ(opened->state.last, Slot(60));
   EXPECT_EQ(opened->tail, Tail::clean);
@@ -197,21 +197,21 @@ TEST(LogFlip, AWriteThatLandedElsewhereIsNotTakenForThePlaceItHit) {
     sim::SimDisk disk(clock, seed);
     LogModel model(seed);
     auto opened = Log::open(disk, directory, small_log_options(), seed);
-    ASSERT_TRUE(opened.ok());
+    ASSERT_TRUE(opened);
     disk.faults().misdirects_once_in = seed % 2 == 0 ? 15 : 0;
     disk.faults().drops_write_once_in = seed % 2 == 1 ? 15 : 0;
     for (int i = 0; i < 60; ++i) {
       Record record = model.draw();
       model.apply(record);
       opened->log->append(std::move(record));
-      ASSERT_TRUE(opened->log->flush().ok());
+      ASSERT_TRUE(opened->log->flush());
     }
-    ASSERT_TRUE(opened->log->flush_witness().ok());
+    ASSERT_TRUE(opened->log->flush_witness());
     opened->log.reset();
     disk.faults() = {};
     disk.power_cut();  // readers see what the medium holds
     opened = Log::open(disk, directory, small_log_options(), seed + 1000);
-    ASSERT_TRUE(opened.ok());
+    ASSERT_TRUE(opened);
     if (opened->damage.has_value()) {
       ++found;
     } else {

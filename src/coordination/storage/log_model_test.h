@@ -201,9 +201,9 @@ inline ModelState shown(Log& log) {
   Slot next = log.first_slot();
   while (next <= log.state().last) {
     const auto values = log.read(next, Slot(UINT64_MAX), 5000);
-    if (!values.ok() || values->empty()) {
+    if (!values || values->empty()) {
       ADD_FAILURE() << "slot " << next << " cannot be read: "
-                    << (values.ok() ? "nothing there" : to_string(values.error()));
+                    << (values ? "nothing there" : to_string(values.error()));
       break;
     }
     for (const SlotValue& value : *values) {

@@ -218,7 +218,7 @@ std::optional<std::string> LogRecovery::take(const FoundGroup& group) {
   ByteReader in(group.payload);
   for (std::uint32_t i = 0; i < header.record_count; ++i, lsn = lsn.next()) {
     auto record = decode_record(in);
-    if (!record.ok()) {
+    if (!record) {
       return record.error().message;
     }
     const auto* checkpoint = std::get_if<Checkpoint>(&*record);
@@ -306,7 +306,7 @@ Result<OpenedLog> Log::open(ports::Disk& disk, const std::string& directory,
   SYNOD_TRY_ASSIGN(const auto generations, list_generations(disk, directory));
   for (const char* name : {spare_name, removed_name}) {
     if (Status removed = disk.remove(impl->path(name));
-        !removed.ok() && removed.error().code != ErrorCode::not_found) {
+        !removed && removed.error().code != ErrorCode::not_found) {
       return removed.error();
     }
   }

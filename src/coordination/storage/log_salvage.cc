@@ -166,7 +166,7 @@ void LogSalvage::Reading::take(std::size_t index, const FoundGroup& group) {
   ByteReader in(group.payload);
   for (std::uint32_t i = 0; i < header.record_count; ++i) {
     const auto record = decode_record(in);
-    if (!record.ok()) {
+    if (!record) {
       gap(index, header.offset, record.error().message);
       return;
     }

@@ -23,7 +23,7 @@ class History {
  public:
   explicit History(std::uint64_t seed) : prng(seed), disk(clock, seed) {
     auto opened = Log::open(disk, salvage_directory, salvage_options(), prng.next());
-    EXPECT_TRUE(opened.ok());
+    EXPECT_TRUE(opened);
     log = std::move(opened->log);
     log->append(Identity{ClusterId(5), NodeId(1), Incarnation(9), "founders"});
     adopt();
@@ -34,9 +34,9 @@ class History {
       for (std::uint64_t n = 1 + prng.below(4); n > 0; --n) {
         prng.below(12) == 0 ? adopt() : value();
       }
-      EXPECT_TRUE(log->flush().ok());
+      EXPECT_TRUE(log->flush());
     }
-    EXPECT_TRUE(log->flush_witness().ok());
+    EXPECT_TRUE(log->flush_witness());
     state = log->state();
     log.reset();
   }
@@ -86,15 +86,15 @@ void spoil(History& history) {
     if (history.prng.below(2) == 0) {
       ASSERT_TRUE(history.disk.flip_bit(path, at + history.prng.below(200), 3));
     } else {
-      ASSERT_TRUE(file->write_at(at, Bytes(block_size_bytes, '\0')).ok());
-      ASSERT_TRUE(file->flush().ok());
+      ASSERT_TRUE(file->write_at(at, Bytes(block_size_bytes, '\0')));
+      ASSERT_TRUE(file->flush());
     }
   }
 }
 
 void check_rebuilt(History& history, const RebuildPlan& plan, Slot last, std::uint64_t seed) {
   auto opened = Log::open(history.disk, salvage_directory, salvage_options(), seed + 900);
-  ASSERT_TRUE(opened.ok());
+  ASSERT_TRUE(opened);
   ASSERT_FALSE(opened->damage.has_value()) << "seed " << seed << ": " << opened->damage->reason;
   EXPECT_EQ(opened->tail, Tail::clean);
   const LogState& now = opened->log->state();
@@ -105,7 +105,7 @@ void check_rebuilt(History& history, const RebuildPlan& plan, Slot last, std::ui
   EXPECT_EQ(now.last, last) << "seed " << seed;
   if (last.value() > 0) {
     const auto read = opened->log->read(Slot(1), last, SIZE_MAX);
-    ASSERT_TRUE(read.ok()) << to_string(read.error());
+    ASSERT_TRUE(read) << to_string(read.error());
     ASSERT_EQ(read->size(), last.value());
     for (const SlotValue& value : *read) {
       EXPECT_EQ(value.bytes, history.values.at(value.slot).bytes);
@@ -114,7 +114,7 @@ void check_rebuilt(History& history, const RebuildPlan& plan, Slot last, std::ui
   }
   // It goes on.
   opened->log->append(Value{now.adopted, last.next(), 1, "more"});
-  EXPECT_TRUE(opened->log->flush().ok());
+  EXPECT_TRUE(opened->log->flush());
 }
 
 TEST(LogSalvage, WhatIsSaidForCertainIsTrueAndTheRebuiltLogSaysIt) {
@@ -126,12 +126,12 @@ TEST(LogSalvage, WhatIsSaidForCertainIsTrueAndTheRebuiltLogSaysIt) {
     history.write(25);
     spoil(history);
     auto opened = Log::open(history.disk, salvage_directory, salvage_options(), seed + 500);
-    ASSERT_TRUE(opened.ok());
+    ASSERT_TRUE(opened);
     if (!opened->damage.has_value()) {
       continue;  // only the witness was hit, or what is no group
     }
     auto salvage = LogSalvage::read(history.disk, salvage_directory);
-    ASSERT_TRUE(salvage.ok()) << to_string(salvage.error());
+    ASSERT_TRUE(salvage) << to_string(salvage.error());
     ASSERT_FALSE(salvage->gaps().empty()) << "seed " << seed << ": " << opened->damage->reason;
     const LogState& said = salvage->state();
     if (said.identity.has_value()) {
@@ -168,7 +168,7 @@ TEST(LogSalvage, WhatIsSaidForCertainIsTrueAndTheRebuiltLogSaysIt) {
       return value;
     };
     const Status rebuilt = rebuild_log(history.disk, salvage_directory, seed + 700, plan, give);
-    ASSERT_TRUE(rebuilt.ok()) << to_string(rebuilt.error());
+    ASSERT_TRUE(rebuilt) << to_string(rebuilt.error());
     check_rebuilt(history, plan, last, seed);
     EXPECT_TRUE(*history.disk.exists("d/log.damaged-1"));
   }
@@ -186,13 +186,13 @@ TEST(LogSalvage, PowerGoesAtAnyOperationOfARebuild) {
     bool done = false;
     for (int attempt = 0; attempt < 2 && !done; ++attempt) {
       auto opened = Log::open(history.disk, salvage_directory, salvage_options(), 77);
-      ASSERT_TRUE(opened.ok());
+      ASSERT_TRUE(opened);
       if (!opened->damage.has_value()) {
         done = true;  // the new segment stands alone
         break;
       }
       auto salvage = LogSalvage::read(history.disk, salvage_directory);
-      ASSERT_TRUE(salvage.ok());
+      ASSERT_TRUE(salvage);
       ASSERT_TRUE(salvage->certain());
       EXPECT_EQ(salvage->state().last, history.state.last);
       EXPECT_EQ(salvage->state().adopted, history.state.adopted);
@@ -210,7 +210,7 @@ TEST(LogSalvage, PowerGoesAtAnyOperationOfARebuild) {
       }
       const RebuildPlan plan{salvage->state(), true, Slot(), 0};
       const Status rebuilt = rebuild_log(history.disk, salvage_directory, 7 + attempt, plan, give);
-      done = rebuilt.ok();
+      done = rebuilt.has_value();
       if (!done) {
         history.disk.power_cut();
       }
@@ -226,14 +226,14 @@ TEST(LogSalvage, SegmentsThatWereNeverThereAreNoDamage) {
   sim::ManualDiskClock clock;
   sim::SimDisk disk(clock, 1);
   auto opened = Log::open(disk, salvage_directory, salvage_options(), 7);
-  ASSERT_TRUE(opened.ok());
+  ASSERT_TRUE(opened);
   const auto write = [&](std::uint64_t through) {
     const Ballot ballot{1, NodeId(1)};
     while (opened->log->state().last < Slot(through)) {
       const Slot slot = opened->log->state().last.next();
       opened->log->append(Value{ballot, slot, slot.value(), Bytes(3000, 'v')});
       opened->log->append(Chosen{Slot(slot.value() - 1)});
-      ASSERT_TRUE(opened->log->flush().ok());
+      ASSERT_TRUE(opened->log->flush());
     }
   };
   write(60);
@@ -242,14 +242,14 @@ TEST(LogSalvage, SegmentsThatWereNeverThereAreNoDamage) {
   opened->log->append(Value{{2, NodeId(1)}, Slot(60), 1060, "other"});
   write(80);
   opened->log.reset();
-  ASSERT_TRUE(disk.remove(std::string(salvage_directory) + "/segment-0000000000000003").ok());
+  ASSERT_TRUE(disk.remove(std::string(salvage_directory) + "/segment-0000000000000003"));
   auto salvage = LogSalvage::read(disk, salvage_directory);
-  ASSERT_TRUE(salvage.ok());
+  ASSERT_TRUE(salvage);
   std::vector<std::uint64_t> missing;
   std::optional<SlotStretch> stretch;
   for (Slot slot(1); slot <= Slot(80); slot = slot.next()) {
     const auto value = salvage->value(slot);
-    ASSERT_TRUE(value.ok());
+    ASSERT_TRUE(value);
     const auto absent = salvage->absent(slot);
     if (!value->has_value()) {
       ASSERT_TRUE(absent.has_value()) << slot.value();
@@ -269,7 +269,7 @@ TEST(LogSalvage, SegmentsThatWereNeverThereAreNoDamage) {
   ASSERT_TRUE(disk.flip_bit(std::string(salvage_directory) + "/segment-0000000000000004",
                             block_size_bytes * 3 + 500, 1));
   salvage = LogSalvage::read(disk, salvage_directory);
-  ASSERT_TRUE(salvage.ok());
+  ASSERT_TRUE(salvage);
   int damaged = 0;
   for (Slot slot(stretch->last.next()); slot <= Slot(80); slot = slot.next()) {
     EXPECT_FALSE(salvage->absent(slot).has_value());

@@ -23,14 +23,14 @@ Status Log::Impl::start_segment(std::uint64_t generation) {
   std::unique_ptr<ports::File> file;
   if (spare.file != nullptr) {
     // Filled or not: a segment that is filled halfway serves as well, only slower.
-    if (Status renamed = disk.rename(path(spare_name), name); !renamed.ok()) {
+    if (Status renamed = disk.rename(path(spare_name), name); !renamed) {
       return fail(renamed.error());
     }
     file = std::move(spare.file);
     spare = Spare{};
   } else {
     auto opened = disk.open(name, ports::OpenMode::create);
-    if (!opened.ok()) {
+    if (!opened) {
       return fail(opened.error());
     }
     file = std::move(opened).value();
@@ -38,7 +38,7 @@ Status Log::Impl::start_segment(std::uint64_t generation) {
   segments.push_back(Segment{generation, std::move(file)});
   // The name must be durable before anything in the file counts as durable.
   const bool skip = options.planted == PlantedBug::skip_directory_flush;
-  if (Status synced = skip ? Status() : disk.sync_directory(directory); !synced.ok()) {
+  if (Status synced = skip ? Status() : disk.sync_directory(directory); !synced) {
     Error error = synced.error();
     error.code = ErrorCode::io;
     return fail(std::move(error));
@@ -66,7 +66,7 @@ Result<bool> Log::Impl::prepare_step() {
   };
   if (spare.file == nullptr) {
     SYNOD_TRY_ASSIGN(spare.file, disk.open(path(spare_name), ports::OpenMode::create));
-    if (Status cut = spare.file->truncate(0); !cut.ok()) {
+    if (Status cut = spare.file->truncate(0); !cut) {
       return drop(cut.error());
     }
   }
@@ -74,11 +74,11 @@ Result<bool> Log::Impl::prepare_step() {
       std::min<std::uint64_t>(next - spare.filled, options.fill_step_size_bytes);
   spare.zeros.resize(size);
   Status done = spare.file->write_at(spare.filled, spare.zeros);
-  if (done.ok()) {
+  if (done) {
     // Step by step, so that no flush of the log ever waits for a heap of zeros.
     done = spare.file->flush();
   }
-  if (!done.ok()) {
+  if (!done) {
     return drop(done.error());
   }
   spare.filled += size;

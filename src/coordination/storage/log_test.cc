@@ -30,7 +30,7 @@ struct LogTest : testing::Test {
     present.kept_size_bytes_max = kept_size_bytes_max;
     present.retired_size_bytes_max = retired_size_bytes_max;
     auto opened = Log::open(disk, log_directory, present, ++nonce);
-    ASSERT_TRUE(opened.ok()) << to_string(opened.error());
+    ASSERT_TRUE(opened) << to_string(opened.error());
     ASSERT_FALSE(opened->damage.has_value()) << opened->damage->reason;
     log = std::move(opened->log);
   }
@@ -38,7 +38,7 @@ struct LogTest : testing::Test {
     for (std::uint64_t i = 0; i < count; ++i) {
       const Slot slot = log->state().last.next();
       log->append(Value{one, slot, slot.value() + 100, Bytes(size, 'v')});
-      ASSERT_TRUE(log->flush().ok());
+      ASSERT_TRUE(log->flush());
     }
   }
 
@@ -72,15 +72,15 @@ TEST_F(LogTest, ReadsRangesAcrossGroupsAndSegments) {
   EXPECT_GT(log->segment_count(), 3U);
   for (int life = 0; life < 2; ++life) {
     auto slots = log->read(Slot(3), Slot(50), 1 << 20);
-    ASSERT_TRUE(slots.ok());
+    ASSERT_TRUE(slots);
     ASSERT_EQ(slots->size(), 48U);
     EXPECT_EQ(slots->front().slot, Slot(3));
     EXPECT_EQ(slots->back().chain, 150U);
     slots = log->read(Slot(3), Slot(50), 2500);
-    ASSERT_TRUE(slots.ok());
+    ASSERT_TRUE(slots);
     EXPECT_EQ(slots->size(), 2U);
     slots = log->read(Slot(3), Slot(50), 1);  // always one
-    ASSERT_TRUE(slots.ok());
+    ASSERT_TRUE(slots);
     EXPECT_EQ(slots->size(), 1U);
     EXPECT_TRUE(log->read(Slot(61), Slot(70), 1).value_or({SlotValue{}}).empty());
     reopen();
@@ -94,19 +94,19 @@ TEST_F(LogTest, APageThatWentBadInMemoryIsReadFromTheMedium) {
   ASSERT_TRUE(disk.flip_cached_bit(segment, block_size_bytes + 500, 3));
   for (int life = 0; life < 2; ++life) {
     const auto slots = log->read(Slot(1), Slot(3), 1 << 20);
-    ASSERT_TRUE(slots.ok()) << to_string(slots.error());
+    ASSERT_TRUE(slots) << to_string(slots.error());
     EXPECT_EQ(slots->size(), 3U);
     reopen();
   }
   ASSERT_TRUE(disk.flip_bit(segment, block_size_bytes + 500, 4));
-  EXPECT_FALSE(log->read(Slot(1), Slot(3), 1 << 20).ok());
+  EXPECT_FALSE(log->read(Slot(1), Slot(3), 1 << 20));
 }
 
 TEST_F(LogTest, RemovesWholeSegmentsBehindTheSnapshot) {
   reopen();
   append_values(60);
   log->append(Chosen{Slot(60)});
-  ASSERT_TRUE(log->flush().ok());
+  ASSERT_TRUE(log->flush());
   const std::size_t before = log->segment_count();
   EXPECT_EQ(log->remove_through(Slot(20), 20).value_or(99), 0U);
   EXPECT_GT(log->remove_through(Slot(40), 5).value_or(0), 0U);
@@ -119,7 +119,7 @@ TEST_F(LogTest, RemovesWholeSegmentsBehindTheSnapshot) {
     EXPECT_EQ(log->first_slot(), first);
     EXPECT_EQ(log->state().chosen, Slot(60));
     const auto slots = log->read(first, Slot(60), 1 << 20);
-    ASSERT_TRUE(slots.ok());
+    ASSERT_TRUE(slots);
     EXPECT_EQ(slots->size(), 61 - first.value());
     reopen();
   }
@@ -130,7 +130,7 @@ TEST_F(LogTest, WhatIsKeptForLaggardsHasABoundInBytes) {
   reopen();
   append_values(60);
   log->append(Chosen{Slot(60)});
-  ASSERT_TRUE(log->flush().ok());
+  ASSERT_TRUE(log->flush());
   EXPECT_EQ(log->remove_through(Slot(59), 59).value_or(99), 0U);
   kept_size_bytes_max = 80 << 10;
   reopen();
@@ -146,7 +146,7 @@ TEST_F(LogTest, WhatIsRemovedStaysForBackupsWithinABound) {
   reopen();
   append_values(100);
   log->append(Chosen{Slot(100)});
-  ASSERT_TRUE(log->flush().ok());
+  ASSERT_TRUE(log->flush());
   look();
   EXPECT_GT(log->remove_through(Slot(15), 0).value_or(0), 0U);
   const auto few = retired();
@@ -175,10 +175,10 @@ TEST_F(LogTest, BackupsGetNoMoreThanAQuarterOfTheRoom) {
   reopen();
   append_values(100);
   log->append(Chosen{Slot(100)});
-  ASSERT_TRUE(log->flush().ok());
+  ASSERT_TRUE(log->flush());
   look();
   const auto space = disk.space("d");
-  ASSERT_TRUE(space.ok());
+  ASSERT_TRUE(space);
   disk.set_capacity(space->total_bytes - space->available_bytes + (200 << 10));
   EXPECT_GT(log->remove_through(Slot(99), 0).value_or(0), 8U);
   const std::uint64_t kept = retired().size() * options().segment_size_bytes;
@@ -192,10 +192,10 @@ TEST_F(LogTest, ALargeSegmentIsFreedInStepsAndWhatIsLeftOfItAtStart) {
   append_values(1, 10 << 20);
   append_values(60);
   log->append(Chosen{Slot(60)});
-  ASSERT_TRUE(log->flush().ok());
+  ASSERT_TRUE(log->flush());
   const auto left = [this] {
     auto file = disk.open("d/log/removed", ports::OpenMode::read);
-    return file.ok() ? (*file)->size().value_or(0) : 0;
+    return file ? (*file)->size().value_or(0) : 0;
   };
   EXPECT_TRUE(log->remove_step(Slot(60), 0).value_or(false));
   const Slot first = log->first_slot();
@@ -216,12 +216,12 @@ TEST_F(LogTest, StagedSlotsKeepTheirSegment) {
   log->append(Stage{two, Slot(4), 204, Bytes(100, 's')});
   append_values(50);
   log->append(Chosen{Slot(53)});
-  ASSERT_TRUE(log->flush().ok());
+  ASSERT_TRUE(log->flush());
   EXPECT_EQ(log->remove_through(Slot(53), 0).value_or(99), 0U);
   EXPECT_EQ(log->first_slot(), Slot(1));
   // A new ballot's stage lets go of it.
   log->append(Stage{{3, NodeId(1)}, Slot(54), 254, "s"});
-  ASSERT_TRUE(log->flush().ok());
+  ASSERT_TRUE(log->flush());
   EXPECT_GT(log->remove_through(Slot(53), 0).value_or(0), 0U);
 }
 
@@ -230,7 +230,7 @@ TEST_F(LogTest, AnAdoptedHistoryIsReadFromWhereItWasStaged) {
   append_values(5);
   for (std::uint64_t slot = 4; slot <= 8; ++slot) {
     log->append(Stage{two, Slot(slot), slot + 200, "staged " + std::to_string(slot)});
-    ASSERT_TRUE(log->flush().ok());
+    ASSERT_TRUE(log->flush());
   }
   reopen();
   EXPECT_EQ(log->state().last, Slot(5)) << "without the Adopt record the old history shows";
@@ -238,10 +238,10 @@ TEST_F(LogTest, AnAdoptedHistoryIsReadFromWhereItWasStaged) {
   log->append(Promise{two});
   log->append(Adopt{two, Slot(3), Slot(7), 207});
   log->append(Value{two, Slot(8), 308, "new 8"});
-  ASSERT_TRUE(log->flush().ok());
+  ASSERT_TRUE(log->flush());
   for (int life = 0; life < 2; ++life) {
     const auto slots = log->read(Slot(3), Slot(9), 1 << 20);
-    ASSERT_TRUE(slots.ok());
+    ASSERT_TRUE(slots);
     ASSERT_EQ(slots->size(), 6U);
     EXPECT_EQ(slots->at(0).chain, 103U);
     EXPECT_EQ(slots->at(1).bytes, "staged 4");
@@ -259,7 +259,7 @@ TEST_F(LogTest, ScrubbingEndsARoundBehindTheLastSegment) {
   Log::ScrubAt at;
   for (std::size_t step = 1; step <= segments; ++step) {
     const auto found = log->scrub_step(at, 1 << 20);
-    ASSERT_TRUE(found.ok());
+    ASSERT_TRUE(found);
     EXPECT_FALSE(found->has_value());
     EXPECT_EQ(at.generation == 0, step == segments) << step;
   }

@@ -122,11 +122,11 @@ Status RecordJournal::Impl::flush() {
   for (const PendingRecords& group : pending) {
     const std::uint64_t offset = chain.offset;
     const Bytes bytes = chain.next(group.payload.bytes(), group.first, group.count);
-    if (Status written = file->write_at(offset, bytes); !written.ok()) {
+    if (Status written = file->write_at(offset, bytes); !written) {
       return fail(written.error(), false);
     }
   }
-  if (Status flushed = file->flush(); !flushed.ok()) {
+  if (Status flushed = file->flush(); !flushed) {
     return fail(flushed.error(), true);
   }
   chain.durable_sequence = chain.sequence;
@@ -149,13 +149,13 @@ Status RecordJournal::Impl::keep_room() {
   while (room_end < end) {
     const auto size =
         static_cast<std::size_t>(std::min<std::uint64_t>(end - room_end, zeros.size()));
-    if (Status written = file->write_at(room_end, ByteView(zeros).substr(0, size)); !written.ok()) {
+    if (Status written = file->write_at(room_end, ByteView(zeros).substr(0, size)); !written) {
       return fail(written.error(), false);
     }
     room_end += size;
   }
   Status flushed = file->flush();
-  return flushed.ok() ? Status() : fail(flushed.error(), true);
+  return flushed ? Status() : fail(flushed.error(), true);
 }
 
 // What was dropped goes, so that no later recovery stumbles over its remains. Zeros stay: their
@@ -209,13 +209,13 @@ Status RecordJournal::Impl::compact(const std::vector<Bytes>& records) {
   chain.era = durable.era;
   chain.generation = durable.generation + 1;
   auto written = write_compacted(chain, records);
-  if (!written.ok()) {
+  if (!written) {
     static_cast<void>(disk.remove(path(journal_name(chain.generation)) + temporary_suffix));
     return written.error();
   }
   auto target = std::move(written).value();
   // From here on either name may be the one that a crash leaves: no way back to the old file.
-  if (Status synced = disk.sync_directory(directory); !synced.ok()) {
+  if (Status synced = disk.sync_directory(directory); !synced) {
     return fail(synced.error(), true);
   }
   const std::string old = path(journal_name(durable.generation));
@@ -226,10 +226,10 @@ Status RecordJournal::Impl::compact(const std::vector<Bytes>& records) {
   room_end = chain.offset;
   pending.clear();
   durable_record = last_record;
-  if (Status removed = disk.remove(old); !removed.ok()) {
+  if (Status removed = disk.remove(old); !removed) {
     return fail(removed.error(), false);
   }
-  if (Status synced = disk.sync_directory(directory); !synced.ok()) {
+  if (Status synced = disk.sync_directory(directory); !synced) {
     return fail(synced.error(), true);
   }
   return {};
@@ -350,7 +350,7 @@ Result<std::vector<Bytes>> RecordJournal::read_intact(ports::Disk& disk,
                                         ports::OpenMode::write));
   OpenedJournal answer;
   const Status scanned = impl.scan(answer);
-  if (!scanned.ok() && scanned.error().code != ErrorCode::corrupt) {
+  if (!scanned && scanned.error().code != ErrorCode::corrupt) {
     return scanned.error();
   }
   return std::move(answer.records);

@@ -20,7 +20,7 @@ RecordJournalOptions small_options() {
 
 OpenedJournal open_journal(sim::SimDisk& disk, std::uint64_t nonce) {
   auto opened = RecordJournal::open(disk, journal_directory, small_options(), nonce);
-  EXPECT_TRUE(opened.ok()) << to_string(opened.error());
+  EXPECT_TRUE(opened) << to_string(opened.error());
   return std::move(opened).value();
 }
 
@@ -33,7 +33,7 @@ TEST(RecordJournal, GivesBackWhatWasFlushed) {
     EXPECT_EQ(opened.journal->append("intent"), 1U);
     EXPECT_EQ(opened.journal->append(""), 2U);
     EXPECT_EQ(opened.journal->durable(), 0U);
-    ASSERT_TRUE(opened.journal->flush().ok());
+    ASSERT_TRUE(opened.journal->flush());
     EXPECT_EQ(opened.journal->durable(), 2U);
     opened.journal->append("never flushed");
   }
@@ -50,15 +50,15 @@ TEST(RecordJournal, CompactionReplacesWhatCameBefore) {
     OpenedJournal opened = open_journal(disk, 1);
     for (int i = 0; i < 100; ++i) {
       opened.journal->append(Bytes(500, 'x'));
-      ASSERT_TRUE(opened.journal->flush().ok());
+      ASSERT_TRUE(opened.journal->flush());
     }
     const std::uint64_t before = opened.journal->size_bytes();
     const std::uint64_t waiting = opened.journal->append("part of the summary");
-    ASSERT_TRUE(opened.journal->compact({"one", "two"}).ok());
+    ASSERT_TRUE(opened.journal->compact({"one", "two"}));
     EXPECT_EQ(opened.journal->durable(), waiting);
     EXPECT_LT(opened.journal->size_bytes(), before / 10);
     opened.journal->append("three");
-    ASSERT_TRUE(opened.journal->flush().ok());
+    ASSERT_TRUE(opened.journal->flush());
     EXPECT_GT(opened.journal->size_bytes(), opened.journal->compacted_size_bytes());
   }
   disk.power_cut();
@@ -94,17 +94,17 @@ bool act(RecordJournal& journal, Expected& expected, Prng& prng) {
     status = journal.compact(state);
   } else if (prng.chance(1, 3)) {
     status = journal.flush();
-    static_cast<void>(journal.keep_room().ok());  // of no record's concern
+    static_cast<void>(journal.keep_room().has_value());  // of no record's concern
   } else {
     state.push_back(Bytes(prng.below(3000), static_cast<char>('a' + prng.below(26))));
     journal.append(state.back());
     expected.push(state);
     return true;
   }
-  if (status.ok()) {
+  if (status) {
     expected.durable = expected.states.size() - 1;
   }
-  return status.ok();
+  return status.has_value();
 }
 
 TEST(RecordJournal, PowerGoesAtAnyOperation) {
@@ -133,7 +133,7 @@ TEST(RecordJournal, AFailedFlushFencesForGood) {
   sim::SimDisk disk(clock, 3);
   OpenedJournal opened = open_journal(disk, 1);
   opened.journal->append("kept");
-  ASSERT_TRUE(opened.journal->flush().ok());
+  ASSERT_TRUE(opened.journal->flush());
   disk.faults().flush_fails_once_in = 1;
   opened.journal->append("unknown");
   EXPECT_EQ(opened.journal->flush().error().code, ErrorCode::io);
@@ -152,7 +152,7 @@ TEST(RecordJournal, AFullDiskLosesNothing) {
   EXPECT_EQ(opened.journal->flush().error().code, ErrorCode::full);
   EXPECT_EQ(opened.journal->compact({Bytes(40000, 'y')}).error().code, ErrorCode::full);
   disk.set_capacity(1 << 20);
-  ASSERT_TRUE(opened.journal->flush().ok());
+  ASSERT_TRUE(opened.journal->flush());
   opened.journal.reset();
   disk.power_cut();
   EXPECT_EQ(open_journal(disk, 2).records, std::vector<Bytes>{Bytes(40000, 'x')});
@@ -166,19 +166,19 @@ TEST(RecordJournal, OnAFullDiskItGoesOnInTheRoomThatItKept) {
   std::vector<Bytes> all;
   for (int life = 0; life < 3; ++life) {
     auto opened = RecordJournal::open(disk, journal_directory, options, 1);
-    ASSERT_TRUE(opened.ok()) << to_string(opened.error());
+    ASSERT_TRUE(opened) << to_string(opened.error());
     EXPECT_EQ(opened->records, all);
     if (life == 0) {
-      ASSERT_TRUE(opened->journal->keep_room().ok());
+      ASSERT_TRUE(opened->journal->keep_room());
       disk.set_capacity(0);
     }
     for (int i = 0; i < 4; ++i) {
       all.push_back("life " + std::to_string(life) + " record " + std::to_string(i));
       opened->journal->append(all.back());
-      ASSERT_TRUE(opened->journal->flush().ok()) << all.back();
+      ASSERT_TRUE(opened->journal->flush()) << all.back();
     }
     // Half of it is left, so that nothing is asked for yet.
-    EXPECT_EQ(opened->journal->keep_room().ok(), life < 2);
+    EXPECT_EQ(opened->journal->keep_room().has_value(), life < 2);
     opened->journal.reset();
     disk.power_cut();
   }
@@ -198,13 +198,13 @@ TEST(RecordJournal, FlippedBitsAreNeverRecords) {
     OpenedJournal fresh = open_journal(disk, 1);
     for (const Bytes& record : all) {
       fresh.journal->append(record);
-      ASSERT_TRUE(fresh.journal->flush().ok());
+      ASSERT_TRUE(fresh.journal->flush());
     }
     fresh.journal.reset();
     ASSERT_TRUE(disk.flip_bit("agent/journal/journal-0000000000000001", offset,
                               static_cast<unsigned>(offset % 8)));
     auto opened = RecordJournal::open(disk, journal_directory, small_options(), 2);
-    if (!opened.ok()) {
+    if (!opened) {
       EXPECT_EQ(opened.error().code, ErrorCode::corrupt);
       ++corrupt;
       continue;

@@ -39,7 +39,7 @@ TEST(Record, ComesBackAsItWas) {
     EXPECT_LE(out.size(), encoded_size(record)) << record;
     ByteReader in(out.bytes());
     const auto back = decode_record(in);
-    ASSERT_TRUE(back.ok()) << record;
+    ASSERT_TRUE(back) << record;
     EXPECT_EQ(*back, record);
     EXPECT_TRUE(in.done());
   }
@@ -51,7 +51,7 @@ TEST(Record, EveryShorterPieceIsMalformed) {
     encode_record(record, out);
     for (std::size_t size = 0; size < out.size(); ++size) {
       ByteReader in(ByteView(out.bytes()).substr(0, size));
-      EXPECT_FALSE(decode_record(in).ok()) << record << " cut to " << size;
+      EXPECT_FALSE(decode_record(in)) << record << " cut to " << size;
     }
   }
 }
@@ -65,7 +65,7 @@ TEST(Record, AnyBytesAreARecordOrMalformed) {
     bytes[prng.below(bytes.size())] = static_cast<char>(prng.next());
     ByteReader in(bytes);
     const auto record = decode_record(in);
-    if (record.ok()) {
+    if (record) {
       ByteWriter again;
       encode_record(*record, again);
       EXPECT_EQ(again.bytes(), ByteView(bytes).substr(0, bytes.size() - in.remaining()));

@@ -8,7 +8,7 @@ Result<bool> Removal::step(ports::Disk& disk) {
   }
   if (file_ == nullptr) {
     auto file = disk.open(paths_.front(), ports::OpenMode::write);
-    if (!file.ok() && file.error().code == ErrorCode::not_found) {
+    if (!file && file.error().code == ErrorCode::not_found) {
       paths_.pop_front();  // somebody else was faster: what comes behind it must not wait for ever
       return true;
     }

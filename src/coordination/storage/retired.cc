@@ -12,13 +12,13 @@ void RetiredSegments::load() {
   }
   loaded_ = true;
   const auto names = disk_.list(directory());
-  if (!names.ok()) {
+  if (!names) {
     return;
   }
   for (const std::string& name : *names) {
     const auto file = disk_.open(directory() + "/" + name, ports::OpenMode::read);
-    const auto size = file.ok() ? (*file)->size() : Result<std::uint64_t>(file.error());
-    if (size.ok()) {
+    const auto size = file ? (*file)->size() : Result<std::uint64_t>(file.error());
+    if (size) {
       sizes_[name] = *size;
       total_bytes_ += *size;
     }
@@ -27,14 +27,14 @@ void RetiredSegments::load() {
 
 std::uint64_t RetiredSegments::allowed_bytes() const {
   const auto space = disk_.space(log_);
-  const std::uint64_t room = space.ok() ? space->available_bytes + total_bytes_ : 0;
+  const std::uint64_t room = space ? space->available_bytes + total_bytes_ : 0;
   return std::min(size_bytes_max_, room / 4);
 }
 
 bool RetiredSegments::take(const std::string& name, std::uint64_t size_bytes) {
   load();
-  if (size_bytes > allowed_bytes() || !disk_.make_directories(directory()).ok() ||
-      !disk_.rename(log_ + "/" + name, directory() + "/" + name).ok()) {
+  if (size_bytes > allowed_bytes() || !disk_.make_directories(directory()) ||
+      !disk_.rename(log_ + "/" + name, directory() + "/" + name)) {
     return false;
   }
   // Not durable is no harm: then a crash may leave it in neither place.
@@ -55,8 +55,7 @@ bool RetiredSegments::shed(const std::string& to) {
   }
   const auto oldest = sizes_.extract(sizes_.begin());
   total_bytes_ -= oldest.mapped();
-  return disk_.rename(directory() + "/" + oldest.key(), to).ok() &&
-         disk_.sync_directory(directory()).ok();
+  return disk_.rename(directory() + "/" + oldest.key(), to) && disk_.sync_directory(directory());
 }
 
 bool RetiredSegments::remove_oldest() {
@@ -64,7 +63,7 @@ bool RetiredSegments::remove_oldest() {
   while (!sizes_.empty()) {
     const auto oldest = sizes_.extract(sizes_.begin());
     total_bytes_ -= oldest.mapped();
-    if (disk_.remove(directory() + "/" + oldest.key()).ok()) {
+    if (disk_.remove(directory() + "/" + oldest.key())) {
       return true;
     }
   }

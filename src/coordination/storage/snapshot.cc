@@ -222,16 +222,16 @@ Status SnapshotStore::Impl::adopt_file(const std::string& name,
   if (entry != manifest.end()) {
     ref = check_ends(*entry);
   }
-  if (!ref.ok()) {
+  if (!ref) {
     // Not in the manifest, or another file than the manifest knows: it took the name and the power
     // went before the manifest was written.
     ref = check(name, true);
   }
-  if (ref.ok() && ref->id.slot == slot) {
+  if (ref && ref->id.slot == slot) {
     named.push_back(std::move(ref).value());
     return {};
   }
-  if (!ref.ok() && ref.error().code != ErrorCode::corrupt) {
+  if (!ref && ref.error().code != ErrorCode::corrupt) {
     return ref.error();
   }
   return rename_aside(name);
@@ -248,7 +248,7 @@ Result<std::unique_ptr<SnapshotStore>> SnapshotStore::open(ports::Disk& disk,
   SYNOD_TRY(disk.sync_directory(directory));
   std::vector<ManifestEntry> manifest;  // without one every file is checked from end to end
   auto bytes = ports::read_file(disk, impl->path(manifest_name), manifest_size_bytes_max);
-  if (bytes.ok()) {
+  if (bytes) {
     manifest = decode_manifest(*bytes).value_or({});
   } else if (bytes.error().code != ErrorCode::not_found &&
              bytes.error().code != ErrorCode::too_large) {

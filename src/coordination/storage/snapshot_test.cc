@@ -34,7 +34,7 @@ Bytes content_of(std::uint64_t slot, std::size_t size) {
 
 std::unique_ptr<SnapshotStore> open_store(sim::SimDisk& disk, bool compress = true) {
   auto store = SnapshotStore::open(disk, snapshot_directory, small_options(compress));
-  EXPECT_TRUE(store.ok()) << to_string(store.error());
+  EXPECT_TRUE(store) << to_string(store.error());
   return std::move(store).value();
 }
 
@@ -81,11 +81,11 @@ TEST(Snapshot, GivesBackItsContent) {
     for (const std::size_t size : {0, 1, 999, 1000, 1001, 25000}) {
       const Bytes content = content_of(size + 1, size);
       const auto ref = write(*store, size + 1, content, compress);
-      ASSERT_TRUE(ref.ok()) << to_string(ref.error());
+      ASSERT_TRUE(ref) << to_string(ref.error());
       EXPECT_EQ(ref->content_size_bytes, content.size());
       EXPECT_EQ(read_all(*store, size + 1).value(), content);
       EXPECT_EQ(check_all(*store, size + 1).value(), content.size());
-      EXPECT_TRUE(store->verify(Slot(size + 1)).ok());
+      EXPECT_TRUE(store->verify(Slot(size + 1)));
     }
     store.reset();
     disk.power_cut();
@@ -106,7 +106,7 @@ TEST(Snapshot, AnOldOneIsFreedInStepsAndWhatIsLeftOfItAtStart) {
   sim::SimDisk disk(clock, 1);
   auto store = open_store(disk, false);
   for (const std::uint64_t slot : {1, 2, 3, 4}) {
-    ASSERT_TRUE(write(*store, slot, content_of(slot, 9 << 20), false, 1 << 20).ok());
+    ASSERT_TRUE(write(*store, slot, content_of(slot, 9 << 20), false, 1 << 20));
   }
   const auto left = [&disk] {
     const auto names = disk.list(snapshot_directory).value();
@@ -116,7 +116,7 @@ TEST(Snapshot, AnOldOneIsFreedInStepsAndWhatIsLeftOfItAtStart) {
   EXPECT_EQ(store->remove_old(Slot(4)).value(), Slot(3));
   EXPECT_EQ(store->all().size(), 2U);
   EXPECT_EQ(left(), 2);
-  ASSERT_TRUE(disk.remove(std::string(snapshot_directory) + "/snapshot-0000000000000002.new").ok());
+  ASSERT_TRUE(disk.remove(std::string(snapshot_directory) + "/snapshot-0000000000000002.new"));
   for (int step = 0; step < 10; ++step) {
     EXPECT_TRUE(store->free_step().value());
   }
@@ -137,8 +137,8 @@ TEST(Snapshot, EqualContentGivesEqualFilesHoweverItIsSliced) {
   auto store_a = open_store(a);
   auto store_b = open_store(b);
   const auto ref = write(*store_a, 5, content, true, 1);
-  ASSERT_TRUE(ref.ok());
-  ASSERT_TRUE(write(*store_b, 5, content, true, 4000).ok());
+  ASSERT_TRUE(ref);
+  ASSERT_TRUE(write(*store_b, 5, content, true, 4000));
   EXPECT_EQ(store_a->read_file_at(Slot(5), 0, 1 << 20).value(),
             store_b->read_file_at(Slot(5), 0, 1 << 20).value());
 }
@@ -149,9 +149,9 @@ TEST(Snapshot, ThePreviousOneIsUsedWhenPowerGoesInTheMiddle) {
     sim::ManualDiskClock clock;
     sim::SimDisk disk(clock, operation);
     auto store = open_store(disk);
-    ASSERT_TRUE(write(*store, 10, content_of(10, 5000)).ok());
+    ASSERT_TRUE(write(*store, 10, content_of(10, 5000)));
     disk.lose_power_at_operation(disk.operations() + operation);
-    finished = write(*store, 20, content_of(20, 5000)).ok() && store->remove_old(Slot(20)).ok();
+    finished = write(*store, 20, content_of(20, 5000)) && store->remove_old(Slot(20));
     if (finished && !disk.powered()) {
       finished = false;
     }
@@ -174,11 +174,11 @@ TEST(Snapshot, AFullDiskDropsOnlyTheOneUnderWay) {
   sim::ManualDiskClock clock;
   sim::SimDisk disk(clock, 1);
   auto store = open_store(disk, false);
-  ASSERT_TRUE(write(*store, 10, content_of(10, 5000)).ok());
+  ASSERT_TRUE(write(*store, 10, content_of(10, 5000)));
   disk.set_capacity(20 << 10);
   EXPECT_EQ(write(*store, 20, content_of(20, 50000), false).error().code, ErrorCode::full);
   EXPECT_EQ(store->latest()->id.slot, Slot(10));
-  EXPECT_TRUE(store->verify(Slot(10)).ok());
+  EXPECT_TRUE(store->verify(Slot(10)));
 }
 
 TEST(Snapshot, TravelsToAPeerAsAFile) {
@@ -189,23 +189,23 @@ TEST(Snapshot, TravelsToAPeerAsAFile) {
   auto to = open_store(b);
   const Bytes content = content_of(8, 12345);
   const auto ref = write(*from, 8, content);
-  ASSERT_TRUE(ref.ok());
+  ASSERT_TRUE(ref);
   for (const bool cut_short : {true, false}) {
     auto receiver = to->receive();
-    ASSERT_TRUE(receiver.ok());
+    ASSERT_TRUE(receiver);
     const std::uint64_t end = ref->file_size_bytes - (cut_short ? 1 : 0);
     while ((*receiver)->received_bytes() < end) {
       const std::uint64_t at = (*receiver)->received_bytes();
       const auto part = from->read_file_at(Slot(8), at, std::min<std::uint64_t>(777, end - at));
-      ASSERT_TRUE((*receiver)->append(*part).ok());
+      ASSERT_TRUE((*receiver)->append(*part));
     }
     const auto received = (*receiver)->finish(ref->id);
-    EXPECT_EQ(received.ok(), !cut_short);
+    EXPECT_EQ(received.has_value(), !cut_short);
     EXPECT_EQ(to->latest().has_value(), !cut_short);
   }
   EXPECT_EQ(read_all(*to, 8).value(), content);
   auto receiver = to->receive();
-  ASSERT_TRUE((*receiver)->append(from->read_file_at(Slot(8), 0, 1 << 20).value()).ok());
+  ASSERT_TRUE((*receiver)->append(from->read_file_at(Slot(8), 0, 1 << 20).value()));
   SnapshotId other = ref->id;
   other.chain += 1;
   EXPECT_EQ((*receiver)->finish(other).error().code, ErrorCode::corrupt);
@@ -218,9 +218,9 @@ TEST(Snapshot, NoFlippedBitGoesUnseen) {
     sim::ManualDiskClock clock;
     sim::SimDisk disk(clock, 1);
     auto store = open_store(disk);
-    ASSERT_TRUE(write(*store, 4, content_of(4, 100)).ok());
+    ASSERT_TRUE(write(*store, 4, content_of(4, 100)));
     const auto ref = write(*store, 9, content);
-    ASSERT_TRUE(ref.ok());
+    ASSERT_TRUE(ref);
     size = ref->file_size_bytes;
     ASSERT_TRUE(disk.flip_bit(std::string(snapshot_directory) + "/" + snapshot_name(Slot(9)),
                               offset, static_cast<unsigned>(offset % 8)));
@@ -229,7 +229,7 @@ TEST(Snapshot, NoFlippedBitGoesUnseen) {
     const auto found = read_all(*store, 9);
     EXPECT_EQ(found.error().code, ErrorCode::corrupt);
     // The one before takes over, at once and after a restart.
-    ASSERT_TRUE(store->set_aside(Slot(9)).ok());
+    ASSERT_TRUE(store->set_aside(Slot(9)));
     EXPECT_EQ(store->latest()->id.slot, Slot(4));
     store.reset();
     store = open_store(disk);
@@ -242,8 +242,8 @@ TEST(Snapshot, ADamagedManifestCostsOnlyTime) {
   sim::ManualDiskClock clock;
   sim::SimDisk disk(clock, 1);
   auto store = open_store(disk);
-  ASSERT_TRUE(write(*store, 4, content_of(4, 100)).ok());
-  ASSERT_TRUE(write(*store, 9, content_of(9, 100)).ok());
+  ASSERT_TRUE(write(*store, 4, content_of(4, 100)));
+  ASSERT_TRUE(write(*store, 9, content_of(9, 100)));
   store.reset();
   ASSERT_TRUE(disk.flip_bit(std::string(snapshot_directory) + "/manifest", 20, 3));
   store = open_store(disk);

@@ -59,11 +59,11 @@ class ApacheTest : public testing::Test {
 };
 
 TEST_F(ApacheTest, every_request_is_understood) {
-  EXPECT_TRUE(ask<void>([&](auto done) { client->create_path("/a/b/c", done); }).ok());
-  EXPECT_TRUE(ask<void>([&](auto done) { client->create_path("/a/b/c", done); }).ok());
+  EXPECT_TRUE(ask<void>([&](auto done) { client->create_path("/a/b/c", done); }));
+  EXPECT_TRUE(ask<void>([&](auto done) { client->create_path("/a/b/c", done); }));
   const auto created = ask<Created>(
       [&](auto done) { client->create("/a/s-", "data", CreateMode::ephemeral_sequential, done); });
-  ASSERT_TRUE(created.ok());
+  ASSERT_TRUE(created);
   EXPECT_EQ(created->path, "/a/s-0000000001");
   const auto second =
       ask<Created>([&](auto done) { client->create2("/a/t", "", CreateMode::persistent, done); });
@@ -84,15 +84,15 @@ TEST_F(ApacheTest, every_request_is_understood) {
   using Exists = std::optional<zkwire::Stat>;
   EXPECT_FALSE(
       ask<Exists>([&](auto done) { client->exists("/none", nullptr, done); })->has_value());
-  EXPECT_TRUE(ask<void>([&](auto done) { client->sync("/a", done); }).ok());
+  EXPECT_TRUE(ask<void>([&](auto done) { client->sync("/a", done); }));
   EXPECT_EQ(ask<void>([&](auto done) { client->remove("/a", -1, done); }).error().code,
             Code::not_empty);
   using Acl = std::pair<zkwire::AclList, zkwire::Stat>;
   EXPECT_EQ(ask<Acl>([&](auto done) { client->get_acl("/a/t", done); })->first, zkwire::open_acl());
-  EXPECT_TRUE(ask<void>([&](auto done) { client->add_auth({"digest", "u:p"}, done); }).ok());
+  EXPECT_TRUE(ask<void>([&](auto done) { client->add_auth({"digest", "u:p"}, done); }));
   EXPECT_TRUE(ask<zkwire::Stat>([&](auto done) {
-                client->set_acl("/a/t", {{zkwire::perm::all, {"auth", ""}}}, -1, done);
-              }).ok());
+    client->set_acl("/a/t", {{zkwire::perm::all, {"auth", ""}}}, -1, done);
+  }));
   EXPECT_EQ(ask<Acl>([&](auto done) { client->get_acl("/a/t", done); })->first[0].id.scheme,
             "digest");
 }
@@ -105,7 +105,7 @@ TEST_F(ApacheTest, a_multi_is_all_or_nothing) {
                    set_data_part("/m", "2", 0), check_part("/m", 1)},
                   done);
   });
-  ASSERT_TRUE(good.ok());
+  ASSERT_TRUE(good);
   EXPECT_EQ((*good)[1].path, "/m/s-0000000000");
   EXPECT_EQ((*good)[2].stat.version, 1);
   const auto bad = ask<Results>([&](auto done) {
@@ -124,12 +124,12 @@ class ApacheWithLongSessions : public ApacheTest {
 };
 
 TEST_F(ApacheWithLongSessions, watches_survive_the_restart_of_the_server) {
-  ASSERT_TRUE(ask<void>([&](auto done) { client->create_path("/w", done); }).ok());
+  ASSERT_TRUE(ask<void>([&](auto done) { client->create_path("/w", done); }));
   int fired = 0;
   ASSERT_TRUE(ask<Children>([&](auto done) {
-                client->get_children(
-                    "/w", [&](const auto&) { ++fired; }, done);
-              }).ok());
+    client->get_children(
+        "/w", [&](const auto&) { ++fired; }, done);
+  }));
   const SessionId session = client->credentials().id;
   server.kill();
   ASSERT_TRUE(real.eventually([&] { return client->state() == State::suspended; }));
@@ -137,17 +137,16 @@ TEST_F(ApacheWithLongSessions, watches_survive_the_restart_of_the_server) {
   ASSERT_TRUE(real.eventually([&] { return client->state() == State::connected; }));
   EXPECT_EQ(client->credentials().id, session);
   EXPECT_EQ(fired, 0);
-  ASSERT_TRUE(ask<void>([&](auto done) { client->create_path("/w/child", done); }).ok());
+  ASSERT_TRUE(ask<void>([&](auto done) { client->create_path("/w/child", done); }));
   EXPECT_TRUE(real.eventually([&] { return fired == 1; }));
 }
 
 TEST_F(ApacheTest, a_session_can_be_attached_and_closed_from_elsewhere) {
-  ASSERT_TRUE(ask<Created>([&](auto done) {
-                client->create("/mine", "", CreateMode::ephemeral, done);
-              }).ok());
+  ASSERT_TRUE(
+      ask<Created>([&](auto done) { client->create("/mine", "", CreateMode::ephemeral, done); }));
   other = make(client->credentials());
   ASSERT_TRUE(real.eventually([&] { return other->state() == State::connected; }));
-  EXPECT_TRUE(ask<void>([&](auto done) { other->close(done); }).ok());
+  EXPECT_TRUE(ask<void>([&](auto done) { other->close(done); }));
   EXPECT_TRUE(real.eventually([&] { return client->state() == State::expired; }));
   other = make();
   using Exists = std::optional<zkwire::Stat>;

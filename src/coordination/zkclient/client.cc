@@ -117,7 +117,7 @@ void Client::create_path(const std::string& path, Done<void> done, zkwire::AclLi
           if (!last) {
             return;
           }
-          if (created.ok() || created.error().code == Code::node_exists) {
+          if (created || created.error().code == Code::node_exists) {
             done({});
             return;
           }
@@ -127,7 +127,7 @@ void Client::create_path(const std::string& path, Done<void> done, zkwire::AclLi
             return;
           }
           exists(path, nullptr, [done, refusal](const Answer<std::optional<zkwire::Stat>>& found) {
-            done(found.ok() && *found ? Answer<void>() : Answer<void>(refusal));
+            done(found && *found ? Answer<void>() : Answer<void>(refusal));
           });
         },
         acl);

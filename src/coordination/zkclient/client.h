@@ -48,6 +48,11 @@ struct Failure {
   Certainty certainty = Certainty::not_done;
   // Of a multi: which part failed.
   std::size_t part = 0;
+
+  template <typename T>
+  operator Result<T, Failure>(this Failure self) {
+    return std::unexpected(std::move(self));
+  }
 };
 
 // "NONODE", "CONNECTIONLOSS (outcome unknown)".

@@ -324,8 +324,9 @@ TEST_F(ClientTest, a_path_is_there_though_its_creation_is_refused) {
   std::vector<bool> made;
   real.on_lane([&] {
     client->create_path("/closed/own",
-                        [&](const Answer<void>& done) { made.push_back(done.ok()); });
-    client->create_path("/none", [&](const Answer<void>& done) { made.push_back(done.ok()); });
+                        [&](const Answer<void>& done) { made.push_back(done.has_value()); });
+    client->create_path("/none",
+                        [&](const Answer<void>& done) { made.push_back(done.has_value()); });
   });
   ASSERT_TRUE(has_requests(3));
   real.on_lane([&] {
@@ -489,7 +490,7 @@ TEST_F(ClientTest, credentials_go_first_on_every_connection) {
   connect(options);
   bool answered = false;
   real.on_lane([&] {
-    client->add_auth({"ip", "x"}, [&](Answer<void> answer) { answered = answer.ok(); });
+    client->add_auth({"ip", "x"}, [&](Answer<void> answer) { answered = answer.has_value(); });
   });
   ASSERT_TRUE(has_requests(2));
   real.on_lane([&] {
@@ -567,7 +568,7 @@ TEST_F(ClientTest, nonsense_from_the_server_is_a_broken_connection) {
 TEST_F(ClientTest, a_close_is_answered_and_final) {
   connect();
   bool closed = false;
-  real.on_lane([&] { client->close([&](Answer<void> answer) { closed = answer.ok(); }); });
+  real.on_lane([&] { client->close([&](Answer<void> answer) { closed = answer.has_value(); }); });
   ASSERT_TRUE(has_requests(1));
   real.on_lane([&] { wire().answer(wire().requests[0], zkwire::EmptyReply{}); });
   ASSERT_TRUE(real.eventually([&] { return closed && client->state() == State::closed; }));
@@ -594,7 +595,7 @@ TEST_F(ClientTest, a_close_whose_answer_was_lost_is_asked_again) {
   bool closed = false;
   real.on_lane([&] {
     prepare = [](Wire& next) { next.timeout_ms = 0; };  // the session is gone by then
-    client->close([&](Answer<void> answer) { closed = answer.ok(); });
+    client->close([&](Answer<void> answer) { closed = answer.has_value(); });
   });
   ASSERT_TRUE(has_requests(1));
   real.on_lane([&] { wire().stream.reset(); });

@@ -39,7 +39,7 @@ bool lists_servers(std::string text, bool ports) {
   }
   for (const std::string_view one : text::split(text, ',')) {
     const auto server = ports::parse_host_port(std::string(one), 0);
-    if (!server.ok() || (ports && server->port == 0)) {
+    if (!server || (ports && server->port == 0)) {
       return false;
     }
   }
@@ -160,7 +160,7 @@ Result<ConnectString> parse_connect_string(const std::string& text) {
     const std::string one = servers.substr(0, comma);
     servers.erase(0, std::min(comma + 1, servers.size()));
     auto server = ports::parse_host_port(one, default_port);
-    if (!server.ok()) {
+    if (!server) {
       return bad(text, server.error().message);
     }
     result.servers.push_back(std::move(server).value());

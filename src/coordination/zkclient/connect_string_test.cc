@@ -9,12 +9,12 @@ namespace {
 
 TEST(ConnectString, takes_both_forms) {
   const auto plain = parse_connect_string("a:1,b,[::1]:3/x/y/");
-  ASSERT_TRUE(plain.ok());
+  ASSERT_TRUE(plain);
   EXPECT_EQ(plain->servers, (std::vector<ports::HostPort>{{"a", 1}, {"b", 2181}, {"::1", 3}}));
   EXPECT_EQ(plain->path, "/x/y");
   EXPECT_EQ(servers_text(*plain), "a:1,b:2181,[::1]:3");
   const auto mesos = parse_connect_string("zk://user:p@ss@h:5/mesos");
-  ASSERT_TRUE(mesos.ok());
+  ASSERT_TRUE(mesos);
   EXPECT_EQ(mesos->digest, "user:p@ss");
   EXPECT_EQ(mesos->servers, (std::vector<ports::HostPort>{{"h", 5}}));
   EXPECT_EQ(mesos->path, "/mesos");
@@ -38,7 +38,7 @@ TEST(ConnectString, a_path_may_hold_an_at_and_a_password_a_slash) {
            Row{"zk://u:p@x/y@h:5,g:6/mesos", "u:p@x/y", "h:5,g:6", "/mesos"},
        }) {
     const auto read = parse_connect_string(row.text);
-    ASSERT_TRUE(read.ok()) << row.text;
+    ASSERT_TRUE(read) << row.text;
     EXPECT_EQ(read->digest, row.digest) << row.text;
     EXPECT_EQ(servers_text(*read), row.servers) << row.text;
     EXPECT_EQ(read->path, row.path) << row.text;
@@ -47,7 +47,7 @@ TEST(ConnectString, a_path_may_hold_an_at_and_a_password_a_slash) {
 
 TEST(ConnectString, options_ask_for_tls) {
   const auto both = parse_connect_string("zk://u:p?w=1@h:5,g/mesos?ca=/etc/ca.pem&tls=/etc/me.p12");
-  ASSERT_TRUE(both.ok()) << both.error().message;
+  ASSERT_TRUE(both) << both.error().message;
   EXPECT_EQ(both->digest, "u:p?w=1");
   EXPECT_EQ(both->path, "/mesos");
   EXPECT_EQ(both->tls.authority_path, "/etc/ca.pem");
@@ -57,12 +57,12 @@ TEST(ConnectString, options_ask_for_tls) {
   EXPECT_EQ(reach_text(*both), "h:5,g:2181?ca=/etc/ca.pem&tls=/etc/me.p12");
 
   const auto mine = parse_connect_string("h?tls=/a@b/c.pem&tls_password=/p&any_host=true");
-  ASSERT_TRUE(mine.ok()) << mine.error().message;
+  ASSERT_TRUE(mine) << mine.error().message;
   EXPECT_EQ(mine->tls.authority_path, "/a@b/c.pem");
   EXPECT_EQ(mine->tls.authority_password.path, "/p");
   EXPECT_EQ(tls_towards(*mine, mine->servers[0]).peer_host, "");
   const auto again = parse_connect_string(reach_text(*mine));
-  ASSERT_TRUE(again.ok());
+  ASSERT_TRUE(again);
   EXPECT_EQ(reach_text(*again), reach_text(*mine));
 
   EXPECT_FALSE(parse_connect_string("h/x")->tls.enabled());
@@ -75,8 +75,8 @@ TEST(ConnectString, options_ask_for_tls) {
   EXPECT_EQ(parse_connect_string("zk://h:1/x?login=/c")->login_path, "/c");
   EXPECT_EQ(whole_text(parse_connect_string("zk://u:p@h/x?login=/c").value()),
             "zk://u:p@h:2181/x?login=/c");
-  EXPECT_FALSE(parse_connect_string("h/x?any_host=true").ok());
-  EXPECT_FALSE(parse_connect_string("h/x?ca=").ok());
+  EXPECT_FALSE(parse_connect_string("h/x?any_host=true"));
+  EXPECT_FALSE(parse_connect_string("h/x?ca="));
 }
 
 TEST(ConnectString, members_are_those_of_now_by_the_names_that_were_given) {
@@ -98,7 +98,7 @@ TEST(ConnectString, members_are_those_of_now_by_the_names_that_were_given) {
 TEST(ConnectString, says_what_is_wrong_without_telling_passwords) {
   for (const char* text :
        {"", "zk://", "zk:///mesos", "a:x", "http://a/b", "zk://u@h/m", "a//b", "a/../b", "a,:5"}) {
-    EXPECT_FALSE(parse_connect_string(text).ok()) << text;
+    EXPECT_FALSE(parse_connect_string(text)) << text;
   }
   const auto bad = parse_connect_string("zk://user:secret@h:x/m");
   EXPECT_EQ(bad.error().message.find("secret"), std::string::npos);

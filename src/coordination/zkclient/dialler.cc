@@ -130,7 +130,7 @@ void Dialler::resolve(const ports::HostPort& server) {
   ++under_way_;
   network_.resolve(lane_, server,
                    scope_.wrap([this, server](Result<std::vector<ports::Address>> found) {
-                     if (found.ok()) {
+                     if (found) {
                        dial(server, std::move(found).value());
                      } else {
                        last_ = found.error().message;
@@ -151,7 +151,7 @@ void Dialler::dial(const ports::HostPort& server, std::vector<ports::Address> ad
   dial_options.tls = tls_towards(options_.connect, server);
   auto done = scope_.wrap([this, attempt, server, rest = std::move(addresses)](
                               Result<std::unique_ptr<ports::Stream>> stream) {
-    if (stream.ok()) {
+    if (stream) {
       // The winner: the other attempts end with the Scope.
       failed_.erase(server);
       const Connected connected = connected_;

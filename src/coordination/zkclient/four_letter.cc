@@ -31,7 +31,7 @@ void FourLetterWord::ask_again(std::string word, Answered answered) {
 }
 
 void FourLetterWord::answer(Result<std::string> result) {
-  keeps_ = result.ok() && result->ends_with(zkwire::kept_mntr_offer);
+  keeps_ = result && result->ends_with(zkwire::kept_mntr_offer);
   if (answered_) {
     std::exchange(answered_, nullptr)(std::move(result));
   }
@@ -43,14 +43,14 @@ void FourLetterWord::connect() {
   stream_.reset();
   text_.clear();
   network_.resolve(lane_, server_, scope_.wrap([this](const auto& found) {
-    found.ok() ? dial(found->front()) : answer(found.error());
+    found ? dial(found->front()) : answer(found.error());
   }));
 }
 
 void FourLetterWord::dial(const ports::Address& to) {
   dial_ = network_.dial(lane_, to, options_,
                         scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> made) {
-                          if (!made.ok()) {
+                          if (!made) {
                             return answer(made.error());
                           }
                           stream_ = std::move(made).value();

@@ -42,7 +42,7 @@ std::string host_of(std::string_view peer) {
 std::optional<ports::HostPort> client_address(std::string_view text, const std::string& host) {
   const bool port_alone = text.find(':') == std::string_view::npos;
   const auto at = ports::parse_host_port((port_alone ? "0.0.0.0:" : "") + std::string(text), 0);
-  if (text.empty() || !at.ok() || at->port == 0) {
+  if (text.empty() || !at || at->port == 0) {
     return std::nullopt;
   }
   const bool any = at->host == "0.0.0.0" || at->host == "::";

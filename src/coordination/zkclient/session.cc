@@ -141,7 +141,7 @@ void Client::Session::on_connected(std::unique_ptr<ports::Stream> stream) {
 
 void Client::Session::on_handshake(ByteView body) {
   const auto response = zkwire::decode_connect_response(body);
-  if (!response.ok()) {
+  if (!response) {
     drop_connection("a malformed handshake");
     return;
   }
@@ -321,7 +321,7 @@ void Client::Session::send_frame(std::int32_t xid, OpCode op, const zkwire::Requ
 
 void Client::Session::on_frame(ByteView body) {
   const auto header = zkwire::decode_reply_header(body);
-  if (!header.ok()) {
+  if (!header) {
     drop_connection("a malformed reply");
     return;
   }
@@ -341,7 +341,7 @@ void Client::Session::on_frame(ByteView body) {
 
 void Client::Session::on_event(ByteView body) {
   auto event = zkwire::decode_event_body(body);
-  if (!event.ok()) {
+  if (!event) {
     drop_connection("a malformed event");
     return;
   }
@@ -390,7 +390,7 @@ void Client::Session::on_reply(const zkwire::ReplyHeader& header, ByteView body)
   outcome.code = static_cast<Code>(header.err);
   if (header.err == 0) {
     auto reply = zkwire::decode_reply_body(sent.call.op, body);
-    if (!reply.ok()) {
+    if (!reply) {
       sent_.push_front(std::move(sent));
       drop_connection("a malformed response");
       return;

@@ -57,7 +57,7 @@ class Conversation final : public script::Handler {
     for (const ObserverEffect& effect : effects) {
       said += std::visit(Say(), effect) + "\n";
     }
-    return said + (status.ok() ? "" : "error: " + status.error().message + "\n");
+    return said + (status ? "" : "error: " + status.error().message + "\n");
   }
 
  private:
@@ -89,7 +89,7 @@ Whole read_in_pieces(ByteView bytes, const std::vector<std::size_t>& cuts) {
     bytes.remove_prefix(size);
     for (;;) {
       Result<std::optional<Arrival>> arrived = reader.next();
-      if (!arrived.ok()) {
+      if (!arrived) {
         whole.error = arrived.error().message;
         return whole;
       }
@@ -117,11 +117,11 @@ Bytes tree_as_sent(const std::vector<std::pair<std::string, std::string>>& nodes
   const zkwire::AclList hers = {{zkwire::perm::read, {"digest", "ann:x"}}};
   out.sessions({{5, 1000}, {6, 2000}});
   out.access_lists({{1, &hers}});
-  RC_ASSERT(out.node("/", "", -1, {}).ok());
+  RC_ASSERT(out.node("/", "", -1, {}).has_value());
   for (const auto& [path, data] : nodes) {
-    RC_ASSERT(out.node("/n" + path, data, 1, {}).ok());
+    RC_ASSERT(out.node("/n" + path, data, 1, {}).has_value());
   }
-  RC_ASSERT(out.finish(Zxid(), std::nullopt).ok());
+  RC_ASSERT(out.finish(Zxid(), std::nullopt).has_value());
   constexpr std::size_t header = 16;
   constexpr std::size_t sums = 13 + 8 + 13;  // behind the end of the tree
   return bytes.substr(header, bytes.size() - header - sums);

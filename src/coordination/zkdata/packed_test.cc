@@ -27,7 +27,7 @@ TEST(Packed, gzip_is_undone) {
   EXPECT_EQ(gunzip(file, text.size()).value(), text);
   EXPECT_EQ(gunzip(file, text.size() - 1).error().code, ErrorCode::too_large);
   EXPECT_EQ(gunzip(file.substr(0, file.size() / 2), text.size()).error().code, ErrorCode::corrupt);
-  EXPECT_FALSE(gunzip("", 10).ok());
+  EXPECT_FALSE(gunzip("", 10));
 }
 
 // As snappy-java's SnappyOutputStream writes it; interop/moving-in has a file of its own making.
@@ -49,7 +49,7 @@ TEST(Packed, snappy_blocks_are_undone) {
   EXPECT_EQ(unsnap("plain", 10).error().code, ErrorCode::corrupt);
   for (std::size_t size = 0; size < file.size(); size += 7) {
     const auto cut = unsnap(ByteView(file).substr(0, size), text.size());
-    EXPECT_TRUE(!cut.ok() || cut->size() < text.size()) << size;
+    EXPECT_TRUE(!cut || cut->size() < text.size()) << size;
   }
 }
 

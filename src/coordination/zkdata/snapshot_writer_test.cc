@@ -49,9 +49,9 @@ znode::State small_state() {
 Bytes written(const znode::State& state) {
   Bytes file;
   EXPECT_TRUE(write_snapshot(state, [&file](ByteView piece) {
-                file += piece;
-                return Status();
-              }).ok());
+    file += piece;
+    return Status();
+  }));
   return file;
 }
 
@@ -60,12 +60,12 @@ TEST(SnapshotWriter, what_it_writes_is_read_as_the_same_state) {
   const Bytes file = written(state);
   DataTree tree;
   const Status loaded = tree.load(file, state.last_zxid());
-  ASSERT_TRUE(loaded.ok()) << loaded.error().message;
+  ASSERT_TRUE(loaded) << loaded.error().message;
   EXPECT_TRUE(tree.has_digest());
   EXPECT_TRUE(tree.agrees());
   EXPECT_EQ(tree.last_zxid(), state.last_zxid());
   const auto again = tree.state();
-  ASSERT_TRUE(again.ok()) << again.error().message;
+  ASSERT_TRUE(again) << again.error().message;
   EXPECT_EQ(written(*again), file);
   EXPECT_EQ(again->sessions().begin()->second.password, password_of(owner));
   EXPECT_EQ(again->tree().find("/a-box")->owner, znode::owner_container);
@@ -99,20 +99,20 @@ TEST(SnapshotWriter, a_tree_goes_on_from_what_it_wrote) {
     return script::read_kept(std::string(SYNOD_SOURCE_DIR) + "/testdata/3.8/" + name + ".hex");
   };
   DataTree tree;
-  ASSERT_TRUE(tree.load(kept("snapshot.5"), Zxid(5)).ok());
-  ASSERT_TRUE(tree.replay(kept("log.4")).ok());
+  ASSERT_TRUE(tree.load(kept("snapshot.5"), Zxid(5)));
+  ASSERT_TRUE(tree.replay(kept("log.4")));
   Bytes file;
   SnapshotWriter out([&file](ByteView piece) {
     file += piece;
     return Status();
   });
-  ASSERT_TRUE(tree.write(out).ok());
-  ASSERT_TRUE(out.finish(tree.through(), tree.digest()).ok());
+  ASSERT_TRUE(tree.write(out));
+  ASSERT_TRUE(out.finish(tree.through(), tree.digest()));
   DataTree other;
-  ASSERT_TRUE(other.load(file, tree.through()).ok());
+  ASSERT_TRUE(other.load(file, tree.through()));
   for (DataTree* each : {&tree, &other}) {
     for (const char* log : {"log.7", "log.b"}) {
-      ASSERT_TRUE(each->replay(kept(log)).ok());
+      ASSERT_TRUE(each->replay(kept(log)));
     }
     EXPECT_TRUE(each->agrees());
   }

@@ -33,11 +33,11 @@ Result<znode::State> since(std::int64_t snapshot) {
 
 TEST(ZkData, any_snapshot_and_the_logs_behind_it_give_the_same_state) {
   const auto whole = since(0);
-  ASSERT_TRUE(whole.ok()) << whole.error().message;
+  ASSERT_TRUE(whole) << whole.error().message;
   EXPECT_EQ(whole->check(), "");
   for (const std::int64_t snapshot : {2, 5, 9}) {
     const auto same = since(snapshot);
-    ASSERT_TRUE(same.ok()) << same.error().message;
+    ASSERT_TRUE(same) << same.error().message;
     EXPECT_EQ(same->digest(), whole->digest()) << snapshot;
     EXPECT_EQ(same->last_zxid(), whole->last_zxid());
   }
@@ -45,7 +45,7 @@ TEST(ZkData, any_snapshot_and_the_logs_behind_it_give_the_same_state) {
 
 TEST(ZkData, nodes_and_sessions_are_as_their_clients_left_them) {
   const auto state = since(5);
-  ASSERT_TRUE(state.ok()) << state.error().message;
+  ASSERT_TRUE(state) << state.error().message;
   const znode::Node* node = state->tree().find("/a");
   ASSERT_NE(node, nullptr);
   EXPECT_EQ(node->data(), "new");
@@ -78,21 +78,21 @@ TEST(ZkData, what_a_server_has_for_itself_is_in_no_state) {
   out.sessions({});
   const zkwire::AclList readers = {{zkwire::perm::read, {"world", "anyone"}}};
   out.access_lists({{1, &readers}});
-  ASSERT_TRUE(out.node("/", "", -1, {}).ok());
-  ASSERT_TRUE(out.node("/zookeeper", "", -1, {}).ok());
+  ASSERT_TRUE(out.node("/", "", -1, {}));
+  ASSERT_TRUE(out.node("/zookeeper", "", -1, {}));
   const NodeNumbers own = {.mtime = 1'797'854'840'651, .version = -1, .aversion = -1};
-  ASSERT_TRUE(out.node("/zookeeper/config", "server.1=h:1:2", 1, own).ok());
-  ASSERT_TRUE(out.node("/zookeeper/quota", "", -1, {}).ok());
-  ASSERT_TRUE(out.finish(Zxid(), std::nullopt).ok());
+  ASSERT_TRUE(out.node("/zookeeper/config", "server.1=h:1:2", 1, own));
+  ASSERT_TRUE(out.node("/zookeeper/quota", "", -1, {}));
+  ASSERT_TRUE(out.finish(Zxid(), std::nullopt));
   DataTree other;
-  ASSERT_TRUE(other.load(file, Zxid()).ok());
+  ASSERT_TRUE(other.load(file, Zxid()));
   EXPECT_EQ(other.state()->digest(), whole.digest());
 }
 
 TEST(ZkData, a_missing_log_is_found_by_the_digest) {
   DataTree tree;
-  ASSERT_TRUE(tree.load(kept("snapshot.5"), Zxid(5)).ok());
-  ASSERT_TRUE(tree.replay(kept("log.b")).ok());
+  ASSERT_TRUE(tree.load(kept("snapshot.5"), Zxid(5)));
+  ASSERT_TRUE(tree.replay(kept("log.b")));
   EXPECT_EQ(tree.state().error().code, ErrorCode::corrupt);
 }
 
@@ -101,11 +101,11 @@ TEST(ZkData, a_missing_log_is_found_by_the_digest) {
 TEST(ZkData, a_digest_that_zookeeper_itself_has_wrong_is_understood) {
   DataTree tree;
   tree.begin();
-  ASSERT_TRUE(tree.replay(kept("containers")).ok());
+  ASSERT_TRUE(tree.replay(kept("containers")));
   EXPECT_TRUE(tree.has_digest());
   EXPECT_TRUE(tree.agrees());
   const auto state = tree.state();
-  ASSERT_TRUE(state.ok()) << state.error().message;
+  ASSERT_TRUE(state) << state.error().message;
   EXPECT_EQ(state->tree().find("/c")->owner, 0);
 }
 
@@ -133,20 +133,20 @@ TEST(ZkData, damage_is_an_error_wherever_it_is) {
     Bytes flipped = snapshot;
     flipped[i] = static_cast<char>(flipped[i] ^ 0x10);
     DataTree tree;
-    EXPECT_FALSE(tree.load(flipped, Zxid(9)).ok()) << "byte " << i;
+    EXPECT_FALSE(tree.load(flipped, Zxid(9))) << "byte " << i;
   }
   const Bytes log = kept("log.7");
   for (std::size_t size = 0; size < log.size(); ++size) {
     DataTree tree;
-    ASSERT_TRUE(tree.load(kept("snapshot.5"), Zxid(5)).ok());
+    ASSERT_TRUE(tree.load(kept("snapshot.5"), Zxid(5)));
     const Status cut =
         tree.replay(ByteView(log).substr(0, size));  // ends with its last whole entry
-    EXPECT_TRUE(cut.ok() || size < 16) << size;
+    EXPECT_TRUE(cut || size < 16) << size;
     Bytes flipped = log;
     flipped[size] = static_cast<char>(flipped[size] ^ 0x10);
     DataTree other;
-    ASSERT_TRUE(other.load(kept("snapshot.5"), Zxid(5)).ok());
-    static_cast<void>(other.replay(flipped).ok() && other.state().ok());  // it comes to an end
+    ASSERT_TRUE(other.load(kept("snapshot.5"), Zxid(5)));
+    static_cast<void>(other.replay(flipped) && other.state());  // it comes to an end
   }
 }
 
@@ -154,7 +154,7 @@ TEST(ZkData, a_tree_without_transactions_is_that_of_a_new_server) {
   DataTree tree;
   tree.begin();
   for (const char* log : {"log.1", "log.4", "log.7", "log.b"}) {
-    ASSERT_TRUE(tree.replay(kept(log)).ok());
+    ASSERT_TRUE(tree.replay(kept(log)));
     EXPECT_TRUE(tree.agrees()) << log;
   }
   EXPECT_EQ(tree.state()->digest(), since(0)->digest());

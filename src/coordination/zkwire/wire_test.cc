@@ -112,7 +112,7 @@ TEST(Multi, KindsFollowFlags) {
     const MultiRequest multi{{{type, CreateRequest{"/a", {}, open_acl(), flags, 5}}}};
     const auto decoded =
         decode_request_body(OpCode::multi, encode_request_body(OpCode::multi, multi));
-    if (!decoded.ok()) {
+    if (!decoded) {
       return static_cast<std::int32_t>(Code::marshalling_error);
     }
     const auto& parts = std::get<MultiRequest>(decoded.value()).parts;
@@ -134,10 +134,10 @@ TEST(Multi, KindsFollowFlags) {
 }
 
 TEST(Requests, NullPathIsMalformedAndNullListIsEmpty) {
-  EXPECT_FALSE(decode_request_body(OpCode::exists, Bytes("\xff\xff\xff\xff\0", 5)).ok());
+  EXPECT_FALSE(decode_request_body(OpCode::exists, Bytes("\xff\xff\xff\xff\0", 5)));
   const Bytes set_acl("\0\0\0\1/\xff\xff\xff\xff\0\0\0\0", 13);
   const auto request = decode_request_body(OpCode::set_acl, set_acl);
-  ASSERT_TRUE(request.ok());
+  ASSERT_TRUE(request);
   EXPECT_TRUE(std::get<SetAclRequest>(request.value()).acl.empty());
 }
 
@@ -200,7 +200,7 @@ TEST(Decoders, AreTotal) {
       bytes[prng.below(bytes.size())] = static_cast<char>(prng.below(256));
     }
     const auto request = decode_request_body(op, bytes);
-    if (request.ok()) {
+    if (request) {
       ++decoded;
       const Bytes again = encode_request_body(op, request.value());
       EXPECT_EQ(decode_request_body(op, again).value(), request.value());

@@ -121,7 +121,7 @@ CommandRequest read_client_write(ByteReader& in) {
     return NoOp{};
   }
   Result<zkwire::Request> request = zkwire::decode_request_body(op, body);
-  if (!request.ok()) {
+  if (!request) {
     in.fail();
     return NoOp{};
   }
@@ -157,7 +157,7 @@ UpdateSettings read_update_settings(ByteReader& in) {
 CommandRequest read_reconfigure(ByteReader& in) {
   Result<zkwire::Request> request =
       zkwire::decode_request_body(zkwire::OpCode::reconfig, in.sized());
-  if (!in.ok() || !request.ok()) {
+  if (!in.ok() || !request) {
     in.fail();
     return NoOp{};
   }
@@ -357,7 +357,7 @@ Result<BatchReader> BatchReader::begin(ByteView bytes) {
 Result<const Command*> BatchReader::next() {
   const ByteView bytes = in_.sized();
   const Status decoded = decode_into(bytes, command_, identities_);
-  if (!decoded.ok()) {
+  if (!decoded) {
     identities_ = {};
     return decoded.error();
   }

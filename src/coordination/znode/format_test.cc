@@ -86,12 +86,12 @@ Bytes batch_of(std::uint32_t rules, const std::vector<Command>& commands,
 std::vector<Command> apply_kept(const std::string& name, State& state) {
   const Bytes bytes = script::read_kept(kept_path(name));
   Result<BatchReader> batch = BatchReader::begin(bytes);
-  EXPECT_TRUE(batch.ok());
+  EXPECT_TRUE(batch);
   std::vector<Command> commands;
-  while (batch.ok() && !batch->at_end()) {
+  while (batch && !batch->at_end()) {
     const Result<const Command*> command = batch->next();
-    EXPECT_TRUE(command.ok());
-    if (!command.ok()) {
+    EXPECT_TRUE(command);
+    if (!command) {
       break;
     }
     commands.push_back(**command);
@@ -110,7 +110,7 @@ TEST(StateFormat, BatchesAndWhatTheyComeTo) {
 
   script::expect_kept(kept_path("state"), state.snapshot());
   const Result<State> loaded = State::load(script::read_kept(kept_path("state")));
-  ASSERT_TRUE(loaded.ok());
+  ASSERT_TRUE(loaded);
   EXPECT_EQ(loaded->digest(), state.digest());
   EXPECT_EQ(loaded->last_zxid(), state.last_zxid());
 }

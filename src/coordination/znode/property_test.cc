@@ -354,10 +354,10 @@ TEST(Property, SnapshotWhileWritingIsThatOfItsBeginning) {
     std::uint64_t made = *rc::gen::arbitrary<std::uint64_t>();  // which pieces come with nodes
     for (std::size_t at = 0; at < bytes.size(); at += slice) {
       made = made >> 1 | made << 63;
-      RC_ASSERT(loader.feed(maker.take(bytes.substr(at, slice), (made & 1) != 0)).ok());
+      RC_ASSERT(loader.feed(maker.take(bytes.substr(at, slice), (made & 1) != 0)).has_value());
     }
     Result<State> loaded = loader.finish();
-    RC_ASSERT(loaded.ok());
+    RC_ASSERT(loaded.has_value());
     RC_ASSERT(loaded->check() == "");
     for (std::size_t i = 0; i < duel.log().size(); ++i) {
       (void)loaded->apply(Duel::header(), duel.log()[i]);  // repeats up to the snapshot
@@ -379,7 +379,7 @@ TEST(Property, DamagedSnapshotsLoadOrFailCleanly) {
     } else {
       bytes[at] = static_cast<char>(bytes[at] ^ *rc::gen::inRange(1, 256));
     }
-    RC_ASSERT(!State::load(bytes).ok());
+    RC_ASSERT(!State::load(bytes));
   }));
 }
 
@@ -396,7 +396,7 @@ Status load_records(const std::vector<Bytes>& records) {
   for (const Bytes& record : records) {
     ByteWriter out;
     out.sized(record);
-    if (Status fed = loader.feed(out.bytes()); !fed.ok()) {
+    if (Status fed = loader.feed(out.bytes()); !fed) {
       return fed;
     }
   }
@@ -408,13 +408,13 @@ TEST(Loader, RefusesNodesThatAreOutOfPlace) {
   const std::vector<Bytes> records = records_of(State().snapshot());
   // The header, /, /zookeeper, /zookeeper/config, /zookeeper/quota, the trailer.
   ASSERT_EQ(records.size(), 6U);
-  EXPECT_TRUE(load_records(records).ok());
+  EXPECT_TRUE(load_records(records));
   const auto loads = [&records](const std::vector<std::size_t>& order) {
     std::vector<Bytes> taken;
     for (std::size_t i : order) {
       taken.push_back(records[i]);
     }
-    return load_records(taken).ok();
+    return load_records(taken).has_value();
   };
   EXPECT_FALSE(loads({0, 1, 2, 4, 3, 5}));     // siblings
   EXPECT_FALSE(loads({0, 1, 2, 3, 3, 4, 5}));  // twice
@@ -435,7 +435,7 @@ TEST(Loader, RefusesPathsThatNoClientCouldMake) {
     out.sized(path);
     out.raw(in.raw(in.remaining()));
     taken.back() = out.take();
-    return load_records(taken).ok();
+    return load_records(taken).has_value();
   };
   EXPECT_TRUE(takes("/zookeeper/d"));
   EXPECT_TRUE(takes("/zoologist"));
@@ -486,12 +486,12 @@ TEST(Batch, DecodersAreTotal) {
               ClientWrite{OpCode::create,
                           zkwire::CreateRequest{"/a", Bytes("x"), zkwire::open_acl(), 0, -1}}}),
          encode_command({SessionId(9), {}, {}, {}, CreateSession{1, 4000, "pw", 1}})});
-    RC_ASSERT(decode_batch(good).ok());
+    RC_ASSERT(decode_batch(good).has_value());
     Bytes bytes = good;
     const auto at = *rc::gen::inRange<std::size_t>(0, bytes.size());
     if (*rc::gen::arbitrary<bool>()) {
       bytes.resize(at);
-      RC_ASSERT(!decode_batch(bytes).ok());
+      RC_ASSERT(!decode_batch(bytes));
     } else {
       bytes[at] = static_cast<char>(*rc::gen::inRange(0, 256));
       (void)decode_batch(bytes);

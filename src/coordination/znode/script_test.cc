@@ -224,7 +224,7 @@ class Conversation final : public script::Handler {
     // As the log does: what is applied went through bytes.
     const Bytes bytes = encode_batch(header_, {encode_command(command)});
     const Result<Batch> batch = decode_batch(bytes);
-    EXPECT_TRUE(batch.ok());
+    EXPECT_TRUE(batch);
     const Effects effects = state_.apply(batch->header, batch->commands.front());
     outcome_ = effects.outcome;
     std::string text = name_of(outcome_.kind);
@@ -409,7 +409,7 @@ class Conversation final : public script::Handler {
     const std::string wrong = state_.check();
     const Bytes bytes = state_.snapshot();
     Result<State> loaded = State::load(bytes);
-    if (!loaded.ok()) {
+    if (!loaded) {
       return to_string(loaded.error()) + "\n";
     }
     const bool same = loaded->snapshot() == bytes && loaded->digest() == state_.digest();

@@ -24,7 +24,7 @@ Command::Command(ports::Lane& lane, ports::Processes& processes, std::vector<std
   spec.descriptors = {{0, Kind::pipe_in, ""}, {2, Kind::pipe_out, ""}};
   spec.new_session = true;
   auto child = processes_.spawn(lane_, spec);
-  if (!child.ok()) {
+  if (!child) {
     timer_ = lane_.after(Duration(), [this, error = child.error()] { finish(error); });
     return;
   }

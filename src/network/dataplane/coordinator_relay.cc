@@ -108,7 +108,7 @@ class CoordinatorRelay::Connection {
     relay_.network_.resolve(
         relay_.lane_, server,
         dialing_.wrap([this, server](const Result<std::vector<ports::Address>>& found) {
-          found.ok() ? dial(found->front(), server) : failed(found.error());
+          found ? dial(found->front(), server) : failed(found.error());
         }));
     relay_.lane_.after(next_coordinator_after, dialing_.wrap([this] { try_next(); }));
   }
@@ -120,7 +120,7 @@ class CoordinatorRelay::Connection {
     dials_.push_back(relay_.network_.dial(
         relay_.lane_, address, {coordinator_dial_timeout, tls},
         dialing_.wrap([this, server](Result<std::unique_ptr<ports::Stream>> stream) {
-          stream.ok() ? connected(std::move(*stream), server) : failed(stream.error());
+          stream ? connected(std::move(*stream), server) : failed(stream.error());
         })));
   }
 
@@ -155,7 +155,7 @@ class CoordinatorRelay::Connection {
   // to two seconds, which can cost it the session.
   void follow_session_timeout(ByteView first_bytes) {
     first_bytes.remove_prefix(std::min(first_bytes.size(), sizeof(std::int32_t)));
-    if (const auto response = zkwire::decode_connect_response(first_bytes); response.ok()) {
+    if (const auto response = zkwire::decode_connect_response(first_bytes); response) {
       limit_silence(std::clamp(Duration::millis(response->timeout_ms) * 3 / 10,
                                coordinator_silence_min, coordinator_silence_max));
     }
@@ -214,7 +214,7 @@ void CoordinatorRelay::listen() {
             : network_.listen(lane_, at, {}, [this, relayed](std::unique_ptr<ports::Stream> one) {
                 accept(std::move(one), relayed.first, relayed.second);
               });
-    if (!listener.ok()) {
+    if (!listener) {
       warn(listener.error().message);
       listeners_.clear();
       lane_.after(Duration::seconds(5), scope_.wrap([this] { listen(); }));

@@ -114,8 +114,8 @@ class VirtualIpsTest : public testing::Test, public names::calls::Sink {
     real.on_lane([&] {
       client = &clients.emplace_back();
       client->dial = network.dial(real.lane(), address_of(name), {}, [this, client](auto dialled) {
-        client->is_closed = !dialled.ok();
-        if (dialled.ok()) {
+        client->is_closed = !dialled;
+        if (dialled) {
           client->stream = std::move(*dialled);
           client->stream->attach(real.lane(), *client);
         }

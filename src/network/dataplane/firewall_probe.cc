@@ -25,7 +25,7 @@ void FirewallProbe::probe() {
     command_ = std::make_unique<Command>(
         lane_, processes_, std::vector<std::string>{"/bin/sh", "-c", probe_result_sh}, "",
         [this](const Status& status) {
-          const std::string said = status.ok() ? "" : status.error().message;
+          const std::string said = status ? "" : status.error().message;
           constexpr std::string_view key = "blocked=";
           reason_ = said.starts_with(key) ? said.substr(key.size()) : "";
         });

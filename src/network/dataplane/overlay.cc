@@ -188,7 +188,7 @@ void Overlay::apply() {
       lane_, processes_, std::vector<std::string>{"/bin/sh"},
       overlay_script(own_, machine_, peers_, departed_), [this](const Status& status) {
         command_.reset();
-        report(status.ok() ? "" : status.error().message, &failure_);
+        report(status ? "" : status.error().message, &failure_);
         apply_later(is_stale_ ? Duration() : overlay_refresh_interval);
       });
 }

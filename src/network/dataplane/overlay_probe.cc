@@ -58,7 +58,7 @@ void OverlayProbe::tick() {
     dials_.push_back(
         network_.dial(lane_, end, {.timeout = overlay_probe_timeout},
                       [this, machine](const Result<std::unique_ptr<ports::Stream>>& stream) {
-                        on_probed(machine, stream.ok() || !proxy::is_loss(stream.error()));
+                        on_probed(machine, stream || !proxy::is_loss(stream.error()));
                       }));
   }
 }

@@ -43,11 +43,11 @@ bool Steering::take_slot(bool inherited_only) {
       continue;
     }
     auto tcp = network_.listen(lane_, at, {}, [](std::unique_ptr<ports::Stream>) {});
-    if (!tcp.ok()) {
+    if (!tcp) {
       continue;
     }
     auto udp = datagrams_.open(lane_, at, [](const ports::Address&, ByteView) {});
-    if (udp.ok()) {
+    if (udp) {
       slots_.push_back({std::move(*tcp), std::move(*udp)});
       slot_ports_.insert(at.port);
       return true;
@@ -198,11 +198,11 @@ void Steering::apply() {
 
 void Steering::on_applied(const Status& status) {
   command_.reset();
-  if (!status.ok()) {
+  if (!status) {
     to_release_.merge(releasing_);
   }
   releasing_.clear();
-  if (!status.ok() && !has_worked_) {
+  if (!status && !has_worked_) {
     lane_.log().warning("dataplane",
                         "virtual IPs are loopback addresses, because nftables cannot be used: {}",
                         status.error().message);
@@ -216,7 +216,7 @@ void Steering::on_applied(const Status& status) {
     release_without_rules();
     return handler_.unavailable();
   }
-  if (!status.ok()) {
+  if (!status) {
     if (std::exchange(trouble_, status.error().message) != status.error().message) {
       lane_.log().warning("dataplane", "cannot update nftables: {}", trouble_);
     }
@@ -247,7 +247,7 @@ void Steering::probe() {
   probe_ =
       network_.dial(lane_, probe_endpoint().at, {.timeout = steering_probe_interval / 2},
                     [this](const Result<std::unique_ptr<ports::Stream>>& stream) {
-                      if (!stream.ok() && command_ == nullptr && !needs_whole_table_) {
+                      if (!stream && command_ == nullptr && !needs_whole_table_) {
                         lane_.log().warning("dataplane", "installing the nftables rules again: {}",
                                             stream.error().message);
                         needs_whole_table_ = true;

@@ -24,7 +24,7 @@ TcpRelay::TcpRelay(const proxy::Cluster& cluster, proxy::LossWatch& losses,
 
 // The caller is not read before, so that nothing of what it sends has to be kept.
 void TcpRelay::on_dialed(Result<proxy::Dialed> dialed) {
-  if (!dialed.ok()) {
+  if (!dialed) {
     carried_.refuse();
     return ended_();
   }

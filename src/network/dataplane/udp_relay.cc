@@ -65,7 +65,7 @@ UdpRelay::Flows::iterator UdpRelay::open(const Key& key, const names::core::Inst
                                     listener->send(flow->key.first, reply);
                                   }
                                 });
-  if (!socket.ok()) {
+  if (!socket) {
     flows_.erase(flow);
     return flows_.end();
   }

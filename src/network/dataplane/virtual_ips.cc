@@ -252,11 +252,11 @@ bool VirtualIps::open(const Endpoint& endpoint, const Target& target) {
   }
   it->second.target = target;
   const Status bound = is_new ? bind(endpoint, &it->second) : Status();
-  if (!bound.ok()) {
+  if (!bound) {
     sockets_.erase(it);
     note_failure(endpoint, target, bound.error());
   }
-  return bound.ok();
+  return bound.has_value();
 }
 
 Status VirtualIps::bind(const Endpoint& endpoint, Socket* socket) {
@@ -317,7 +317,7 @@ void VirtualIps::note_failure(const Endpoint& endpoint, const Target& target, co
   const std::string unused =
       "127.95." + std::to_string(random & 255) + "." + std::to_string(random >> 8 & 255);
   Socket trial;
-  if (!bind({{unused, endpoint.at.port}, endpoint.protocol}, &trial).ok()) {
+  if (!bind({{unused, endpoint.at.port}, endpoint.protocol}, &trial)) {
     failures_[app][target.dialed] =
         "the port is in use by another program, which listens on all addresses";
   }

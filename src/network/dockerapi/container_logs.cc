@@ -54,7 +54,7 @@ void ContainerLogs::read(LogOffsets from) {
     return;
   }
   source_.read(source_.task, from, scope_.wrap([this](Result<LogBatch> batch) {
-    if (batch.ok()) {
+    if (batch) {
       send(*std::move(batch));
     } else if (stream_ != nullptr) {
       stream_->end();

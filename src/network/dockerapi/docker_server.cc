@@ -38,7 +38,7 @@ http::Response list_objects(const std::vector<Described>& objects, const Filters
   Json list = Json::array();
   for (const Described& one : objects) {
     const Result<bool> is_wanted = matches(one, filters);
-    if (!is_wanted.ok()) {
+    if (!is_wanted) {
       return docker_error(400, is_wanted.error().message);
     }
     if (*is_wanted) {
@@ -126,7 +126,7 @@ void DockerServer::serve(const http::Request& request, http::Responder responder
   }
   const auto given = request.query.find("filters");
   auto filters = parse_filters(given == request.query.end() ? "" : given->second);
-  if (!filters.ok()) {
+  if (!filters) {
     return responder.respond(docker_error(400, "invalid filters: " + filters.error().message));
   }
   // An empty list would make a proxy drop its routes.
@@ -172,7 +172,7 @@ void DockerServer::send_logs(const std::string& asker, const std::string& name,
 
 void DockerServer::watch(const std::string& asker, Filters filters, http::Responder responder) {
   watchers_.remove_if([](const Watcher& one) { return !one.stream->is_open(); });
-  if (const Result<bool> valid = matches(event_of("", {}), filters); !valid.ok()) {
+  if (const Result<bool> valid = matches(event_of("", {}), filters); !valid) {
     return responder.respond(docker_error(400, valid.error().message));
   }
   if (std::ranges::count(watchers_, asker, &Watcher::asker) >= watchers_per_app_max) {

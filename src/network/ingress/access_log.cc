@@ -84,10 +84,10 @@ void AccessLog::schedule() {
 }
 
 void AccessLog::on_written(const Status& status) {
-  if (!status.ok() && !is_failing_) {
+  if (!status && !is_failing_) {
     lane_.log().warning("ingress", "access log lines are lost: {}", status.error().message);
   }
-  is_failing_ = !status.ok();
+  is_failing_ = !status;
   if (dropped_ != 0) {
     lane_.log().warning("ingress", "the access log is too slow: dropped {} lines",
                         std::exchange(dropped_, 0));

@@ -82,7 +82,7 @@ void CertificateCache::refresh() {
 }
 
 void CertificateCache::take(const std::string& version, const Result<http::Response>& response) {
-  if (!response.ok()) {
+  if (!response) {
     return retry(response.error().message);
   }
   const json::Value body =
@@ -114,7 +114,7 @@ void CertificateCache::take(const std::string& version, const Result<http::Respo
         return write_certificates(disk, at, all);
       },
       scope_.wrap([this, version](const Status& written) {
-        if (!written.ok()) {
+        if (!written) {
           return retry(written.error().message);
         }
         version_ = version;

@@ -94,7 +94,7 @@ void Server::listen_also(const Endpoint& endpoint) {
 void Server::open_extra(const Endpoint& endpoint, bool has_warned) {
   if (!listeners_.empty()) {
     auto listener = listen_at(endpoint);
-    if (listener.ok()) {
+    if (listener) {
       lane_.log().info("ingress", "listening on {}", ports::to_string(endpoint.at));
       listeners_.push_back(*std::move(listener));
       return;
@@ -112,7 +112,7 @@ void Server::open_or_retry() {
     return;
   }
   lane_.cancel(timer_);
-  if (const Status opened = open(); !opened.ok()) {
+  if (const Status opened = open(); !opened) {
     listeners_.clear();
     lane_.log().warning("ingress", "{}", to_string(opened.error()));
     timer_ = lane_.after(listen_retry_interval, [this] { open_or_retry(); });

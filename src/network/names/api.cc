@@ -174,7 +174,7 @@ void Api::tell_machine(const http::Request& request, http::Responder responder) 
     return streams_.follow(request, std::move(responder), true);
   }
   auto names = names_to_follow(request.body);
-  if (!names.ok()) {
+  if (!names) {
     return responder.respond(http::error_response(400, names.error().message));
   }
   streams_.follow_only(std::move(responder), std::move(*names));

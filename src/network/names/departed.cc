@@ -80,8 +80,7 @@ bool Departed::is_of_registrar(const std::string& name) const {
 void Departed::list(const std::shared_ptr<Look>& look, const std::string& folder, int depth) {
   client_.get_children(
       folder, nullptr, scope_.wrap([this, look, folder, depth](const auto& children) {
-        for (const std::string& name :
-             children.ok() ? children->names : std::vector<std::string>()) {
+        for (const std::string& name : children ? children->names : std::vector<std::string>()) {
           const std::string path = folder + "/" + name;
           if (depth == 1 && is_of_registrar(name)) {
             continue;
@@ -94,7 +93,7 @@ void Departed::list(const std::shared_ptr<Look>& look, const std::string& folder
             continue;
           }
           client_.get_data(path, nullptr, scope_.wrap([this, look, path](const auto& entry) {
-            if (entry.ok()) {
+            if (entry) {
               judge(*look, path, *entry);
             }
           }));
@@ -104,7 +103,7 @@ void Departed::list(const std::shared_ptr<Look>& look, const std::string& folder
 
 void Departed::judge(const Look& look, const std::string& path, const zkclient::Data& entry) {
   const auto json = json::parse(entry.stat.ephemeral_owner == 0 ? "null" : entry.data);
-  if (!json.ok()) {
+  if (!json) {
     return;
   }
   const std::string host((*json)["address"].as_string());
@@ -116,7 +115,7 @@ void Departed::judge(const Look& look, const std::string& path, const zkclient::
   });
   if (is_dead) {
     client_.remove(path, entry.stat.version, scope_.wrap([this, path](const auto& removed) {
-      if (removed.ok()) {
+      if (removed) {
         lane_.log().info("names", "removed {}: its task has terminated", path);
       }
     }));

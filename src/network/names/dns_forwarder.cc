@@ -98,7 +98,7 @@ class DnsForwarder::Query {
             on_response(attempt, response);
           }
         });
-    if (!socket.ok()) {
+    if (!socket) {
       return on_failure(attempt);
     }
     attempt.socket = std::move(*socket);
@@ -109,7 +109,7 @@ class DnsForwarder::Query {
     attempt.dial = owner_.network_.dial(
         owner_.lane_, attempt.server, {.timeout = forwarding_timeout},
         [this, &attempt](Result<std::unique_ptr<ports::Stream>> stream) {
-          if (!stream.ok()) {
+          if (!stream) {
             return on_failure(attempt);
           }
           attempt.stream = std::move(*stream);

@@ -137,7 +137,7 @@ void DnsServer::listen() {
             hear(place, from, message, false,
                  [&place, from](const Bytes& told) { place.datagrams->send(from, told); });
           });
-      if (!opened.ok()) {
+      if (!opened) {
         trouble = opened.error().message;
         continue;
       }
@@ -147,7 +147,7 @@ void DnsServer::listen() {
     if (place.listener == nullptr) {
       auto listener = network_.listen(
           lane_, at, {}, [this, &place](auto stream) { accept(place, std::move(stream)); });
-      if (listener.ok()) {
+      if (listener) {
         place.listener = std::move(*listener);
       } else {
         trouble = listener.error().message;

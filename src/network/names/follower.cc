@@ -99,7 +99,7 @@ void Follower::ask() {
   consumer.on_end = scope_.wrap([this](const Status& end) {
     if (is_answered_) {
       lane_.log().info("names", "stopped following {}: {}", ports::to_string(asked_),
-                       end.ok() ? "it closed the stream" : end.error().message);
+                       end ? "it closed the stream" : end.error().message);
     }
     ask_later();
   });
@@ -172,7 +172,7 @@ void Follower::on_body(ByteView piece) {
 
 bool Follower::on_event(const std::string& name, const std::string& data) {
   const auto json = json::parse(data);
-  if (!json.ok()) {
+  if (!json) {
     return false;
   }
   if (name == "table") {

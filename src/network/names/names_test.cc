@@ -56,7 +56,7 @@ class Teller {
           router(std::move(request), std::move(responder));
         }) {
     api.serve(router);
-    EXPECT_TRUE(server.listen({"127.0.0.1", 0}).ok());
+    EXPECT_TRUE(server.listen({"127.0.0.1", 0}));
   }
   ports::HostPort address() const { return {"127.0.0.1", server.address().port}; }
   void put(core::App one, core::Instances all) {
@@ -115,7 +115,7 @@ class Names : public testing::Test {
   http::Response get(const std::string& target) {
     ask(target);
     EXPECT_TRUE(real.eventually([this] { return answer.has_value(); }));
-    return answer->ok() ? **answer : http::Response();
+    return answer->has_value() ? **answer : http::Response();
   }
 
   test::Real real;
@@ -525,7 +525,7 @@ TEST(DnsServerTest, AnswersOnceTheTableIsKnownAndTakesThePortOver) {
                                          *directory, std::vector<DnsPlace>{{at}});
     };
     first = make();
-    EXPECT_TRUE(network->open(real.lane(), at, nullptr).ok()) << "nothing is known yet";
+    EXPECT_TRUE(network->open(real.lane(), at, nullptr)) << "nothing is known yet";
     directory->lead(1, "c");
     directory->edit().put(app("web", 80), instances({31000}));
     directory->tell(true);

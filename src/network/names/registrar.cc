@@ -67,11 +67,11 @@ void Registrar::read() {
   recorded_.clear();
   client_.get_children(
       path_, nullptr, scope_.wrap([this, again](const zkclient::Answer<zkclient::Children>& list) {
-        if (!list.ok() && list.error().code != Code::no_node) {
+        if (!list && list.error().code != Code::no_node) {
           return again();
         }
         const std::vector<std::string> none;
-        const std::vector<std::string>& names = list.ok() ? list->names : none;
+        const std::vector<std::string>& names = list ? list->names : none;
         const auto failed = std::make_shared<bool>(false);
         unread_ = names.size() + 1;
         const auto one_less = [this, again, failed] {
@@ -85,14 +85,14 @@ void Registrar::read() {
           on_replaced();
         };
         for (const std::string& name : names) {
-          client_.get_data(
-              path_ + "/" + name, nullptr, scope_.wrap([this, failed, one_less](const auto& node) {
-                if (node.ok()) {
-                  take(node->data);
-                }
-                *failed = *failed || (!node.ok() && node.error().code != Code::no_node);
-                one_less();
-              }));
+          client_.get_data(path_ + "/" + name, nullptr,
+                           scope_.wrap([this, failed, one_less](const auto& node) {
+                             if (node) {
+                               take(node->data);
+                             }
+                             *failed = *failed || (!node && node.error().code != Code::no_node);
+                             one_less();
+                           }));
         }
         one_less();
       }));
@@ -100,7 +100,7 @@ void Registrar::read() {
 
 void Registrar::take(const Bytes& record) {
   const auto json = json::parse(record);
-  const std::string_view app = json.ok() ? (*json)["app"].as_string() : "";
+  const std::string_view app = json ? (*json)["app"].as_string() : "";
   if (app.size() < 2) {
     return;
   }
@@ -286,7 +286,7 @@ void Registrar::written(const Write& write,
                         const zkclient::Answer<std::vector<zkwire::MultiResult>>& answer) {
   is_writing_ = false;
   const std::string record = record_of(write.app);
-  if (answer.ok()) {
+  if (answer) {
     const Entries before = std::exchange(there_[write.app], write.after);
     if (write.after.empty()) {
       remove_folders(write.app, before);
@@ -315,7 +315,7 @@ void Registrar::written(const Write& write,
     is_writing_ = true;
     return client_.create_path(path_, scope_.wrap([this](const zkclient::Answer<void>& made) {
       is_writing_ = false;
-      look_soon(made.ok() ? Duration() : write_again_after);
+      look_soon(made ? Duration() : write_again_after);
     }),
                                options_.acl);
   } else if (failure.code == Code::no_node && there_[write.app].erase(path) == 0) {
@@ -345,7 +345,7 @@ void Registrar::prepare(const std::string& app, const std::string& folder, Prepa
     return done("that path is reserved for the cluster");
   }
   client_.get_acl(folder, scope_.wrap([this, app, folder, done](const auto& answer) {
-    if (answer.ok()) {
+    if (answer) {
       const zkwire::AclList& acl = answer->first;
       const bool is_own = !app.empty() && is_protected_for(acl, app);
       if (!is_own && !everybody_may(acl, zkwire::perm::create)) {
@@ -367,7 +367,7 @@ void Registrar::prepare(const std::string& app, const std::string& folder, Prepa
         return done(why_not);
       }
       const auto made = [this, app, folder, done](const zkclient::Answer<zkclient::Created>& node) {
-        const bool is_there = node.ok() || node.error().code == Code::node_exists;
+        const bool is_there = node || node.error().code == Code::node_exists;
         is_there ? prepare(app, folder, done) : done(to_string(node.error()));
       };
       client_.create(

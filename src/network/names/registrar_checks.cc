@@ -37,10 +37,10 @@ void Registrar::prepare_foreign(const std::string& app, const std::string& folde
     return done("it belongs to another namespace, and no ACL there names the app as a writer");
   }
   client_.get_acl(above, scope_.wrap([this, app, folder, above, done](const auto& answer) {
-    if (!answer.ok() && answer.error().code != zkwire::Code::no_node) {
+    if (!answer && answer.error().code != zkwire::Code::no_node) {
       return done(to_string(answer.error()));
     }
-    answer.ok() && names_as_writer(answer->first, app)
+    answer.has_value() && names_as_writer(answer->first, app)
         ? prepare(app, folder, done)
         : prepare_foreign(app, folder, folder_of(above), done);
   }));
@@ -54,7 +54,7 @@ void Registrar::set_acl(const std::string& app, const std::string& path,
                         const std::function<void(zkwire::Code)>& done) {
   client_.set_acl(path, acl_of(app), -1,
                   scope_.wrap([this, app, path, done, had = has_synod_scheme_](const auto& answer) {
-                    const auto code = answer.ok() ? zkwire::Code::ok : answer.error().code;
+                    const auto code = answer ? zkwire::Code::ok : answer.error().code;
                     if (code == zkwire::Code::invalid_acl && had) {
                       has_synod_scheme_ = false;
                       return set_acl(app, path, done);
@@ -106,7 +106,7 @@ void Registrar::check_entry(const std::string& app, const std::string& path,
     }
   });
   const auto compare_acl = scope_.wrap([this, app, path, done](const auto& answer) {
-    if (!answer.ok()) {
+    if (!answer) {
       return done(answer.error().code);
     }
     const zkwire::AclList& acl = answer->first;
@@ -116,7 +116,7 @@ void Registrar::check_entry(const std::string& app, const std::string& path,
   });
   client_.get_data(path, changed,
                    scope_.wrap([this, app, path, done, compare_acl](const auto& node) {
-                     if (!node.ok()) {
+                     if (!node) {
                        return done(node.error().code);
                      }
                      there_[app][path] = checksum_of(node->data);

@@ -55,7 +55,7 @@ TEST(Registrations, AreWhatServerSetsAndNerveRead) {
   std::vector<std::int64_t> shards;
   for (const auto& [path, data] : all) {
     const auto json = json::parse(data);
-    ASSERT_TRUE(json.ok());
+    ASSERT_TRUE(json);
     shards.push_back((*json)["shard"].as_int());
     EXPECT_EQ((*json)["additionalEndpoints"]["admin"]["port"].as_int(), 31001);
   }

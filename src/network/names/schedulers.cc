@@ -59,7 +59,7 @@ void Schedulers::list() {
     };
   }
   client_->get_children(path_, watch, [this](zkclient::Answer<zkclient::Children> children) {
-    if (!children.ok()) {
+    if (!children) {
       is_watched_ = false;
       if (children.error().code != zkwire::Code::session_expired) {
         look_later();  // there may never have been any
@@ -88,7 +88,7 @@ void Schedulers::read(const std::shared_ptr<Look>& look) {
   look->names.pop_back();
   client_->get_data(path_ + "/" + name, nullptr,
                     [this, look](zkclient::Answer<zkclient::Data> node) {
-                      if (node.ok()) {
+                      if (node) {
                         if (auto address = election::candidate_address(node->data)) {
                           look->found.push_back(std::move(*address));
                         }

@@ -93,7 +93,7 @@ void TableCache::write() {
     for (const auto& [name, line] : *lines) {
       text += line;
     }
-    if (const Status written = ports::write_file_atomically(*disk, path, text); !written.ok()) {
+    if (const Status written = ports::write_file_atomically(*disk, path, text); !written) {
       log->warning("names", "{}: {}", path, to_string(written.error()));
     }
   });
@@ -108,7 +108,7 @@ bool take_kept(const Bytes& text, Directory* directory) {
       return false;
     }
     auto line = json::parse(ByteView(text).substr(at, end - at));
-    if (!line.ok()) {
+    if (!line) {
       return false;
     }
     if (at == 0) {

@@ -210,7 +210,7 @@ Result<std::set<std::string, std::less<>>> names_to_follow(ByteView body) {
     return too_many;
   }
   const auto asked = json::parse(body);
-  if (!asked.ok() || !(*asked)["only"].is_array()) {
+  if (!asked || !(*asked)["only"].is_array()) {
     return Error{ErrorCode::invalid_argument, "\"only\" must be a list of names"};
   }
   if ((*asked)["only"].items().size() > limits::followed_names.value) {

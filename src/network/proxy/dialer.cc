@@ -74,7 +74,7 @@ void Dialer::on_dialed(std::size_t index, Result<std::unique_ptr<ports::Stream>>
   Attempt& attempt = attempts_[index];
   attempt.is_pending = false;
   --pending_;
-  if (!stream.ok()) {
+  if (!stream) {
     error_ = stream.error();
     const bool is_silent =
         error_.code == ErrorCode::timed_out || error_.code == ErrorCode::unreachable;

@@ -65,7 +65,7 @@ void Exchange::start() {
   if (std::exchange(is_started_, true) || is_over_) {
     return;
   }
-  if (auto routed = route(); routed.ok()) {
+  if (auto routed = route(); routed) {
     to_ = std::move(*routed);
   } else {
     return respond(std::move(routed).error());
@@ -91,7 +91,7 @@ Result<Destination, http::Response> Exchange::route() {
   const routing::Entry* entry = nullptr;
   if (!client_.destination) {
     auto routed = context_.options().router->route(request_);
-    if (!routed.ok()) {
+    if (!routed) {
       return std::move(routed).error();
     }
     entry = *routed;
@@ -258,7 +258,7 @@ void Exchange::on_dialed(Result<Dialed> dialed) {
   if (is_over_) {
     return;
   }
-  if (dialed.ok()) {
+  if (dialed) {
     const names::core::Instance instance = dialed->instance;
     send(context_.pool().add(to_, std::move(*dialed), is_http2_), instance);
     downstream_.resume_request();

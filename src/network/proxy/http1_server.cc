@@ -67,7 +67,7 @@ void Http1Server::read_head() {
     reader_.emplace(http::ReadBounds{context_.limits().header_size_max, SIZE_MAX, true});
   }
   const auto used = reader_->feed(ByteView(input_).substr(parsed_));
-  if (!used.ok()) {
+  if (!used) {
     return reject(used.error().status, used.error().why);
   }
   parsed_ += *used;
@@ -81,7 +81,7 @@ void Http1Server::read_head() {
     origin.is_trusted_proxy = true;
   }
   auto request = http::proxied_request(reader_->take_head(), origin);
-  if (!request.ok()) {
+  if (!request) {
     return reject(400, request.error().message);
   }
   input_.erase(0, parsed_);
@@ -116,7 +116,7 @@ void Http1Server::read_body() {
   }
   if (!reader_->is_done()) {
     const auto used = reader_->feed(input_);
-    if (!used.ok()) {
+    if (!used) {
       return exchange_->fail(400, "The body of the request cannot be read.");
     }
     input_.erase(0, *used);
@@ -166,7 +166,7 @@ bool Http1Server::send_head(const http::ProxiedRequest& request, const http::Res
   const bool keeps_alive =
       keeps_alive_ && !context_.is_draining() && (is_body_ended_ || head.status < 300);
   auto response = http::proxied_response(request, head, keeps_alive);
-  if (!response.ok()) {
+  if (!response) {
     return false;
   }
   keeps_alive_ = response->keeps_alive;

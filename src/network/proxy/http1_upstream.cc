@@ -125,7 +125,7 @@ void Http1Upstream::on_bytes(ByteView bytes) {
 ByteView Http1Upstream::read_response(ByteView input) {
   while (handler_ != nullptr && !input.empty() && !reader_->is_done()) {
     const auto used = reader_->feed(input);
-    if (!used.ok()) {
+    if (!used) {
       fail();
       break;
     }
@@ -160,7 +160,7 @@ void Http1Upstream::on_drained() {
 }
 
 void Http1Upstream::on_eof() {
-  if (handler_ != nullptr && (is_tunnel_ || reader_->feed_end().ok())) {
+  if (handler_ != nullptr && (is_tunnel_ || reader_->feed_end())) {
     return handler_->on_end({});
   }
   // Its FIN acknowledges nothing of the request: it had closed before that arrived.

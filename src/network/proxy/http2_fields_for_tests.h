@@ -11,11 +11,11 @@ namespace synod::proxy {
 inline bool check_http2_request(const http::Headers& fields, ByteView body) {
   namespace properties = http::proxy_properties;
   const auto head = request_of_fields(fields, body.empty());
-  if (!head.ok()) {
+  if (!head) {
     return false;
   }
   const auto proxied = http::proxied_request(*head, {.address = properties::client_address});
-  if (!proxied.ok()) {
+  if (!proxied) {
     return false;
   }
   const http::Framing framing = proxied->framing;

@@ -46,10 +46,10 @@ TEST(Http2Fields, a_response_loses_its_connection_fields_and_cannot_split) {
       {200, {{"Connection", "X"}, {"X", "1"}, {"Transfer-Encoding", "chunked"}, {"Y", "2"}}, {}});
   EXPECT_EQ(fields.size(), 2U);
   EXPECT_EQ(fields.get("y"), "2");
-  EXPECT_TRUE(response_of_fields({{":status", "200"}, {"x", "a"}}).ok());
-  EXPECT_FALSE(response_of_fields({{":status", "200"}, {"x", "a\r\nb: c"}}).ok());
-  EXPECT_FALSE(response_of_fields({{":status", "101"}}).ok());
-  EXPECT_FALSE(response_of_fields({}).ok());
+  EXPECT_TRUE(response_of_fields({{":status", "200"}, {"x", "a"}}));
+  EXPECT_FALSE(response_of_fields({{":status", "200"}, {"x", "a\r\nb: c"}}));
+  EXPECT_FALSE(response_of_fields({{":status", "101"}}));
+  EXPECT_FALSE(response_of_fields({}));
 }
 
 }  // namespace

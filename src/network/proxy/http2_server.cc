@@ -143,16 +143,16 @@ void Http2Server::on_fields(StreamId id, const http::Headers& fields, bool is_la
     return known->on_trailers(fields);
   }
   const auto head = request_of_fields(fields, is_last);
-  auto proxied = head.ok() ? http::proxied_request(*head, connection_.client().origin)
-                           : Result<http::ProxiedRequest>(head.error());
-  if (proxied.ok()) {
+  auto proxied = head ? http::proxied_request(*head, connection_.client().origin)
+                      : Result<http::ProxiedRequest>(head.error());
+  if (proxied) {
     proxied->wants_websocket = false;
     requests_[id] = std::make_unique<Request>(*this, id, std::move(*proxied));
     unstarted_.push_back(id);
     return;
   }
   http::ProxiedRequest rejected;
-  rejected.method = head.ok() ? head->method : "";
+  rejected.method = head ? head->method : "";
   requests_[id] = std::make_unique<Request>(*this, id, std::move(rejected));
   if (fields.size() == 0) {
     requests_[id]->exchange().fail(431, "The header of the request exceeds 64 KiB.");

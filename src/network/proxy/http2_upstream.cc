@@ -55,7 +55,7 @@ class Http2Upstream::Call final : public Upstream, public Disposable {
                  : handler_->on_failed(UpstreamFailure::broken);
     }
     const auto head = response_of_fields(fields);
-    if (!head.ok()) {
+    if (!head) {
       return handler_->on_failed(UpstreamFailure::broken);
     }
     has_head_ = head->status >= 200;

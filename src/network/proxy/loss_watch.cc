@@ -92,7 +92,7 @@ void LossWatch::judge(const std::string& id, Watched& watched) {
     watched.probe =
         cluster_.network.dial(cluster_.lane, watched.address, {.timeout = loss_probe_timeout},
                               [&watched](const Result<std::unique_ptr<ports::Stream>>& stream) {
-                                watched.is_silent = !stream.ok() && is_loss(stream.error());
+                                watched.is_silent = !stream && is_loss(stream.error());
                               });
   }
 }

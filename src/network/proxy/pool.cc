@@ -174,7 +174,7 @@ void Pool::probe(Backend& backend) {
       [&cluster, &backend, since = backend.unanswered_since](const auto& stream) {
         backend.is_probing = false;
         const bool is_unanswered = std::exchange(backend.unanswered_since, std::nullopt) == since;
-        if (is_unanswered && !stream.ok() &&
+        if (is_unanswered && !stream &&
             (stream.error().code == ErrorCode::timed_out ||
              stream.error().code == ErrorCode::unreachable)) {
           backend.is_silent = true;

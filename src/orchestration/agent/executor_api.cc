@@ -105,7 +105,7 @@ void ExecutorApi::handle(http::Request request, http::Responder responder) {
     return refuse(415, "Expecting 'Content-Type' of application/json or application/x-protobuf");
   }
   Call call;
-  if (const Status decoded = mesos::decode(*encoding, request.body, call); !decoded.ok()) {
+  if (const Status decoded = mesos::decode(*encoding, request.body, call); !decoded) {
     return refuse(400, "Failed to parse body: " + decoded.error().message);
   }
   if (const auto error = call_error(call)) {

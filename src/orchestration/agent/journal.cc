@@ -41,7 +41,7 @@ void JournalWriter::flush() {
   if (failed_) {
     return;
   }
-  if (const Status flushed = journal_->flush(); !flushed.ok()) {
+  if (const Status flushed = journal_->flush(); !flushed) {
     if (flushed.error().code != ErrorCode::full || journal_->fenced()) {
       return fail(flushed.error());
     }
@@ -59,10 +59,10 @@ void JournalWriter::flush() {
 
 void JournalWriter::keep_room() {
   const Status kept = journal_->keep_room();
-  if (!kept.ok() && journal_->fenced()) {
+  if (!kept && journal_->fenced()) {
     return fail(kept.error());
   }
-  tell_full(!kept.ok());
+  tell_full(!kept);
 }
 
 void JournalWriter::tell_full(bool full) {
@@ -85,7 +85,7 @@ void JournalWriter::compact(std::uint64_t seq, const std::vector<Bytes>& records
   if (failed_ || stuck_) {
     return;
   }
-  if (const Status done = journal_->compact(records); !done.ok()) {
+  if (const Status done = journal_->compact(records); !done) {
     // The old journal stands and goes on; there may be room another time.
     lane_.log().warning("agent", "the journal was not rewritten: {}", to_string(done.error()));
     compact_from_ = lane_.now() + compact_retry;

@@ -55,7 +55,7 @@ void LoadWatch::look() {
   }
   next_look_ = ports_.lane.now() + options_.interval_min;
   auto back = scope_.wrap([this](const Result<Bytes>& loadavg) {
-    if (!loadavg.ok()) {
+    if (!loadavg) {
       ports_.lane.log().warning("agent", "the load is not known: {}", loadavg.error().message);
     } else if (const auto why = why_overloaded(options_, *loadavg)) {
       end_revocable(*why);

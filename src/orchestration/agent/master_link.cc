@@ -74,7 +74,7 @@ void MasterLink::on_ended(const mesosclient::Ending& ending) {
 
 void MasterLink::handle(ByteView record) {
   MasterEvent event;
-  if (const Status decoded = mesos::decode_protobuf(record, event); !decoded.ok()) {
+  if (const Status decoded = mesos::decode_protobuf(record, event); !decoded) {
     lose(decoded.error().message);
     return;
   }

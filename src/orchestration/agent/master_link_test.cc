@@ -32,7 +32,7 @@ class SlowMaster {
                 [this](http::Request request, http::Responder responder) {
                   take(request, std::move(responder));
                 }) {
-    EXPECT_TRUE(server_.listen({"10.0.0.1", 5050}).ok());
+    EXPECT_TRUE(server_.listen({"10.0.0.1", 5050}));
   }
 
   void answer(std::size_t call) { waiting[call].second.respond(http::text_response(202, "")); }
@@ -42,7 +42,7 @@ class SlowMaster {
  private:
   void take(const http::Request& request, http::Responder responder) {
     AgentCall call;
-    ASSERT_TRUE(mesos::decode_protobuf(request.body, call).ok());
+    ASSERT_TRUE(mesos::decode_protobuf(request.body, call));
     if (call.type() == AgentCall::SUBSCRIBE) {
       stream_ = responder.stream(http::Response());
       MasterEvent event;

@@ -19,15 +19,15 @@ Duration usage_interval(std::size_t executors) {
 
 Measured measure(const ports::Host& host, ports::Processes& processes, const ToMeasure& what) {
   Measured result;
-  if (auto usage = host.usage(); usage.ok()) {
+  if (auto usage = host.usage(); usage) {
     result.machine = *usage;
   }
-  if (auto space = host.disk_space(what.work_dir); space.ok()) {
+  if (auto space = host.disk_space(what.work_dir); space) {
     result.disk = *space;
   }
   for (const ToMeasure::OfExecutor& executor : what.executors) {
     if (!executor.cgroup.empty()) {
-      if (const auto usage = host.usage_of_cgroup(executor.cgroup); usage.ok()) {
+      if (const auto usage = host.usage_of_cgroup(executor.cgroup); usage) {
         result.executors[executor.key] = *usage;
         continue;
       }
@@ -35,16 +35,16 @@ Measured measure(const ports::Host& host, ports::Processes& processes, const ToM
     ports::Usage total;
     bool any = false;
     // A command leads a session of its own: its usage is not in its executor's.
-    if (auto own = host.usage_of(executor.process); own.ok()) {
+    if (auto own = host.usage_of(executor.process); own) {
       add(total, *own);
       any = true;
     }
     for (const std::int64_t pid : executor.commands) {
       const auto id = processes.find(pid);
-      if (!id.ok()) {
+      if (!id) {
         continue;
       }
-      if (auto usage = host.usage_of(*id); usage.ok()) {
+      if (auto usage = host.usage_of(*id); usage) {
         add(total, *usage);
         any = true;
       }

@@ -275,12 +275,12 @@ void Node::on_event(const MasterEvent& event) {
     ports_.lane.log().error("agent", "the master rejected this agent: {}", refused.message());
     if (refused.reason() == MasterEvent::Refused::GONE) {
       if (options_.keeps_identity) {
-        static_cast<void>(ports_.disk.remove(options_.work_dir + identity_file).ok());
+        static_cast<void>(ports_.disk.remove(options_.work_dir + identity_file).has_value());
       }
       // Without the file it is only started again, and rejected again.
       static_cast<void>(ports::write_file_atomically(ports_.disk, options_.work_dir + gone_file,
                                                      refused.message() + "\n")
-                            .ok());
+                            .has_value());
       step(core::MasterSaid{from, core::Shutdown{refused.message()}});
     }
     return;
@@ -290,7 +290,7 @@ void Node::on_event(const MasterEvent& event) {
     return;
   }
   auto command = command_from(event, options_.work_dir);
-  if (!command.ok()) {
+  if (!command) {
     ports_.lane.log().warning("agent", "ignored an event of the master: {}",
                               command.error().message);
     return;

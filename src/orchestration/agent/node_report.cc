@@ -27,7 +27,7 @@ double in_seconds(Duration duration) { return static_cast<double>(duration.nanos
 
 bool may_be_root(const core::Executor* executor) {
   const auto walls = access::walls_from(executor == nullptr ? "" : executor->spec.walls);
-  return !walls.ok() || walls->root;
+  return !walls || walls->root;
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ void Node::change_labels(std::string_view changes, const std::function<void(cons
   const resources::Attributes of_flags =
       resources::parse_attributes(options_.attributes).value_or({});
   const auto changed = changed_labels(labels_, changes, of_flags);
-  if (!changed.ok()) {
+  if (!changed) {
     return done(changed.error());
   }
   labels_ = *changed;
@@ -74,7 +74,7 @@ void Node::change_labels(std::string_view changes, const std::function<void(cons
       },
       scope_.wrap([this, done, all = with_labels(of_flags, labels_)](const Status& written) {
         done(written);
-        if (written.ok() && std::exchange(attributes_, all) != all && master_) {
+        if (written && std::exchange(attributes_, all) != all && master_) {
           step(core::MasterDetected{});  // masters learn attributes from a registration
         }
       }));

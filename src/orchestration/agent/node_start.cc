@@ -172,7 +172,7 @@ void Node::open_when_free(ports::Lane& journal_lane, ports::Disk& disk, const Op
       SYNOD_TRY_ASSIGN(result->executor_keys, ports::read_file(disk, keys, executor_keys_size_max));
     }
     auto found = storage::RecordJournal::open(disk, directory, journal, fresh_id);
-    if (!found.ok() && found.error().code == ErrorCode::corrupt) {
+    if (!found && found.error().code == ErrorCode::corrupt) {
       SYNOD_TRY_ASSIGN(const std::string aside, salvage_journal(disk, directory, fresh_id + 1));
       journal_lane.log().error("agent",
                                "the journal is damaged ({}). It is kept in {}, and the agent "
@@ -189,7 +189,7 @@ void Node::open_when_free(ports::Lane& journal_lane, ports::Disk& disk, const Op
     result->records = std::move(opened.records);
     return {};
   }();
-  if (!result->status.ok() && result->status.error().code == ErrorCode::busy && attempts > 1) {
+  if (!result->status && result->status.error().code == ErrorCode::busy && attempts > 1) {
     journal_lane.after(lock_attempt_interval,
                        [&journal_lane, &disk, options, fresh_id, attempts, done] {
                          open_when_free(journal_lane, disk, options, fresh_id, attempts - 1, done);
@@ -210,16 +210,16 @@ Status Node::replay(const std::vector<Bytes>& records) {
 }
 
 void Node::opened(const std::shared_ptr<Opened>& opened) {
-  if (!opened->status.ok()) {
+  if (!opened->status) {
     const Error& error = opened->status.error();
     return end(error.code == ErrorCode::busy
                    ? Error{ErrorCode::busy, "another agent uses --work_dir=" + options_.work_dir}
                    : with_context("--work_dir=" + options_.work_dir, error));
   }
-  if (const Status replayed = replay(opened->records); !replayed.ok()) {
+  if (const Status replayed = replay(opened->records); !replayed) {
     return end(replayed.error());
   }
-  if (const auto fits = total(); !fits.ok()) {
+  if (const auto fits = total(); !fits) {
     return end(
         with_context("the agent has fewer resources than before. Give it --resources with at least "
                      "what was reserved, or another --work_dir",
@@ -427,7 +427,7 @@ void Node::make_launcher() {
 }
 
 void Node::checked(const std::vector<core::ContainerFound>& found) {
-  if (Status listening = listen(); !listening.ok()) {
+  if (Status listening = listen(); !listening) {
     return end(listening.error());
   }
   make_launcher();
@@ -492,7 +492,7 @@ void Node::write_endpoint() {
   ports_.files_lane.post([disk = &ports_.disk, log = &ports_.lane.log(),
                           path = containerizer::endpoint_file(options_.work_dir),
                           text = to_string(reached) + "\n"] {
-    if (Status written = ports::write_file_atomically(*disk, path, text); !written.ok()) {
+    if (Status written = ports::write_file_atomically(*disk, path, text); !written) {
       log->warning("agent", "{}: {}", path, to_string(written.error()));
     }
   });

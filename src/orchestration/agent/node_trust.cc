@@ -34,7 +34,7 @@ void Node::take_executor_keys(const std::string& kept) {
   // Before anything is launched: launches wait for the same Lane.
   ports_.journal_lane.post([disk = &ports_.disk, log = &ports_.lane.log(), text,
                             path = containerizer::executor_key_file(options_.work_dir)] {
-    if (const Status written = ports::write_file_atomically(*disk, path, text); !written.ok()) {
+    if (const Status written = ports::write_file_atomically(*disk, path, text); !written) {
       log->warning("agent", "{}: {}", path, to_string(written.error()));
     }
   });
@@ -63,7 +63,7 @@ void Node::take_rights(const mesos::internal::MasterEvent& event) {
   open_to_ = open_to;
   ports_.files_lane.post([disk = &ports_.disk, log = &ports_.lane.log(), open_to,
                           path = containerizer::open_to_file(options_.work_dir)] {
-    if (const Status kept = ports::write_file_atomically(*disk, path, open_to); !kept.ok()) {
+    if (const Status kept = ports::write_file_atomically(*disk, path, open_to); !kept) {
       log->warning("agent", "{}: {}", path, to_string(kept.error()));
     }
   });
@@ -87,7 +87,7 @@ void Node::answer_masters_only(bool only) {
                           path = containerizer::masters_only_file(options_.work_dir)] {
     const Status kept =
         only ? ports::write_file_atomically(*disk, path, "rights are on\n") : disk->remove(path);
-    if (!kept.ok()) {
+    if (!kept) {
       log->warning("agent", "{}: {}", path, to_string(kept.error()));
     }
   });

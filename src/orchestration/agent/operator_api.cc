@@ -56,7 +56,7 @@ bool OperatorApi::comes_in_pieces(const http::Request& head) {
 http::Action OperatorApi::describe(const http::Request& request) {
   http::Action action = http::by_method(request);
   const auto encoding = mesos::encoding_of(std::string(request.headers.get("Content-Type")));
-  if (Call call; action.changes && encoding && mesos::decode(*encoding, request.body, call).ok()) {
+  if (Call call; action.changes && encoding && mesos::decode(*encoding, request.body, call)) {
     action.call = Call::Type_Name(call.type());
     action.changes = !access::is_read_call(action.call);
   }
@@ -116,7 +116,7 @@ void OperatorApi::handle(http::Request request, http::Responder responder) {
   }
   caller.encoding = *wanted;
   Call call;
-  if (const Status read = mesos::decode(*encoding, request.body, call); !read.ok()) {
+  if (const Status read = mesos::decode(*encoding, request.body, call); !read) {
     return caller.say(400, "Failed to parse body into Call: " + read.error().message);
   }
   if (call.type() == Call::UNKNOWN) {

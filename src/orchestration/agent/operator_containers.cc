@@ -57,9 +57,9 @@ std::optional<std::string> session_container_error(const v1::ContainerInfo& cont
 std::map<std::string, std::string> read_environment(ports::Disk& disk, std::int64_t pid) {
   std::map<std::string, std::string> environment;
   const auto file = disk.open("/proc/" + std::to_string(pid) + "/environ", ports::OpenMode::read);
-  const auto text = file.ok() ? (*file)->read_at(0, 4 << 20) : Result<Bytes>(Bytes());
+  const auto text = file ? (*file)->read_at(0, 4 << 20) : Result<Bytes>(Bytes());
   std::size_t begin = 0;
-  while (text.ok() && begin < text->size()) {
+  while (text && begin < text->size()) {
     const std::size_t end = std::min(text->find('\0', begin), text->size());
     const std::string assignment = text->substr(begin, end - begin);
     if (const std::size_t equals = assignment.find('='); equals != std::string::npos) {
@@ -207,7 +207,7 @@ void OperatorApi::launch_with_image(const Call& call, Caller caller,
   const auto image = containerizer::parse_reference(words.size() > 1 ? words[1] : "",
                                                     node_.launcher_->options().default_registry);
   // A file or an upload would be read without the limits of the caller's namespace.
-  if (!image.ok() || !image->file.empty() || image->host == content::store_host) {
+  if (!image || !image->file.empty() || image->host == content::store_host) {
     return caller.say(400, "a debug container needs an image of a registry");
   }
   const std::string holder = "debug-" + std::to_string(++talks_made_);
@@ -217,7 +217,7 @@ void OperatorApi::launch_with_image(const Call& call, Caller caller,
       {*image, false, ""}, holder,
       scope_.wrap([this, call, kept = std::make_shared<Caller>(std::move(caller))](
                       const Result<Images::Provided>& provided) {
-        if (!provided.ok()) {
+        if (!provided) {
           return kept->say(400, provided.error().message);
         }
         kept->debug_image =
@@ -294,7 +294,7 @@ Result<ports::ProcessSpec> OperatorApi::plan_of(
       containerizer::plan_session(node_.launcher_->options(), request,
                                   {session_name(launch.container_id()), launch.command(), terminal,
                                    environment, process_of(*executor), caller.debug_image});
-  if (spec.ok()) {
+  if (spec) {
     node_.disk_guard_->limit_session(executor->spec.walls, *spec);
   }
   return spec;
@@ -311,7 +311,7 @@ void OperatorApi::spawn_session(const Call& call, Caller caller,
     return caller.say(429, "The namespace has 256 sessions and forwarded connections on this node");
   }
   const auto spec = plan_of(call, caller, environment);
-  if (!spec.ok()) {
+  if (!spec) {
     return caller.say(spec.error().code == ErrorCode::not_found ? 404 : 400, spec.error().message);
   }
   if (!caller.responder.is_open()) {
@@ -330,7 +330,7 @@ void OperatorApi::spawn_session(const Call& call, Caller caller,
   const std::string command = call.launch_nested_container_session().command().value();
   Session& session = *kept->session;
   session.start(*spec, scope_.wrap([this, kept, name, command](const Status& started) {
-    if (!started.ok()) {
+    if (!started) {
       return kept->caller.say(400, started.error().message);
     }
     if (sessions_.contains(name)) {  // asked for twice at once
@@ -514,7 +514,7 @@ void OperatorApi::prune_images(const Call& call, Caller caller) {
   for (const v1::Image& image : call.prune_images().excluded_images()) {
     const auto name = containerizer::parse_reference(image.docker().name(),
                                                      node_.launcher_->options().default_registry);
-    if (!name.ok()) {
+    if (!name) {
       return caller.say(400, name.error().message);
     }
     kept.insert(name->name);

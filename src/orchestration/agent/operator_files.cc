@@ -29,8 +29,8 @@ void OperatorApi::answer_later(Caller caller, std::function<Result<Response>()> 
   node_.ports_.files_lane.post([lane = &node_.ports_.lane, shared, make = std::move(make)] {
     auto made = std::make_shared<Result<Response>>(make());
     lane->post([shared, made] {
-      made->ok() ? shared->answer(**made)
-                 : shared->say(status_of_disk(made->error()), made->error().message);
+      made->has_value() ? shared->answer(**made)
+                        : shared->say(status_of_disk(made->error()), made->error().message);
     });
   });
 }

@@ -53,7 +53,7 @@ bool mounts_volume(const core::Task& task, const std::string& name) {
   }
   const auto container = containerizer::container_from(
       info.has_container() ? info.container() : info.executor().container(), "docker.io");
-  return container.ok() && std::ranges::any_of(container->mounts, [&](const auto& mount) {
+  return container && std::ranges::any_of(container->mounts, [&](const auto& mount) {
            return mount.is_named && mount.source == name;
          });
 }
@@ -172,7 +172,7 @@ http::Audit::Options Views::audit_options(const Node& node) const {
 Result<access::Pass, http::Response> Views::fence(Result<access::Pass, http::Response> verdict,
                                                   const http::Request& request) const {
   const http::Guests& guests = node_.options_.guests;
-  if (!verdict.ok() || !guests.acls) {
+  if (!verdict || !guests.acls) {
     return verdict;
   }
   const std::string_view told = request.headers.get(access::principal_header);
@@ -299,10 +299,10 @@ void Views::add_label_route() {
         }
         const auto to = std::make_shared<http::Responder>(std::move(responder));
         node_.change_labels(request.body, [to](const Status& done) {
-          to->respond(done.ok() ? http::json_response(200, "{}")
-                                : http::text_response(
-                                      done.error().code == ErrorCode::invalid_argument ? 400 : 500,
-                                      done.error().message));
+          to->respond(done ? http::json_response(200, "{}")
+                           : http::text_response(
+                                 done.error().code == ErrorCode::invalid_argument ? 400 : 500,
+                                 done.error().message));
         });
       });
 }

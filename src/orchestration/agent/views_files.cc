@@ -58,8 +58,8 @@ void answer_from_disk(const NodePorts& ports, http::Responder responder,
   ports.files_lane.post([lane = &ports.lane, disk = &ports.disk, shared, make] {
     auto answer = make(*disk);
     http::Response response =
-        answer.ok() ? std::move(*answer)
-                    : http::error_response(status_of(answer.error()), answer.error().message);
+        answer ? std::move(*answer)
+               : http::error_response(status_of(answer.error()), answer.error().message);
     lane->post([shared, response]() mutable { shared->respond(std::move(response)); });
   });
 }
@@ -70,9 +70,9 @@ std::optional<std::int64_t> exit_code_in(ports::Disk& disk, const std::string& s
   constexpr std::int64_t killed = 128;
   const std::string path = containerizer::end_file(sandbox).substr(sandbox.size() + 1);
   const auto file = disk.open_beneath(sandbox, path);
-  const auto text = file.ok() ? (*file)->read_at(0, read_max) : Result<Bytes>(file.error());
-  const auto end = text.ok() ? json::parse(*text) : Result<Json>(text.error());
-  if (!end.ok()) {
+  const auto text = file ? (*file)->read_at(0, read_max) : Result<Bytes>(file.error());
+  const auto end = text ? json::parse(*text) : Result<Json>(text.error());
+  if (!end) {
     return std::nullopt;
   }
   if (const Json* code = end->find("exit_code")) {
@@ -215,11 +215,9 @@ void Views::runs(const http::Request& request, http::Responder responder) {
        host = &node_.ports_.host](ports::Disk& disk) -> Result<http::Response> {
         const auto frameworks = disk.list(base + "/frameworks");
         std::multimap<std::int64_t, Json, std::greater<>> found;
-        for (const std::string& framework :
-             frameworks.ok() ? *frameworks : std::vector<std::string>()) {
+        for (const std::string& framework : frameworks ? *frameworks : std::vector<std::string>()) {
           const auto tasks = host->list_beneath(base, "frameworks/" + framework + "/executors");
-          for (const ports::FileFacts& task :
-               tasks.ok() ? *tasks : std::vector<ports::FileFacts>()) {
+          for (const ports::FileFacts& task : tasks ? *tasks : std::vector<ports::FileFacts>()) {
             if (task.name.starts_with(prefix) && !open.why_not(framework, task.name)) {
               found.emplace(task.modified.millis,
                             Json::object({{"task", task.name},
@@ -242,9 +240,9 @@ namespace {
 // From /proc/PID/status, which counts in KiB: the size of a page differs between machines.
 std::int64_t resident_bytes(ports::Disk& disk, std::int64_t pid) {
   const auto file = disk.open("/proc/" + std::to_string(pid) + "/status", ports::OpenMode::read);
-  const auto text = file.ok() ? (*file)->read_at(0, 16384) : Result<Bytes>(Bytes());
+  const auto text = file ? (*file)->read_at(0, 16384) : Result<Bytes>(Bytes());
   constexpr std::string_view field = "\nVmRSS:";
-  const std::size_t at = text.ok() ? text->find(field) : std::string::npos;
+  const std::size_t at = text ? text->find(field) : std::string::npos;
   std::int64_t kibibytes = 0;
   if (at != std::string::npos) {
     std::istringstream(text->substr(at + field.size())) >> kibibytes;
@@ -262,8 +260,8 @@ Json process_json(ports::Disk& disk, const ports::RunningProcess& process) {
   Json out = Json::object({{"pid", process.id.pid}, {"command", printable(command)}});
   const auto file =
       disk.open("/proc/" + std::to_string(process.id.pid) + "/stat", ports::OpenMode::read);
-  const auto text = file.ok() ? (*file)->read_at(0, 4096) : Result<Bytes>(Bytes());
-  std::istringstream rest(text.ok() ? text->substr(text->rfind(')') + 1) : "");
+  const auto text = file ? (*file)->read_at(0, 4096) : Result<Bytes>(Bytes());
+  std::istringstream rest(text ? text->substr(text->rfind(')') + 1) : "");
   std::vector<std::string> fields{std::istream_iterator<std::string>(rest), {}};
   constexpr std::size_t user = 11;
   constexpr std::size_t system = 12;
@@ -410,7 +408,7 @@ void send_piece(const NodePorts& ports, const std::shared_ptr<SentFile>& downloa
   head.headers.set("Content-Type", "application/octet-stream");
   if (download->stream == nullptr) {
     const std::unique_ptr<http::Responder> responder = std::move(download->responder);
-    if (!piece.ok()) {
+    if (!piece) {
       return responder->respond(
           http::error_response(status_of(piece.error()), piece.error().message));
     }
@@ -421,7 +419,7 @@ void send_piece(const NodePorts& ports, const std::shared_ptr<SentFile>& downloa
     download->stream = responder->stream(std::move(head));
     download->stream->on_drained([ports, download] { send_on(ports, download); });
   }
-  if (!piece.ok()) {
+  if (!piece) {
     download->stream->cut();  // its reader must not take it for the whole
     return download->stream.reset();
   }

@@ -91,7 +91,7 @@ json::Value Views::metrics() const {
       count("slave/tasks_" + short_name(task.state));
       ::mesos::v1::TaskInfo info;
       info.ParsePartialFromString(task.spec.info);
-      if (auto bag = translate::resources_from(info.resources()); bag.ok()) {
+      if (auto bag = translate::resources_from(info.resources()); bag) {
         used.add(bag->unallocated());
       }
     }

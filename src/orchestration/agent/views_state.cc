@@ -44,7 +44,7 @@ Json resources_json(const resources::Resources& all) {
 
 Json resources_json(const translate::ResourceMessages& messages) {
   auto bag = translate::resources_from(messages);
-  return resources_json(bag.ok() ? bag->unallocated() : resources::Resources());
+  return resources_json(bag ? bag->unallocated() : resources::Resources());
 }
 
 // By role.

@@ -46,8 +46,8 @@ std::vector<std::string> split(const std::string& text, char separator) {
 
 Resources amount(const std::string& text) {
   auto parsed = resources::parse_resources(text);
-  EXPECT_TRUE(parsed.ok()) << text;
-  return parsed.ok() ? parsed.value() : Resources();
+  EXPECT_TRUE(parsed) << text;
+  return parsed ? parsed.value() : Resources();
 }
 
 class World : public script::Handler {

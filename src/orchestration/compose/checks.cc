@@ -74,8 +74,7 @@ class Checker {
     for (const Node& port : service["ports"].children) {
       const std::string& published = port["published"].text;
       const auto target = read_port_range(port["target"].text);
-      if (!target.ok() || target->first == 0 ||
-          (!published.empty() && !read_port_range(published).ok())) {
+      if (!target || target->first == 0 || (!published.empty() && !read_port_range(published))) {
         return fault(port, path_ + ".ports", "needs a target port, and ports from 1 to 65535");
       }
     }

@@ -100,10 +100,9 @@ Status read_env_files(Node* service, const Variables& outer, Sources* sources) {
     }
     auto read =
         sources->variables(file["path"].text, lookup, limits::app_variables.value, format == "raw");
-    const Status added = read.ok()
-                             ? add_from_file(std::move(*read), limits::app_variables, &environment)
-                             : read.error();
-    if (!added.ok()) {
+    const Status added =
+        read ? add_from_file(std::move(*read), limits::app_variables, &environment) : read.error();
+    if (!added) {
       return fault(file, "services." + service->key + ".env_file", added.error().message);
     }
   }
@@ -113,8 +112,7 @@ Status read_env_files(Node* service, const Variables& outer, Sources* sources) {
   for (const std::string& path : texts_of((*service)["label_file"])) {
     SYNOD_TRY_ASSIGN(Variables read,
                      sources->variables(path, lookup_in(labels), limits::app_labels.value));
-    if (const Status added = add_from_file(std::move(read), limits::app_labels, &labels);
-        !added.ok()) {
+    if (const Status added = add_from_file(std::move(read), limits::app_labels, &labels); !added) {
       return fault((*service)["label_file"], "services." + service->key + ".label_file",
                    added.error().message);
     }

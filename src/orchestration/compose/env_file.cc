@@ -123,7 +123,7 @@ Result<Variables> parse_env_file(std::string_view text, const std::string& name,
                                  const Lookup& lookup, Interpolator* interpolator,
                                  std::size_t most) {
   EnvFileReader reader(text, lookup, interpolator);
-  if (const Status read = reader.read(most); !read.ok()) {
+  if (const Status read = reader.read(most); !read) {
     const auto line =
         std::ranges::count(text.substr(0, text.size() - reader.unread().size()), '\n');
     return with_context(name + ":" + std::to_string(line + 1), read.error());

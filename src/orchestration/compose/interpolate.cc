@@ -118,7 +118,7 @@ Result<std::string> Interpolator::expand(std::string_view text, const Lookup& lo
 Status Interpolator::expand_tree(Node* node, const Lookup& lookup, const std::string& path) {
   if (node->text.find('$') != std::string::npos) {
     auto expanded = expand(node->text, lookup);
-    if (!expanded.ok()) {
+    if (!expanded) {
       return fault(*node, path, expanded.error().message);
     }
     node->text = std::move(*expanded);

@@ -99,7 +99,7 @@ std::string outcome_of(const std::string& override_file, bool is_built) {
   test.files.contents["/p/more.yaml"] = override_file;
   test.options.files.emplace_back("more.yaml");
   const auto translation = test.translate();
-  if (!translation.ok()) {
+  if (!translation) {
     return "error: " + translation.error().message;
   }
   const auto project = test.load();

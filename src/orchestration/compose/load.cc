@@ -209,9 +209,9 @@ class Loader {
   }
 
   Result<std::string> find_name(const Scope& scope) {
-    const std::string given = !options_.name.empty()
-                                  ? options_.name
-                                  : lookup_in(scope.variables)("COMPOSE_PROJECT_NAME").value_or("");
+    std::string given = !options_.name.empty()
+                            ? options_.name
+                            : lookup_in(scope.variables)("COMPOSE_PROJECT_NAME").value_or("");
     if (!given.empty()) {
       if (given != project_name_of(given)) {
         return Error{
@@ -403,7 +403,7 @@ Result<Project> load(const Files& files, const LoadOptions& options) {
 }
 
 bool names_project(const Files& files, const LoadOptions& options) {
-  return Loader(files, options).find_files().ok();
+  return Loader(files, options).find_files().has_value();
 }
 
 void add_resources_of_disabled(Project* project, const std::string& service) {
@@ -421,7 +421,7 @@ void add_resources_of_disabled(Project* project, const std::string& service) {
 bool is_compose_text(const std::string& saved) {
   const std::string content = to_utf8(saved);
   const auto documents = cli::parse_yaml_tree(content, "");
-  if (documents.ok()) {
+  if (documents) {
     return std::ranges::any_of(*documents, [](const Node& document) {
       return document.find("id") == nullptr &&
              (document.find("services") != nullptr || document.find("include") != nullptr);

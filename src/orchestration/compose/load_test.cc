@@ -17,7 +17,7 @@ using Cases = std::vector<std::pair<std::string, std::string>>;
 // One key of the service `a`, or the error.
 std::string loaded(const TestProject& test, const std::string& key) {
   const auto project = test.load();
-  return project.ok() ? flow(project->model["services"]["a"][key]) : project.error().message;
+  return project ? flow(project->model["services"]["a"][key]) : project.error().message;
 }
 
 std::string random_text(Prng& prng, std::string_view alphabet) {
@@ -40,10 +40,10 @@ TEST(ComposeVariables, each_operator_tells_unset_empty_and_set_apart) {
                                           {"$$S $1 $ $$$S", "$S $1 $ $v"},
                                           {"${E:?say it}", "the variable E is required: say it"}}) {
     const auto expanded = Interpolator().expand(text, lookup_in(variables));
-    EXPECT_EQ(expanded.ok() ? *expanded : expanded.error().message, wanted) << text;
+    EXPECT_EQ(expanded ? *expanded : expanded.error().message, wanted) << text;
   }
   for (const char* text : {"${bad", "${}", "${1}", "${S:}", "${S/a/b}"}) {
-    EXPECT_FALSE(Interpolator().expand(text, lookup_in(variables)).ok()) << text;
+    EXPECT_FALSE(Interpolator().expand(text, lookup_in(variables))) << text;
   }
 }
 

@@ -76,7 +76,7 @@ class Normalizer {
       return fault(*node, path, "has more than " + std::to_string(entries_max) + " entries");
     }
     std::string warning;
-    if (const Status expanded = expand_short_form(key.path, node, &warning); !expanded.ok()) {
+    if (const Status expanded = expand_short_form(key.path, node, &warning); !expanded) {
       return fault(*node, path, expanded.error().message);
     }
     if (!warning.empty()) {
@@ -144,7 +144,7 @@ class Normalizer {
   static Status words(Node* node, Form form, const std::string& path) {
     if (node->is_scalar()) {
       auto split = form == Form::command ? split_command(node->text) : std::vector{node->text};
-      if (!split.ok()) {
+      if (!split) {
         return fault(*node, path, split.error().message);
       }
       *node = node_at(*node, Node::Kind::list);

@@ -15,7 +15,7 @@ std::string Sources::shown(const std::string& path) const {
 
 Result<std::string> Sources::text_of(const std::string& path) {
   const auto saved = files_.read(path);
-  if (!saved.ok()) {
+  if (!saved) {
     return Error{ErrorCode::invalid_argument, shown(path) + ": " + saved.error().message};
   }
   // One file may be named many times.
@@ -34,9 +34,9 @@ Result<std::string> Sources::text_of(const std::string& path) {
 Result<std::vector<Node>> Sources::documents(const std::string& path) {
   SYNOD_TRY_ASSIGN(const std::string content, text_of(path));
   auto parsed = cli::parse_yaml_tree(content, shown(path));
-  if (!parsed.ok() || parsed->empty()) {
+  if (!parsed || parsed->empty()) {
     return Error{ErrorCode::invalid_argument,
-                 shown(path) + ": " + (parsed.ok() ? "the file is empty" : parsed.error().message)};
+                 shown(path) + ": " + (parsed ? "the file is empty" : parsed.error().message)};
   }
   return parsed;
 }

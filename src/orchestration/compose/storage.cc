@@ -226,7 +226,7 @@ std::string content_of(const Node& resource, const std::string& kind, const Draf
     return resource["content"].text;
   }
   auto content = draft.files.read(resource["file"].text);
-  if (!content.ok()) {
+  if (!content) {
     draft.verdicts.reject(resource["file"], path + ".file", content.error().message);
   }
   return std::move(content).value_or("");

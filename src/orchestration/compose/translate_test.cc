@@ -23,8 +23,8 @@ void expect_rows(const Site& site, const std::vector<Row>& rows) {
         "configs: {c: {content: ''}, raw: {file: key}}");
     test.files.contents["/p/key"] = "\xff\n";
     const auto translation = test.translate(site);
-    std::string got = translation.ok() ? "no error" : translation.error().message;
-    if (translation.ok() && !row.field.empty()) {
+    std::string got = translation ? "no error" : translation.error().message;
+    if (translation && !row.field.empty()) {
       const json::Value* value = translation->apps.back().app.at_path(row.field);
       got = value == nullptr ? "absent" : json::to_string(*value);
       std::erase(got, '"');
@@ -102,7 +102,7 @@ TEST(ComposeTranslate, a_disabled_check_cannot_be_waited_for) {
                                "services: {a: {image: x, healthcheck: {disable: true}},\n"
                                "  b: {image: x, depends_on: {a: {condition: service_healthy}}}}")
                                .translate();
-  ASSERT_FALSE(translation.ok());
+  ASSERT_FALSE(translation);
   EXPECT_THAT(translation.error().message, testing::HasSubstr("a has no healthcheck configured"));
 }
 
@@ -121,17 +121,16 @@ class ComposePlacement : public testing::Test {
         TestProject("services: {a: {image: x, " + keys + "}, b: {image: x}}\nvolumes: {v: }")
             .load();
     const auto placement = place(*project, !sign_of_stack(*project).empty(), facts);
-    std::string text = placement.ok() ? placement->explanation : placement.error().message;
-    for (const auto& [service, pin] :
-         placement.ok() ? placement->pins : std::map<std::string, Pin>()) {
+    std::string text = placement ? placement->explanation : placement.error().message;
+    for (const auto& [service, pin] : placement ? placement->pins : std::map<std::string, Pin>()) {
       text += " " + service + "@" + pin.value;
     }
     for (const auto& [service, agent] :
-         placement.ok() ? placement->first_homes : std::map<std::string, Agent>()) {
+         placement ? placement->first_homes : std::map<std::string, Agent>()) {
       text += " " + service + " starts on " + agent.pin.value;
     }
     for (const auto& [service, where] :
-         placement.ok() ? placement->left_behind : std::map<std::string, std::string>()) {
+         placement ? placement->left_behind : std::map<std::string, std::string>()) {
       text += " but " + where;
     }
     return text;
@@ -181,8 +180,8 @@ TEST_F(ComposePlacement, replicas_follow_a_volume_that_they_are_to_share) {
       TestProject("services: {a: {image: x, scale: 2, volumes: ['v:/v']}}\nvolumes: {v: }").load();
   const auto pin_and_move = [&] {
     auto placement = place(*project, false, facts);
-    return placement.ok() ? placement->pins["a"].value + " " + placement->moves["a"].pin.value
-                          : placement.error().message;
+    return placement ? placement->pins["a"].value + " " + placement->moves["a"].pin.value
+                     : placement.error().message;
   };
   facts.deployed["a"] = std::nullopt;
   Storage& storage = facts.storage["a"];
@@ -210,9 +209,9 @@ TEST_F(ComposePlacement, two_volumes_on_two_agents_are_no_copies_of_each_other) 
   const auto project =
       TestProject("services: {a: {image: x, volumes: ['v:/v', 'w:/w']}}\nvolumes: {v: , w: }")
           .load();
-  EXPECT_FALSE(place(*project, false, facts).ok());
+  EXPECT_FALSE(place(*project, false, facts));
   facts.agents[2].volumes["p_v"] = 2;
-  EXPECT_TRUE(place(*project, false, facts).ok());
+  EXPECT_TRUE(place(*project, false, facts));
 }
 
 TEST_F(ComposePlacement, a_port_at_one_address_starts_a_new_service_on_that_machine) {

@@ -274,7 +274,7 @@ void add_passwd_entry(const ImageFiles& image, const Surroundings& around, Plan&
   }
   const User& user = *around.user;
   if (const auto known = find_user(std::to_string(user.uid), image.passwd, "");
-      known.ok() && !known->home.empty()) {
+      known && !known->home.empty()) {
     return;
   }
   Mount mount;

@@ -213,7 +213,7 @@ Result<std::vector<Artifact>> artifacts_from(const ::mesos::v1::CommandInfo& com
     if (value.find_first_of(std::string("\0\r\n", 3)) != std::string::npos) {
       return wrong(ErrorCode::invalid_argument, "a URI is one line");
     }
-    if (Status source = set_source(value, frameworks_home, artifact); !source.ok()) {
+    if (Status source = set_source(value, frameworks_home, artifact); !source) {
       return wrong(source.error().code, source.error().message);
     }
     artifact.name = uri.output_file().empty() ? name_in(value) : uri.output_file();

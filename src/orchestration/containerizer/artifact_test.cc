@@ -18,7 +18,7 @@ using Use = Artifact::Use;
 
 Result<std::vector<Artifact>> artifacts_of(const std::string& uri, const std::string& home = "") {
   ::mesos::v1::CommandInfo command;
-  EXPECT_TRUE(mesos::from_json(R"({"value":"true","uris":[)" + uri + "]}", command).ok()) << uri;
+  EXPECT_TRUE(mesos::from_json(R"({"value":"true","uris":[)" + uri + "]}", command)) << uri;
   return artifacts_from(command, home);
 }
 
@@ -42,7 +42,7 @@ TEST(Artifact, name_and_use_follow_the_uri_as_in_mesos) {
            Row{R"({"value":"  /srv/app.jar"})", "app.jar", Use::keep},
        }) {
     const auto made = artifacts_of(row.uri);
-    ASSERT_TRUE(made.ok()) << row.uri << ": " << made.error().message;
+    ASSERT_TRUE(made) << row.uri << ": " << made.error().message;
     EXPECT_EQ(made->front().name, row.name) << row.uri;
     EXPECT_EQ(made->front().use, row.use) << row.uri;
   }
@@ -72,19 +72,19 @@ TEST(Artifact, what_cannot_be_fetched_is_refused_by_name_and_without_its_passwor
        }) {
     const auto made = artifacts_of(row.uri);
     if (row.message != nullptr) {
-      ASSERT_FALSE(made.ok()) << row.uri;
+      ASSERT_FALSE(made) << row.uri;
       EXPECT_EQ(made.error().message, row.message);
-    } else if (!made.ok()) {
+    } else if (!made) {
       EXPECT_EQ(made.error().message.find("secret"), std::string::npos);
     }
   }
   for (const char* name : {"../a", "/a", "a/../../b", "./a", ".synod/end", "a/"}) {
     EXPECT_FALSE(
-        artifacts_of(R"({"value":"http://h/x","output_file":")" + std::string(name) + "\"}").ok())
+        artifacts_of(R"({"value":"http://h/x","output_file":")" + std::string(name) + "\"}"))
         << name;
   }
   const auto long_name = artifacts_of("{\"value\":\"http://h/" + std::string(300, 'a') + "\"}");
-  ASSERT_FALSE(long_name.ok());
+  ASSERT_FALSE(long_name);
   EXPECT_NE(long_name.error().message.find("output_file"), std::string::npos);
 }
 

@@ -467,7 +467,7 @@ std::string pinned_source(const std::string& bundle, std::size_t mount) {
 Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& command,
                            const ImageFiles& image, const Surroundings& around) {
   const auto whole = json::parse(image.config);
-  if (!whole.ok()) {
+  if (!whole) {
     return Error{ErrorCode::corrupt, "the image's configuration: " + whole.error().message};
   }
   const Json& config = (*whole)["config"];

@@ -18,7 +18,7 @@ constexpr char group[] = "root:x:0:\nweb:x:33:app,other\nwheel:x:10:root\n";
 
 Result<Container> read_container(const std::string& json) {
   v1::ContainerInfo info;
-  EXPECT_TRUE(mesos::from_json(json, info).ok()) << json;
+  EXPECT_TRUE(mesos::from_json(json, info)) << json;
   return container_from(info, "docker.io");
 }
 
@@ -26,7 +26,7 @@ Result<Container> read_container(const std::string& json) {
 Result<Json> bundle(const std::string& container, const std::string& command,
                     const std::string& config, Surroundings around = {}) {
   v1::CommandInfo info;
-  EXPECT_TRUE(mesos::from_json(command, info).ok()) << command;
+  EXPECT_TRUE(mesos::from_json(command, info)) << command;
   SYNOD_TRY_ASSIGN(const Container wishes, read_container(container));
   around.sandbox = "/w/sandbox";
   around.bundle = "/w/bundle";
@@ -53,8 +53,8 @@ class Arguments : public testing::TestWithParam<Joined> {};
 
 TEST_P(Arguments, are_those_of_task_and_image) {
   const auto made = bundle(GetParam().container, GetParam().command, GetParam().config);
-  ASSERT_EQ(made.ok(), *GetParam().args != '\0');
-  if (made.ok()) {
+  ASSERT_EQ(made.has_value(), *GetParam().args != '\0');
+  if (made) {
     EXPECT_EQ(json::to_string((*made)["process"]["args"]), GetParam().args);
   }
 }
@@ -101,7 +101,7 @@ TEST_P(Wishes, stand_in_the_configuration) {
   const auto made =
       bundle(std::string(R"({"type":"DOCKER","docker":{"image":"a")") + GetParam().docker + "}}",
              GetParam().command, GetParam().config);
-  ASSERT_TRUE(made.ok()) << made.error().message;
+  ASSERT_TRUE(made) << made.error().message;
   const Json* value = made->at_path(GetParam().path);
   EXPECT_EQ(value == nullptr ? "" : json::to_string(*value), GetParam().value);
 }
@@ -179,7 +179,7 @@ TEST(Bundle, the_task_has_the_last_word_on_the_environment) {
       R"({"type":"DOCKER","docker":{"image":"a","parameters":[{"key":"env","value":"B=docker=x"}]}})",
       R"({"value":"x","environment":{"variables":[{"name":"C","value":"task"}]}})",
       R"({"Env":["A=image","C=image","D=image"],"User":"app"})", around);
-  ASSERT_TRUE(made.ok());
+  ASSERT_TRUE(made);
   EXPECT_EQ(json::to_string((*made)["process"]["env"]),
             R"(["A=agent","B=docker=x","C=task","D=image","HOME=/home/app","MESOS_TASK_ID=t",)"
             R"("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"])");
@@ -190,7 +190,7 @@ TEST(Bundle, volumes_and_the_sandbox_are_mounted) {
       {"container_path":"/data","host_path":"/srv/data","mode":"RO"},
       {"container_path":"cache","host_path":"own/cache","mode":"RW"}]})",
                            RUN, "{}");
-  ASSERT_TRUE(made.ok());
+  ASSERT_TRUE(made);
   const auto& mounts = (*made)["mounts"].items();
   ASSERT_GE(mounts.size(), 3U);
   const auto words = [&](std::size_t from_end) {
@@ -213,14 +213,14 @@ TEST(Bundle, no_capability_is_given_that_the_agent_lacks) {
   const auto more = bundle(
       R"({"type":"DOCKER","docker":{"image":"a","parameters":[{"key":"cap-add","value":"KILL"}]}})",
       RUN, "{}", around);
-  ASSERT_FALSE(more.ok());
+  ASSERT_FALSE(more);
   EXPECT_EQ(more.error().message, "the capability KILL is not available to the agent");
 }
 
 TEST(Bundle, a_misspelt_capability_is_not_silently_kept) {
   const auto made = bundle(
       R"({"type":"DOCKER","docker":{"image":"a")" PARAMETER("cap-drop", "NETRAW") "}}", RUN, "{}");
-  ASSERT_FALSE(made.ok());
+  ASSERT_FALSE(made);
   EXPECT_EQ(made.error().message, "there is no capability NETRAW to drop");
 }
 
@@ -231,7 +231,7 @@ TEST(Bundle, without_hardening_only_a_task_that_asks_gets_seccomp) {
   const auto asks = bundle(
       R"({"type":"DOCKER","docker":{"image":"a"},"linux_info":{"seccomp":{"unconfined":false}}})",
       RUN, "{}", around);
-  ASSERT_TRUE(asks.ok());
+  ASSERT_TRUE(asks);
   EXPECT_NE(asks->at_path("linux.seccomp"), nullptr);
 }
 
@@ -254,7 +254,7 @@ class ContainerRefuses : public testing::TestWithParam<NotGiven> {};
 
 TEST_P(ContainerRefuses, by_name) {
   const auto made = read_container(GetParam().container);
-  ASSERT_FALSE(made.ok());
+  ASSERT_FALSE(made);
   EXPECT_NE(made.error().message.find(GetParam().words), std::string::npos) << made.error().message;
 }
 
@@ -322,14 +322,14 @@ TEST(Container, volumes_have_names_or_paths) {
       {"mode":"RW","container_path":"/d","source":{"type":"DOCKER_VOLUME",
        "docker_volume":{"name":"dags","driver":"local"}}},
       {"mode":"RW","container_path":"/e","host_path":"e"}]})");
-  ASSERT_TRUE(made.ok()) << made.error().message;
+  ASSERT_TRUE(made) << made.error().message;
   EXPECT_EQ(made->mounts, (std::vector<Mount>{{"logs", "/logs", true, true, {}},
                                               {"/run/s", "/s", false, false, {}},
                                               {"dags", "/d", false, true, {}},
                                               {"e", "/e", false, false, {}}}));
   const auto driven = read_container(R"({"type":"DOCKER","docker":{"image":"a",
       "volume_driver":"local"},"volumes":[{"mode":"RW","container_path":"/e","host_path":"e"}]})");
-  ASSERT_TRUE(driven.ok()) << driven.error().message;
+  ASSERT_TRUE(driven) << driven.error().message;
   EXPECT_TRUE(driven->mounts.front().is_named);
 }
 
@@ -341,7 +341,7 @@ TEST(Container, what_is_mounted_below_another_comes_after_it) {
                              old.binds_read_only_below = false;
                              return old;
                            }());
-  ASSERT_TRUE(made.ok());
+  ASSERT_TRUE(made);
   EXPECT_EQ(json::to_string((*made->at_path("mounts.10"))["destination"]), R"("/run")");
   EXPECT_EQ(json::to_string((*made->at_path("mounts.11"))["options"]), R"(["rbind","ro"])");
 }
@@ -354,7 +354,7 @@ TEST(Container, mapped_ports_make_a_network_of_its_own) {
   EXPECT_EQ(read_container(image + R"({"name":"mesos-bridge"}]})")->network, Network::bridge);
   const auto mapped =
       read_container(image + R"({"port_mappings":[{"host_port":31000,"container_port":80}]}]})");
-  ASSERT_TRUE(mapped.ok());
+  ASSERT_TRUE(mapped);
   EXPECT_EQ(mapped->network, Network::bridge);
   EXPECT_EQ(mapped->ports, (std::vector<PortMapping>{{31000, 80}}));
 }

@@ -15,7 +15,7 @@ bool can_make(ports::Disk& disk, const std::string& parent, const std::string& d
               std::uint64_t unique) {
   const Result<bool> there = disk.exists(parent);
   const std::string trial = directory + "/trial-" + std::to_string(unique);
-  return there.ok() && *there && disk.make_directories(trial).ok() && disk.remove(trial).ok();
+  return there && *there && disk.make_directories(trial) && disk.remove(trial);
 }
 
 std::int64_t shares_of(const CgroupLimits& limits) {
@@ -51,7 +51,7 @@ Cgroups detect_v2(ports::Disk& disk, Cgroups found, const CgroupWishes& wishes,
   const auto enable = [&](const char* controller) {
     for (const std::string& directory : {found.hierarchy, root}) {
       auto file = disk.open(directory + "/cgroup.subtree_control", ports::OpenMode::write);
-      if (!file.ok() || !(*file)->write_at(0, std::string("+") + controller).ok()) {
+      if (!file || !(*file)->write_at(0, std::string("+") + controller)) {
         return false;
       }
     }
@@ -73,7 +73,7 @@ Cgroups detect_cgroups(ports::Disk& disk, const CgroupWishes& wishes, std::uint6
     return found;
   }
   const Result<bool> unified = disk.exists(wishes.hierarchy + "/cgroup.controllers");
-  if (unified.ok() && *unified) {
+  if (unified && *unified) {
     return detect_v2(disk, found, wishes, unique);
   }
   const auto usable = [&](const char* controller) {

@@ -43,7 +43,7 @@ std::string exposed_by(const ImageFiles& image) {
 // Any framework can write the label; only a master gives the limits.
 std::string place_of_service(const Request& request, const mesos::VolumeLabels& labels) {
   const auto walls = access::walls_from(request.walls);
-  return walls.ok() ? walls->place : labels.app;
+  return walls ? walls->place : labels.app;
 }
 
 // A writer whose scheduler does not require the current copy makes this one current again.

@@ -16,7 +16,7 @@ std::optional<std::string> unsupported_host_link(const ::mesos::v1::Volume& volu
   if (volume.mode() == ::mesos::v1::Volume::RO) {
     return "without an image cannot be read-only: " + volume.host_path();
   }
-  if (!check_plain(volume.container_path()).ok()) {
+  if (!check_plain(volume.container_path())) {
     return "without an image need a single, unused name in the sandbox as their path, not " +
            volume.container_path();
   }

@@ -22,18 +22,17 @@ class MeshOfTask : public testing::Test {
     framework_.set_name("f");
     executor_.mutable_executor_id()->set_value("t1");
     EXPECT_TRUE(mesos::from_json(
-                    R"({"name":"web.1","task_id":{"value":"t1"},"agent_id":{"value":"a1"},
+        R"({"name":"web.1","task_id":{"value":"t1"},"agent_id":{"value":"a1"},
         "discovery":{"visibility":"CLUSTER","name":"web.shop"},
         "command":{"value":"true","environment":{"variables":[
         {"name":"PORT_ENVOY","value":"31005"}]}},"resources":[
         {"name":"cpus","type":"SCALAR","scalar":{"value":0.5}}]})",
-                    tasks_.emplace_back())
-                    .ok());
+        tasks_.emplace_back()));
   }
   Plan make(RunKind kind = RunKind::command) {
     auto made =
         plan(options_, Request{{"a1", "f1", "t1", "c1"}, kind, framework_, executor_, tasks_});
-    EXPECT_TRUE(made.ok());
+    EXPECT_TRUE(made);
     return std::move(*made);
   }
   // What the program finds by the variable.

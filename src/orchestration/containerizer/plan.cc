@@ -84,7 +84,7 @@ std::optional<std::string> unsupported_container(const v1::ContainerInfo& contai
 // Ports of this machine are a resource like others: so no two tasks map the same.
 std::optional<std::string> unoffered_port(const Container& container, const v1::TaskInfo& task) {
   const auto resources = translate::resources_from(task.resources());
-  const resources::Ranges held = resources.ok() ? resources->ranges("ports") : resources::Ranges();
+  const resources::Ranges held = resources ? resources->ranges("ports") : resources::Ranges();
   for (const PortMapping& mapping : container.ports) {
     if (!held.contains(mapping.host) && !mapping.is_published) {
       return "the mapped port " + std::to_string(mapping.host) +
@@ -118,7 +118,7 @@ Result<std::string, Refusal> user_for(const Options& options, const Request& req
     return command.has_user() ? command.user() : of_framework;
   }
   const auto walls = access::walls_from(request.walls);
-  if (!walls.ok()) {
+  if (!walls) {
     return Refusal{false, walls.error().message, true};
   }
   const std::string named = !command.user().empty()       ? command.user()
@@ -201,7 +201,7 @@ std::optional<std::int64_t> most_of(const v1::TaskInfo& task, const char* name,
     return asked.scalar(name);
   }
   const auto amount = translate::milli_from_double(limit->second.value());
-  return amount.ok() ? std::optional(*amount) : std::nullopt;
+  return amount ? std::optional(*amount) : std::nullopt;
 }
 
 std::uint64_t bytes_of_mebibytes(std::int64_t milli) {
@@ -222,7 +222,7 @@ std::vector<std::string> argv_of(const v1::CommandInfo& command) {
 
 resources::Resources held(const translate::ResourceMessages& messages) {
   const auto some = translate::resources_from(messages);
-  return some.ok() ? some->unallocated() : resources::Resources();
+  return some ? some->unallocated() : resources::Resources();
 }
 
 // Persistent volumes of the executor and its first tasks. Those of a group's executor are seen in
@@ -333,7 +333,7 @@ Status add_sandbox_volumes(const Options& options, const Request& request, Plan&
 // Processes of other users tell a plain task what other teams run. A container has its own.
 Status add_process_hiding(const Options& options, const Request& request, Plan& plan) {
   const auto walls = access::walls_from(request.walls);
-  if (options.hardening && !plan.container && !plan.sandbox_owner.empty() && walls.ok() &&
+  if (options.hardening && !plan.container && !plan.sandbox_owner.empty() && walls &&
       !walls->root && !walls->privileged) {
     plan.process.env["SYNOD_HIDE_PROCESSES"] = "1";
   }
@@ -383,7 +383,7 @@ ports::ProcessSpec process_of(const Options& options, const Request& request,
 CgroupLimits limits_of(const Options& options, const Request& request) {
   const auto unallocated = [](const translate::ResourceMessages& messages) {
     auto some = translate::resources_from(messages);
-    return some.ok() ? some->unallocated() : resources::Resources();
+    return some ? some->unallocated() : resources::Resources();
   };
   const bool is_ours = request.kind == RunKind::command && request.executor.resources_size() == 0;
   resources::Resources total = unallocated(request.executor.resources());
@@ -473,7 +473,7 @@ namespace {
 
 Result<Container, Refusal> container_of(const Options& options, const v1::ContainerInfo& info) {
   auto container = container_from(info, options.default_registry);
-  if (!container.ok()) {
+  if (!container) {
     return Refusal{container.error().code == ErrorCode::invalid_argument,
                    container.error().message};
   }
@@ -488,7 +488,7 @@ Result<Container, Refusal> container_of(const Options& options, const v1::Contai
 // Of a framework's own, which must reach this agent.
 Result<Container, Refusal> container_of(const Options& options, const v1::ExecutorInfo& executor) {
   auto container = container_of(options, executor.container());
-  if (container.ok() && container->network != Container::Network::host) {
+  if (container && container->network != Container::Network::host) {
     return Refusal{false,
                    "a framework's own executor in another network than the machine's is not "
                    "supported by this agent"};
@@ -499,7 +499,7 @@ Result<Container, Refusal> container_of(const Options& options, const v1::Execut
 Result<Container, Refusal> container_of(const Options& options, const v1::TaskInfo& task,
                                         const mesos::TaskSetup& setup) {
   auto container = container_of(options, task.container());
-  if (!container.ok()) {
+  if (!container) {
     return container;
   }
   apply_setup(setup, *container);
@@ -540,7 +540,7 @@ Status add_plain_network(const Options& options, const Request& request, Plan& p
   SYNOD_TRY_ASSIGN(Container own, network_from(task.container()));
   apply_setup(plan.setup, own);
   auto why = unoffered_port(own, task);
-  if (const auto walls = access::walls_from(request.walls); !why && walls.ok()) {
+  if (const auto walls = access::walls_from(request.walls); !why && walls) {
     why = why_beyond(*walls, "", &own);
   }
   if (why) {
@@ -665,7 +665,7 @@ bool shares_limits(const Request& request) {
 Result<mesos::TaskSetup, Refusal> checked_setup(const v1::CommandInfo& command, bool is_command,
                                                 bool is_boxed) {
   auto setup = mesos::setup_of(command);
-  if (!setup.ok()) {
+  if (!setup) {
     return Refusal{setup.error().code == ErrorCode::invalid_argument, setup.error().message};
   }
   if (!is_command && *setup != mesos::TaskSetup()) {
@@ -731,14 +731,14 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   const bool is_boxed =
       has_image(is_command ? request.tasks.front().container() : request.executor.container());
   auto setup = checked_setup(command, is_command, is_boxed);
-  if (!setup.ok()) {
+  if (!setup) {
     return std::move(setup.error());
   }
   made.setup = std::move(*setup);
   if (is_boxed) {
     auto container = is_command ? container_of(options, request.tasks.front(), made.setup)
                                 : container_of(options, request.executor);
-    if (!container.ok()) {
+    if (!container) {
       return std::move(container.error());
     }
     made.container = std::move(*container);
@@ -746,18 +746,18 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   made.sandbox = sandbox_directory(options.work_dir, request.key);
   made.directories = {made.sandbox, state_directory(made.sandbox)};
   auto user = user_for(options, request, command, made.container ? &*made.container : nullptr);
-  if (!user.ok()) {
+  if (!user) {
     return std::move(user.error());
   }
   made.sandbox_owner =
       options.switch_user && options.is_root && *user != options.own_user ? *user : "";
   for (const auto add : {add_sandbox_volumes, add_volumes, add_host_links}) {
-    if (const Status added = add(options, request, made); !added.ok()) {
+    if (const Status added = add(options, request, made); !added) {
       return Refusal{true, added.error().message};
     }
   }
   auto artifacts = artifacts_from(command, options.frameworks_home);
-  if (!artifacts.ok()) {
+  if (!artifacts) {
     return Refusal{false, artifacts.error().message};
   }
   made.artifacts = std::move(*artifacts);
@@ -771,7 +771,7 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   made.process.cgroups = made.cgroups.directories;
   for (const auto add : {add_plain_network, add_group_network, add_service_network, add_seccomp,
                          add_terminal, add_executor_socket, add_process_hiding, add_secrets}) {
-    if (const Status added = add(options, request, made); !added.ok()) {
+    if (const Status added = add(options, request, made); !added) {
       return Refusal{added.error().code == ErrorCode::invalid_argument, added.error().message};
     }
   }

@@ -23,6 +23,7 @@
 #include "orchestration/containerizer/secrets.h"
 #include "orchestration/mesos/task_setup.h"
 #include "platform/base/instant.h"
+#include "platform/base/result.h"
 #include "platform/ports/processes.h"
 
 namespace mesos::v1 {
@@ -100,6 +101,11 @@ struct Refusal {
   bool invalid = false;
   std::string message;
   bool is_beyond = false;
+
+  template <typename T>
+  operator Result<T, Refusal>(this Refusal self) {
+    return std::unexpected(std::move(self));
+  }
 };
 
 // A name in a sandbox for something outside of it.

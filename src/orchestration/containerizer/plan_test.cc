@@ -28,12 +28,11 @@ struct World {
     executor.mutable_executor_id()->set_value("t1");
     v1::TaskInfo task;
     EXPECT_TRUE(mesos::from_json(
-                    R"({"name":"t","task_id":{"value":"t1"},"agent_id":{"value":"a1"},
+        R"({"name":"t","task_id":{"value":"t1"},"agent_id":{"value":"a1"},
         "command":{"value":"true"},"resources":[
         {"name":"cpus","type":"SCALAR","scalar":{"value":0.5}},
         {"name":"mem","type":"SCALAR","scalar":{"value":64}}]})",
-                    task)
-                    .ok());
+        task));
     tasks.push_back(task);
   }
 
@@ -50,7 +49,7 @@ struct World {
 TEST(Plan, a_command_task_gets_the_command_executor_in_the_layout_of_mesos) {
   World world;
   const auto made = world.make();
-  ASSERT_TRUE(made.ok());
+  ASSERT_TRUE(made);
   EXPECT_EQ(made->sandbox, "/w/slaves/a1/frameworks/f1/executors/t1/runs/c1");
   EXPECT_EQ(made->process.argv, (std::vector<std::string>{"/bin/synod", "executor"}));
   EXPECT_EQ(made->process.directory, made->sandbox);
@@ -81,7 +80,7 @@ TEST(Plan, programs_of_java_find_their_library_unless_they_bring_an_image) {
   v1::ContainerInfo& container = *world.tasks.front().mutable_container();
   container.set_type(v1::ContainerInfo::DOCKER);
   container.mutable_docker()->set_image("spark");
-  ASSERT_TRUE(world.make().ok()) << world.make().error().message;
+  ASSERT_TRUE(world.make()) << world.make().error().message;
   EXPECT_EQ(world.make()->process.env.count("MESOS_NATIVE_JAVA_LIBRARY"), 0U);
 }
 
@@ -102,7 +101,7 @@ TEST(Plan, a_custom_executor_runs_below_the_shim) {
   variable->set_name("MESOS_SANDBOX");
   variable->set_value("mine");
   const auto made = world.make(RunKind::custom);
-  ASSERT_TRUE(made.ok());
+  ASSERT_TRUE(made);
   EXPECT_EQ(made->process.argv,
             (std::vector<std::string>{"/bin/synod", "shim",
                                       "--state_directory=" + made->sandbox + "/.synod",
@@ -117,7 +116,7 @@ TEST(Plan, limits_count_the_task_and_the_executor) {
   world.options.cgroups = {CgroupVersion::v1, "/cg", "mesos", true, true, true};
   world.options.cgroups_enable_cfs = true;
   const auto made = world.make();
-  ASSERT_TRUE(made.ok());
+  ASSERT_TRUE(made);
   EXPECT_EQ(made->process.cgroups,
             (std::vector<std::string>{"/cg/freezer/mesos/c1", "/cg/cpu/mesos/c1",
                                       "/cg/memory/mesos/c1"}));
@@ -134,7 +133,7 @@ TEST(Plan, limits_count_the_task_and_the_executor) {
 TEST(Plan, limits_of_a_task_count_more_than_its_requests) {
   World world;
   const auto limited = [&world](const std::string& limits) {
-    EXPECT_TRUE(mesos::from_json(R"({"limits":)" + limits + "}", world.tasks[0]).ok());
+    EXPECT_TRUE(mesos::from_json(R"({"limits":)" + limits + "}", world.tasks[0]));
     return world.make()->limits;
   };
   EXPECT_EQ(world.make()->limits.cpus_milli_max, 0);
@@ -164,9 +163,9 @@ TEST(Plan, an_image_completes_the_plan_of_its_task) {
   const char* volumes = R"({"type":"DOCKER","docker":{"image":"a"},"volumes":[
       {"mode":"RO","container_path":"/r","image":{"type":"DOCKER","docker":{"name":"b"}}},
       {"mode":"RW","container_path":"/w","image":{"type":"DOCKER","docker":{"name":"c"}}}]})";
-  EXPECT_TRUE(mesos::from_json(volumes, *world.tasks[0].mutable_container()).ok());
+  EXPECT_TRUE(mesos::from_json(volumes, *world.tasks[0].mutable_container()));
   auto made = world.make();
-  ASSERT_TRUE(made.ok() && made->container);
+  ASSERT_TRUE(made && made->container);
   std::vector<Mount>& mounts = made->container->mounts;
   ASSERT_EQ(mounts.size(), 2U);
   EXPECT_EQ(mounts[0].image->image.name, "docker.io/library/b:latest");
@@ -177,7 +176,7 @@ TEST(Plan, an_image_completes_the_plan_of_its_task) {
   EXPECT_EQ(made->process.env.count("SYNOD_BUNDLE"), 0U);
   const Request request{
       {"a1", "f1", "t1", "c1"}, RunKind::command, world.framework, world.executor, world.tasks};
-  ASSERT_TRUE(add_image(world.options, request, {"abc", "{}", "", ""}, {}, *made).ok());
+  ASSERT_TRUE(add_image(world.options, request, {"abc", "{}", "", ""}, {}, *made));
   EXPECT_EQ(made->process.env.at("SYNOD_BUNDLE"), "/w/provisioner/containers/c1");
   EXPECT_EQ(made->process.env.at("SYNOD_IMAGE_ROOT"), "../../images/abc/rootfs");
   ASSERT_EQ(made->files.back().path, "/w/provisioner/containers/c1/config.json");
@@ -206,14 +205,13 @@ TEST(Plan, with_an_image_the_task_has_a_unified_group_beside_its_executors) {
   world.options.cgroups = {CgroupVersion::v2, "/cg", "mesos", true, true, false};
   EXPECT_TRUE(mesos::from_json(R"({"type":"DOCKER","docker":{"image":"a","parameters":[
       {"key":"add-host","value":"h:host-gateway"},{"key":"dns","value":"10.0.0.1"}]}})",
-                               *world.tasks[0].mutable_container())
-                  .ok());
+                               *world.tasks[0].mutable_container()));
   auto made = world.make();
-  ASSERT_TRUE(made.ok());
+  ASSERT_TRUE(made);
   const Request request{
       {"a1", "f1", "t1", "c1"}, RunKind::command, world.framework, world.executor, world.tasks};
   const HostFiles host{"", "", "1.2.3.4 me", "search here\nnameserver 9.9.9.9\n", "5.10.0-1"};
-  ASSERT_TRUE(add_image(world.options, request, {"abc", "{}", "", ""}, host, *made).ok());
+  ASSERT_TRUE(add_image(world.options, request, {"abc", "{}", "", ""}, host, *made));
   EXPECT_EQ(made->process.cgroups, (std::vector<std::string>{"/cg/mesos/c1/executor"}));
   EXPECT_EQ(made->cgroups.directories,
             (std::vector<std::string>{"/cg/mesos/c1", "/cg/mesos/c1/executor"}));
@@ -235,17 +233,15 @@ TEST(Plan, a_network_of_its_own_is_joined_by_the_executor) {
   world.options.agent_ip = "10.0.0.5";
   EXPECT_TRUE(mesos::from_json(R"({"type":"DOCKER","docker":{"image":"a","network":"BRIDGE",
       "port_mappings":[{"host_port":31000,"container_port":80}]}})",
-                               *world.tasks[0].mutable_container())
-                  .ok());
+                               *world.tasks[0].mutable_container()));
   EXPECT_TRUE(mesos::from_json(R"({"name":"ports","type":"RANGES","ranges":{"range":[
       {"begin":31000,"end":31001}]}})",
-                               *world.tasks[0].add_resources())
-                  .ok());
+                               *world.tasks[0].add_resources()));
   auto made = world.make();
-  ASSERT_TRUE(made.ok()) << made.error().message;
+  ASSERT_TRUE(made) << made.error().message;
   const Request request{
       {"a1", "f1", "t1", "c1"}, RunKind::command, world.framework, world.executor, world.tasks};
-  ASSERT_TRUE(add_image(world.options, request, {"abc", "{}", "", ""}, {}, *made).ok());
+  ASSERT_TRUE(add_image(world.options, request, {"abc", "{}", "", ""}, {}, *made));
   EXPECT_EQ(made->process.env.at("SYNOD_NETWORK"), "bridge");
   EXPECT_EQ(made->process.env.at("SYNOD_PORTS"), "127.0.0.1:31000=80 10.0.0.5:31000=80");
   EXPECT_TRUE(std::any_of(made->files.begin(), made->files.end(), [](const FileWrite& file) {
@@ -257,7 +253,7 @@ TEST(Network, its_addresses_lie_where_the_operator_says) {
   EXPECT_EQ(*network_prefix("10.87.0.0/16"), "10.87");
   for (const char* wrong : {"", "10.87.0.0/24", "10.0.0/16", "10.300.0.0/16", "10.$(x).0.0/16",
                             "010.87.0.0/16", "1.2.3.0.0/16"}) {
-    EXPECT_FALSE(network_prefix(wrong).ok()) << wrong;
+    EXPECT_FALSE(network_prefix(wrong)) << wrong;
   }
 }
 
@@ -280,10 +276,10 @@ class PlanRefuses : public testing::TestWithParam<Refused> {};
 TEST_P(PlanRefuses, with_a_reason) {
   World world;
   v1::TaskInfo extra;
-  EXPECT_TRUE(mesos::from_json(GetParam().json, extra).ok());
+  EXPECT_TRUE(mesos::from_json(GetParam().json, extra));
   world.tasks[0].MergeFrom(extra);
   const auto made = world.make();
-  ASSERT_FALSE(made.ok());
+  ASSERT_FALSE(made);
   EXPECT_EQ(made.error().invalid, GetParam().invalid);
   EXPECT_NE(made.error().message.find(GetParam().message_part), std::string::npos)
       << made.error().message;
@@ -292,12 +288,10 @@ TEST_P(PlanRefuses, with_a_reason) {
 TEST(Plan, checks_reach_the_executor_as_they_are) {
   World world;
   EXPECT_TRUE(mesos::from_json(R"({"type":"HTTP","http":{"port":80,"path":"/x"}})",
-                               *world.tasks[0].mutable_health_check())
-                  .ok());
+                               *world.tasks[0].mutable_health_check()));
   EXPECT_TRUE(mesos::from_json(R"({"type":"COMMAND","command":{"command":{"value":"true"}}})",
-                               *world.tasks[0].mutable_check())
-                  .ok());
-  EXPECT_TRUE(world.make().ok());
+                               *world.tasks[0].mutable_check()));
+  EXPECT_TRUE(world.make());
 }
 
 #define REQUIRED R"("name":"t","task_id":{"value":"t1"},"agent_id":{"value":"a1"})"
@@ -359,11 +353,10 @@ TEST(Plan, secrets_are_wishes_and_no_values) {
         {"name":"PW","type":"SECRET","secret":{"type":"REFERENCE","reference":{"name":"shop/key"}}}]}},
       "container":{"type":"MESOS","volumes":[{"container_path":"conf/pw","mode":"RO","source":
         {"type":"SECRET","secret":{"type":"REFERENCE","reference":{"name":"shop/key"}}}}]}})",
-                               task)
-                  .ok());
+                               task));
   world.framework.set_user("ann");
   const auto made = world.make();
-  ASSERT_TRUE(made.ok()) << made.error().message;
+  ASSERT_TRUE(made) << made.error().message;
   const SecretWishes& secrets = made->secrets;
   EXPECT_EQ(secrets.owner, "ann");
   EXPECT_EQ(secrets.task, "t1");
@@ -383,7 +376,7 @@ TEST(Plan, secrets_are_wishes_and_no_values) {
   EXPECT_NE(unsupported(task), std::nullopt) << "there is no value";
   secret.mutable_value()->set_data("told");
   const auto told = world.make();
-  ASSERT_TRUE(told.ok()) << told.error().message;
+  ASSERT_TRUE(told) << told.error().message;
   EXPECT_EQ(told->secrets.wishes[1].value, "told");
   EXPECT_EQ(told->secrets.wishes[1].source, "");
 }
@@ -395,18 +388,16 @@ TEST(Plan, tasks_of_a_group_share_the_network_of_their_executor) {
       "resources":[{"name":"ports","type":"RANGES","ranges":{"range":[{"begin":81,"end":81}]}}],
       "container":{"type":"MESOS","network_infos":[{"name":"mesos-bridge","port_mappings":[
         {"host_port":80,"container_port":8080},{"host_port":81,"container_port":8081}]}]}})",
-                               executor)
-                  .ok());
+                               executor));
   v1::TaskInfo& task = world.tasks.front();
   ASSERT_TRUE(mesos::from_json(R"({"name":"t","task_id":{"value":"t1"},"agent_id":{"value":"a1"},
       "command":{"value":"x"},"resources":[
         {"name":"ports","type":"RANGES","ranges":{"range":[{"begin":80,"end":80}]}}]})",
-                               task)
-                  .ok());
+                               task));
   const SandboxKey key{"a1", "f1", "e", "c1", "c0"};
   const auto made =
       plan(world.options, {key, RunKind::command, world.framework, executor, world.tasks});
-  ASSERT_TRUE(made.ok()) << made.error().message;
+  ASSERT_TRUE(made) << made.error().message;
   ASSERT_TRUE(made->network.has_value());
   const auto& env = made->process.env;
   EXPECT_EQ(env.at("SYNOD_NETWORK_FILE"), made->network->file);
@@ -417,7 +408,7 @@ TEST(Plan, tasks_of_a_group_share_the_network_of_their_executor) {
   task.mutable_container()->add_network_infos();
   const auto alone =
       plan(world.options, {key, RunKind::command, world.framework, executor, world.tasks});
-  ASSERT_TRUE(alone.ok()) << alone.error().message;
+  ASSERT_TRUE(alone) << alone.error().message;
   EXPECT_TRUE(alone->network.has_value()) << "an empty entry does not lead to the machine's";
 }
 
@@ -437,7 +428,7 @@ TEST(Plan, tasks_of_a_group_share_none_of_the_agents_own_names) {
                                 world.framework,
                                 world.executor,
                                 world.tasks})
-        .ok();
+        .has_value();
   };
   EXPECT_TRUE(is_planned("a/b"));
   for (const char* path : {".synod", "./.synod/network", "containers/c2", "a/../..", "/a"}) {
@@ -459,7 +450,7 @@ TEST(Plan, an_agent_that_does_not_switch_users_runs_no_team_as_root) {
                                          world.executor,
                                          world.tasks,
                                          R"({"place":"/shop","user":"70000"})"});
-  ASSERT_FALSE(made.ok());
+  ASSERT_FALSE(made);
   EXPECT_NE(made.error().message.find("--switch_user=false"), std::string::npos);
 }
 
@@ -491,7 +482,7 @@ TEST(Plan, a_refusal_blames_the_user_of_the_framework_before_it_advises_root) {
                                                 world.executor,
                                                 world.tasks,
                                                 access::to_text(walls)});
-  ASSERT_FALSE(made.ok());
+  ASSERT_FALSE(made);
   EXPECT_TRUE(
       made.error().message.starts_with("the framework names the user root: name none, or 70000"))
       << made.error().message;

@@ -24,7 +24,7 @@ std::string value_of(const v1::Labels& labels, const char* name) {
 std::optional<StreamRotation> usual(const RotationOptions& options, const StreamRotation& stream,
                                     const std::string& label) {
   const auto kept = translate::kept_output_from(label);
-  if (!kept.ok() || (label == translate::output_as_usual && options.enabled)) {
+  if (!kept || (label == translate::output_as_usual && options.enabled)) {
     return options.enabled ? std::optional(stream) : std::nullopt;
   }
   if (kept->file_size_max == 0) {
@@ -49,7 +49,7 @@ std::map<std::string, std::string> rotation_environment(const RotationOptions& o
       }
       if (variable.name() == options.variable_prefix + "MAX_" + stream + "_SIZE") {
         const auto size = translate::size_from_text(variable.value());
-        rotation->size_max = size.ok() ? *size : rotation->size_max;
+        rotation->size_max = size ? *size : rotation->size_max;
       } else if (variable.name() == options.variable_prefix + "LOGROTATE_" + stream + "_OPTIONS") {
         rotation->options = variable.value();
       }

@@ -120,7 +120,7 @@ Result<ports::ProcessSpec> plan_session(const Options& options, const Request& t
   Options as_started = options;
   as_started.hardening = false;  // it runs already, perhaps since before that was turned on
   auto of_task = plan(as_started, task);
-  if (!of_task.ok()) {
+  if (!of_task) {
     return Error{ErrorCode::unsupported, of_task.error().message};
   }
   ports::ProcessSpec spec;

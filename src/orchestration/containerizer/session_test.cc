@@ -49,7 +49,7 @@ struct Beside {
 TEST(PlanSession, a_plain_task_is_joined_where_it_is) {
   Beside beside;
   const auto spec = beside.make();
-  ASSERT_TRUE(spec.ok());
+  ASSERT_TRUE(spec);
   EXPECT_EQ(spec->argv, (std::vector<std::string>{"ls", "-l"}));
   EXPECT_EQ(spec->directory, "/w/slaves/a1/frameworks/f1/executors/t1/runs/c1");
   EXPECT_EQ(spec->cgroups, std::vector<std::string>{"/cg/mesos/c1"});
@@ -77,7 +77,7 @@ TEST(PlanSession, a_container_is_entered_by_its_runtime) {
   beside.tasks[0].mutable_container()->set_type(v1::ContainerInfo::DOCKER);
   beside.tasks[0].mutable_container()->mutable_docker()->set_image("alpine");
   const auto spec = beside.make();
-  ASSERT_TRUE(spec.ok());
+  ASSERT_TRUE(spec);
   EXPECT_EQ(spec->argv, (std::vector<std::string>{
                             "runc", "--root=/w/provisioner/containers/c1/state", "exec", "--tty",
                             "--env=SYNOD_SESSION=c1.s", "--env=SYNOD_SESSION_AGENT=a1",

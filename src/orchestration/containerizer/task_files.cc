@@ -78,7 +78,7 @@ Result<std::vector<RenderedFile>> render_files(const Options& options, const Req
   std::size_t size = 0;
   for (const mesos::TaskFile& file : plan.setup.files) {
     auto rendered = render_file(file, values);
-    if (!rendered.ok()) {
+    if (!rendered) {
       return with_context("the file " + file.path, rendered.error());
     }
     size += rendered->content.size();
@@ -178,7 +178,7 @@ Status own_container_files(const ImageFiles& image, const User& user, Container&
     std::string& name = mount.file->owner;
     const auto owner =
         name.empty() ? Result<User>(user) : find_user(name, image.passwd, image.group);
-    if (!owner.ok()) {
+    if (!owner) {
       return with_context("the owner of the file " + mount.target, owner.error());
     }
     name = owner_on_host(container, *owner);

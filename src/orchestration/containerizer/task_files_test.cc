@@ -22,8 +22,7 @@ struct TaskWithSetup {
     EXPECT_TRUE(mesos::from_json(R"({"name":"t","task_id":{"value":"t"},"agent_id":{"value":"a"},
         "command":{"value":"true"},"container":)" +
                                      container + "}",
-                                 tasks[0])
-                    .ok());
+                                 tasks[0]));
     mesos::attach_setup(setup, tasks[0].mutable_command());
     EXPECT_EQ(mesos::setup_of(tasks[0].command()).value_or(setup), setup);
     const ::mesos::v1::FrameworkInfo framework;
@@ -31,7 +30,7 @@ struct TaskWithSetup {
     const Request request{
         {"a", "f", "t", "c"}, RunKind::command, framework, executor, tasks, walls};
     auto made = plan(options, request);
-    if (!made.ok()) {
+    if (!made) {
       return Error{ErrorCode::refused, made.error().message};
     }
     made->memory = "/run/c";
@@ -45,7 +44,7 @@ struct TaskWithSetup {
   }
   std::string refusal() const {
     const auto made = make();
-    return made.ok() ? "" : made.error().message;
+    return made ? "" : made.error().message;
   }
 
   std::string container = R"({"type":"DOCKER","docker":{"image":"a"}})";
@@ -147,7 +146,7 @@ TEST(ImageHealthCheck, has_dockers_defaults_and_the_apps_overrides) {
   EXPECT_EQ(own.consecutive_failures(), UINT32_MAX);
   EXPECT_FALSE(
       image_health_check(*json::parse(R"({"Healthcheck":{"Test":["NONE"]}})"), {})->has_type());
-  EXPECT_FALSE(image_health_check(*json::parse(R"({"Healthcheck":{"Test":["CMD"]}})"), {}).ok());
+  EXPECT_FALSE(image_health_check(*json::parse(R"({"Healthcheck":{"Test":["CMD"]}})"), {}));
 }
 
 }  // namespace

@@ -25,11 +25,11 @@ TEST(ContentObject, an_index_has_one_spelling) {
 
 TEST(ContentObject, sizes_and_names_are_bounded) {
   const std::string digest(64, 'a');
-  EXPECT_TRUE(parse_index(to_text(Index(8192, {digest, chunk_size_max}))).ok());
+  EXPECT_TRUE(parse_index(to_text(Index(8192, {digest, chunk_size_max}))));
   for (const Index& bad :
        {Index(8193, {digest, chunk_size_max}), Index(), Index(2, {digest, 1}),
         Index(1, {digest, chunk_size_max + 1}), Index(1, {"../" + digest.substr(3), 1})}) {
-    EXPECT_FALSE(parse_index(to_text(bad)).ok());
+    EXPECT_FALSE(parse_index(to_text(bad)));
   }
   for (const char* bad : {"", "..", "a/b", "-a"}) {
     EXPECT_FALSE(parse_reference(Reference{bad, digest}.text())) << bad;

@@ -50,7 +50,7 @@ ports::HostPort AgentLink::endpoint() const {
   std::string text = options_.agent_endpoint;
   if (!options_.endpoint_file.empty()) {
     if (auto bytes = ports::read_file(disk_, options_.endpoint_file, endpoint_size_max);
-        bytes.ok() && !bytes->empty()) {
+        bytes && !bytes->empty()) {
       text = text::trim(*bytes);
     }
   }
@@ -77,7 +77,7 @@ void AgentLink::connect() {
 
 void AgentLink::handle(ByteView record) {
   v1::executor::Event event;
-  if (const Status decoded = mesos::decode_protobuf(record, event); !decoded.ok()) {
+  if (const Status decoded = mesos::decode_protobuf(record, event); !decoded) {
     lost(decoded.error().message);
     return;
   }

@@ -36,7 +36,7 @@ class AgentLinkTest : public testing::Test {
           [this](const http::Request& request, http::Responder responder) {
             take(request, std::move(responder));
           });
-      ASSERT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(server->listen({"127.0.0.1", 0}));
       AgentLinkOptions options;
       options.framework_id = "f1";
       options.executor_id = "e1";
@@ -60,7 +60,7 @@ class AgentLinkTest : public testing::Test {
 
   void take(const http::Request& request, http::Responder responder) {
     Call call;
-    ASSERT_TRUE(mesos::decode_protobuf(request.body, call).ok());
+    ASSERT_TRUE(mesos::decode_protobuf(request.body, call));
     if (call.type() == Call::SUBSCRIBE) {
       subscribe = call;
       waiting = std::make_unique<http::Responder>(std::move(responder));

@@ -20,7 +20,7 @@ std::string first_target(::mesos::v1::HealthCheck check) {
           asked.push_back(request.target);
           responder.respond(http::Response());
         });
-    ASSERT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+    ASSERT_TRUE(server->listen({"127.0.0.1", 0}));
     check.set_delay_seconds(0);
     check.mutable_http()->set_port(server->address().port);
     ::mesos::v1::TaskInfo task;

@@ -30,7 +30,7 @@ class Forwarder::Connection {
     client_.stream = std::move(client);
     dial_ = owner.network_.dial(
         owner.lane_, to, {}, scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> stream) {
-          if (!stream.ok()) {
+          if (!stream) {
             client_.stream.reset();  // as if nobody listened
             return over_();
           }

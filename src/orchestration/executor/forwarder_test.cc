@@ -29,7 +29,7 @@ class ForwarderTest : public testing::Test {
                                           server.stream->attach(real.lane(), server);
                                         });
       listener = std::move(listening).value();
-      EXPECT_TRUE(forwarder->forward({"127.0.0.1", 0}, listener->address()).ok());
+      EXPECT_TRUE(forwarder->forward({"127.0.0.1", 0}, listener->address()));
     });
   }
 
@@ -49,7 +49,7 @@ class ForwarderTest : public testing::Test {
     real.on_lane([this] {
       dial = network().dial(real.lane(), forwarder->listening().front(), {},
                             [this](Result<std::unique_ptr<ports::Stream>> stream) {
-                              ASSERT_TRUE(stream.ok());
+                              ASSERT_TRUE(stream);
                               client.stream = std::move(stream).value();
                               client.stream->attach(real.lane(), client);
                             });
@@ -115,9 +115,7 @@ TEST_F(ForwarderTest, where_nobody_listens_the_client_hears_so) {
 }
 
 TEST_F(ForwarderTest, a_port_that_is_taken_is_an_error) {
-  real.on_lane([this] {
-    EXPECT_FALSE(forwarder->forward(listener->address(), {"127.0.0.1", 1}).ok());
-  });
+  real.on_lane([this] { EXPECT_FALSE(forwarder->forward(listener->address(), {"127.0.0.1", 1})); });
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ std::string error_in(const std::string& log) {
   for (std::size_t begin = 0; begin < log.size();) {
     const std::size_t end = std::min(log.find('\n', begin), log.size());
     const auto line = json::parse(std::string_view(log).substr(begin, end - begin));
-    if (line.ok() && (*line)["level"].as_string() == "error") {
+    if (line && (*line)["level"].as_string() == "error") {
       error = (*line)["msg"].as_string();
     }
     begin = end + 1;
@@ -66,7 +66,7 @@ void ImageCommand::start() {
                                  "--bundle=.", "--pid-file=pid"});
   if (output_.wants_terminal()) {
     auto socket = options_.listen_for_terminal(options_.bundle, terminal_socket);
-    if (!socket.ok()) {
+    if (!socket) {
       lane_.after(Duration(), scope_.wrap([this, why = socket.error().message] { fail(why); }));
       return;
     }
@@ -81,7 +81,7 @@ void ImageCommand::start() {
 void ImageCommand::start_again(const std::string& address) {
   environment_["SYNOD_FORMER_ADDRESS"] = address;
   for (const char* name : {"pid", "address", "runtime.log", terminal_socket}) {
-    static_cast<void>(disk_.remove(options_.bundle + "/" + name).ok());
+    static_cast<void>(disk_.remove(options_.bundle + "/" + name).has_value());
   }
   run({options_.runtime, "--root=state", "delete", "--force", options_.container},
       Output::descriptors(), [this] { start(); });
@@ -96,7 +96,7 @@ void ImageCommand::open_host() {
   spec.argv = {"/bin/sh", "open_host"};
   spec.env = environment_;
   spec.directory = options_.bundle;
-  if (const auto child = processes_.spawn(lane_, spec); child.ok()) {
+  if (const auto child = processes_.spawn(lane_, spec); child) {
     opening_watch_ = processes_.watch(lane_, (*child)->id(), [](const ports::ExitStatus&) {});
   }
 }
@@ -110,7 +110,7 @@ void ImageCommand::run(std::vector<std::string> argv, std::vector<ports::Descrip
   spec.directory = options_.bundle;
   spec.descriptors = std::move(descriptors);
   auto child = processes_.spawn(lane_, spec);
-  if (!child.ok()) {
+  if (!child) {
     lane_.after(Duration(), scope_.wrap([this, why = child.error().message] { fail(why); }));
     return;
   }
@@ -125,12 +125,12 @@ void ImageCommand::run(std::vector<std::string> argv, std::vector<ports::Descrip
 
 void ImageCommand::created() {
   const auto process = process_in(disk_, processes_, options_.bundle + "/pid");
-  if (!process.ok()) {
+  if (!process) {
     return fail("the runtime left no process");
   }
   if (terminal_ != nullptr) {
     auto terminal = terminal_->receive();
-    if (!terminal.ok()) {
+    if (!terminal) {
       return fail(terminal.error().message);
     }
     output_.take_terminal(std::move(*terminal));
@@ -151,11 +151,11 @@ void ImageCommand::created() {
 
 void ImageCommand::connected(ports::ProcessId process) {
   auto address = ports::read_file(disk_, options_.bundle + "/address", 64);
-  if (!address.ok()) {
+  if (!address) {
     return fail(address.error().message);
   }
   address->erase(std::min(address->find('\n'), address->size()));
-  if (const Status opened = handler_.connected(*address); !opened.ok()) {
+  if (const Status opened = handler_.connected(*address); !opened) {
     return fail(opened.error().message);
   }
   ready(process);
@@ -172,7 +172,7 @@ void ImageCommand::ready(ports::ProcessId process) {
 void ImageCommand::hold(Instant until) {
   constexpr Duration patience = Duration::seconds(10);
   const std::string pid_path = options_.bundle + "/main.pid";
-  if (process_in(disk_, processes_, pid_path).ok()) {
+  if (process_in(disk_, processes_, pid_path)) {
     until = lane_.now() + patience;
   } else if (disk_.exists(pid_path).value_or(false)) {
     until = std::min(until, lane_.now() + patience);  // it may have run between two looks
@@ -207,9 +207,9 @@ void ImageCommand::start_it(ports::ProcessId process) {
 
 void ImageCommand::fail(const std::string& otherwise) {
   const auto log = ports::read_file(disk_, options_.bundle + "/runtime.log", 1 << 20);
-  std::string error = log.ok() ? error_in(*log) : "";
+  std::string error = log ? error_in(*log) : "";
   if (const auto words = ports::read_file(disk_, options_.bundle + "/connect.log", 1 << 16);
-      error.empty() && words.ok() && !words->empty()) {
+      error.empty() && words && !words->empty()) {
     error = "its network: " + words->substr(0, words->find_last_not_of('\n') + 1);
   }
   handler_.failed(error.empty() ? otherwise : error);

@@ -28,7 +28,7 @@ void end_exec(ports::Lane& lane, ports::Disk& disk, ports::Processes& processes,
     (void)disk.remove(pid_path);
     return;
   }
-  if (const auto program = process_in(disk, processes, pid_path); program.ok()) {
+  if (const auto program = process_in(disk, processes, pid_path); program) {
     (void)processes.signal_group(*program, ports::signal_kill);
   }
   lane.after(end_interval, [&lane, &disk, &processes, runtime, pid_path] {

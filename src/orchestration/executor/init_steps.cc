@@ -28,7 +28,7 @@ void InitSteps::run_next() {
   lane_.log().info("executor", "{} starts", step.label);
   step.process.descriptors = Output::descriptors();
   auto child = processes_.spawn(lane_, step.process);
-  if (!child.ok()) {
+  if (!child) {
     return done_(step.label + " failed to start: " + child.error().message, {});
   }
   child_ = std::move(*child);

@@ -27,7 +27,7 @@ Status MappedPorts::listen(const ports::MappedPort& port, const std::string& con
   };
   const Status listening = at(port.at.host);
   // The machine may have no IPv6, or another program the port for IPv6 alone.
-  return !listening.ok() && port.at.host == "::" ? at("0.0.0.0") : listening;
+  return !listening && port.at.host == "::" ? at("0.0.0.0") : listening;
 }
 
 // The resolvers of tasks have port 53 at addresses of their own, so nobody can have it at all.
@@ -35,7 +35,7 @@ Result<std::vector<ports::MappedPort>> MappedPorts::listen_where_free(
     const ports::MappedPort& port, const std::string& container) {
   constexpr std::uint16_t dns_port = 53;
   const Status listening = listen(port, container);
-  if (listening.ok()) {
+  if (listening) {
     return std::vector{port};
   }
   if (port.at.port != dns_port || (port.at.host != "::" && port.at.host != "0.0.0.0")) {
@@ -48,7 +48,7 @@ Result<std::vector<ports::MappedPort>> MappedPorts::listen_where_free(
   for (const ports::Address& own : network_.local_addresses()) {
     ports::MappedPort one = port;
     one.at.host = own.host;
-    if (listen(one, container).ok()) {
+    if (listen(one, container)) {
       open.push_back(std::move(one));
     }
   }
@@ -69,7 +69,7 @@ Status MappedPorts::open(const std::vector<ports::MappedPort>& all, const std::s
   if (by_rules.empty() || !redirect_) {
     return {};
   }
-  if (auto made = redirect_(by_rules, container); made.ok()) {
+  if (auto made = redirect_(by_rules, container); made) {
     redirects_.push_back(std::move(*made));
   } else {
     warn_("synod: warning: mapped ports are relayed, which hides the clients' addresses: " +
@@ -79,7 +79,7 @@ Status MappedPorts::open(const std::vector<ports::MappedPort>& all, const std::s
 }
 
 void MappedPorts::open_when_free(const ports::MappedPort& port, const std::string& container) {
-  if (!open({port}, container).ok()) {
+  if (!open({port}, container)) {
     lane_.after(shared_port_interval,
                 scope_.wrap([this, port, container] { open_when_free(port, container); }));
   }

@@ -70,14 +70,14 @@ std::vector<std::string> last_words(ports::Disk& disk, const std::string& sandbo
   constexpr std::uint64_t tail_size = 4096;
   for (const char* name : {"stderr", "stdout"}) {
     const auto file = disk.open_beneath(sandbox, name);
-    const auto size = file.ok() ? (*file)->size() : Result<std::uint64_t>(file.error());
-    auto tail = size.ok() ? (*file)->read_at(*size - std::min(*size, tail_size), tail_size)
-                          : Result<Bytes>(size.error());
-    if (tail.ok() && tail->starts_with(own)) {
+    const auto size = file ? (*file)->size() : Result<std::uint64_t>(file.error());
+    auto tail = size ? (*file)->read_at(*size - std::min(*size, tail_size), tail_size)
+                     : Result<Bytes>(size.error());
+    if (tail && tail->starts_with(own)) {
       tail->erase(0, own.size());
     }
     std::vector<std::string> lines =
-        tail.ok() ? mesos::last_lines_in(*tail) : std::vector<std::string>();
+        tail ? mesos::last_lines_in(*tail) : std::vector<std::string>();
     if (!lines.empty()) {
       return lines;
     }
@@ -174,7 +174,7 @@ void Node::launch(const v1::TaskInfo& task) {
   if (!options_.image.bundle.empty()) {
     return launch_in_image();
   }
-  if (const Status joined = join_network(); !joined.ok()) {
+  if (const Status joined = join_network(); !joined) {
     return end(v1::TASK_FAILED, "Failed to start the command: " + joined.error().message,
                ports::ExitStatus{});
   }
@@ -208,7 +208,7 @@ std::vector<InitSteps::Step> Node::init_steps() {
       const auto container = in_image_ == nullptr
                                  ? Result<ports::ProcessId>(ports::ProcessId())
                                  : process_in(disk_, processes_, options_.image.bundle + "/pid");
-      if (container.ok()) {  // else the step fails too
+      if (container) {  // else the step fails too
         guard_restore_step(step, container->pid, &steps);
       }
     }
@@ -251,7 +251,7 @@ void Node::run_command() {
   ports::ProcessSpec spec = command_spec(options_, *task_, task_->command());
   output_.connect(spec);
   auto child = processes_.spawn(lane_, spec);
-  if (!child.ok()) {
+  if (!child) {
     end(v1::TASK_FAILED, "Failed to start the command: " + child.error().message,
         ports::ExitStatus{});
     return;
@@ -312,7 +312,7 @@ Status Node::on_connected(const std::string& address) {
     return address == address_ ? Status() : Error{ErrorCode::busy, "its address is taken"};
   }
   address_ = address;
-  if (const Status opened = mapped_ports_.open(options_.ports, address); !opened.ok()) {
+  if (const Status opened = mapped_ports_.open(options_.ports, address); !opened) {
     for (const ports::MappedPort& port : options_.ports) {
       if (std::string why = options_.server_in_the_way ? options_.server_in_the_way(port) : "";
           !why.empty()) {
@@ -395,7 +395,7 @@ void Node::kill(Duration grace) {
 // Before a planned stop, a primary may use half of its grace period to hand over.
 void Node::hand_over_and_stop(Duration grace) {
   const auto stop = [this] {
-    if (const Status sent = signal(ports::signal_terminate); !sent.ok()) {
+    if (const Status sent = signal(ports::signal_terminate); !sent) {
       lane_.log().info("executor", "SIGTERM: {}", to_string(sent.error()));
     }
   };
@@ -421,7 +421,7 @@ void Node::hand_over_and_stop(Duration grace) {
 
 void Node::kill_now() {
   if (phase_ == Phase::running) {
-    if (const Status sent = signal(ports::signal_kill); !sent.ok()) {
+    if (const Status sent = signal(ports::signal_kill); !sent) {
       lane_.log().info("executor", "SIGKILL: {}", to_string(sent.error()));
     }
   }
@@ -476,7 +476,7 @@ bool Node::kill_leftovers() {
   // A daemon may have left its process group and overwritten its environment.
   for (const std::int64_t pid :
        options_.cgroup_members ? options_.cgroup_members() : std::vector<std::int64_t>()) {
-    if (const auto id = processes_.find(pid); id.ok() && processes_.alive(*id)) {
+    if (const auto id = processes_.find(pid); id && processes_.alive(*id)) {
       has_any = true;
       static_cast<void>(processes_.signal(*id, ports::signal_kill));
     }
@@ -527,7 +527,7 @@ void Node::end(v1::TaskState state, const std::string& message, const ports::Exi
   lane_.log().info("executor", "{}", message);
   // X1. If the disk refuses, telling is all that is left.
   if (const Status written = write_end_record(disk_, options_.state_directory, status, &last);
-      !written.ok()) {
+      !written) {
     lane_.log().error("executor", "cannot write the exit status to disk: {}",
                       to_string(written.error()));
   }

@@ -97,7 +97,7 @@ Output::~Output() {
 
 void Output::open() {
   for (Target& target : targets_) {
-    if (const Status opened = target.file.open(); !opened.ok()) {
+    if (const Status opened = target.file.open(); !opened) {
       lane_.log().error("output", "{}", to_string(opened.error()));
     }
   }
@@ -168,11 +168,11 @@ void Output::move(std::size_t which) {
   const auto kind = ports::Descriptor::Kind::inherit;  // our log
   spec.descriptors = {{1, kind, ""}, {2, kind, ""}};
   target.file.before_program();
-  auto child = written.ok() && (*written)->write_at(0, text).ok()
+  auto child = written && (*written)->write_at(0, text)
                    ? processes_.spawn(lane_, spec)
                    : Result<std::unique_ptr<ports::Child>>(
                          Error{ErrorCode::io, "its configuration cannot be written"});
-  if (!child.ok()) {
+  if (!child) {
     lane_.log().warning("output", "{} is not rotated: {}", target.file.path(),
                         child.error().message);
     return go_on(which);

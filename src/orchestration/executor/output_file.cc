@@ -46,11 +46,11 @@ OutputFile::OutputFile(ports::Disk& disk, Log& log, std::string sandbox, std::st
 
 Status OutputFile::open() {
   auto made = disk_.create_for(path(), owner_);
-  if (!made.ok() && made.error().code == ErrorCode::already_exists) {
+  if (!made && made.error().code == ErrorCode::already_exists) {
     SYNOD_TRY(disk_.remove(path()));  // something that was fetched
     made = disk_.create_for(path(), owner_);
   }
-  if (!made.ok()) {
+  if (!made) {
     return made.error();
   }
   file_ = std::move(*made);
@@ -92,7 +92,7 @@ std::size_t OutputFile::piece_of(ByteView bytes) const {
 void OutputFile::append(ByteView bytes) {
   const Status written = file_ == nullptr ? Status(Error{ErrorCode::not_found, "it was not made"})
                                           : file_->write_at(size_, bytes);
-  if (!written.ok()) {
+  if (!written) {
     if (lost_ == 0) {
       log_.error("output", "{} cannot be written; output is being lost: {}", path(),
                  to_string(written.error()));
@@ -120,20 +120,20 @@ void OutputFile::rotate() {
   const std::string fresh = sandbox_ + "/" + mark(next);
   ignore(disk_.remove(fresh));
   auto made = disk_.create_for(fresh, owner_);
-  if (!made.ok()) {
+  if (!made) {
     log_.error("output", "{} keeps growing: {}", path(), to_string(made.error()));
     full_at_ = size_ + rotation_.size_max;
     return;
   }
   if (parts_.empty()) {
     const std::string first = mark(begin_);
-    const bool linked = disk_.link(path(), sandbox_ + "/" + first).ok();
+    const bool linked = disk_.link(path(), sandbox_ + "/" + first).has_value();
     parts_.push_back({begin_, linked ? first : name_ + ".1"});
   }
   parts_.push_back({next, mark(next)});
   write_index();
   move_aside();
-  if (!disk_.link(fresh, path()).ok()) {
+  if (!disk_.link(fresh, path())) {
     ignore(disk_.rename(fresh, path()));
     parts_.back().name = name_;
     write_index();
@@ -176,8 +176,8 @@ void OutputFile::write_index() {
   const std::string fresh = index + ".new";
   ignore(disk_.remove(fresh));
   const auto made = disk_.create_for(fresh, owner_);
-  const Status written = made.ok() ? (*made)->write_at(0, text) : Status(made.error());
-  if (!written.ok() || !disk_.rename(fresh, index).ok()) {
+  const Status written = made ? (*made)->write_at(0, text) : Status(made.error());
+  if (!written || !disk_.rename(fresh, index)) {
     log_.warning("output", "readers that follow {} will miss some output", path());
   }
 }
@@ -197,7 +197,7 @@ void OutputFile::after_program() {
   parts_ = {{begin_, name_ + ".1"}, {next, name_}};
   write_index();
   auto made = disk_.create_for(path(), owner_);
-  if (!made.ok()) {
+  if (!made) {
     log_.error("output", "{} cannot be recreated: {}", path(), to_string(made.error()));
     full_at_ = size_ + rotation_.size_max;
     return;

@@ -36,7 +36,7 @@ class OutputPipes : public testing::Test {
       spec.new_session = true;
       spec.descriptors = Output::descriptors();
       auto made = processes.spawn(real.lane(), spec);
-      ASSERT_TRUE(made.ok()) << made.error().message;
+      ASSERT_TRUE(made) << made.error().message;
       child = std::move(*made);
       output->take(*child);
       watch = processes.watch(real.lane(), child->id(), [this](const ports::ExitStatus& status) {
@@ -79,8 +79,8 @@ TEST_F(OutputPipes, what_a_task_leaves_running_does_not_hold_its_end) {
   real.on_lane([&] {
     ports::Processes& processes = real.machine().processes();
     const auto id = processes.find(pid);
-    ASSERT_TRUE(id.ok());
-    EXPECT_TRUE(processes.signal(*id, ports::signal_kill).ok());
+    ASSERT_TRUE(id);
+    EXPECT_TRUE(processes.signal(*id, ports::signal_kill));
   });
 }
 

@@ -28,11 +28,11 @@ void OutputTimes::write(const std::string& line) {
   if (last_ >= written_.size()) {
     if_there(disk_.remove(sandbox_ + times_name));  // something that was fetched
     auto made = disk_.create_for(sandbox_ + times_name, owner_);
-    file_ = made.ok() ? std::move(*made) : nullptr;
+    file_ = made ? std::move(*made) : nullptr;
   } else if (size_ + line.size() > size_max) {
     forget_the_older_half();
   }
-  if (file_ != nullptr && file_->write_at(size_, line).ok()) {
+  if (file_ != nullptr && file_->write_at(size_, line)) {
     size_ += line.size();
   }
 }
@@ -44,11 +44,11 @@ void OutputTimes::forget_the_older_half() {
   auto made = disk_.create_for(fresh, owner_);
   file_.reset();
   size_ = 0;
-  if (!half.ok() || !made.ok()) {
+  if (!half || !made) {
     return;
   }
   const Bytes kept = half->substr(std::min(half->find('\n'), half->size() - 1) + 1);
-  if ((*made)->write_at(0, kept).ok() && disk_.rename(fresh, sandbox_ + times_name).ok()) {
+  if ((*made)->write_at(0, kept) && disk_.rename(fresh, sandbox_ + times_name)) {
     file_ = std::move(*made);
     size_ = kept.size();
   }

@@ -31,8 +31,8 @@ class TcpProbe final : public Probe {
       : dial_(network.dial(lane, to, ports::DialOptions{Duration::seconds(3600)},
                            scope_.wrap([answered = std::move(answered)](
                                            const Result<std::unique_ptr<ports::Stream>>& stream) {
-                             answered(stream.ok() ? Answer{true, 1, "connected"}
-                                                  : Answer{false, 0, to_string(stream.error())});
+                             answered(stream ? Answer{true, 1, "connected"}
+                                             : Answer{false, 0, to_string(stream.error())});
                            }))) {}
 
  private:
@@ -46,7 +46,7 @@ class CommandProbe final : public Probe {
                EndCommand end, Answered answered)
       : processes_(processes), end_(std::move(end)) {
     auto child = processes_.spawn(lane, spec);
-    if (!child.ok()) {
+    if (!child) {
       lane.after(Duration(),
                  scope_.wrap([answered = std::move(answered), why = child.error().message] {
                    answered(Answer{false, std::nullopt, why});

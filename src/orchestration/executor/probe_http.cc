@@ -57,9 +57,9 @@ class HttpProbe final : public Probe {
     consumer.on_head = [this](const http::Response& head) { on_head(head); };
     consumer.on_body = [](ByteView) {};
     consumer.on_end = [this](const Status& end) {
-      answer(end.ok() ? Answer{status_ >= 200 && status_ < 400, status_,
-                               "HTTP status " + std::to_string(status_)}
-                      : Answer{false, std::nullopt, to_string(end.error())});
+      answer(end ? Answer{status_ >= 200 && status_ < 400, status_,
+                          "HTTP status " + std::to_string(status_)}
+                 : Answer{false, std::nullopt, to_string(end.error())});
     };
     http::CallOptions patience;
     patience.timeout = for_ever;
@@ -73,7 +73,7 @@ class HttpProbe final : public Probe {
       return;
     }
     const auto next = next_url(at_, *location);
-    if (!next.ok() || !is_the_task(next->endpoint.host)) {
+    if (!next || !is_the_task(next->endpoint.host)) {
       return;  // no other host is asked: this answer is the task's
     }
     if (++redirects_ > redirects_max) {

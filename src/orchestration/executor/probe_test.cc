@@ -40,7 +40,7 @@ class ProbeTest : public testing::Test {
             }
             responder.respond(std::move(response));
           });
-      ASSERT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(server->listen({"127.0.0.1", 0}));
     });
   }
 

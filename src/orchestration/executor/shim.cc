@@ -58,7 +58,7 @@ Status Shim::start() {
   output_.open();
   output_.connect(spec);
   auto child = processes_.spawn(lane_, spec);
-  if (!child.ok()) {
+  if (!child) {
     output_.complain("synod: " + child.error().message);
     finish(ports::ExitStatus{127, std::nullopt});
     return child.error();
@@ -74,7 +74,7 @@ Status Shim::start() {
 
 void Shim::finish(const ports::ExitStatus& status) {
   if (const Status written = write_end_record(disk_, options_.state_directory, status, nullptr);
-      !written.ok()) {
+      !written) {
     lane_.log().error("shim", "{}", to_string(written.error()));
   }
   keep_names(disk_, options_.state_directory);  // whether an agent is there is not known here

@@ -44,7 +44,7 @@ UdpForwarder::Flows::iterator UdpForwarder::open(const Key& key, const ports::Ad
     }
   };
   auto socket = network_.open(lane_, {"0.0.0.0", 0}, replied);
-  if (!socket.ok()) {
+  if (!socket) {
     return flows_.end();
   }
   if (timer_ == ports::TimerId()) {

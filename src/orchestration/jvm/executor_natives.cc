@@ -24,7 +24,7 @@ SYNOD_EXECUTOR(jobject, start)(JNIEnv* env, jobject self) {
     return nullptr;
   }
   const auto settings = executor_settings(process_environment());
-  if (!settings.ok()) {
+  if (!settings) {
     return answer(java, driver->refuse(settings.error().message));
   }
   return answer(java, driver->start([settings = *settings](ports::Lane& lane,

@@ -26,7 +26,7 @@ std::vector<ports::HostPort> addresses_in(const json::Value& list) {
   std::vector<ports::HostPort> all;
   for (const json::Value& one : list.items()) {
     if (auto address = ports::parse_host_port(std::string(one.as_string()), usual_master_port);
-        address.ok()) {
+        address) {
       all.push_back(std::move(*address));
     }
   }

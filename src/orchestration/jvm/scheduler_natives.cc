@@ -114,7 +114,7 @@ SYNOD_SCHEDULER(jobject, start)(JNIEnv* env, jobject self) {
   if (java.thrown()) {
     return nullptr;
   }
-  if (!settings.ok()) {
+  if (!settings) {
     return answer(java, driver->refuse(settings.error().message));
   }
   return answer(java, driver->start([settings = std::move(settings).value()](

@@ -56,7 +56,7 @@ class SchedulerSessionTest : public testing::Test {
           [this](const http::Request& request, http::Responder responder) {
             take(request, std::move(responder));
           });
-      ASSERT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(server->listen({"127.0.0.1", 0}));
     });
   }
 
@@ -71,7 +71,7 @@ class SchedulerSessionTest : public testing::Test {
 
   void take(const http::Request& request, http::Responder responder) {
     Call call;
-    ASSERT_TRUE(mesos::decode_protobuf(request.body, call).ok());
+    ASSERT_TRUE(mesos::decode_protobuf(request.body, call));
     calls.push_back(call);
     const auto refusal = refusals.find(call.type());
     if (refusal != refusals.end() && refusal->second == 0) {

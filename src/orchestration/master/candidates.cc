@@ -17,7 +17,7 @@ Candidates::Candidates(ports::Lane& lane, zkclient::Client& client, std::string 
 void Candidates::look() {
   client_.get_children(path_, scope_.wrap([this](const zkwire::WatcherEvent&) { look(); }),
                        scope_.wrap([this](zkclient::Answer<zkclient::Children> answer) {
-                         if (answer.ok()) {
+                         if (answer) {
                            listed(std::move(answer->names));
                          } else if (answer.error().code == zkwire::Code::no_node) {
                            await_path();
@@ -36,7 +36,7 @@ void Candidates::await_path() {
   listed({});
   client_.exists(path_, scope_.wrap([this](const zkwire::WatcherEvent&) { look(); }),
                  scope_.wrap([this](const zkclient::Answer<std::optional<zkwire::Stat>>& answer) {
-                   if (!answer.ok()) {
+                   if (!answer) {
                      look_later();
                    } else if (answer->has_value()) {
                      look();  // made in between
@@ -59,7 +59,7 @@ void Candidates::listed(std::vector<std::string> names) {
     }
     client_.get_data(path_ + '/' + name, nullptr,
                      scope_.wrap([this, name](zkclient::Answer<zkclient::Data> answer) {
-                       if (answer.ok()) {
+                       if (answer) {
                          known_[name] = std::move(answer->data);
                          tell();
                        } else if (answer.error().code != zkwire::Code::no_node) {

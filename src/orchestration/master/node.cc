@@ -135,7 +135,7 @@ rights::Secrets::Read Node::read_secret() {
   ports::Sender<Question> reader(ports_.controller, scope_.wrap([this, &answers](Question asked) {
     auto told = [&answers, done = std::move(asked.done)](Result<StoredNode> read) {
       Result<Bytes> bytes =
-          read.ok() ? Result<Bytes>(std::move(read->data)) : Result<Bytes>(read.error());
+          read ? Result<Bytes>(std::move(read->data)) : Result<Bytes>(read.error());
       static_cast<void>(answers.try_post([done, bytes = std::move(bytes)] { done(bytes); }));
     };
     if (store_ == nullptr) {
@@ -160,7 +160,7 @@ operations::LeaderSession Node::leader_session() {
 }
 
 void Node::listened(Status status, const Identity& identity) {
-  if (!status.ok()) {
+  if (!status) {
     end(to_string(status.error()));
     return;
   }

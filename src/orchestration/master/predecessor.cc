@@ -17,7 +17,7 @@ PredecessorQuestion::PredecessorQuestion(ports::Lane& lane, ports::Network& netw
   options.timeout = predecessor_patience;
   dial_ = network.dial(
       lane, address, options, scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> made) {
-        if (!made.ok()) {
+        if (!made) {
           tell(made.error().code == ErrorCode::refused);
           return;
         }

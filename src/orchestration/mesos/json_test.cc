@@ -60,7 +60,7 @@ TEST(JsonMessage, reads_what_clients_send) {
       R"("attribute_name":"x"},)"
       R"("predicate":{"exists":{}}}}]}}}}})",
       call);
-  ASSERT_TRUE(read.ok()) << to_string(read.error());
+  ASSERT_TRUE(read) << to_string(read.error());
   const auto& info = call.subscribe().framework_info();
   EXPECT_FALSE(call.has_framework_id());
   EXPECT_EQ(info.name(), "caf\xc3\xa9");
@@ -78,7 +78,7 @@ TEST(JsonMessage, refuses_with_the_place_of_the_fault) {
   auto message = [&call](const char* text) {
     call.Clear();
     auto read = from_json(text, call);
-    return read.ok() ? std::string("accepted") : read.error().message;
+    return read ? std::string("accepted") : read.error().message;
   };
   EXPECT_THAT(message("[]"), HasSubstr("expected an object"));
   EXPECT_THAT(message(R"({"type":1})"), HasSubstr("Call.type"));
@@ -93,7 +93,7 @@ TEST(JsonMessage, integers_are_whole_and_in_range) {
   v1::Port port;
   auto accepts = [&port](const std::string& number) {
     port.Clear();
-    return from_json(R"({"number":)" + number + "}", port).ok();
+    return from_json(R"({"number":)" + number + "}", port).has_value();
   };
   EXPECT_TRUE(accepts("4294967295"));
   EXPECT_TRUE(accepts("3.0"));
@@ -106,7 +106,7 @@ TEST(JsonMessage, integers_are_whole_and_in_range) {
 
 TEST(JsonMessage, unknown_name_of_a_required_enum_is_an_error) {
   v1::Attribute attribute;
-  EXPECT_FALSE(from_json(R"({"name":"a","type":"LATER"})", attribute).ok());
+  EXPECT_FALSE(from_json(R"({"name":"a","type":"LATER"})", attribute));
 }
 
 TEST(Encoding, of_headers) {
@@ -125,9 +125,9 @@ TEST(Encoding, protobuf_names_what_is_missing) {
   call.mutable_framework_id();
   v1::scheduler::Call read;
   auto status = decode(Encoding::protobuf, encode_protobuf(call), read);
-  ASSERT_FALSE(status.ok());
+  ASSERT_FALSE(status);
   EXPECT_THAT(status.error().message, HasSubstr("framework_id.value"));
-  EXPECT_FALSE(decode(Encoding::protobuf, "\xff\xff", read).ok());
+  EXPECT_FALSE(decode(Encoding::protobuf, "\xff\xff", read));
 }
 
 }  // namespace

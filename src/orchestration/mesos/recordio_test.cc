@@ -19,7 +19,7 @@ TEST(RecordIO, pieces_of_any_size_give_the_same_records) {
     RecordDecoder decoder;
     std::vector<Bytes> records;
     for (std::size_t at = 0; at < wire.size(); at += piece) {
-      ASSERT_TRUE(decoder.feed(ByteView(wire).substr(at, piece), records).ok());
+      ASSERT_TRUE(decoder.feed(ByteView(wire).substr(at, piece), records));
     }
     EXPECT_EQ(records, sent);
     EXPECT_TRUE(decoder.at_boundary());
@@ -31,8 +31,8 @@ TEST(RecordIO, bad_lengths_fail_for_good) {
                            "18446744073709551616\n", "000000000000000000001\n"}) {
     RecordDecoder decoder;
     std::vector<Bytes> records;
-    EXPECT_FALSE(decoder.feed(wire, records).ok()) << wire;
-    EXPECT_FALSE(decoder.feed("1\na", records).ok());
+    EXPECT_FALSE(decoder.feed(wire, records)) << wire;
+    EXPECT_FALSE(decoder.feed("1\na", records));
     EXPECT_TRUE(records.empty());
   }
 }
@@ -41,7 +41,7 @@ TEST(RecordIO, a_record_above_the_limit_is_refused_before_it_is_held) {
   RecordDecoder decoder(10);
   std::vector<Bytes> records;
   auto status = decoder.feed("11\n", records);
-  ASSERT_FALSE(status.ok());
+  ASSERT_FALSE(status);
   EXPECT_EQ(status.error().code, ErrorCode::too_large);
 }
 

@@ -247,7 +247,7 @@ Result<TaskSetup> setup_of(const ::mesos::v1::CommandInfo& command) {
     const std::string_view encoded =
         std::string_view(uri.value()).substr(uri.value().find('?') + 1);
     const auto all = json::parse(text::from_base64url(encoded).value_or(""));
-    if (!all.ok() || !all->is_object()) {
+    if (!all || !all->is_object()) {
       return malformed_setup("it is not a JSON object");
     }
     for (const auto& [name, value] : all->members()) {

@@ -69,11 +69,11 @@ void Subscription::subscribe(const ports::HostPort& to, Bytes call) {
   consumer.on_head = scope_.wrap([this](const http::Response& head) { on_head(head); });
   consumer.on_body = scope_.wrap([this](ByteView piece) { on_body(piece); });
   consumer.on_end = scope_.wrap([this](const Status& status) {
-    if (!has_head_ && !status.ok() && status.error().code == ErrorCode::timed_out) {
+    if (!has_head_ && !status && status.error().code == ErrorCode::timed_out) {
       ++unanswered_;
     }
-    end(refusal_.value_or(Ending{
-        0, status.ok() ? "the server closed the stream" : status.error().message, std::nullopt}));
+    end(refusal_.value_or(
+        Ending{0, status ? "the server closed the stream" : status.error().message, std::nullopt}));
   });
   stream_ = client_.stream(to, request(std::move(call)), options, std::move(consumer));
 }
@@ -87,7 +87,7 @@ void Subscription::on_head(const http::Response& head) {
   }
   refusal_ = Ending{head.status, "", std::nullopt};
   if (head.status == 307) {
-    if (const auto url = http::parse_url(std::string(head.headers.get("Location"))); url.ok()) {
+    if (const auto url = http::parse_url(std::string(head.headers.get("Location"))); url) {
       refusal_->leader = url->endpoint;
     }
   }
@@ -107,7 +107,7 @@ void Subscription::on_body(ByteView piece) {
       return;  // the event has ended this subscription
     }
   }
-  if (!fed.ok()) {
+  if (!fed) {
     end(Ending{0, fed.error().message, std::nullopt});
   }
 }
@@ -200,7 +200,7 @@ void Subscription::send_first(std::deque<Pending>& queue) {
 }
 
 void Subscription::answered(std::uint64_t number, const Result<http::Response>& answer) {
-  if (!answer.ok()) {
+  if (!answer) {
     end(Ending{0, "a call failed: " + answer.error().message, std::nullopt});
     return;
   }

@@ -22,7 +22,7 @@ class SubscriptionTest : public testing::Test {
                                          [this](const http::Request& request, http::Responder to) {
                                            take(request, std::move(to));
                                          });
-      EXPECT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+      EXPECT_TRUE(server->listen({"127.0.0.1", 0}));
       subscription = std::make_unique<Subscription>(
           real.lane(), network, SubscriptionOptions{"/api", authorized_by("Bearer t")},
           [this](ByteView event) { events.emplace_back(event); },

@@ -15,12 +15,12 @@ void check_candidates(zkclient::Client& client, std::vector<std::string> paths,
   const std::string path = std::move(paths.back());
   paths.pop_back();
   client.get_data(path, nullptr, [=, &client](const zkclient::Answer<zkclient::Data>& answer) {
-    if (!answer.ok() && answer.error().code != zkwire::Code::no_node) {
+    if (!answer && answer.error().code != zkwire::Code::no_node) {
       return done(Error{ErrorCode::unreachable, zkclient::to_string(answer.error())});
     }
-    const json::Value candidate = json::parse(answer.ok() ? answer->data : "").value_or({});
+    const json::Value candidate = json::parse(answer ? answer->data : "").value_or({});
     const bool knows = std::ranges::count(candidate["features"].items(), json::Value(feature)) != 0;
-    knows || !answer.ok() ? check_candidates(client, paths, feature, done) : done(false);
+    knows || !answer ? check_candidates(client, paths, feature, done) : done(false);
   });
 }
 
@@ -30,7 +30,7 @@ void all_candidates_know(zkclient::Client& client, const std::string& election_p
                          const std::string& feature, const FeatureKnown& done) {
   client.get_children(
       election_path, nullptr, [=, &client](zkclient::Answer<zkclient::Children> all) {
-        if (!all.ok()) {
+        if (!all) {
           return done(Error{ErrorCode::unreachable, zkclient::to_string(all.error())});
         }
         for (std::string& name : all->names) {

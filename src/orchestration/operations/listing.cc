@@ -25,14 +25,14 @@ http::Response listing(const std::vector<Summary>& own, const Result<Bytes>& oth
                        const access::Pass& pass) {
   json::Value::Array rows(own.size());
   std::ranges::transform(own, rows.begin(), row_of);
-  const json::Value more = json::parse(others.ok() ? *others : "").value_or({});
+  const json::Value more = json::parse(others ? *others : "").value_or({});
   std::ranges::copy(more["operations"].items(), std::back_inserter(rows));
   std::erase_if(rows, [&pass](const json::Value& row) {
     return !pass.may(access::Right::see, std::string(row["path"].as_string()));
   });
   return http::json_response(
-      200, json::to_string(
-               json::Value::object({{"operations", std::move(rows)}, {"complete", others.ok()}})));
+      200, json::to_string(json::Value::object(
+               {{"operations", std::move(rows)}, {"complete", others.has_value()}})));
 }
 
 void serve_listing(http::Router& router, FindLeader find,

@@ -101,8 +101,8 @@ void LockTable::update() {
 }
 
 void LockTable::apply(const Result<VersionedStore::Record>& record) {
-  const auto before = record.ok() ? decode_grants(record->data) : record.error();
-  if (!before.ok()) {
+  const auto before = record ? decode_grants(record->data) : record.error();
+  if (!before) {
     return finish(before.error());
   }
   const Allocation after = allocate(*before, demand_);
@@ -111,14 +111,14 @@ void LockTable::apply(const Result<VersionedStore::Record>& record) {
   }
   store_.put({locks_record, encode_grants(after.grants), record->version},
              scope_.wrap([this, after](const Status& written) {
-               finish(written.ok() ? Result<Allocation>(after) : written.error());
+               finish(written ? Result<Allocation>(after) : written.error());
              }));
 }
 
 void LockTable::finish(Result<Allocation> stored) {
   is_updating_ = false;
-  problem_ = stored.ok() ? "" : stored.error().message;
-  if (stored.ok()) {
+  problem_ = stored ? "" : stored.error().message;
+  if (stored) {
     std::erase_if(stored->grants, [this](const Grant& one) { return !demand_.includes(one); });
     const Allocation before = std::exchange(own_, *stored);
     for (const Grant& grant : stored->grants) {
@@ -129,7 +129,7 @@ void LockTable::finish(Result<Allocation> stored) {
   }
   if (is_outdated_) {
     update();
-  } else if (!stored.ok() || !own_.blockers.empty()) {
+  } else if (!stored || !own_.blockers.empty()) {
     lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] { update(); }));
   }
 }

@@ -57,7 +57,7 @@ LowestRelease ReleaseWatch::lowest() const {
 
 void ReleaseWatch::look() {
   sources_.schedulers_know(gated_release, scope_.wrap([this](const Result<bool>& all) {
-    if (all.ok()) {
+    if (all) {
       of_schedulers_ = *all ? gated_release : previous_release;
     }
   }));
@@ -72,7 +72,7 @@ void ReleaseWatch::ask(const ports::HostPort& master) {
   http::sign(&request.headers, sources_.vouch, access::of_the_cluster());
   call_ = http_.request(master, std::move(request), {.timeout = Duration::seconds(5)},
                         [this](const Result<http::Response>& answer) {
-                          const int status = answer.ok() ? answer->status : 0;
+                          const int status = answer ? answer->status : 0;
                           if (status == 200) {
                             const json::Value told = json::parse(answer->body).value_or({});
                             // An earlier master finds nothing outdated about its own release.

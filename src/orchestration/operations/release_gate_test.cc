@@ -55,7 +55,7 @@ TEST(ReleaseGate, masters_and_schedulers_of_the_previous_release_count_and_mesos
           responder.respond(
               http::json_response(status, R"({"outdated":"","release":")" + of_master + "\"}"));
         });
-    ASSERT_TRUE(master->listen({"127.0.0.1", 0}).ok());
+    ASSERT_TRUE(master->listen({"127.0.0.1", 0}));
     watch = std::make_unique<ReleaseWatch>(real.lane(), real.machine().network(), ports::Tls());
     watch->start({[&](const char* release, const FeatureKnown& known) {
                     known(!is_earlier_release(of_scheduler, release));

@@ -88,7 +88,7 @@ void Runner::begin_round(Subject& subject) {
     host_.lane.after(Duration(), subject.round.wrap([this, &subject, status] {
       subject.round.reset();
       subject.is_observing = false;
-      if (status.ok()) {
+      if (status) {
         return decide(subject);
       }
       controller_.on_failure(subject.name, status.error());
@@ -130,7 +130,7 @@ void Runner::write(Subject& subject, Write write, std::function<void()> then) {
   ++subject.writes;
   auto written = subject.scope.wrap([this, &subject, then = std::move(then)](const Status& status) {
     --subject.writes;
-    if (!status.ok()) {
+    if (!status) {
       controller_.on_failure(subject.name, status.error());
       return retry(subject);
     }
@@ -188,7 +188,7 @@ void Runner::start(Subject& subject, const Action& action) {
   action.run(attempt.scope, attempt.scope.wrap([this, &subject, &attempt](Result<Bytes> result) {
     const Instant now = host_.lane.now();
     attempt.is_running = false;
-    if (result.ok()) {
+    if (result) {
       attempt.outcome = attempt.is_blocking ? Outcome() : Outcome{*std::move(result)};
     } else {
       if (!attempt.outcome.error || attempt.outcome.error->code != result.error().code) {

@@ -28,7 +28,7 @@ DataDone ZnodeStore::on_own_lane(DataDone done) {
   // Shared, so that no copy of `done` is left to be destroyed on the other Lane.
   auto once = std::make_shared<DataDone>(
       scope_.wrap([this, done = std::move(done)](const DataAnswer& answer) {
-        needs_sync_ |= !answer.ok() && answer.error().certainty == zkclient::Certainty::unknown;
+        needs_sync_ |= !answer && answer.error().certainty == zkclient::Certainty::unknown;
         done(answer);
       }));
   return [&lane = lane_, once](DataAnswer answer) {
@@ -48,7 +48,7 @@ void ZnodeStore::read(const std::string& path, DataDone done) {
 
 void ZnodeStore::get(const std::string& name, std::function<void(Result<Record>)> done) {
   read(options_.parent + "/" + name, [done = std::move(done)](const DataAnswer& answer) {
-    done(answer.ok() ? Result<Record>(Record{answer->data, answer->stat.version})
+    done(answer ? Result<Record>(Record{answer->data, answer->stat.version})
          : answer.error().code == zkwire::Code::no_node ? Result<Record>(Record())
                                                         : error_of(answer.error()));
   });
@@ -56,7 +56,7 @@ void ZnodeStore::get(const std::string& name, std::function<void(Result<Record>)
 
 void ZnodeStore::put(Write write, std::function<void(Status)> done) {
   const DataDone written = on_own_lane([done = std::move(done)](const DataAnswer& answer) {
-    done(answer.ok() ? Status() : error_of(answer.error()));
+    done(answer ? Status() : error_of(answer.error()));
   });
   session_([options = options_, write = std::move(write), written](zkclient::Client& client,
                                                                    const std::string& candidate) {
@@ -69,7 +69,7 @@ void ZnodeStore::put(Write write, std::function<void(Status)> done) {
       parts.push_back(zkclient::check_part(candidate, -1));
     }
     client.multi(std::move(parts), [written](const auto& answer) {
-      written(answer.ok() ? DataAnswer(zkclient::Data()) : answer.error());
+      written(answer ? DataAnswer(zkclient::Data()) : answer.error());
     });
   });
 }
@@ -81,7 +81,7 @@ void ZnodeStore::reconfigure(const std::string& joining, const std::string& leav
   session_([=, done = on_own_lane(std::move(done))](zkclient::Client& client,
                                                     const std::string& candidate) {
     client.multi({zkclient::check_part(candidate, -1)}, [=, &client](const auto& leads) {
-      leads.ok() ? client.reconfig(joining, leaving, "", version, done) : done(leads.error());
+      leads ? client.reconfig(joining, leaving, "", version, done) : done(leads.error());
     });
   });
 }

@@ -14,8 +14,8 @@ namespace {
 
 Resources parse(const std::string& text) {
   auto parsed = parse_resources(text);
-  EXPECT_TRUE(parsed.ok()) << text;
-  return parsed.ok() ? parsed.value() : Resources();
+  EXPECT_TRUE(parsed) << text;
+  return parsed ? parsed.value() : Resources();
 }
 
 TEST(Text, what_is_read_is_written_the_same) {
@@ -71,20 +71,20 @@ TEST(Text, malformed_resources_are_refused) {
                                  "gpus:0.5",
                                  "cpus:99999999999999999999",
                                  "[1-2]"}) {
-    EXPECT_FALSE(parse_resources(text).ok()) << text;
+    EXPECT_FALSE(parse_resources(text)) << text;
   }
 }
 
 TEST(Text, attributes_are_typed_by_their_look) {
   const auto attributes = parse_attributes("rack:r1;zone:z-2:b;slots:[1-3];speed:2.5;os:{a,b}");
-  ASSERT_TRUE(attributes.ok());
+  ASSERT_TRUE(attributes);
   EXPECT_EQ(to_string(attributes.value()), "rack:r1;zone:z-2:b;slots:[1-3];speed:2.5;os:{a,b}");
   EXPECT_EQ(attributes.value()[0].value.index(), 3u);
   EXPECT_EQ(attributes.value()[2].value.index(), 1u);
   EXPECT_EQ(attributes.value()[3].value.index(), 0u);
-  EXPECT_FALSE(parse_attributes("rack").ok());
-  EXPECT_FALSE(parse_attributes("rack:").ok());
-  EXPECT_FALSE(parse_attributes(":x").ok());
+  EXPECT_FALSE(parse_attributes("rack"));
+  EXPECT_FALSE(parse_attributes("rack:"));
+  EXPECT_FALSE(parse_attributes(":x"));
 }
 
 TEST(Role, names_and_kin) {
@@ -328,7 +328,7 @@ TEST(Ranges, reach_to_the_last_number) {
 TEST(Text, any_bytes_are_read_or_refused) {
   holds([](const std::string& bytes) {
     const auto parsed = parse_resources(bytes);
-    if (parsed.ok()) {
+    if (parsed) {
       RC_ASSERT(parse_resources(to_string(parsed.value())).value() == parsed.value());
     }
     (void)parse_attributes(bytes);
@@ -397,19 +397,19 @@ TEST(Operations, an_agent_remembers_what_its_flags_do_not_say) {
   fixed.reservations.front() = Reservation{Reservation::Type::fixed, "db", "", {}};
   const Resources kept({reserved("cpus", 1000, "db"), volume("v", 64'000, "db"), fixed});
   const auto total = with_kept(given, kept);
-  ASSERT_TRUE(total.ok());
+  ASSERT_TRUE(total);
   EXPECT_EQ(total->quantities(), given.quantities());
   EXPECT_EQ(kept_of(*total), kept);
-  EXPECT_FALSE(with_kept(parse("cpus:4;disk:10;disk(db):50"), kept).ok());
+  EXPECT_FALSE(with_kept(parse("cpus:4;disk:10;disk(db):50"), kept));
   EXPECT_EQ(*with_kept(given, {}), given);
 }
 
 TEST(Operations, a_reservation_changes_hands_in_one_step) {
   const Resources mine({reserved("cpus", 1000, "a")});
   const auto handed = conversion_of(mine, Resources({reserved("cpus", 1000, "b")}));
-  ASSERT_TRUE(handed.ok());
+  ASSERT_TRUE(handed);
   EXPECT_EQ(handed->from, mine);
-  EXPECT_FALSE(conversion_of(mine, Resources({reserved("cpus", 2000, "b")})).ok());
+  EXPECT_FALSE(conversion_of(mine, Resources({reserved("cpus", 2000, "b")})));
 }
 
 }  // namespace

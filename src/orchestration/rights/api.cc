@@ -35,9 +35,9 @@ int status_of(ErrorCode code) {
 // The document that was sent; else the caller has its answer.
 std::optional<Value> body_of(const http::Request& request, http::Responder& responder) {
   auto json = json::parse(request.body);
-  if (!json.ok() || !json->is_object()) {
+  if (!json || !json->is_object()) {
     responder.respond(http::error_response(
-        400, "a JSON object was expected" + (json.ok() ? "" : ": " + json.error().message)));
+        400, "a JSON object was expected" + (json ? "" : ": " + json.error().message)));
     return std::nullopt;
   }
   return *std::move(json);
@@ -152,9 +152,9 @@ void Api::obey(Origin origin, Plan plan, http::Responder responder, std::string 
   store(
       std::move(plan),
       [to, answer = std::move(answer), headers = std::move(headers)](const Status& status) {
-        http::Response response = status.ok() ? http::json_response(200, answer)
-                                              : http::error_response(status_of(status.error().code),
-                                                                     status.error().message);
+        http::Response response =
+            status ? http::json_response(200, answer)
+                   : http::error_response(status_of(status.error().code), status.error().message);
         for (const auto& [name, value] : headers) {
           response.headers.add(name, value);
         }
@@ -169,8 +169,8 @@ void Api::bind(const access::Person& person, std::function<void(Status)> bound) 
   Plan plan = to_person(person, now_ms());
   const auto rules = book();
   const auto writes = plan(*rules);
-  if (!writes.ok() || writes->empty()) {
-    bound(writes.ok() ? Status() : Status(writes.error()));
+  if (!writes || writes->empty()) {
+    bound(writes ? Status() : Status(writes.error()));
     return;
   }
   const auto known = rules->names.find(linked_name(*rules, person));
@@ -184,7 +184,7 @@ void Api::bind(const access::Person& person, std::function<void(Status)> bound) 
   store(
       std::move(plan),
       [keeps_groups, bound = std::move(bound)](const Status& stored) {
-        const bool is_late = !stored.ok() && stored.error().code == ErrorCode::timed_out;
+        const bool is_late = !stored && stored.error().code == ErrorCode::timed_out;
         bound(is_late && keeps_groups ? Status() : stored);
       },
       keeps_groups);
@@ -228,7 +228,7 @@ void Api::log_in(const http::Request& request, http::Responder responder) {
 }
 
 void Api::welcome(const Result<std::string>& login, http::Responder responder) const {
-  if (!login.ok()) {
+  if (!login) {
     const int status = login.error().code == ErrorCode::busy ? 409 : 401;
     responder.respond(http::error_response(status, login.error().message));
     return;
@@ -341,9 +341,9 @@ void Api::put_provider(const http::Request& request, http::Responder responder) 
   }
   auto provider = access::provider_from(*body);
   const Status can = why_no_provider_ ? why_no_provider_() : Status();
-  if (!provider.ok() || !can.ok()) {
-    responder.respond(provider.ok() ? http::error_response(409, can.error().message)
-                                    : http::error_response(400, provider.error().message));
+  if (!provider || !can) {
+    responder.respond(provider ? http::error_response(409, can.error().message)
+                               : http::error_response(400, provider.error().message));
     return;
   }
   obey({id_of_request(request)}, to_provider(*std::move(provider), asker_of(request)),
@@ -361,7 +361,7 @@ void Api::grant(const http::Request& request, http::Responder responder) {
     return;
   }
   auto grant = access::grant_from_json(*body, "/");
-  if (!grant.ok()) {
+  if (!grant) {
     responder.respond(http::error_response(400, grant.error().message));
     return;
   }
@@ -457,7 +457,7 @@ void Api::put_name(const http::Request& request, http::Responder responder) {
 void Api::with_password(const std::string& name, const std::string& password,
                         http::Responder responder,
                         std::function<void(std::string record, http::Responder)> then) {
-  if (const Status good = check_password(password); !good.ok()) {
+  if (const Status good = check_password(password); !good) {
     responder.respond(http::error_response(400, good.error().message));
     return;
   }
@@ -467,8 +467,8 @@ void Api::with_password(const std::string& name, const std::string& password,
   }
   auto to = std::make_shared<http::Responder>(std::move(responder));
   doors_.passwords().make(password, [to, then = std::move(then)](Result<std::string> record) {
-    record.ok() ? then(*std::move(record), std::move(*to))
-                : to->respond(http::error_response(503, record.error().message));
+    record ? then(*std::move(record), std::move(*to))
+           : to->respond(http::error_response(503, record.error().message));
   });
 }
 
@@ -545,14 +545,14 @@ void Api::make_token(const http::Request& request, http::Responder responder) {
   const std::int64_t life_ms = (*body)["for_ms"].as_int(usual_life_ms);
   if (const Status life =
           check_life(static_cast<std::uint64_t>(std::max<std::int64_t>(life_ms, 0)));
-      !life.ok()) {
+      !life) {
     responder.respond(http::error_response(400, life.error().message));
     return;
   }
   token.until_ms = token.made_ms + life_ms;
   if (const Value* only = body->find("only")) {
     auto grant = access::grant_from_json(*only, "/");
-    if (!grant.ok()) {
+    if (!grant) {
       responder.respond(http::error_response(400, grant.error().message));
       return;
     }

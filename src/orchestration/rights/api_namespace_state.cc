@@ -13,7 +13,7 @@ namespace {
 
 // "/shop", or "/".
 Result<std::string> namespace_in(const json::Value& body) {
-  const std::string place = access::place_of_app(body["place"].as_string());
+  std::string place = access::place_of_app(body["place"].as_string());
   if (!body["place"].is_string() || place != access::top_of(place)) {
     return Error{ErrorCode::invalid_argument, "place must be a namespace, such as /shop, or /"};
   }
@@ -63,7 +63,7 @@ std::optional<http::Response> Api::refuse_state_access(const http::Request& requ
 void Api::set_state_quota(const http::Request& request, http::Responder responder) {
   const json::Value body = json::parse(request.body).value_or({});
   Result<Writes> writes = quota_writes(body);
-  if (!writes.ok()) {
+  if (!writes) {
     return responder.respond(http::error_response(400, writes.error().message));
   }
   // A team may open its tree, but not raise or remove its quota. find() skips a null.
@@ -83,7 +83,7 @@ void Api::issue_ticket(const http::Request& request, http::Responder responder) 
   const Result<std::string> place = owns(request, "/")
                                         ? std::string(access::all_namespaces)
                                         : namespace_in(json::parse(request.body).value_or({}));
-  if (!place.ok()) {
+  if (!place) {
     return responder.respond(http::error_response(400, place.error().message));
   }
   if (auto no = refuse_state_access(request, *place == access::all_namespaces ? "/" : *place)) {

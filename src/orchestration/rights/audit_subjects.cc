@@ -14,7 +14,7 @@ http::Router::Describe by_members(std::vector<const char*> bare,
   return [bare = std::move(bare), named = std::move(named)](const http::Request& request) {
     http::Action action;
     const auto body = json::parse(request.body);
-    if (!body.ok()) {
+    if (!body) {
       return action;
     }
     const auto add = [&action](const std::string& word) {
@@ -38,7 +38,7 @@ http::Router::Describe at_its_place(http::Router::Describe describe) {
   return [describe = std::move(describe)](const http::Request& request) {
     http::Action action = describe(request);
     const auto body = json::parse(request.body);
-    action.place = access::place_of_app(body.ok() ? (*body)["place"].as_string() : "");
+    action.place = access::place_of_app(body ? (*body)["place"].as_string() : "");
     return action;
   };
 }
@@ -54,7 +54,7 @@ std::optional<access::Who> logged_in_by(const http::Response& answer, Doors& doo
     next.headers.set("Cookie", value.substr(0, value.find(';')));
     if (!cookie_of(next, login_cookie).empty()) {
       const auto pass = doors.guard()(next, {access::Right::see, access::Where::open});
-      return pass.ok() && !pass->who().name.empty() ? std::optional(pass->who()) : std::nullopt;
+      return pass && !pass->who().name.empty() ? std::optional(pass->who()) : std::nullopt;
     }
   }
   return std::nullopt;

@@ -172,10 +172,10 @@ http::Router::Guard Doors::guard() {
       return access::Pass::to_all();
     }
     Verdict verdict = judge(request, need);
-    if (verdict.ok() && need.where != Where::open && need.right >= access::Right::see) {
+    if (verdict && need.where != Where::open && need.right >= access::Right::see) {
       watch(request, *verdict);
     }
-    if (!verdict.ok() || !guests_.acls) {
+    if (!verdict || !guests_.acls) {
       return verdict;
     }
     access::Pass pass = verdict->behind(guests_.acls);
@@ -288,17 +288,17 @@ Result<Who, std::string> Doors::by_token(std::string_view token, std::string_vie
     return by_login(token);  // a terminal's
   }
   if (access::looks_like_token(token) && !access::is_whole_token(token)) {
-    return std::string("This token is incomplete or mistyped");
+    return std::unexpected("This token is incomplete or mistyped");
   }
   const std::string hash = access::hash_of_token(token);
   const auto it = book_->tokens.find(hash);
   if (it == book_->tokens.end() || (!name.empty() && name != it->second.name)) {
-    return std::string(name.empty() ? "This token is unknown or was revoked"
-                                    : "Wrong name or password");
+    return std::unexpected(name.empty() ? "This token is unknown or was revoked"
+                                        : "Wrong name or password");
   }
   Who who = as_holder(hash, it->second);
   if (auto ended = why_ended(who)) {
-    return *std::move(ended);
+    return std::unexpected(*std::move(ended));
   }
   return who;
 }
@@ -306,7 +306,7 @@ Result<Who, std::string> Doors::by_token(std::string_view token, std::string_vie
 Result<Who, std::string> Doors::by_identity(std::string_view shown) const {
   const auto identity = access::identity_in(shown, now_ms(), book_->key);
   if (!identity || (has_ended_ && has_ended_(*identity))) {
-    return std::string(
+    return std::unexpected(
         "This workload identity belongs to no running task: it is valid for one day, and only "
         "until its task terminates");
   }
@@ -408,20 +408,20 @@ Result<Who, std::string> Doors::by_authorization(std::string_view text) const {
   if (starts_with_word(text, "Basic")) {
     const auto shown = pair_in(text);
     if (!shown) {
-      return std::string("Basic authentication needs NAME:PASSWORD");
+      return std::unexpected("Basic authentication needs NAME:PASSWORD");
     }
     if (access::looks_like_token(shown->password)) {
       return by_token(shown->password, shown->name);
     }
     if (!passwords_.remembers(*shown, password_of(shown->name))) {
-      return std::string("Wrong name or password");
+      return std::unexpected("Wrong name or password");
     }
     Who who = named(shown->name);
     who.proof = "password";
     who.authentication = by_account(shown->name);
     return who;
   }
-  return std::string("\"Authorization\" must begin with Bearer, Basic or token=");
+  return std::unexpected("\"Authorization\" must begin with Bearer, Basic or token=");
 }
 
 Result<Who, http::Response> Doors::who(const http::Request& request) const {
@@ -437,14 +437,14 @@ Result<Who, http::Response> Doors::who(const http::Request& request) const {
   }
   if (const auto shown = authorization_of(request)) {
     auto told = by_authorization(*shown);
-    if (told.ok()) {
+    if (told) {
       return *std::move(told);
     }
     return nobody_known(request, told.error());
   }
   if (const std::string cookie = cookie_of(request, login_cookie); !cookie.empty()) {
     auto told = by_login(cookie);
-    if (told.ok()) {
+    if (told) {
       return *std::move(told);
     }
     return nobody_known(request, told.error());
@@ -546,7 +546,7 @@ Doors::Verdict Doors::judge(const http::Request& request, const access::Need& ne
     return access::Pass::to_all(std::move(guest));
   }
   auto caller = who(request);
-  if (!caller.ok()) {
+  if (!caller) {
     // An agent that has registered stays, whatever becomes of its principal.
     if (is_on && need.where != Where::open && !guests_.is_from_agent(request)) {
       return std::move(caller.error());

@@ -92,7 +92,7 @@ class Doors {
                     std::function<void(std::optional<http::Response> refused)> done);
   // Whether the caller may see anything at all.
   bool hears(const http::Request& request) {
-    return judge(request, {access::Right::see, access::Where::behind}).ok();
+    return judge(request, {access::Right::see, access::Where::behind}).has_value();
   }
   // Whether they may do everything here by what the server asks without rights. Who may not is no
   // operator only because rights are open.

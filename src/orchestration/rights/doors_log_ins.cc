@@ -44,7 +44,7 @@ Result<std::string> Doors::log_in(std::string_view name, std::string_view token)
     return Error{ErrorCode::busy, "Access control is off: there is no need to sign in"};
   }
   const auto told = by_token(token, name);
-  if (!told.ok()) {
+  if (!told) {
     return Error{ErrorCode::permission_denied, told.error()};
   }
   return log_in_again(*told);
@@ -102,11 +102,11 @@ std::optional<access::Authentication> Doors::session_shown(const http::Request& 
 Result<Who, std::string> Doors::by_login(std::string_view cookie) const {
   const auto session = session_in(cookie);
   if (!session) {
-    return std::string("You were signed out. Sign in to continue");
+    return std::unexpected("You were signed out. Sign in to continue");
   }
   const access::Authentication& shown = *session;
   if (auto why = access::why_invalid(*book_, shown, now_ms())) {
-    return *std::move(why);
+    return std::unexpected(*std::move(why));
   }
   Who who = shown.token.empty() ? named(shown.account)
                                 : as_holder(shown.token, book_->tokens.at(shown.token));

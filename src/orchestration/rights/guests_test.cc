@@ -54,9 +54,9 @@ class GuestsTest : public testing::Test {
       request.headers.set(access::sealed_header, vouched);
     }
     const auto pass = doors.guard()(request, need);
-    return pass.ok() ? "may: " + pass->who().name
-                     : std::to_string(pass.error().status) + " " +
-                           std::string(pass.error().headers.get("WWW-Authenticate"));
+    return pass ? "may: " + pass->who().name
+                : std::to_string(pass.error().status) + " " +
+                      std::string(pass.error().headers.get("WWW-Authenticate"));
   }
 
   test::Coordination service;

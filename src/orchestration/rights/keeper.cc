@@ -33,7 +33,7 @@ struct Version {
 
 Version version_from(const Bytes& data) {
   Version version;
-  if (const auto json = json::parse(data); json.ok()) {
+  if (const auto json = json::parse(data); json) {
     version.serial = (*json)["serial"].as_int();
     for (const json::Value& nodes : (*json)["changed"].items()) {
       version.changed.emplace_back(nodes.as_string());
@@ -126,7 +126,7 @@ void Keeper::look() {
   client_.get_data(path_of(version_node),
                    scope_.wrap([this](const zkwire::WatcherEvent&) { look(); }),
                    scope_.wrap([this](const zkclient::Answer<zkclient::Data>& answer) {
-                     if (answer.ok()) {
+                     if (answer) {
                        take_version(*answer);
                      } else if (answer.error().code == zkwire::Code::no_node) {
                        await_version();
@@ -146,12 +146,12 @@ void Keeper::await_version() {
   // Asked first, since a new cluster gets both at once.
   client_.exists(masters_path(), scope_.wrap([this](const zkwire::WatcherEvent&) { look(); }),
                  scope_.wrap([this](const zkclient::Answer<std::optional<zkwire::Stat>>& answer) {
-                   is_new_ = answer.ok() && !answer->has_value();
+                   is_new_ = answer && !answer->has_value();
                  }));
   client_.exists(path_of(version_node),
                  scope_.wrap([this](const zkwire::WatcherEvent&) { look(); }),
                  scope_.wrap([this](const zkclient::Answer<std::optional<zkwire::Stat>>& answer) {
-                   if (!answer.ok()) {
+                   if (!answer) {
                      look_later();
                      return;
                    }
@@ -210,11 +210,11 @@ void Keeper::list(std::vector<std::string> folders_left, std::vector<std::string
       scope_.wrap([this, folder, left = std::move(folders_left), found = std::move(found)](
                       const zkclient::Answer<zkclient::Children>& answer) mutable {
         // An earlier release knew fewer of them.
-        if (!answer.ok() && answer.error().code != zkwire::Code::no_node) {
+        if (!answer && answer.error().code != zkwire::Code::no_node) {
           look_later();
           return;
         }
-        for (const std::string& name : answer.ok() ? answer->names : std::vector<std::string>()) {
+        for (const std::string& name : answer ? answer->names : std::vector<std::string>()) {
           found.push_back(folder + "/" + name);
         }
         list(std::move(left), std::move(found));
@@ -248,9 +248,9 @@ void Keeper::read_more() {
 
 void Keeper::take(const std::string& node, const zkclient::Answer<zkclient::Data>& answer) {
   --under_way_;
-  if (answer.ok()) {
+  if (answer) {
     nodes_.insert(node);
-    if (const Status read = access::take_record(next_.get(), node, answer->data); !read.ok()) {
+    if (const Status read = access::take_record(next_.get(), node, answer->data); !read) {
       lane_.log().error("rights", "the grants in {} are ignored: {}", path_of(node),
                         read.error().message);
     }
@@ -314,7 +314,7 @@ void Keeper::change(Plan plan, std::function<void(Status)> done, Origin origin) 
 void Keeper::need_key() {
   change([](const access::Book&) { return Writes(); },
          [this](const Status& made) {
-           if (!made.ok()) {
+           if (!made) {
              lane_.log().warning("rights",
                                  "servers cannot forward authenticated requests to each other: {}",
                                  made.error().message);
@@ -350,13 +350,13 @@ void Keeper::change_next() {
     return;
   }
   const auto writes = writes_of(changes_.front());
-  if (!writes.ok() && changes_.front().may_be_stored) {
+  if (!writes && changes_.front().may_be_stored) {
     // The plan may be failing on its own result, such as a token that is gone already.
     finish(
         Error{ErrorCode::unreachable,
               "the connection to the coordination service was lost, so this may have been done: " +
                   writes.error().message});
-  } else if (!writes.ok()) {
+  } else if (!writes) {
     finish(writes.error());
   } else if (writes->empty()) {
     finish({});
@@ -381,7 +381,7 @@ void Keeper::make_folders(std::vector<std::string> left) {
                                          zkclient::CreateMode::persistent, acl_)},
                   scope_.wrap([this](const auto& answer) {
                     const bool is_there =
-                        answer.ok() || answer.error().code == zkwire::Code::node_exists;
+                        answer || answer.error().code == zkwire::Code::node_exists;
                     if (!is_there && ++changes_.front().tries > tries_max) {
                       finish(Error{ErrorCode::unreachable,
                                    "the coordination service rejected the access control data: " +
@@ -398,7 +398,7 @@ void Keeper::make_folders(std::vector<std::string> left) {
   }
   client_.create_path(
       path_of(left.back()), scope_.wrap([this](const zkclient::Answer<void>& answer) {
-        if (answer.ok()) {
+        if (answer) {
           make_folders({});
           return;
         }
@@ -442,7 +442,7 @@ void Keeper::write(const Writes& writes) {
 
 void Keeper::written(const zkclient::Answer<std::vector<zkwire::MultiResult>>& answer) {
   reads_ = false;
-  if (answer.ok()) {
+  if (answer) {
     // Told once it is known here: who changes something and looks sees it.
     Change change = std::move(changes_.front());
     changes_.pop_front();

@@ -269,7 +269,7 @@ Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker
 
 void Api::set_limits(const http::Request& request, http::Responder responder) {
   const auto body = json::parse(request.body);
-  if (!body.ok() || !(*body)["place"].is_string()) {
+  if (!body || !(*body)["place"].is_string()) {
     responder.respond(http::error_response(
         400,
         "expected {\"place\":\"/shop\"} with run_as, root, privileged, capabilities, "

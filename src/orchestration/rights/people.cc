@@ -83,7 +83,7 @@ void People::log_in_once(const std::string& secret, http::Responder responder) {
                          : Result<std::string>(Error{
                                ErrorCode::not_found,
                                "This login link was already used, or is older than ten minutes"});
-  if (!login.ok()) {
+  if (!login) {
     responder.respond(http::text_response(403, login.error().message + "\n"));
     return;
   }
@@ -135,7 +135,7 @@ void People::come_and_go(const http::Request& request, http::Responder responder
 
 void People::send_away(http::Responder responder) {
   const auto provider = client();
-  if (!provider.ok()) {
+  if (!provider) {
     responder.respond(http::text_response(404, provider.error().message + "\n"));
     return;
   }
@@ -145,7 +145,7 @@ void People::send_away(http::Responder responder) {
   const std::string cookie = access::sealed(kept, now_ms() + way_life_ms, doors_.key_for("way"));
   auto to = std::make_shared<http::Responder>(std::move(responder));
   (*provider)->find_page(way, [this, to, cookie](const Result<std::string>& page) {
-    if (!page.ok()) {
+    if (!page) {
       refuse(page.error().message, std::move(*to));
       return;
     }
@@ -168,7 +168,7 @@ void People::welcome_back(const http::Request& request, http::Responder responde
   const std::string state = asked(request, "state");
   const auto kept =
       access::unsealed(cookie_of(request, way_cookie), now_ms(), doors_.key_for("way"));
-  if (!provider.ok()) {
+  if (!provider) {
     refuse(provider.error().message, std::move(responder));
   } else if (!kept || kept->name != state) {
     refuse("the login was not started in this browser, or is older than ten minutes (state)",
@@ -180,7 +180,7 @@ void People::welcome_back(const http::Request& request, http::Responder responde
     auto to = std::make_shared<http::Responder>(std::move(responder));
     (*provider)->redeem(asked(request, "code"), way_of(state),
                         [this, to](const Result<access::Person>& person) {
-                          if (person.ok()) {
+                          if (person) {
                             know(*person, to);
                           } else {
                             refuse(person.error().message, std::move(*to));
@@ -192,8 +192,8 @@ void People::welcome_back(const http::Request& request, http::Responder responde
 void People::know(const access::Person& person, const std::shared_ptr<http::Responder>& to) {
   bind_(person, scope_.wrap([this, person, to](const Status& bound) {
     const std::string name = linked_name(*doors_.book(), person);
-    const auto login = bound.ok() ? doors_.log_in(name) : Result<std::string>(bound.error());
-    if (!login.ok()) {
+    const auto login = bound ? doors_.log_in(name) : Result<std::string>(bound.error());
+    if (!login) {
       refuse(login.error().message, std::move(*to));
       return;
     }
@@ -214,7 +214,7 @@ void People::forget_terminals() {
 void People::serve_terminal(const http::Request& request, http::Responder responder) {
   forget_terminals();
   const auto body = json::parse(request.body);
-  const std::string secret(body.ok() ? (*body)["secret"].as_string() : "");
+  const std::string secret(body ? (*body)["secret"].as_string() : "");
   if (!doors_.are_on()) {
     responder.respond(
         http::error_response(409, "Access control is off: there is no need to log in"));
@@ -260,7 +260,7 @@ void People::confirm(const http::Request& request, http::Responder responder) {
     return;
   }
   const auto login = doors_.log_in_again(who);
-  if (!login.ok()) {
+  if (!login) {
     responder.respond(http::error_response(403, login.error().message));
     return;
   }

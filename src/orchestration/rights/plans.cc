@@ -133,7 +133,7 @@ Error last_owner(const std::string& who) {
 Writes with_descendants(const Book& book, Writes writes) {
   Book after = book;
   for (const auto& [node, record] : writes) {
-    if (!record || !access::take_record(&after, node, *record).ok()) {
+    if (!record || !access::take_record(&after, node, *record)) {
       access::drop_record(&after, node);
     }
   }
@@ -466,7 +466,7 @@ Plan to_person(access::Person person, std::int64_t now_ms) {
     made.seen_ms = std::max(made.seen_ms, now_ms - now_ms % day_ms);
     // Providers leave out an empty claim. Groups that no grant can name are dropped.
     made.groups = person.groups.value_or(std::vector<std::string>());
-    std::erase_if(made.groups, [](const std::string& group) { return !check_group(group).ok(); });
+    std::erase_if(made.groups, [](const std::string& group) { return !check_group(group); });
     if (made.groups.size() > limits::rights_groups.value) {
       return wrong(limits::past(limits::rights_groups) + ": the first one over the limit is " +
                    made.groups[limits::rights_groups.value]);

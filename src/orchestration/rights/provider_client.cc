@@ -47,7 +47,7 @@ std::string ProviderClient::way_back() const { return provider_.public_url + "/s
 
 void ProviderClient::ask(const std::string& url, http::Request request, Told done) {
   const auto to = http::parse_url(url);
-  if (!to.ok() || to->tls != is_by_tls(provider_.issuer)) {
+  if (!to || to->tls != is_by_tls(provider_.issuer)) {
     done(said("has no usable URL", url));
     return;
   }
@@ -62,14 +62,14 @@ void ProviderClient::ask(const std::string& url, http::Request request, Told don
       scope_.wrap([this, id, url, done = std::move(done)](const Result<http::Response>& answer) {
         const auto call = std::move(calls_.at(id));  // ends after this
         calls_.erase(id);
-        if (!answer.ok()) {
+        if (!answer) {
           done(said("does not respond at " + url, answer.error().message));
           return;
         }
         auto json = json::parse(answer->body);
-        if (answer->status != 200 || !json.ok() || !json->is_object()) {
-          const std::string why(json.ok() ? (*json)["error_description"].as_string() : "");
-          const std::string error(json.ok() ? (*json)["error"].as_string() : "");
+        if (answer->status != 200 || !json || !json->is_object()) {
+          const std::string why(json ? (*json)["error_description"].as_string() : "");
+          const std::string error(json ? (*json)["error"].as_string() : "");
           done(said("responded with " + std::to_string(answer->status) + " at " + url,
                     error + (why.empty() ? "" : ", " + why)));
           return;
@@ -86,7 +86,7 @@ void ProviderClient::know_provider(std::function<void(Status)> done) {
   std::string url = provider_.issuer;
   url += (url.ends_with('/') ? "" : "/") + std::string(".well-known/openid-configuration");
   ask(url, {}, [this, done = std::move(done)](Result<json::Value> told) {
-    if (!told.ok()) {
+    if (!told) {
       done(told.error());
     } else if ((*told)["issuer"].as_string() != provider_.issuer) {
       done(said("reports the issuer",
@@ -100,7 +100,7 @@ void ProviderClient::know_provider(std::function<void(Status)> done) {
 
 void ProviderClient::find_page(const Way& way, std::function<void(Result<std::string>)> done) {
   know_provider([this, way, done = std::move(done)](const Status& known) {
-    if (!known.ok()) {
+    if (!known) {
       done(known.error());
       return;
     }
@@ -119,7 +119,7 @@ void ProviderClient::find_page(const Way& way, std::function<void(Result<std::st
 
 void ProviderClient::redeem(const std::string& code, const Way& way, Found done) {
   know_provider([this, code, way, done = std::move(done)](const Status& known) {
-    if (!known.ok()) {
+    if (!known) {
       done(known.error());
       return;
     }
@@ -150,7 +150,7 @@ void ProviderClient::redeem(const std::string& code, const Way& way, Found done)
     request.body = form_of(form);
     ask(std::string(endpoints_["token_endpoint"].as_string()), std::move(request),
         [this, way, done](const Result<json::Value>& tokens) {
-          tokens.ok() ? take_tokens(*tokens, way, done) : done(tokens.error());
+          tokens ? take_tokens(*tokens, way, done) : done(tokens.error());
         });
   });
 }
@@ -158,19 +158,19 @@ void ProviderClient::redeem(const std::string& code, const Way& way, Found done)
 void ProviderClient::take_tokens(const json::Value& tokens, const Way& way, const Found& done) {
   const std::string id_token(tokens["id_token"].as_string());
   const auto head = access::head_of_token(id_token);
-  if (!head.ok()) {
+  if (!head) {
     done(head.error());
     return;
   }
   const std::string access_token(tokens["access_token"].as_string());
-  if (const auto claims = claims_of(id_token, *head); claims.ok()) {
+  if (const auto claims = claims_of(id_token, *head); claims) {
     take_claims(claims, way.nonce, access_token, done);
     return;
   }
   // The provider may have rotated its keys (OpenID Connect Core, section 10.1.1).
   fetch_keys([this, id_token, head = *head, way, access_token, done](const Status& fetched) {
-    fetched.ok() ? take_claims(claims_of(id_token, head), way.nonce, access_token, done)
-                 : done(fetched.error());
+    fetched ? take_claims(claims_of(id_token, head), way.nonce, access_token, done)
+            : done(fetched.error());
   });
 }
 
@@ -179,7 +179,7 @@ Result<json::Value> ProviderClient::claims_of(const std::string& id_token,
   Result<Bytes> text = said("signed the ID token", "with a key that it does not publish");
   for (const std::string& key : keys_for(head)) {
     text = signatures_.signed_text(id_token, key);
-    if (text.ok()) {
+    if (text) {
       return json::parse(*text);
     }
   }
@@ -188,9 +188,9 @@ Result<json::Value> ProviderClient::claims_of(const std::string& id_token,
 
 void ProviderClient::take_claims(const Result<json::Value>& claims, const std::string& nonce,
                                  const std::string& access_token, const Found& done) {
-  auto person = claims.ok() ? access::person_in(*claims, provider_, {nonce, lane_.wall().millis})
-                            : Result<access::Person>(claims.error());
-  if (!person.ok()) {
+  auto person = claims ? access::person_in(*claims, provider_, {nonce, lane_.wall().millis})
+                       : Result<access::Person>(claims.error());
+  if (!person) {
     done(person.error());
   } else if ((!person->groups || person->name.empty()) && !access_token.empty()) {
     ask_groups(*std::move(person), access_token, done);
@@ -215,7 +215,7 @@ std::vector<std::string> ProviderClient::keys_for(const access::TokenHead& head)
 void ProviderClient::fetch_keys(std::function<void(Status)> done) {
   ask(std::string(endpoints_["jwks_uri"].as_string()), {},
       [this, done = std::move(done)](const Result<json::Value>& told) {
-        if (!told.ok()) {
+        if (!told) {
           done(told.error());
           return;
         }
@@ -241,7 +241,7 @@ void ProviderClient::ask_groups(access::Person person, const std::string& access
   request.headers.set("Authorization", "Bearer " + access_token);
   ask(url, std::move(request),
       [this, person = std::move(person), done](const Result<json::Value>& told) {
-        if (!told.ok()) {  // the ID token is proof enough; they get the groups that it names
+        if (!told) {  // the ID token is proof enough; they get the groups that it names
           lane_.log().warning("rights", "a login continues without UserInfo: {}",
                               told.error().message);
           done(person);

@@ -55,7 +55,7 @@ class RightsTest : public testing::Test {
     service.on_lane(
         [&] { server.keeper->change(std::move(plan), [&](Status done) { status = done; }); });
     EXPECT_TRUE(service.eventually([&] { return status.has_value(); }));
-    return status->ok() ? "" : status->error().message;
+    return status->has_value() ? "" : status->error().message;
   }
   Asker root() { return {access::of_the_cluster(), false, service.lane().wall().millis}; }
   std::string grant(const std::string& who, Right right, const std::string& place) {
@@ -105,7 +105,7 @@ class RightsTest : public testing::Test {
   }
   static std::string ask(Doors& doors, const http::Request& request, access::Need need) {
     auto pass = doors.guard()(request, need);
-    return pass.ok() ? "may" : std::to_string(pass.error().status) + " " + pass.error().body;
+    return pass ? "may" : std::to_string(pass.error().status) + " " + pass.error().body;
   }
 
   test::Coordination service;
@@ -186,14 +186,14 @@ TEST_F(RightsTest, a_wrong_proof_never_falls_back_to_a_weaker_one) {
 TEST_F(RightsTest, who_signs_in_on_one_page_is_known_on_all) {
   ASSERT_EQ(grant("olga", Right::own, "/"), "");
   const std::string token = token_for("olga");
-  EXPECT_FALSE(first.doors->log_in("olga", token).ok()) << "rights are open";
+  EXPECT_FALSE(first.doors->log_in("olga", token)) << "rights are open";
   ASSERT_EQ(change(first, to_state(State::on, "", "", 0, root())), "");
   ASSERT_TRUE(service.eventually(
       [&] { return second.doors->book() && second.doors->book()->state == State::on; }));
-  EXPECT_FALSE(first.doors->log_in("olga", token.substr(0, 50)).ok());
-  EXPECT_FALSE(first.doors->log_in("ann", token).ok());
+  EXPECT_FALSE(first.doors->log_in("olga", token.substr(0, 50)));
+  EXPECT_FALSE(first.doors->log_in("ann", token));
   const auto cookie = first.doors->log_in("olga", token);
-  ASSERT_TRUE(cookie.ok());
+  ASSERT_TRUE(cookie);
   http::Request page = request();
   page.headers.set("Cookie", "theme=dark; synod_login=" + *cookie + "; x=y");
   const access::Need own{Right::own, Where::root};
@@ -240,7 +240,7 @@ TEST_F(RightsTest, a_rehearsal_refuses_nobody_and_tells_whom_it_would) {
   EXPECT_EQ(seen.times, 2U);
   // What only a handler can judge is known, too.
   auto pass = first.doors->guard()(known, {Right::see, Where::open});
-  ASSERT_TRUE(pass.ok());
+  ASSERT_TRUE(pass);
   EXPECT_FALSE(pass->judge(Right::see, "/shop/web")) << "nobody is refused";
   EXPECT_EQ(first.doors->rehearsed().count(RehearsedKey("pia", Right::see, "/shop/web")), 1U);
 }
@@ -344,11 +344,8 @@ TEST_F(RightsTest, a_permanent_error_of_the_store_is_reported_as_what_it_is) {
   zkclient::Client& client = service.client("user:pw");
   zkwire::AclList read_only = zkwire::open_acl();
   read_only.front().perms = zkwire::perm::read;
-  ASSERT_TRUE(service
-                  .ask<zkwire::Stat>([&](auto done) {
-                    client.set_acl("/mesos.rights/places", read_only, -1, done);
-                  })
-                  .ok());
+  ASSERT_TRUE(service.ask<zkwire::Stat>(
+      [&](auto done) { client.set_acl("/mesos.rights/places", read_only, -1, done); }));
   int tries = 0;
   const Plan plan = to_grant({"ann", Right::see, "/shop", 0, "", ""}, root());
   EXPECT_THAT(change(first,
@@ -496,7 +493,7 @@ TEST_F(RightsTest, other_users_of_the_machine_see_what_runs_and_no_more) {
   http::Request asked = request("", "shop/web");
   const auto may = [&](access::Need need) {
     const auto pass = doors.guard()(asked, need);
-    return pass.ok() ? "may" : pass.error().body;
+    return pass ? "may" : pass.error().body;
   };
   EXPECT_EQ(may(change_app), "may") << "from another machine: as ever";
   asked.user = ports::UnixUser{1001, "bob", {"bob", "users"}, false};
@@ -529,7 +526,7 @@ TEST_F(RightsTest, changes_at_once_on_two_servers_all_count) {
       for (Server* server : {&first, &second}) {
         made.who += server == &first ? "" : "b";
         server->keeper->change(to_grant(made, root()), [&](const Status& status) {
-          EXPECT_TRUE(status.ok());
+          EXPECT_TRUE(status);
           ++done;
         });
       }
@@ -562,8 +559,8 @@ TEST(RightsShares, a_team_cannot_add_grants_and_limits_without_end) {
                                            {"/shop/7", ann, true},
                                            {"/shopping/new", ann, true},
                                            {"/shop/new", root, true}}) {
-    EXPECT_EQ(to_grant(owner_of(place), asker)(book).ok(), fits) << place;
-    EXPECT_EQ(to_limits(place, no_paths, {}, asker)(book).ok(), fits) << place;
+    EXPECT_EQ(to_grant(owner_of(place), asker)(book).has_value(), fits) << place;
+    EXPECT_EQ(to_limits(place, no_paths, {}, asker)(book).has_value(), fits) << place;
   }
 }
 

@@ -258,16 +258,16 @@ void Secrets::obey(const http::Request& request, Plan plan, http::Responder resp
   change_(
       std::move(plan),
       [responder = std::make_shared<http::Responder>(std::move(responder))](const Status& status) {
-        responder->respond(status.ok() ? http::json_response(200, "{}")
-                                       : http::error_response(status_of_secret(status.error().code),
-                                                              status.error().message));
+        responder->respond(status ? http::json_response(200, "{}")
+                                  : http::error_response(status_of_secret(status.error().code),
+                                                         status.error().message));
       },
       {id_of_request(request)});
 }
 
 void Secrets::set(const http::Request& request, http::Responder responder) {
   const auto keys = keys_ ? keys_() : Error{ErrorCode::not_found, "--secrets_key is not given"};
-  if (!keys.ok()) {
+  if (!keys) {
     responder.respond(
         http::error_response(503, "This master has no key for secrets: " + keys.error().message));
     return;
@@ -287,17 +287,17 @@ void Secrets::compare(const http::Request& request, http::Responder responder) {
   give(place, place,
        [value = request.body, responder = std::make_shared<http::Responder>(std::move(responder))](
            const Result<Given>& stored) {
-         if (!stored.ok() && stored.error().code == ErrorCode::unreachable) {
+         if (!stored && stored.error().code == ErrorCode::unreachable) {
            responder->respond(
                http::error_response(status_of_secret(stored.error().code), stored.error().message));
            return;
          }
          // One that cannot be decrypted differs, so that it is set again.
          Value answer =
-             Value::object({{"same", stored.ok() && access::is_same_secret(stored->value, value)}});
+             Value::object({{"same", stored && access::is_same_secret(stored->value, value)}});
          // Not 404, which a master without this route answers.
-         answer.set("exists", stored.ok() || stored.error().code != ErrorCode::not_found);
-         if (stored.ok()) {
+         answer.set("exists", stored || stored.error().code != ErrorCode::not_found);
+         if (stored) {
            answer.set("at", stored->at_ms);
          }
          responder->respond(http::json_response(200, json::to_string(answer)));
@@ -329,7 +329,7 @@ void Secrets::list(const http::Request& request, http::Responder responder) {
     }
   }
   Value answer = Value::object({{"secrets", std::move(secrets)}});
-  if (const auto keys = keys_ ? keys_() : Error{}; keys.ok()) {
+  if (const auto keys = keys_ ? keys_() : Error{}; keys) {
     answer.set("key", access::id_of_secret_key(keys->front()));
   }
   responder.respond(http::json_response(200, json::to_string(answer)));
@@ -356,22 +356,21 @@ void Secrets::give(const std::string& user, const std::string& source,
   const std::string place = access::place_of_app(source);
   const SecretVersion version = rules->secrets.at(place).newest();
   const auto keys = keys_ ? keys_() : Error{ErrorCode::not_found, "--secrets_key is not given"};
-  if (!keys.ok() || !read_) {
-    done(Error{ErrorCode::unreachable,
-               "the master has no key for secrets" +
-                   (keys.ok() ? std::string() : ": " + keys.error().message)});
+  if (!keys || !read_) {
+    done(Error{ErrorCode::unreachable, "the master has no key for secrets" +
+                                           (keys ? std::string() : ": " + keys.error().message)});
     return;
   }
   read_(access::sealed_node(place, version),
         scope_.wrap([place, version, keys = *keys, done](const Result<Bytes>& hidden) {
-          if (!hidden.ok()) {
+          if (!hidden) {
             done(Error{ErrorCode::unreachable,
                        "the secret " + place + " cannot be read: " + hidden.error().message});
             return;
           }
           auto value = access::opened_secret(keys, version, place, *hidden);
-          done(value.ok() ? Result<Given>(Given{version.at_ms, *std::move(value)})
-                          : Result<Given>(value.error()));
+          done(value ? Result<Given>(Given{version.at_ms, *std::move(value)})
+                     : Result<Given>(value.error()));
         }));
 }
 
@@ -395,7 +394,7 @@ void Secrets::transfer_keys(const http::Request& request, http::Responder respon
     return;
   }
   const auto keys = keys_ ? keys_() : Error{ErrorCode::not_found, "--secrets_key is not given"};
-  if (!keys.ok()) {
+  if (!keys) {
     responder.respond(
         http::error_response(503, "This master has no key for secrets: " + keys.error().message));
     return;
@@ -407,7 +406,7 @@ void Secrets::transfer_keys(const http::Request& request, http::Responder respon
 
 void Secrets::seal_all_again(const http::Request& request, http::Responder responder) {
   const auto keys = keys_ ? keys_() : Error{ErrorCode::not_found, "--secrets_key is not given"};
-  if (!keys.ok() || !read_ || !change_) {
+  if (!keys || !read_ || !change_) {
     responder.respond(http::error_response(503, "This master has no key for secrets"));
     return;
   }
@@ -449,14 +448,14 @@ void Secrets::seal_next(const std::shared_ptr<Resealing>& work) {
   read_(access::sealed_node(place, version),
         scope_.wrap([this, work, place, version, fail](const Result<Bytes>& hidden) {
           const auto value =
-              hidden.ok() ? access::opened_secret(work->keys, version, place, *hidden) : hidden;
-          if (!value.ok()) {
+              hidden ? access::opened_secret(work->keys, version, place, *hidden) : hidden;
+          if (!value) {
             fail(value.error());
             return;
           }
           change_(to_seal_again(place, version, *value, work->keys.front(), chance()),
                   scope_.wrap([this, work, fail](const Status& status) {
-                    if (!status.ok()) {
+                    if (!status) {
                       fail(status.error());
                       return;
                     }

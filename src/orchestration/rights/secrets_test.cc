@@ -42,8 +42,8 @@ class SecretsTest : public testing::Test {
           [&client](const std::string& node, std::function<void(Result<Bytes>)> done) {
             client.get_data(std::string(root_path) + "/" + node, nullptr,
                             [done](const zkclient::Answer<zkclient::Data>& answer) {
-                              done(answer.ok() ? Result<Bytes>(answer->data)
-                                               : Result<Bytes>(Error{ErrorCode::not_found, ""}));
+                              done(answer ? Result<Bytes>(answer->data)
+                                          : Result<Bytes>(Error{ErrorCode::not_found, ""}));
                             });
           },
           [this] { return Result<access::SecretKeys>(keys); });
@@ -58,7 +58,7 @@ class SecretsTest : public testing::Test {
     service.on_lane(
         [&] { master.keeper->change(std::move(plan), [&](Status done) { status = done; }); });
     EXPECT_TRUE(service.eventually([&] { return status.has_value(); }));
-    return status->ok() ? "" : status->error().message;
+    return status->has_value() ? "" : status->error().message;
   }
   std::string set(Master& master, const Bytes& value) {
     const Asker asker{access::of_the_cluster(), false, service.lane().wall().millis};
@@ -72,7 +72,7 @@ class SecretsTest : public testing::Test {
                            [&](Result<Secrets::Given> given) { told = std::move(given); });
     });
     EXPECT_TRUE(service.eventually([&] { return told.has_value(); }));
-    return told->ok() ? (*told)->value : told->error().message;
+    return told->has_value() ? (*told)->value : told->error().message;
   }
   // Names and data of all nodes below.
   std::string all_below(const std::string& path) {
@@ -80,10 +80,10 @@ class SecretsTest : public testing::Test {
     std::optional<std::vector<std::string>> names;
     service.on_lane([&] {
       client_.get_data(path, nullptr, [&](const zkclient::Answer<zkclient::Data>& answer) {
-        data = answer.ok() ? answer->data : "";
+        data = answer ? answer->data : "";
       });
       client_.get_children(path, nullptr, [&](const zkclient::Answer<zkclient::Children>& answer) {
-        names = answer.ok() ? answer->names : std::vector<std::string>();
+        names = answer ? answer->names : std::vector<std::string>();
       });
     });
     EXPECT_TRUE(service.eventually([&] { return data && names; }));
@@ -144,7 +144,7 @@ TEST_F(SecretsTest, a_cluster_with_rights_of_an_earlier_release_takes_them) {
       client_.multi({zkclient::create_part(std::string(root_path) + node, data,
                                            zkclient::CreateMode::persistent,
                                            election::private_acl_for(service.connect()))},
-                    [&](const auto& answer) { done = answer.ok(); });
+                    [&](const auto& answer) { done = answer.has_value(); });
     });
     ASSERT_TRUE(service.eventually([&] { return done; })) << node;
   }

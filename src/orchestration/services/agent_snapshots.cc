@@ -48,7 +48,7 @@ placement::Node node_from(const ListedAgent& agent) {
   offer.set_hostname(info.hostname());
   *offer.mutable_attributes() = info.attributes();
   *offer.mutable_domain() = info.domain();
-  if (total.ok() && allocated.ok()) {
+  if (total && allocated) {
     translate::append_resources(*total - allocated->unallocated(),
                                 translate::Format::pre_refinement, *offer.mutable_resources());
   }
@@ -118,8 +118,8 @@ void AgentSnapshots::ask_master(int call_type, const std::function<void(const An
   within.timeout = Duration::seconds(3);
   const auto hear = [this, then](const Result<http::Response>& response) {
     const auto answer = std::make_shared<MasterResponse>();
-    const bool is_read = response.ok() && response->status == 200 &&
-                         mesos::decode_protobuf(response->body, *answer).ok();
+    const bool is_read =
+        response && response->status == 200 && mesos::decode_protobuf(response->body, *answer);
     // On a later turn, since the next request replaces this one.
     lane_.after(Duration(), scope_.wrap([this, then, answer, is_read] {
       is_read ? then(answer) : finish(nullptr);

@@ -33,7 +33,7 @@ CallCounts::CallCounts(ports::Lane& lane, ports::Network& network, const ports::
           lane, network, tls,
           [this]() -> std::optional<ports::HostPort> {
             const auto leader = ports::parse_host_port(sources_.leader(), 0);
-            return leader.ok() && traffic_ == nullptr ? std::optional(*leader) : std::nullopt;
+            return leader && traffic_ == nullptr ? std::optional(*leader) : std::nullopt;
           },
           onward),
       load_reports_(directory, *this),
@@ -104,7 +104,7 @@ void CallCounts::take(const http::Request& request, http::Responder responder) {
   }
   lane_.working_on("a report of calls");
   const auto tally = calls::tally_of(request.body);
-  if (!tally.ok()) {
+  if (!tally) {
     return responder.respond(http::error_response(400, tally.error().message));
   }
   for (const auto& [key, numbers] : *tally) {

@@ -62,7 +62,7 @@ void DefinitionBudget::ask() {
     http::sign(&request.headers, vouch_, access::of_the_cluster());
     call_ = client_.request(
         *master, std::move(request), {}, [this](const Result<http::Response>& answer) {
-          const json::Value page = json::parse(answer.ok() ? answer->body : "").value_or({});
+          const json::Value page = json::parse(answer ? answer->body : "").value_or({});
           if (page["serving"].as_int() > 0) {
             quotas_ = page["namespaces"];
           }

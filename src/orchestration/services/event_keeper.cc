@@ -20,7 +20,7 @@ void EventKeeper::load(std::size_t shard) {
     return tick();
   }
   store_.get(events_znode(shard), scope_.wrap([this, shard](const StoredEvents& stored) {
-    if (!stored.ok()) {
+    if (!stored) {
       lane_.after(event_save_interval, scope_.wrap([this, shard] { load(shard); }));
       return;
     }
@@ -57,12 +57,12 @@ void EventKeeper::save(std::size_t shard) {
   saving_.insert(shard);
   const std::function<void(Status)> done = scope_.wrap([this, shard](const Status& saved) {
     saving_.erase(shard);
-    if (!saved.ok()) {
+    if (!saved) {
       unsaved_.insert(shard);
     }
   });
   store_.get(events_znode(shard), scope_.wrap([this, shard, done](const StoredEvents& stored) {
-    if (!stored.ok()) {
+    if (!stored) {
       return done(stored.error());
     }
     store_.put({events_znode(shard), notes_.encode(shard), stored->version}, done);

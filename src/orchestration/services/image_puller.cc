@@ -194,7 +194,7 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
     }
     owner_.callbacks_.logins.give(
         "/" + app_, images_[index].login, scope_.wrap([this](Result<rights::Secrets::Given> given) {
-          if (given.ok()) {
+          if (given) {
             attempt_.login = std::move(given->value);
           } else if (++unanswered_ <= unanswered_pulls_max) {
             return begin_after(pull_poll_max);
@@ -211,7 +211,7 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
     owner_.callbacks_.content.refresh(scope_.wrap([this, pause] {
       const auto arrived = owner_.callbacks_.content.deliver(
           app_, objects_, images_.size() == 1 ? images_.front().image.name : "");
-      if (!arrived.ok()) {
+      if (!arrived) {
         fail(arrived.error().message);
       } else if (*arrived) {
         pull(0);
@@ -269,7 +269,7 @@ class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
         *master, std::move(request), {.timeout = Duration::seconds(10)},
         scope_.wrap(
             [this, agent, is_first = id.empty(), pause](const Result<http::Response>& response) {
-              const int status = response.ok() ? response->status : 0;
+              const int status = response ? response->status : 0;
               const bool is_unknown = is_first && status == 404;
               if (status != 200 && !is_unknown && ++unanswered_ <= unanswered_pulls_max) {
                 return begin_after(pull_poll_max);

@@ -339,7 +339,7 @@ void IngressHosts::list(const http::Request& request, http::Responder responder)
 void IngressHosts::assign(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto body = body_of(request, &refused);
-  if (!body.ok()) {
+  if (!body) {
     return responder.respond(std::move(refused));
   }
   const std::string host = names::core::plain_host(request.params.at("host"));

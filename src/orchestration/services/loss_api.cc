@@ -21,7 +21,7 @@ std::vector<forecast::Server> servers_in(const json::Value& page) {
     for (const json::Value& row : page[member].items()) {
       const std::string_view state = row["state"].as_string();
       const auto address = ports::parse_host_port(std::string(row["address"].as_string()), 0);
-      if (address.ok() && state != "observer") {
+      if (address && state != "observer") {
         servers.push_back({role, std::string(row["name"].as_string()), address->host,
                            state != "unreachable",
                            std::string(role == Role::agent ? row["id"].as_string() : ""),
@@ -92,7 +92,7 @@ void LossApi::ask_for_servers() {
     }
   };
   const auto master = ports::parse_host_port(leader_status_().master, 0);
-  if (!master.ok()) {
+  if (!master) {
     go_on(std::nullopt);
     return;
   }
@@ -103,10 +103,10 @@ void LossApi::ask_for_servers() {
   within.timeout = Duration::seconds(5);
   const auto hear = [this, go_on](const Result<http::Response>& response) {
     std::optional<Servers> servers;
-    if (response.ok() && response->status == 200) {
+    if (response && response->status == 200) {
       const auto page = json::parse(
           response->body, {.size_bytes_max = response->body.size(), .values_max = SIZE_MAX});
-      servers = page.ok() ? std::optional(servers_in(*page)) : std::nullopt;
+      servers = page ? std::optional(servers_in(*page)) : std::nullopt;
     }
     // On a later turn, since the next request replaces this one.
     lane_.after(Duration(), scope_.wrap([go_on, servers] { go_on(servers); }));

@@ -232,7 +232,7 @@ void NamesFeed::tell_others(OtherNames::Endpoints coordinators,
   sources.master = master_;
   sources.scheduler = [this]() -> std::optional<ports::HostPort> {
     const auto own = ports::parse_host_port(own_name_(), 0);
-    return own.ok() ? std::optional(*own) : std::nullopt;
+    return own ? std::optional(*own) : std::nullopt;
   };
   sources.coordinators = std::move(coordinators);
   sources.own_framework = std::move(framework);
@@ -495,8 +495,8 @@ void NamesFeed::ask_for_sites() {
 
 void NamesFeed::learned(const std::string& agent_id, const Result<http::Response>& answer) {
   const auto json =
-      json::parse(answer.ok() && answer->status == 200 ? std::string_view(answer->body) : "null");
-  for (const json::Value& agent : json.ok() ? (*json)["slaves"].items() : json::Value::Array()) {
+      json::parse(answer && answer->status == 200 ? std::string_view(answer->body) : "null");
+  for (const json::Value& agent : json ? (*json)["slaves"].items() : json::Value::Array()) {
     const std::string address = host_of(agent["pid"].as_string());
     const json::Value& domain = agent["domain"]["fault_domain"];
     if (agent["id"].as_string() == agent_id && !address.empty()) {

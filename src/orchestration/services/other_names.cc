@@ -128,7 +128,7 @@ void OtherNames::put_servers(const std::string& name, const std::vector<ports::H
   found->missing = servers.size();
   for (const ports::HostPort& server : servers) {
     network_.resolve(lane_, server, scope_.wrap([this, found, server, name](const auto& addresses) {
-      if (addresses.ok()) {
+      if (addresses) {
         const std::string id = ports::to_string(server);
         found->instances[id] = server_at(id, server.host, addresses->front().host, server.port);
       }
@@ -150,10 +150,10 @@ void OtherNames::ask(const std::string& target,
   http::sign(&request.headers, vouch_, access::of_the_cluster());
   calls_.push_back(client_.request(*master, std::move(request), {},
                                    scope_.wrap([this, done](const Result<http::Response>& answer) {
-                                     if (answer.ok() && answer->status == 200) {
+                                     if (answer && answer->status == 200) {
                                        heard(answer->body.size());
                                        const auto json = json::parse(answer->body);
-                                       if (json.ok()) {
+                                       if (json) {
                                          done(*json);
                                        }
                                      }

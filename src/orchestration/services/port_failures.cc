@@ -41,7 +41,7 @@ http::Response PortFailures::take(const http::Request& request) {
     return *std::move(refused);
   }
   const auto json = json::parse(request.body, {.size_bytes_max = report_size_max});
-  if (!json.ok() || !(*json)["failures"].is_array() || !(*json)["reporter"].is_string()) {
+  if (!json || !(*json)["failures"].is_array() || !(*json)["reporter"].is_string()) {
     return http::error_response(
         400, "the body must have a reporter and its failures, in at most 64 KiB");
   }

@@ -61,18 +61,18 @@ void QuotaFeed::ask_master() {
 }
 
 void QuotaFeed::hear(const Result<http::Response>& answer) {
-  if (!answer.ok() || answer->status != 200) {
+  if (!answer || answer->status != 200) {
     return;
   }
   const auto told = json::parse(answer->body);
-  if (!told.ok()) {
+  if (!told) {
     return;
   }
   std::map<std::string, core::Quotas::Amounts> used;
   for (const auto& [role, amounts] : (*told)["used"].members()) {
     for (std::size_t i = 0; i < core::Quotas::names.size(); ++i) {
       const auto milli = translate::milli_from_double(amounts[core::Quotas::names[i]].as_double(0));
-      if (milli.ok() && *milli != 0) {
+      if (milli && *milli != 0) {
         used[role][i] = *milli;
       }
     }

@@ -143,7 +143,7 @@ void RebalanceKeeper::start(const http::Request& /*request*/, http::Responder re
 void RebalanceKeeper::configure(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto body = body_of(request, &refused);
-  if (!body.ok()) {
+  if (!body) {
     responder.respond(std::move(refused));
     return;
   }

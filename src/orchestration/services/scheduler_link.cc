@@ -37,8 +37,7 @@ std::string former_framework(const std::string& summary, const std::string& name
   const auto json = json::parse(summary);
   std::string found;
   std::int64_t most = -1;
-  for (const json::Value& framework :
-       json.ok() ? (*json)["frameworks"].items() : json::Value::Array()) {
+  for (const json::Value& framework : json ? (*json)["frameworks"].items() : json::Value::Array()) {
     const std::int64_t tasks = framework["TASK_RUNNING"].as_int();
     if (framework["name"].as_string() == name && !framework["connected"].as_bool() &&
         tasks > most) {
@@ -188,7 +187,7 @@ void SchedulerLink::look_for_former() {
 }
 
 void SchedulerLink::looked(const Result<http::Response>& answer) {
-  const int status = answer.ok() ? answer->status : 503;
+  const int status = answer ? answer->status : 503;
   framework_id_ = status == 200 ? former_framework(answer->body, options_.framework_name) : "";
   looking_.reset();
   if (status >= 500) {
@@ -260,7 +259,7 @@ void SchedulerLink::take_in_turns() {
 
 void SchedulerLink::on_record(ByteView record) {
   Event event;
-  if (const Status read = mesos::decode_protobuf(record, event); !read.ok()) {
+  if (const Status read = mesos::decode_protobuf(record, event); !read) {
     lane_.log().warning("services", "an event that cannot be read: {}", read.error().message);
     return;
   }

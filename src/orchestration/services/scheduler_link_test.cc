@@ -28,7 +28,7 @@ TEST(SchedulerLink, masters_that_send_it_in_circles_are_asked_ever_more_seldom) 
             const std::string port = std::to_string(masters[1 - i]->address().port);
             responder.respond(http::redirect_response("//127.0.0.1:" + port + request.target));
           });
-      ASSERT_TRUE(masters[i]->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(masters[i]->listen({"127.0.0.1", 0}));
     }
     link = std::make_unique<SchedulerLink>(real.lane(), real.machine().network(), LinkOptions{},
                                            LinkCallbacks{});
@@ -61,7 +61,7 @@ TEST(SchedulerLink, an_interrupted_first_subscription_is_repeated_under_the_stor
           }
           responder.respond(http::json_response(request.method == "POST" ? 503 : 200, "{}"));
         });
-    ASSERT_TRUE(master->listen({"127.0.0.1", 0}).ok());
+    ASSERT_TRUE(master->listen({"127.0.0.1", 0}));
     LinkCallbacks callbacks;
     callbacks.named = [&](const std::string& id, std::function<void()> done) {
       real.lane().after(Duration::millis(20), [&stored, id, done = std::move(done)] {

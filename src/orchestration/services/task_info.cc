@@ -245,7 +245,7 @@ std::map<std::string, std::string> environment_of(const core::App& app,
     all["SYNOD_FENCING_TOKEN"] = std::to_string(launch.fencing_token);
   }
   const auto container = json::parse(app.container);
-  if (container.ok()) {
+  if (container) {
     all["MARATHON_APP_DOCKER_IMAGE"] = std::string((*container)["docker"]["image"].as_string());
   }
   std::string names;

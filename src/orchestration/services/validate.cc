@@ -105,7 +105,7 @@ void probe_empty_fields(const json::Value& value,
 std::vector<std::string> label_warnings(const json::Value& app) {
   const auto read = app_from_json(app);
   std::vector<std::string> warnings =
-      read.ok() ? names::core::exposure_of(table_app(*read)).warnings : std::vector<std::string>();
+      read ? names::core::exposure_of(table_app(*read)).warnings : std::vector<std::string>();
   with_current_fields(app, &warnings);
   return warnings;
 }

@@ -52,7 +52,7 @@ TEST(Validate, a_path_is_split_into_steps) {
 TEST(Validate, amounts_and_durations_may_have_units) {
   const auto app = app_from_json(*json::parse(R"({"id":"web","cmd":"x","cpus":"250m","mem":"128Mi",
       "disk":"1.5GB","resourceLimits":{"mem":"1Gi"},"labels":{"discovery.drain":"1h"}})"));
-  ASSERT_TRUE(app.ok()) << app.error().message;
+  ASSERT_TRUE(app) << app.error().message;
   EXPECT_EQ(app->cpus_milli, 250);
   EXPECT_EQ(app->mem_milli, 128'000);
   EXPECT_EQ(app->disk_milli, 1'536'000);

@@ -26,7 +26,7 @@ std::string instance_of(const v1::Resource& resource) {
 
 std::int64_t amount_of(const v1::Resource& resource) {
   const auto milli = translate::milli_from_double(resource.scalar().value());
-  return milli.ok() ? *milli : 0;
+  return milli ? *milli : 0;
 }
 
 void set_amount(std::int64_t milli, v1::Resource* resource) {

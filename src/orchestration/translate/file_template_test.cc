@@ -9,7 +9,7 @@ namespace {
 
 std::string expanded_or_error(std::string_view source, std::size_t size_max = 100) {
   const auto result = expand_template(source, {{"a", "1"}, {"secret.b", "{{ a }}"}}, size_max);
-  return result.ok() ? *result : result.error().message;
+  return result ? *result : result.error().message;
 }
 
 TEST(FileTemplate, replaces_names_and_nothing_else) {

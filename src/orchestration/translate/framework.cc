@@ -59,7 +59,7 @@ Result<std::vector<std::string>> roles_of(const mesos::v1::FrameworkInfo& info) 
 
 Result<Duration> failover_timeout_of(const mesos::v1::FrameworkInfo& info) {
   auto timeout = duration_from_seconds(info.failover_timeout());
-  if (!timeout.ok()) {
+  if (!timeout) {
     return with_context("FrameworkInfo.failover_timeout", timeout.error());
   }
   return timeout;
@@ -77,11 +77,11 @@ Status check_framework(const mesos::v1::FrameworkInfo& info) {
     }
   }
   auto roles = roles_of(info);
-  if (!roles.ok()) {
+  if (!roles) {
     return roles.error();
   }
   auto timeout = failover_timeout_of(info);
-  if (!timeout.ok()) {
+  if (!timeout) {
     return timeout.error();
   }
   return {};

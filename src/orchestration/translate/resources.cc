@@ -60,13 +60,12 @@ Result<resources::Value> value_from(const mesos::v1::Resource& message) {
   }
   if (message.type() == mesos::v1::Value::SCALAR && message.has_scalar()) {
     auto amount = milli_from_double(message.scalar().value());
-    return amount.ok() ? Result<resources::Value>(*amount)
-                       : invalid(message, amount.error().message);
+    return amount ? Result<resources::Value>(*amount) : invalid(message, amount.error().message);
   }
   if (message.type() == mesos::v1::Value::RANGES && message.has_ranges()) {
     auto ranges = ranges_from(message.ranges());
-    return ranges.ok() ? Result<resources::Value>(*std::move(ranges))
-                       : invalid(message, ranges.error().message);
+    return ranges ? Result<resources::Value>(*std::move(ranges))
+                  : invalid(message, ranges.error().message);
   }
   if (message.type() == mesos::v1::Value::SET && message.has_set()) {
     return resources::Value(resources::NameSet(

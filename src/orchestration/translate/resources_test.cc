@@ -16,11 +16,11 @@ using ::testing::HasSubstr;
 std::string to_text(const std::string& json) {
   mesos::v1::Resource message;
   auto read = mesos::from_json(json, message);
-  if (!read.ok()) {
+  if (!read) {
     return read.error().message;
   }
   auto resource = resource_from(message);
-  return resource.ok() ? resources::to_string(*resource) : resource.error().message;
+  return resource ? resources::to_string(*resource) : resource.error().message;
 }
 
 std::string written(const std::string& text, Format format) {
@@ -39,9 +39,9 @@ TEST(Amounts, are_rounded_to_thousandths) {
   EXPECT_EQ(*milli_from_double(1.5123), 1512);
   EXPECT_EQ(*milli_from_double(0.0004), 0);
   EXPECT_EQ(*milli_from_double(0.0005), 1);
-  EXPECT_FALSE(milli_from_double(-0.1).ok());
-  EXPECT_FALSE(milli_from_double(1.0 / 0.0).ok());
-  EXPECT_FALSE(milli_from_double(1e300).ok());
+  EXPECT_FALSE(milli_from_double(-0.1));
+  EXPECT_FALSE(milli_from_double(1.0 / 0.0));
+  EXPECT_FALSE(milli_from_double(1e300));
   EXPECT_EQ(milli_to_double(1512), 1.512);
   resources::Milli sum = 0;
   for (int i = 0; i < 10; ++i) {
@@ -131,7 +131,7 @@ TEST(ResourceTo, what_was_written_reads_the_same) {
   append_resource(volume, Format::post_refinement, out);
   ASSERT_EQ(out.size(), 2);
   auto read = resources_from(out);
-  ASSERT_TRUE(read.ok()) << read.error().message;
+  ASSERT_TRUE(read) << read.error().message;
   ASSERT_EQ(read->size(), 1U);
   EXPECT_EQ(*read->begin(), volume);
 }
@@ -141,22 +141,21 @@ TEST(ResourcesFlag, takes_text_and_json_and_refuses_what_is_not_for_the_command_
   EXPECT_EQ(resources::to_string(*parse_resources_flag(
                 R"( [{"name":"cpus","type":"SCALAR","scalar":{"value":2}}] )", "a")),
             "cpus(a):2");
-  EXPECT_FALSE(parse_resources_flag(R"([{"name":"cpus"}])").ok());
+  EXPECT_FALSE(parse_resources_flag(R"([{"name":"cpus"}])"));
   EXPECT_FALSE(parse_resources_flag(
-                   R"([{"name":"cpus","type":"SCALAR","scalar":{"value":2},"revocable":{}}])")
-                   .ok());
+      R"([{"name":"cpus","type":"SCALAR","scalar":{"value":2},"revocable":{}}])"));
 }
 
 TEST(Attributes, both_ways) {
   auto parsed = resources::parse_attributes("rack:r1;speed:2.5;slots:[1-3]");
-  ASSERT_TRUE(parsed.ok());
+  ASSERT_TRUE(parsed);
   AttributeMessages out;
   append_attributes(*parsed, out);
   auto back = attributes_from(out);
-  ASSERT_TRUE(back.ok());
+  ASSERT_TRUE(back);
   EXPECT_EQ(*back, *parsed);
   out[0].clear_text();
-  EXPECT_FALSE(attributes_from(out).ok());
+  EXPECT_FALSE(attributes_from(out));
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ Problem environment_error(const mesos::v1::Environment& environment) {
 }
 
 Problem seconds_error(const char* what, double seconds) {
-  if (!duration_from_seconds(seconds).ok()) {
+  if (!duration_from_seconds(seconds)) {
     return std::string(what) + " must be a non-negative number of seconds";
   }
   return std::nullopt;
@@ -176,7 +176,7 @@ Problem volume_error(const mesos::v1::Volume& volume) {
 // Resources of a task or an executor.
 Problem resources_error(const ResourceMessages& messages) {
   const auto parsed = resources_from(messages);
-  if (!parsed.ok()) {
+  if (!parsed) {
     return parsed.error().message;
   }
   std::set<std::string> roles;

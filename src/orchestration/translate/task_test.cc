@@ -18,7 +18,7 @@ std::string problem(const std::string& members) {
   mesos::v1::TaskInfo task;
   auto read = mesos::from_json(
       R"({"name":"t","task_id":{"value":"t1"},"agent_id":{"value":"a"},)" + members + "}", task);
-  return read.ok() ? task_error(task).value_or("good") : read.error().message;
+  return read ? task_error(task).value_or("good") : read.error().message;
 }
 
 const std::string cpus = R"("resources":[{"name":"cpus","type":"SCALAR","scalar":{"value":1}}])";
@@ -87,7 +87,7 @@ TEST(Task, resources_are_of_one_role) {
 mesos::v1::FrameworkInfo framework(const std::string& members) {
   mesos::v1::FrameworkInfo info;
   auto read = mesos::from_json(R"({"user":"u","name":"n")" + members + "}", info);
-  EXPECT_TRUE(read.ok());
+  EXPECT_TRUE(read);
   return info;
 }
 
@@ -98,10 +98,10 @@ TEST(Framework, one_role_or_many) {
   EXPECT_EQ(*roles_of(framework(multi + R"(,"roles":["b","a"])")),
             (std::vector<std::string>{"a", "b"}));
   EXPECT_TRUE(roles_of(framework(multi))->empty());
-  EXPECT_FALSE(roles_of(framework(multi + R"(,"role":"a")")).ok());
-  EXPECT_FALSE(roles_of(framework(multi + R"(,"roles":["a","a"])")).ok());
-  EXPECT_FALSE(roles_of(framework(R"(,"roles":["a"])")).ok());
-  EXPECT_FALSE(roles_of(framework(R"(,"role":"/a")")).ok());
+  EXPECT_FALSE(roles_of(framework(multi + R"(,"role":"a")")));
+  EXPECT_FALSE(roles_of(framework(multi + R"(,"roles":["a","a"])")));
+  EXPECT_FALSE(roles_of(framework(R"(,"roles":["a"])")));
+  EXPECT_FALSE(roles_of(framework(R"(,"role":"/a")")));
 }
 
 TEST(Framework, failover_timeout_is_a_duration) {
@@ -110,8 +110,8 @@ TEST(Framework, failover_timeout_is_a_duration) {
             Duration::seconds(604800));
   EXPECT_EQ(*failover_timeout_of(framework(R"(,"failover_timeout":2147483647)")),
             Duration::seconds(900'000'000));
-  EXPECT_FALSE(check_framework(framework(R"(,"failover_timeout":-1)")).ok());
-  EXPECT_FALSE(check_framework(framework(R"(,"failover_timeout":1e300)")).ok());
+  EXPECT_FALSE(check_framework(framework(R"(,"failover_timeout":-1)")));
+  EXPECT_FALSE(check_framework(framework(R"(,"failover_timeout":1e300)")));
 }
 
 }  // namespace

@@ -164,7 +164,7 @@ Result<Acls> Acls::from(std::string_view text) {
     return refused(limits::past(limits::acls_size));
   }
   const auto document = json::parse(text);
-  if (!document.ok() || !document->is_object()) {
+  if (!document || !document->is_object()) {
     return refused("it is not a JSON object");
   }
   Acls acls;

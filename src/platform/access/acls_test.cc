@@ -11,8 +11,8 @@ using testing::HasSubstr;
 
 Acls read(const std::string& text) {
   auto acls = Acls::from(text);
-  EXPECT_TRUE(acls.ok()) << (acls.ok() ? "" : acls.error().message);
-  return acls.ok() ? *std::move(acls) : Acls();
+  EXPECT_TRUE(acls) << (acls ? "" : acls.error().message);
+  return acls ? *std::move(acls) : Acls();
 }
 
 // The example of Mesos' documents, and what follows from it.
@@ -85,7 +85,7 @@ TEST(Acls, that_cannot_be_honoured_are_refused_by_name) {
   };
   for (const auto& one : cases) {
     const auto acls = Acls::from(one.text);
-    ASSERT_FALSE(acls.ok()) << one.text;
+    ASSERT_FALSE(acls) << one.text;
     EXPECT_THAT(acls.error().message, HasSubstr(one.why)) << one.text;
   }
 }

@@ -17,7 +17,7 @@ Result<json::Value> document_of(std::string_view text) {
     return wrong(limits::past(limits::credentials_size));
   }
   auto document = json::parse(text);
-  if (!document.ok() || !document->is_object()) {
+  if (!document || !document->is_object()) {
     return wrong(
         "it is not a JSON object. As in Mesos 1.11, lines of \"principal secret\" are no longer "
         "supported");

@@ -12,7 +12,7 @@ using testing::HasSubstr;
 TEST(Credentials, are_those_of_the_file) {
   const auto read = Credentials::from(
       R"({"credentials":[{"principal":"p","secret":"s:1"},{"principal":"q","secret":"é"}]})");
-  ASSERT_TRUE(read.ok()) << read.error().message;
+  ASSERT_TRUE(read) << read.error().message;
   EXPECT_EQ(read->size(), 2U);
   EXPECT_TRUE(read->holds({"p", "s:1"}));
   EXPECT_TRUE(read->holds({"q", "é"}));
@@ -41,7 +41,7 @@ TEST(Credentials, that_would_let_anybody_in_are_refused_without_telling_a_secret
   };
   for (const auto& one : cases) {
     const auto read = Credentials::from(one.text);
-    ASSERT_FALSE(read.ok()) << one.text;
+    ASSERT_FALSE(read) << one.text;
     EXPECT_THAT(read.error().message, HasSubstr(one.why));
     EXPECT_THAT(read.error().message, testing::Not(HasSubstr("secret-1")));
   }
@@ -51,16 +51,16 @@ TEST(Credentials, that_would_let_anybody_in_are_refused_without_telling_a_secret
 
 TEST(Credentials, of_marathon_are_one_pair) {
   const auto read = Credentials::from_pair("user:pass:word");
-  ASSERT_TRUE(read.ok());
+  ASSERT_TRUE(read);
   EXPECT_TRUE(read->holds({"user", "pass:word"}));
   for (const char* wrong : {"", "user", "user:", ":password"}) {
-    EXPECT_FALSE(Credentials::from_pair(wrong).ok()) << wrong;
+    EXPECT_FALSE(Credentials::from_pair(wrong)) << wrong;
   }
 }
 
 TEST(Credentials, of_one_program_travel_as_basic) {
   const auto one = credential_from(R"({"principal":"p","secret":"a:b?~ÿ"})");
-  ASSERT_TRUE(one.ok()) << one.error().message;
+  ASSERT_TRUE(one) << one.error().message;
   EXPECT_EQ(credential_in(basic_of(*one)), *one);
   // As RFC 7617 has it.
   EXPECT_EQ(basic_of({"Aladdin", "open sesame"}), "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==");

@@ -134,7 +134,7 @@ bool is_signed(ByteView text, ByteView numbers, const Keys& keys) {
 json::Value document_in(std::string_view part) {
   const auto bytes = from_base64url(part);
   auto json = bytes ? json::parse(*bytes) : Result<json::Value>(Error{});
-  return json.ok() ? *std::move(json) : json::Value();
+  return json ? *std::move(json) : json::Value();
 }
 
 }  // namespace

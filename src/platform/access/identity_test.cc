@@ -47,7 +47,7 @@ TEST(Identity, that_was_changed_is_none) {
 
 TEST(Identity, can_be_checked_by_others) {
   const auto keys = json::parse(identity_keys(cluster_key));
-  ASSERT_TRUE(keys.ok());
+  ASSERT_TRUE(keys);
   const json::Value& one = (*keys)["keys"].items().at(0);
   EXPECT_EQ(one["crv"].as_string(), "P-256");
   EXPECT_EQ(from_base64url(one["x"].as_string())->size(), 32U);

@@ -311,7 +311,7 @@ Status take_limits(LimitsBook* book, ByteView data) {
     }
     return made;
   }();
-  if (!read.ok()) {
+  if (!read) {
     book->is_unreadable = true;
     return read.error();
   }

@@ -65,7 +65,7 @@ TEST(Limits, PortsAndRolesAreListedAndNarrowed) {
   web.ports = Texts{"9050", "443"};
   web.roles = Texts{"gpu", "other"};
   LimitsBook book;
-  ASSERT_TRUE(take_limits(&book, record_of(book_of({{"/shop", shop}, {"/shop/web", web}}))).ok());
+  ASSERT_TRUE(take_limits(&book, record_of(book_of({{"/shop", shop}, {"/shop/web", web}}))));
   const Walls api = *walls_from(to_text(*walls_of(book, "/shop/api")));
   for (const std::uint32_t port : {80U, 9000U, 9100U}) {
     EXPECT_TRUE(may_publish(api, port)) << port;
@@ -90,11 +90,11 @@ TEST(Limits, RecordComesBackAndDamageChangesNothing) {
   book.next_user = 70'001;
   book.has_former = true;
   Book rules;
-  ASSERT_TRUE(take_record(&rules, limits_node, record_of(book)).ok());
+  ASSERT_TRUE(take_record(&rules, limits_node, record_of(book)));
   EXPECT_EQ(rules.limits, book);
   for (const char* damaged :
        {"", "{}", R"({"format":2})", R"({"format":1,"places":[{"root":"x"}]})"}) {
-    EXPECT_FALSE(take_record(&rules, limits_node, damaged).ok()) << damaged;
+    EXPECT_FALSE(take_record(&rules, limits_node, damaged)) << damaged;
     EXPECT_TRUE(rules.limits.is_unreadable);
     EXPECT_EQ(rules.limits.places, book.places) << damaged;
   }
@@ -103,8 +103,8 @@ TEST(Limits, RecordComesBackAndDamageChangesNothing) {
 TEST(Limits, WallsComeBack) {
   const Walls walls{"/shop/web", "70000", true, false, Texts{"SYS_TIME"}, Texts{"/srv:ro"}, false};
   EXPECT_EQ(*walls_from(to_text(walls)), walls);
-  EXPECT_FALSE(walls_from("{}").ok());
-  EXPECT_FALSE(walls_from("").ok());
+  EXPECT_FALSE(walls_from("{}"));
+  EXPECT_FALSE(walls_from(""));
   for (const char* root : {"root", "0", "000", "0:0", "root:wheel"}) {
     EXPECT_TRUE(is_root(root)) << root;
   }

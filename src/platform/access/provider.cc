@@ -92,7 +92,7 @@ json::Value to_json(const Provider& provider) {
 Result<TokenHead> head_of_token(std::string_view token) {
   const auto text = from_base64url(token.substr(0, token.find('.')));
   const auto json = text ? json::parse(*text) : Result<json::Value>(Error{});
-  if (!json.ok() || !json->is_object()) {
+  if (!json || !json->is_object()) {
     return not_believed("the ID token cannot be read");
   }
   TokenHead head{std::string((*json)["alg"].as_string()), std::string((*json)["kid"].as_string())};

@@ -20,7 +20,7 @@ Provider the_provider() {
   auto provider = provider_from(Value::object({{"issuer", "https://id.example"},
                                                {"client_id", "synod"},
                                                {"public_url", "https://h1:5050/"}}));
-  EXPECT_TRUE(provider.ok());
+  EXPECT_TRUE(provider);
   return *provider;
 }
 
@@ -36,12 +36,12 @@ Value claims() {
 
 std::string why_not(const Value& told) {
   const auto person = person_in(told, the_provider(), {"n", now_ms});
-  return person.ok() ? "" : person.error().message;
+  return person ? "" : person.error().message;
 }
 
 TEST(Provider, tells_who_somebody_is) {
   const auto person = person_in(claims(), the_provider(), {"n", now_ms});
-  ASSERT_TRUE(person.ok());
+  ASSERT_TRUE(person);
   EXPECT_EQ(person->subject, "https://id.example 17");
   EXPECT_EQ(person->name, "ann");
   EXPECT_THAT(*person->groups, ElementsAre("ops", "shop"));
@@ -63,13 +63,13 @@ TEST(Provider, only_a_private_key_signs) {
         to_base64url(json::to_string(Value::object({{"alg", algorithm}, {"kid", "1"}}))) + ".x.y");
   };
   for (const char* good : {"RS256", "ES256", "PS256"}) {
-    EXPECT_TRUE(head(good).ok()) << good;
+    EXPECT_TRUE(head(good)) << good;
   }
   for (const char* bad : {"none", "None", "HS256", "", "RS1"}) {
-    EXPECT_FALSE(head(bad).ok()) << bad;
+    EXPECT_FALSE(head(bad)) << bad;
   }
-  EXPECT_FALSE(head_of_token("").ok());
-  EXPECT_FALSE(head_of_token("{}.x.y").ok());
+  EXPECT_FALSE(head_of_token(""));
+  EXPECT_FALSE(head_of_token("{}.x.y"));
 }
 
 TEST(Provider, groups_may_lie_deeper) {
@@ -84,9 +84,9 @@ TEST(Provider, groups_may_lie_deeper) {
 TEST(Provider, a_document_is_taken_whole_or_refused_by_name) {
   const auto refused = [](const Value& json) {
     const auto provider = provider_from(json);
-    return provider.ok() ? "" : provider.error().message;
+    return provider ? "" : provider.error().message;
   };
-  EXPECT_EQ(provider_from(to_json(the_provider())).ok(), true);
+  EXPECT_EQ(provider_from(to_json(the_provider())).has_value(), true);
   EXPECT_EQ(the_provider().public_url, "https://h1:5050");
   EXPECT_THAT(refused(to_json(the_provider()).set("isuer", "x")), HasSubstr("no field \"isuer\""));
   EXPECT_THAT(refused(to_json(the_provider()).set("issuer", "http://id.example")),

@@ -156,12 +156,12 @@ TEST(Records, come_back_as_they_were_written) {
   book.tokens["ab12"] =
       Token{"ci", now + 5, Grant{"", Right::see, "/shop", 0, "", ""}, now, "olga"};
   Book read;
-  EXPECT_TRUE(take_record(&read, "state", record_of_state(State::on, for_owner)).ok());
+  EXPECT_TRUE(take_record(&read, "state", record_of_state(State::on, for_owner)));
   for (const auto& [place, grants] : book.places) {
-    EXPECT_TRUE(take_record(&read, "places/" + node_of_place(place), record_of(grants)).ok());
+    EXPECT_TRUE(take_record(&read, "places/" + node_of_place(place), record_of(grants)));
   }
-  EXPECT_TRUE(take_record(&read, "names/ann", record_of(book.names["ann"])).ok());
-  EXPECT_TRUE(take_record(&read, "tokens/ab12", record_of(book.tokens["ab12"])).ok());
+  EXPECT_TRUE(take_record(&read, "names/ann", record_of(book.names["ann"])));
+  EXPECT_TRUE(take_record(&read, "tokens/ab12", record_of(book.tokens["ab12"])));
   EXPECT_EQ(read.state, book.state);
   EXPECT_EQ(read.names, book.names);
   EXPECT_EQ(read.tokens, book.tokens);
@@ -172,11 +172,11 @@ TEST(Records, come_back_as_they_were_written) {
 
 TEST(Records, one_that_cannot_be_read_opens_nothing) {
   Book book = cluster();
-  EXPECT_FALSE(take_record(&book, "places/:", "{").ok());
+  EXPECT_FALSE(take_record(&book, "places/:", "{"));
   EXPECT_EQ(book.greatest(the_owner, "/", now), std::nullopt);
   EXPECT_EQ(book.greatest(of_shop, "/shop", now), Right::change) << "the others go on";
   book.state = State::open;
-  EXPECT_FALSE(take_record(&book, "state", R"({"format":2,"state":"open"})").ok());
+  EXPECT_FALSE(take_record(&book, "state", R"({"format":2,"state":"open"})"));
   EXPECT_EQ(book.state, State::on);
 }
 

@@ -55,7 +55,7 @@ std::optional<Who> unsealed(std::string_view text, std::int64_t now_ms, ByteView
   }
   const auto bytes = from_base64url(text.substr(0, dot));
   const auto json = bytes ? json::parse(*bytes) : Result<json::Value>(Error{});
-  if (!json.ok() || (*json)["until"].as_int() <= now_ms) {
+  if (!json || (*json)["until"].as_int() <= now_ms) {
     return std::nullopt;
   }
   Who who;
@@ -70,7 +70,7 @@ std::optional<Who> unsealed(std::string_view text, std::int64_t now_ms, ByteView
   who.authentication = authentication_from((*json)["authentication"]);
   if (const json::Value* only = json->find("only")) {
     auto grant = grant_from_json(*only, "/");
-    if (!grant.ok()) {
+    if (!grant) {
       return std::nullopt;
     }
     who.only = *std::move(grant);

@@ -21,18 +21,18 @@ TEST(Secrets, a_value_opens_for_its_own_place_version_and_key_alone) {
   const Bytes hidden = sealed_secret(key, {}, place, 3, "hunter");
   EXPECT_EQ(hidden.find("hunter"), Bytes::npos);
   const auto opened = opened_secret({other_key, key}, version_of(3, key), place, hidden);
-  ASSERT_TRUE(opened.ok()) << opened.error().message;
+  ASSERT_TRUE(opened) << opened.error().message;
   EXPECT_EQ(*opened, "hunter");
 
-  EXPECT_FALSE(opened_secret({key}, version_of(3, key), "/pay/db-password", hidden).ok());
-  EXPECT_FALSE(opened_secret({key}, version_of(2, key), place, hidden).ok());
-  EXPECT_FALSE(opened_secret({other_key}, version_of(3, key), place, hidden).ok());
+  EXPECT_FALSE(opened_secret({key}, version_of(3, key), "/pay/db-password", hidden));
+  EXPECT_FALSE(opened_secret({key}, version_of(2, key), place, hidden));
+  EXPECT_FALSE(opened_secret({other_key}, version_of(3, key), place, hidden));
   for (std::size_t i = 0; i < hidden.size(); ++i) {
     Bytes damaged = hidden;
     damaged[i] = static_cast<char>(damaged[i] ^ 1);
-    EXPECT_FALSE(opened_secret({key}, version_of(3, key), place, damaged).ok()) << i;
+    EXPECT_FALSE(opened_secret({key}, version_of(3, key), place, damaged)) << i;
   }
-  EXPECT_FALSE(opened_secret({key}, version_of(3, key), place, hidden.substr(0, 20)).ok());
+  EXPECT_FALSE(opened_secret({key}, version_of(3, key), place, hidden.substr(0, 20)));
 }
 
 // NIST's test case 14 of AES-GCM: a key, a nonce and a block of zeros.
@@ -56,12 +56,12 @@ TEST(Secrets, machines_make_the_same_key_of_a_login) {
 TEST(Secrets, files_of_keys) {
   const std::string line(64, 'a');
   const auto keys = secret_keys_from("# made by synod\n" + line + "\n\n" + std::string(64, '0'));
-  ASSERT_TRUE(keys.ok());
+  ASSERT_TRUE(keys);
   EXPECT_EQ(keys->size(), 2U);
   EXPECT_EQ(keys->front(), Bytes(32, '\xaa'));
   for (const std::string& wrong :
        {std::string(), line.substr(1), line + "a", std::string(64, 'g')}) {
-    EXPECT_FALSE(secret_keys_from(wrong).ok()) << wrong;
+    EXPECT_FALSE(secret_keys_from(wrong)) << wrong;
   }
 }
 
@@ -100,9 +100,9 @@ TEST(Secrets, one_at_the_root_is_for_all_until_access_control_leaves_it_to_root)
 TEST(Secrets, what_is_known_of_one_is_stored_and_read) {
   Book book;
   const Secret secret{{version_of(2, key), version_of(1, other_key)}};
-  ASSERT_TRUE(take_record(&book, "secrets/:shop:db-password", record_of(secret)).ok());
+  ASSERT_TRUE(take_record(&book, "secrets/:shop:db-password", record_of(secret)));
   EXPECT_EQ(book.secrets.at(place), secret);
-  EXPECT_FALSE(take_record(&book, "secrets/:shop:db-password", R"({"format":1})").ok());
+  EXPECT_FALSE(take_record(&book, "secrets/:shop:db-password", R"({"format":1})"));
   EXPECT_TRUE(book.secrets.empty());
 }
 

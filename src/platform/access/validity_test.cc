@@ -23,7 +23,7 @@ struct Validity : testing::Test {
   // Through its record, as other servers get it.
   Authentication create(const std::string& hash, const Authentication& by, std::int64_t at_ms) {
     const Token token = as_child({"ann", far_ms, {}, at_ms, ""}, by, book, at_ms);
-    EXPECT_TRUE(take_record(&book, "tokens/" + hash, record_of(token)).ok());
+    EXPECT_TRUE(take_record(&book, "tokens/" + hash, record_of(token)));
     EXPECT_EQ(book.tokens[hash], token);
     return {.token = hash};
   }
@@ -40,7 +40,7 @@ TEST_F(Validity, a_certificate_is_the_parent_of_its_tokens) {
   const Authentication other = create("c", later, login_ms);
   EXPECT_EQ(expiry_of(book, grandchild), session_end_ms);
   EXPECT_FALSE(why_invalid(book, first, far_ms)) << "its connection outlasts a renewal";
-  ASSERT_TRUE(take_record(&book, revoked_certificates_node, record_of_revoked({{"bob", 6}})).ok());
+  ASSERT_TRUE(take_record(&book, revoked_certificates_node, record_of_revoked({{"bob", 6}})));
   EXPECT_TRUE(why_invalid(book, first, login_ms));
   EXPECT_TRUE(why_invalid(book, grandchild, login_ms));
   EXPECT_FALSE(why_invalid(book, other, login_ms)) << "issued after the revocation";
@@ -76,8 +76,7 @@ TEST_F(Validity, a_cycle_of_damaged_records_is_revoked) {
 TEST_F(Validity, records_of_release_0_4_0_are_written_as_they_were) {
   const std::string token = R"({"format":1,"name":"ci","until":9,"made":1,"by":"olga"})";
   const std::string name = R"({"format":1,"groups":["shop"],"subject":"https://a 1","seen":5})";
-  ASSERT_TRUE(take_record(&book, "tokens/a", token).ok() &&
-              take_record(&book, "names/pia", name).ok());
+  ASSERT_TRUE(take_record(&book, "tokens/a", token) && take_record(&book, "names/pia", name));
   EXPECT_EQ(record_of(book.tokens["a"]), token);
   EXPECT_EQ(record_of(book.names["pia"]), name);
   EXPECT_FALSE(why_invalid(book, {.token = "a"}, 8));

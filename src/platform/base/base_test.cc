@@ -67,6 +67,11 @@ TEST(Result, owns_its_value_through_copies_moves_and_assignments) {
   static_assert(!std::is_copy_constructible_v<Result<std::unique_ptr<int>>>);
 }
 
+TEST(Result, aborts_when_the_wrong_side_is_read) {
+  EXPECT_DEATH(static_cast<void>(*half(1)), "has_value");
+  EXPECT_DEATH(static_cast<void>(half(2).error()), "has_value");
+}
+
 TEST(Result, try_assign_returns_the_first_error) {
   EXPECT_EQ(*quarter(8), 2);
   EXPECT_EQ(quarter(6).error().message, "odd");

@@ -7,12 +7,10 @@
 // Threads: a value type; no sharing.
 #pragma once
 
-#include <new>
+#include <expected>
 #include <optional>
 #include <string>
-#include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "platform/base/check.h"
 
@@ -47,6 +45,12 @@ struct Error {
   std::string message;
 
   friend bool operator==(const Error&, const Error&) = default;
+
+  // Implicit on purpose: `return value;` and `return Error{...};` both read well.
+  template <typename T, typename Self>
+  operator std::expected<T, Error>(this Self&& self) {
+    return std::expected<T, Error>(std::unexpect, std::forward<Self>(self));
+  }
 };
 
 // "refused: connect 127.0.0.1:2181: connection refused".
@@ -55,106 +59,9 @@ std::string to_string(const Error& error);
 // Prefixes the message: with_context("open log", e) reads "open log: ...".
 Error with_context(const std::string& context, Error error);
 
+// `*result` and `result.error()` check their precondition: all builds have _GLIBCXX_ASSERTIONS.
 template <typename T, typename E = Error>
-class [[nodiscard]] Result {
- public:
-  // Implicit on purpose: `return value;` and `return Error{...};` both read well.
-  Result(T value) : value_(std::move(value)), ok_(true) {}
-  Result(E error) : error_(std::move(error)), ok_(false) {}
-
-  Result(const Result& other) requires std::is_copy_constructible_v<T> { construct(other); }
-  Result(Result&& other) noexcept { construct(std::move(other)); }
-  // By value, because `other` may be a part of this.
-  Result& operator=(Result other) noexcept {
-    destroy();
-    construct(std::move(other));
-    return *this;
-  }
-  ~Result() { destroy(); }
-
-  bool ok() const { return ok_; }
-  explicit operator bool() const { return ok(); }
-
-  // Precondition: ok().
-  T& value() & {
-    SYNOD_CHECK(ok());
-    return value_;
-  }
-  const T& value() const& {
-    SYNOD_CHECK(ok());
-    return value_;
-  }
-  T&& value() && {
-    SYNOD_CHECK(ok());
-    return std::move(value_);
-  }
-  T& operator*() & { return value(); }
-  const T& operator*() const& { return value(); }
-  T&& operator*() && { return std::move(*this).value(); }
-  T* operator->() { return &value(); }
-  const T* operator->() const { return &value(); }
-
-  T value_or(T otherwise) && { return ok() ? std::move(value_) : std::move(otherwise); }
-
-  // Precondition: !ok().
-  const E& error() const& {
-    SYNOD_CHECK(!ok());
-    return error_;
-  }
-  E&& error() && {
-    SYNOD_CHECK(!ok());
-    return std::move(error_);
-  }
-
- private:
-  template <typename Other>
-  void construct(Other&& other) {
-    ok_ = other.ok_;
-    if (ok_) {
-      ::new (&value_) T(std::forward<Other>(other).value_);
-    } else {
-      ::new (&error_) E(std::forward<Other>(other).error_);
-    }
-  }
-
-  void destroy() {
-    if (ok_) {
-      value_.~T();
-    } else {
-      error_.~E();
-    }
-  }
-
-  // Not a std::variant, which costs the compiler dozens of instantiations for each T.
-  union {
-    T value_;
-    E error_;
-  };
-  bool ok_;
-};
-
-template <typename E>
-class [[nodiscard]] Result<void, E> {
- public:
-  Result() = default;
-  Result(E error) : error_(std::move(error)) {}
-
-  bool ok() const { return !error_.has_value(); }
-  explicit operator bool() const { return ok(); }
-
-  // Precondition: !ok().
-  const E& error() const& {
-    SYNOD_CHECK(!ok());
-    return *error_;
-  }
-  E&& error() && {
-    SYNOD_CHECK(!ok());
-    return std::move(*error_);
-  }
-
- private:
-  std::optional<E> error_;
-};
+using Result = std::expected<T, E>;
 
 using Status = Result<void, Error>;
 
@@ -164,7 +71,7 @@ using Status = Result<void, Error>;
 #define SYNOD_TRY(expression)                     \
   do {                                            \
     auto synod_try_result = (expression);         \
-    if (!synod_try_result.ok()) {                 \
+    if (!synod_try_result) {                      \
       return std::move(synod_try_result).error(); \
     }                                             \
   } while (false)
@@ -175,7 +82,7 @@ using Status = Result<void, Error>;
 // SYNOD_TRY_ASSIGN(auto file, open(...)): declares `file`, or returns the error to the caller.
 #define SYNOD_TRY_ASSIGN(declaration, expression)                    \
   auto SYNOD_CONCAT(synod_result_, __LINE__) = (expression);         \
-  if (!SYNOD_CONCAT(synod_result_, __LINE__).ok()) {                 \
+  if (!SYNOD_CONCAT(synod_result_, __LINE__)) {                      \
     return std::move(SYNOD_CONCAT(synod_result_, __LINE__)).error(); \
   }                                                                  \
-  declaration = std::move(SYNOD_CONCAT(synod_result_, __LINE__)).value()
+  declaration = *std::move(SYNOD_CONCAT(synod_result_, __LINE__))

@@ -34,7 +34,7 @@ std::string cut_text(std::string_view text) {
 std::string name_said_in(const Request& request) {
   if (request.path == "/synod/v1/login" && request.method == "POST") {
     const auto typed = json::parse(request.body);
-    return typed.ok() ? cut_text((*typed)["name"].as_string()) : "";
+    return typed ? cut_text((*typed)["name"].as_string()) : "";
   }
   return cut_text(request.headers.get("X-Synod-User"));
 }
@@ -56,7 +56,7 @@ std::string place_in(const Request& request, const access::Need& need) {
 std::string sentence_in(const Response& response) {
   const auto json =
       response.body.starts_with('{') ? json::parse(response.body) : Result<Value>(Value());
-  if (json.ok()) {
+  if (json) {
     const Value* fault = json->at_path("details.0.errors.0");
     for (const Value* said : {fault, json->find("message"), json->find("error")}) {
       if (said != nullptr && !said->as_string().empty()) {
@@ -136,7 +136,7 @@ Audit::Audit(ports::Lane& lane, Options options) : lane_(lane), options_(std::mo
   for (const auto* lines : {&options_.earlier, &options_.earlier_denials}) {
     for (const std::string& line : *lines) {
       // The last one may have been cut off with the machine's power.
-      if (const auto told = json::parse(line); told.ok()) {
+      if (const auto told = json::parse(line); told) {
         const bool is_change =
             lines == &options_.earlier && (*told)["result"].as_string() != "refused";
         keep(is_change ? changes_ : denials_, std::string((*told)["time"].as_string()),

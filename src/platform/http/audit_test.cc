@@ -59,7 +59,7 @@ class AuditTest : public testing::Test {
                                         [this](Request request, Responder responder) {
                                           (*router)(std::move(request), std::move(responder));
                                         });
-      ASSERT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(server->listen({"127.0.0.1", 0}));
       client = std::make_unique<Client>(real.lane(), real.machine().network());
     });
   }
@@ -87,7 +87,7 @@ class AuditTest : public testing::Test {
                              {}, [&](Result<Response> answer) { told = std::move(answer); });
     });
     EXPECT_TRUE(real.eventually([&] { return told.has_value(); }));
-    return told && told->ok() ? (*told)->body : "";
+    return told && told->has_value() ? (*told)->body : "";
   }
   std::vector<std::string> of_all(const char* member) const {
     std::vector<std::string> all;

@@ -63,7 +63,7 @@ void Http1Connection::hand_on_body() {
   const auto flows = [&] { return body_ == body && body != nullptr && body->piece && !body->held; };
   while (flows() && !reader_->is_done() && input_.size() > taken_) {
     const auto used = reader_->feed(ByteView(input_).substr(taken_));
-    if (!used.ok()) {
+    if (!used) {
       return vanish();
     }
     take_input(*used);

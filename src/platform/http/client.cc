@@ -166,7 +166,7 @@ class CallInProgress final : public Call, private WireUser {
   void resolve() {
     pool_->network().resolve(lane_, to_,
                              scope_.wrap([this](Result<std::vector<ports::Address>> found) {
-                               if (!found.ok()) {
+                               if (!found) {
                                  end(std::move(found).error());
                                  return;
                                }
@@ -187,7 +187,7 @@ class CallInProgress final : public Call, private WireUser {
     }
     dial_ = pool_->network().dial(
         lane_, to, options, scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> stream) {
-          if (stream.ok()) {
+          if (stream) {
             dial_.reset();
             leave_burst();
             wire_ = std::make_unique<Wire>(lane_, std::move(stream).value());
@@ -233,7 +233,7 @@ class CallInProgress final : public Call, private WireUser {
     const std::weak_ptr<bool> alive = alive_;
     while (!paused_ && !input_.empty() && !reader_->is_done()) {
       const auto used = reader_->feed(input_);
-      if (!used.ok()) {
+      if (!used) {
         end(used.error());
         return;
       }
@@ -305,7 +305,7 @@ class CallInProgress final : public Call, private WireUser {
     if (!show(alive)) {
       return;
     }
-    if (finished.ok() && reader_->is_done()) {
+    if (finished && reader_->is_done()) {
       end({});
       return;
     }
@@ -398,7 +398,7 @@ std::unique_ptr<Call> Client::request(const ports::HostPort& to, Request request
   };
   consumer.on_end = [whole, done = std::move(done),
                      size_max = options.body_size_bytes_max](Status end) {
-    if (!end.ok()) {
+    if (!end) {
       done(std::move(end).error());
     } else if (whole->too_large) {
       done(too_large_error(size_max));

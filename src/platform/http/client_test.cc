@@ -19,7 +19,7 @@ class ClientTest : public testing::Test {
                                           handler(std::move(request), std::move(responder));
                                         });
       const Status listening = server->listen({"127.0.0.1", 0});
-      ASSERT_TRUE(listening.ok());
+      ASSERT_TRUE(listening);
       endpoint = {"localhost", server->address().port};
     });
   }
@@ -102,7 +102,7 @@ TEST_F(ClientTest, a_request_gets_its_answer) {
   request.headers.set("X", "y");
   request.body = "body";
   const auto response = fetch(std::move(request));
-  ASSERT_TRUE(response.ok()) << to_string(response.error());
+  ASSERT_TRUE(response) << to_string(response.error());
   EXPECT_EQ(response->status, 201);
   EXPECT_EQ(response->body, "POST /p?q=1 y body");
   EXPECT_EQ(response->headers.get("content-length"), "18");
@@ -110,24 +110,24 @@ TEST_F(ClientTest, a_request_gets_its_answer) {
 
 TEST_F(ClientTest, connections_are_used_again) {
   for (int i = 0; i < 3; ++i) {
-    ASSERT_TRUE(fetch(get("/")).ok());
+    ASSERT_TRUE(fetch(get("/")));
   }
   real.on_lane([&] { EXPECT_EQ(server->connections(), 1U); });
   EXPECT_EQ(requests, 3);
 }
 
 TEST_F(ClientTest, a_connection_that_died_idle_is_replaced) {
-  ASSERT_TRUE(fetch(get("/")).ok());
+  ASSERT_TRUE(fetch(get("/")));
   const ports::Address address{"127.0.0.1", endpoint.port};
   real.on_lane([&] {
     server.reset();
     server = std::make_unique<Server>(
         real.lane(), real.machine().network(), ServerOptions{},
         [](Request, Responder responder) { responder.respond(text_response(200, "second")); });
-    ASSERT_TRUE(server->listen(address).ok());
+    ASSERT_TRUE(server->listen(address));
   });
   const auto response = fetch(get("/"));
-  ASSERT_TRUE(response.ok()) << to_string(response.error());
+  ASSERT_TRUE(response) << to_string(response.error());
   EXPECT_EQ(response->body, "second");
 }
 
@@ -154,7 +154,7 @@ TEST_F(ClientTest, broken_answers_are_errors) {
   for (const auto& [bytes, code] : rows) {
     serve_bytes(bytes, Then::close);
     const auto response = fetch(get("/"));
-    ASSERT_FALSE(response.ok()) << bytes;
+    ASSERT_FALSE(response) << bytes;
     EXPECT_EQ(response.error().code, code) << bytes;
   }
 }
@@ -171,7 +171,7 @@ TEST_F(ClientTest, answers_of_every_framing_are_read) {
   for (const auto& [bytes, body] : rows) {
     serve_bytes(bytes, Then::close);
     const auto response = fetch(get("/"));
-    ASSERT_TRUE(response.ok()) << bytes << to_string(response.error());
+    ASSERT_TRUE(response) << bytes << to_string(response.error());
     EXPECT_EQ(response->body, body);
   }
 }
@@ -181,14 +181,14 @@ TEST_F(ClientTest, an_answer_has_a_bound) {
     responder.respond(text_response(200, std::string(100'000, 'x')));
   };
   EXPECT_EQ(fetch(get("/"), {.body_size_bytes_max = 99'999}).error().code, ErrorCode::too_large);
-  EXPECT_TRUE(fetch(get("/"), {.body_size_bytes_max = 100'000}).ok());
+  EXPECT_TRUE(fetch(get("/"), {.body_size_bytes_max = 100'000}));
 }
 
 TEST_F(ClientTest, head_has_no_body) {
   Request request = get("/");
   request.method = "HEAD";
   const auto response = fetch(std::move(request));
-  ASSERT_TRUE(response.ok());
+  ASSERT_TRUE(response);
   EXPECT_EQ(response->body, "");
 }
 
@@ -220,7 +220,7 @@ TEST_F(ClientTest, a_stream_is_delivered_as_it_comes) {
     call->resume();
   });
   ASSERT_TRUE(real.eventually([&] { return end.has_value(); }));
-  EXPECT_TRUE(end->ok());
+  EXPECT_TRUE(end->has_value());
   EXPECT_EQ(heard, "one two");
 }
 

@@ -172,7 +172,7 @@ void Http1Connection::advance() {
       set_deadline(owner_.options.request_timeout);
     }
     const auto used = reader_->feed(ByteView(input_).substr(taken_));
-    if (!used.ok()) {
+    if (!used) {
       refuse(used.error().status, used.error().why);
       break;
     }

@@ -16,7 +16,7 @@ std::optional<Response> unpack(Request& request, std::size_t size_max) {
     return std::nullopt;
   }
   auto body = unpack_gzip(request.body, size_max);
-  if (!body.ok()) {
+  if (!body) {
     return error_response(body.error().code == ErrorCode::too_large ? 413 : 400,
                           body.error().message);
   }

@@ -16,7 +16,7 @@ class Http2Test : public testing::Test {
     real.on_lane([&] {
       server = std::make_unique<Server>(real.lane(), real.machine().network(), std::move(options),
                                         std::move(handler));
-      ASSERT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(server->listen({"127.0.0.1", 0}));
     });
   }
   void connect(std::uint32_t window = 65535) {

@@ -22,7 +22,7 @@ class LongAnswerTest : public testing::Test {
       server_ = std::make_unique<Server>(
           real_.lane(), network, ServerOptions(),
           [this](const Request&, Responder responder) { answer(std::move(responder)); });
-      ASSERT_TRUE(server_->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(server_->listen({"127.0.0.1", 0}));
       client_ = std::make_unique<Client>(real_.lane(), network);
     });
   }
@@ -95,7 +95,7 @@ TEST_F(LongAnswerTest, a_long_one_comes_whole) {
   lines_ = 50'000;
   ask();
   ASSERT_TRUE(real_.eventually([this] { return end_.has_value(); }));
-  EXPECT_TRUE(end_->ok());
+  EXPECT_TRUE(end_->has_value());
   EXPECT_TRUE(heard_ == whole());
 }
 

@@ -32,7 +32,7 @@ class MembersTest : public testing::Test {
     real.on_lane([&] {
       server = std::make_unique<Server>(real.lane(), real.machine().network(), options,
                                         std::move(router));
-      ASSERT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(server->listen({"127.0.0.1", 0}));
     });
   }
   ~MembersTest() override {
@@ -65,8 +65,8 @@ class MembersTest : public testing::Test {
       Request request;
       request.target = target;
       call = client->request({host, server->address().port}, request, {}, [&](auto answer) {
-        heard = answer.ok() ? std::to_string(answer->status) + " " + answer->body
-                            : answer.error().message;
+        heard =
+            answer ? std::to_string(answer->status) + " " + answer->body : answer.error().message;
       });
     });
     EXPECT_TRUE(real.eventually([&] { return !heard.empty(); }));

@@ -15,6 +15,7 @@
 
 #include "platform/access/pass.h"
 #include "platform/base/bytes.h"
+#include "platform/base/result.h"
 #include "platform/ports/stream.h"
 
 namespace synod::http {
@@ -78,6 +79,11 @@ struct Response {
   Headers headers;
   Bytes body;
   access::Who refused = {};  // of a refusal: whom it is for. Never sent
+
+  template <typename T>
+  operator Result<T, Response>(this Response self) {
+    return std::unexpected(std::move(self));
+  }
 };
 
 // "Not Found"; "Unknown" for numbers without a name.

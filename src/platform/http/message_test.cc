@@ -42,15 +42,15 @@ TEST(Date, is_the_one_of_the_rfc) {
 
 TEST(Url, is_taken_apart) {
   const auto plain = parse_url("http://h:81/a/b?c#d");
-  ASSERT_TRUE(plain.ok());
+  ASSERT_TRUE(plain);
   EXPECT_EQ(plain->endpoint, (ports::HostPort{"h", 81}));
   EXPECT_EQ(plain->target, "/a/b?c");
   EXPECT_EQ(parse_url("https://h")->endpoint.port, 443);
   EXPECT_EQ(parse_url("//127.0.0.1:5050/x")->target, "/x");
   EXPECT_EQ(parse_url("http://[::1]:5?q")->target, "/?q");
-  EXPECT_FALSE(parse_url("ftp://h").ok());
-  EXPECT_FALSE(parse_url("http://").ok());
-  EXPECT_FALSE(parse_url("http://h:x/").ok());
+  EXPECT_FALSE(parse_url("ftp://h"));
+  EXPECT_FALSE(parse_url("http://"));
+  EXPECT_FALSE(parse_url("http://h:x/"));
 }
 
 }  // namespace

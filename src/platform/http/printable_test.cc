@@ -32,7 +32,7 @@ TEST(Printable, any_bytes_become_text_that_json_carries_unchanged) {
     ASSERT_LE(text.size(), 60U);
     ASSERT_EQ(printable(text), text);
     const auto again = json::parse(json::to_string(json::Value(text)));
-    ASSERT_TRUE(again.ok()) << text;
+    ASSERT_TRUE(again) << text;
     ASSERT_EQ(again->as_string(), text);
   }
 }

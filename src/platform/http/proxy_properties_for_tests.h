@@ -29,7 +29,7 @@ bool feed_in_pieces(Reader& reader, ByteView input, std::size_t piece, std::size
     end = std::min(end + piece, input.size());
     for (bool moves = true; moves && *taken < end && !reader.is_done();) {
       const auto used = reader.feed(input.substr(*taken, end - *taken));
-      if (!used.ok()) {
+      if (!used) {
         return false;
       }
       *taken += *used;
@@ -58,7 +58,7 @@ inline std::optional<Parsed> parse_response(ByteView input, std::size_t piece, b
   ResponseReader reader(to_head ? ResponseReader::Expect::no_body : ResponseReader::Expect::body,
                         [&parsed](ByteView bytes) { parsed.body += bytes; });
   if (!feed_in_pieces(reader, input, piece, &parsed.size) ||
-      (!reader.is_done() && (!ends || !reader.feed_end().ok()))) {
+      (!reader.is_done() && (!ends || !reader.feed_end()))) {
     return std::nullopt;
   }
   parsed.response = reader.take_head();
@@ -90,7 +90,7 @@ inline bool check_request(ByteView input, std::size_t piece, bool is_trusted) {
   }
   const auto proxied =
       proxied_request(got->request, {client_address, false, is_trusted, got->is_old_version});
-  if (!proxied.ok()) {
+  if (!proxied) {
     return false;
   }
   const Bytes head = upstream_head(*proxied, true);
@@ -121,7 +121,7 @@ inline bool check_response(ByteView input, std::size_t piece, const ProxiedReque
     return false;
   }
   const auto proxied = proxied_response(request, got->response, true);
-  if (!proxied.ok()) {
+  if (!proxied) {
     return false;
   }
   const Bytes sent =

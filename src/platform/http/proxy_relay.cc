@@ -157,12 +157,12 @@ void Relay::on_body(Exchange& exchange, ByteView piece) {
 void Relay::on_end(Exchange& exchange, const Status& end) {
   forget(exchange.number);
   if (exchange.answer != nullptr) {
-    end.ok() ? exchange.answer->end() : exchange.answer->cut();
+    end ? exchange.answer->end() : exchange.answer->cut();
   }
   if (std::exchange(exchange.has_head, true)) {
     return;
   }
-  const Error error = end.ok() ? Error{ErrorCode::closed, "no response"} : end.error();
+  const Error error = end ? Error{ErrorCode::closed, "no response"} : end.error();
   if (exchange.upstream.on_failure) {
     exchange.upstream.on_failure(error, std::move(exchange.responder));
   } else {

@@ -38,7 +38,7 @@ class ProxyRelayTest : public testing::Test {
   std::unique_ptr<Server> serve(Handler handler) {
     auto server = std::make_unique<Server>(real.lane(), real.machine().network(), ServerOptions(),
                                            std::move(handler));
-    EXPECT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+    EXPECT_TRUE(server->listen({"127.0.0.1", 0}));
     return server;
   }
   // Returns when the head of the response is there.
@@ -52,7 +52,7 @@ class ProxyRelayTest : public testing::Test {
       call = client->stream(
           {"127.0.0.1", front->address().port}, std::move(request), {},
           {[this](const Response& got) { head = got; }, [this](ByteView piece) { body += piece; },
-           [this](const Status& how) { is_whole = how.ok(); }});
+           [this](const Status& how) { is_whole = how.has_value(); }});
     });
     ASSERT_TRUE(real.eventually([this] { return head.status != 0; }));
   }

@@ -18,7 +18,7 @@ std::string forwarded(const std::string& text, bool is_trusted = false) {
   }
   const auto request =
       proxied_request(parsed->request, {"C", false, is_trusted, parsed->is_old_version});
-  return request.ok() ? upstream_head(*request, true) : "rejected";
+  return request ? upstream_head(*request, true) : "rejected";
 }
 
 TEST(Proxy, connection_cannot_remove_framing_host_or_forwarding_fields) {

@@ -33,6 +33,11 @@ class RequestReader {
   struct Refusal {
     int status;
     std::string why;
+
+    template <typename T>
+    operator Result<T, Refusal>(this Refusal self) {
+      return std::unexpected(std::move(self));
+    }
   };
 
   // Takes what it can from the front of the input: how many bytes.

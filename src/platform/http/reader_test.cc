@@ -12,8 +12,8 @@ constexpr char chunked_post[] = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r
 int feed_all(RequestReader& reader, ByteView input) {
   while (!input.empty() && !reader.is_done()) {
     const auto used = reader.feed(input);
-    if (!used.ok() || *used == 0) {
-      return used.ok() ? 0 : used.error().status;
+    if (!used || *used == 0) {
+      return used ? 0 : used.error().status;
     }
     input.remove_prefix(*used);
   }
@@ -24,7 +24,7 @@ bool is_readable_response(ByteView input) {
   ResponseReader reader(ResponseReader::Expect::body, [](ByteView) {});
   while (!reader.is_done()) {
     const auto used = reader.feed(input);
-    if (!used.ok() || *used == 0) {
+    if (!used || *used == 0) {
       return false;
     }
     input.remove_prefix(*used);
@@ -67,8 +67,8 @@ TEST(Readers, a_head_is_bounded_even_if_it_comes_line_by_line) {
   int status = 0;
   for (int i = 0; i < 100 && status == 0; ++i) {
     const auto used = reader.feed(input);
-    status = used.ok() ? 0 : used.error().status;
-    input.erase(0, used.ok() ? *used : 0);
+    status = used ? 0 : used.error().status;
+    input.erase(0, used ? *used : 0);
     input += (i == 0 ? "X" : "") + std::string(": 0123456789012345678901234567890\r\nX");
   }
   EXPECT_EQ(status, 431);
@@ -77,7 +77,7 @@ TEST(Readers, a_head_is_bounded_even_if_it_comes_line_by_line) {
 TEST(Readers, an_unknown_transfer_coding_is_rejected_for_good) {
   RequestReader reader({4096, 4096});
   EXPECT_EQ(feed_all(reader, "POST / HTTP/1.1\r\nTransfer-Encoding: gzip\r\n\r\n"), 400);
-  EXPECT_FALSE(reader.feed("GET / HTTP/1.1\r\n\r\n").ok());
+  EXPECT_FALSE(reader.feed("GET / HTTP/1.1\r\n\r\n"));
 }
 
 TEST(Readers, a_status_needs_no_reason) {

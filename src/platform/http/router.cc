@@ -121,7 +121,7 @@ void Router::operator()(Request request, Responder responder) const {
   request.params = std::move(found.params);
   const access::Need unknown(access::Right::see, access::Where::behind);
   auto pass = guard_(request, route == nullptr ? unknown : route->need);
-  if (!pass.ok()) {
+  if (!pass) {
     if (audit_ != nullptr) {
       // Nobody who is refused makes the server parse much.
       constexpr std::size_t described_size_max = 16 << 10;

@@ -33,7 +33,7 @@ class ServerTest : public testing::Test {
       server = std::make_unique<Server>(real.lane(), real.machine().network(), options,
                                         std::move(handler));
       const Status listening = server->listen({"127.0.0.1", 0});
-      ASSERT_TRUE(listening.ok());
+      ASSERT_TRUE(listening);
       client = std::make_unique<Client>(real.lane(), real.machine().network());
     });
   }

@@ -51,7 +51,7 @@ class KeptConnections : public testing::Test {
     real.on_lane([&] {
       server = std::make_unique<Server>(real.lane(), real.machine().network(), options,
                                         std::bind_front(&KeptConnections::serve, this));
-      ASSERT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(server->listen({"127.0.0.1", 0}));
       client = std::make_unique<Client>(real.lane(), real.machine().network(),
                                         ClientOptions{.tls = tls_of("client.pem")});
     });
@@ -76,7 +76,7 @@ class KeptConnections : public testing::Test {
       for (std::size_t i = 0; i < count; ++i) {
         calls.push_back(client->request({"127.0.0.1", server->address().port}, request, {},
                                         [this, target](const Result<Response>& got) {
-                                          answers.emplace(target, got.ok() ? got->body : "failed");
+                                          answers.emplace(target, got ? got->body : "failed");
                                         }));
       }
     });

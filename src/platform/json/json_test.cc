@@ -14,7 +14,7 @@ TEST(Json, reads_and_writes_compactly) {
   const char* text =
       R"({"a":[1,-2,18446744073709551615,1.5,1e300,true,false,null],"b":{"c":"x\"\\\n"},"d":{},"e":[]})";
   const auto parsed = parse(text);
-  ASSERT_TRUE(parsed.ok()) << to_string(parsed.error());
+  ASSERT_TRUE(parsed) << to_string(parsed.error());
   EXPECT_EQ(
       to_string(*parsed),
       R"({"a":[1,-2,18446744073709551615,1.5,1e+300,true,false,null],"b":{"c":"x\"\\\n"},"d":{},"e":[]})");
@@ -42,7 +42,7 @@ TEST(Json, refuses_what_is_not_json) {
         "01",   "1.",     "1e",        "-",        "tru",         "\"\x01\"",    "\"\\x\"",
         "{} x", "\"open", "{\"a\" 1}", "\"\\u12\""}) {
     const auto parsed = parse(text);
-    ASSERT_FALSE(parsed.ok()) << text;
+    ASSERT_FALSE(parsed) << text;
     EXPECT_EQ(parsed.error().code, ErrorCode::malformed) << text;
   }
 }
@@ -59,8 +59,8 @@ TEST(Json, names_the_place_of_a_fault) {
 TEST(Json, takes_the_mark_that_editors_put_before_a_text) {
   EXPECT_EQ(parse("\xef\xbb\xbf{\"a\":1}")->at_path("a")->as_int(), 1);
   EXPECT_EQ(parse("\xef\xbb\xbf[x]").error().message, "JSON at byte 4: unexpected 'x'");
-  EXPECT_FALSE(parse("\xef\xbb\xbf").ok());
-  EXPECT_FALSE(parse("\xef\xbb\xbf\xef\xbb\xbf{}").ok());
+  EXPECT_FALSE(parse("\xef\xbb\xbf"));
+  EXPECT_FALSE(parse("\xef\xbb\xbf\xef\xbb\xbf{}"));
   EXPECT_EQ(parse(std::string_view("\xff\xfe{\0}\0", 6)).error().message,
             "JSON: the text is UTF-16, it must be UTF-8");
 }
@@ -70,10 +70,10 @@ TEST(Json, keeps_its_limits) {
             ErrorCode::too_large);
   EXPECT_EQ(parse("[1,2,3]", {.depth_max = 4, .size_bytes_max = 6}).error().code,
             ErrorCode::too_large);
-  EXPECT_TRUE(parse("[[[[1]]]]", {.depth_max = 4, .size_bytes_max = 60}).ok());
-  EXPECT_TRUE(parse("[1,{}]", {.values_max = 3}).ok());
+  EXPECT_TRUE(parse("[[[[1]]]]", {.depth_max = 4, .size_bytes_max = 60}));
+  EXPECT_TRUE(parse("[1,{}]", {.values_max = 3}));
   EXPECT_EQ(parse("[1,{}]", {.values_max = 2}).error().code, ErrorCode::too_large);
-  EXPECT_FALSE(parse(std::string(200'000, '[')).ok());
+  EXPECT_FALSE(parse(std::string(200'000, '[')));
 }
 
 TEST(Json, reads_what_it_can_of_another_kind) {
@@ -103,7 +103,7 @@ TEST(Json, keeps_64_bits_and_the_nearest_double) {
   const auto all = parse(
       "[9223372036854775807,-9223372036854775808,9223372036854775808,0.1,"
       "123456789012345678901234567890,1481912345.123456]");
-  ASSERT_TRUE(all.ok());
+  ASSERT_TRUE(all);
   EXPECT_EQ(all->items()[0].as_int(), INT64_MAX);
   EXPECT_EQ(all->items()[1].as_int(), INT64_MIN);
   EXPECT_EQ(all->items()[2].as_unsigned(), std::uint64_t{1} << 63);
@@ -168,10 +168,10 @@ TEST(Json, what_is_written_reads_back_the_same) {
   EXPECT_TRUE(rc::check([] {
     const Value value = *rc::gen::resize(8, any_json(3));
     const auto compact = parse(to_string(value));
-    RC_ASSERT(compact.ok());
+    RC_ASSERT(compact.has_value());
     RC_ASSERT(*compact == value);
     const auto pretty = parse(to_pretty_string(value));
-    RC_ASSERT(pretty.ok());
+    RC_ASSERT(pretty.has_value());
     RC_ASSERT(*pretty == value);
   }));
 }

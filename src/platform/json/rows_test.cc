@@ -29,7 +29,7 @@ struct Follower {
 
   void hear(const std::string& text) {
     const auto read = parse(text);
-    ASSERT_TRUE(read.ok());
+    ASSERT_TRUE(read);
     EXPECT_EQ((*read)["now_at_ms"].as_int(), 7);
     number = (*read)["number"].as_string();
     if ((*read)["whole"].as_bool()) {

@@ -53,7 +53,7 @@ class UdpSocket final : public ports::Datagrams {
 
   void send(const ports::Address& to, ByteView message) override {
     auto target = to_socket_address(to);
-    if (!target.ok()) {
+    if (!target) {
       return;
     }
     PacketHeader packet(*target, const_cast<char*>(message.data()), message.size());

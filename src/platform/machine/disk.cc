@@ -229,8 +229,8 @@ Status remove_below(const std::string& path) {
     const std::string directory = pending.back();
     auto opened = open_path(directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
     auto entries =
-        opened.ok() ? entries_of(*opened, directory) : Result<std::vector<Entry>>(opened.error());
-    if (!entries.ok()) {
+        opened ? entries_of(*opened, directory) : Result<std::vector<Entry>>(opened.error());
+    if (!entries) {
       if (entries.error().code == ErrorCode::not_found) {
         pending.pop_back();
         continue;
@@ -249,7 +249,7 @@ Status remove_below(const std::string& path) {
     }
     if (!has_directories) {
       if (Status removed = remove_name(directory);
-          !removed.ok() && removed.error().code != ErrorCode::not_found) {
+          !removed && removed.error().code != ErrorCode::not_found) {
         return removed;
       }
       pending.pop_back();
@@ -360,7 +360,7 @@ class KernelDisk final : public ports::Disk {
 
   Result<bool> exists(const std::string& path) override {
     const auto where = locate(path);
-    if (!where.ok()) {
+    if (!where) {
       return where.error().code == ErrorCode::not_found ? Result<bool>(false) : where.error();
     }
     struct stat status {};
@@ -376,7 +376,7 @@ class KernelDisk final : public ports::Disk {
 
   Status remove_tree(const std::string& path) override {
     const auto where = locate(path);
-    if (!where.ok()) {
+    if (!where) {
       return where.error().code == ErrorCode::not_found ? Status() : Status(where.error());
     }
     struct stat status {};

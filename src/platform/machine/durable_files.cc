@@ -43,10 +43,10 @@ Status publish_file(const std::string& from, const std::string& to) {
 Status publish_new_file(const std::string& from, const std::string& to) {
   SYNOD_TRY(flush_path(from));
   const Status renamed = rename_with_flag(from, to, RENAME_NOREPLACE);
-  if (!renamed.ok() && renamed.error().code == ErrorCode::unsupported) {
+  if (!renamed && renamed.error().code == ErrorCode::unsupported) {
     return ::access(to.c_str(), F_OK) == 0 ? Status(error_of(EEXIST, to)) : publish_file(from, to);
   }
-  return renamed.ok() ? flush_name(to) : renamed;
+  return renamed ? flush_name(to) : renamed;
 }
 
 Status exchange_paths(const std::string& one, const std::string& other) {

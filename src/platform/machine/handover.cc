@@ -107,7 +107,7 @@ class Handover::Socket final : public ports::Listener, public ports::Datagrams {
   void send(const ports::Address& to, ByteView message) override {
     if (datagrams != nullptr) {
       datagrams->send(to, message);
-    } else if (const auto target = to_socket_address(to); target.ok() && sender.is_open()) {
+    } else if (const auto target = to_socket_address(to); target && sender.is_open()) {
       (void)::sendto(sender.get(), message.data(), message.size(), MSG_DONTWAIT | MSG_NOSIGNAL,
                      target->get(), target->size);
     }
@@ -172,7 +172,7 @@ Status Handover::keep_copies(const std::set<ports::Address>& addresses) {
   const Result<bool> copied = inherit();
   predecessor_.reset();
   std::erase_if(inherited_, [&](const auto& one) { return !addresses.contains(one.first.first); });
-  return copied.ok() ? Status() : copied.error();
+  return copied ? Status() : copied.error();
 }
 
 Status Handover::take_over(std::function<void()> replaced) {

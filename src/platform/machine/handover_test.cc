@@ -39,7 +39,7 @@ struct Generation {
     real.lane().post([&counter] { ++counter; });
   }
   void take_over() {
-    EXPECT_TRUE(handover->take_over([this] { count(replaced); }).ok());
+    EXPECT_TRUE(handover->take_over([this] { count(replaced); }));
   }
 
   test::Real& real;

@@ -23,7 +23,7 @@ constexpr Duration snapshot_age_max = Duration::millis(200);
 
 std::uint64_t meminfo_bytes(const char* name) {
   const auto text = read_kernel_file("/proc/meminfo");
-  return text.ok() ? field_of(*text, name).value_or(0) * 1024 : 0;
+  return text ? field_of(*text, name).value_or(0) * 1024 : 0;
 }
 
 class KernelHost final : public ports::Host {
@@ -80,7 +80,7 @@ class KernelHost final : public ports::Host {
 
   std::string boot_id() const override {
     auto text = read_kernel_file("/proc/sys/kernel/random/boot_id");
-    std::string id = text.ok() ? std::move(text).value() : "";
+    std::string id = text ? std::move(text).value() : "";
     while (!id.empty() && id.back() == '\n') {
       id.pop_back();
     }

@@ -21,7 +21,7 @@ TEST(Host, measures_what_is_there) {
   EXPECT_GT(host->disk_space("/")->total_bytes, 0U);
   EXPECT_EQ(host->disk_space("/no/such").error().code, ErrorCode::not_found);
   const auto usage = host->usage();
-  ASSERT_TRUE(usage.ok());
+  ASSERT_TRUE(usage);
   EXPECT_GT(usage->cpu_idle + usage->cpu_busy, Duration());
   EXPECT_GT(usage->memory_available_bytes, 0U);
   EXPECT_LE(usage->memory_available_bytes, host->memory_bytes());
@@ -35,20 +35,20 @@ TEST(Host, a_session_is_measured_whole) {
     spec.env = {{"PATH", "/usr/bin:/bin"}};
     spec.new_session = true;
     auto child = real.machine().processes().spawn(real.lane(), spec);
-    ASSERT_TRUE(child.ok());
+    ASSERT_TRUE(child);
     const ports::ProcessId id = (*child)->id();
     const auto host = make_host();
     Result<ports::Usage> usage = host->usage_of(id);
-    for (int i = 0; i < 10'000 && usage.ok() && usage->processes < 3; ++i) {
+    for (int i = 0; i < 10'000 && usage && usage->processes < 3; ++i) {
       usage = make_host()->usage_of(id);  // until the shell has forked twice
     }
-    ASSERT_TRUE(usage.ok());
+    ASSERT_TRUE(usage);
     EXPECT_EQ(usage->processes, 3U);
     EXPECT_GT(usage->memory_bytes, 0U);
     ports::ProcessId other = id;
     other.start_time += 1;
     EXPECT_EQ(host->usage_of(other).error().code, ErrorCode::not_found);
-    EXPECT_TRUE(real.machine().processes().signal_group(id, 9).ok());
+    EXPECT_TRUE(real.machine().processes().signal_group(id, 9));
   });
 }
 
@@ -65,15 +65,14 @@ TEST(Cgroup, both_versions_of_the_files_are_read) {
   test::TemporaryDirectory directory;
   Machine machine({.log_path = "", .log_level = LogLevel::error});
   const auto put = [&](const std::string& name, const std::string& text) {
-    ASSERT_TRUE(
-        ports::write_file_atomically(machine.disk(), directory.path() + "/" + name, text).ok());
+    ASSERT_TRUE(ports::write_file_atomically(machine.disk(), directory.path() + "/" + name, text));
   };
-  EXPECT_FALSE(cgroup_usage(directory.path()).ok());
+  EXPECT_FALSE(cgroup_usage(directory.path()));
   put("cgroup.procs", "");
-  ASSERT_TRUE(machine.disk().make_directories(directory.path() + "/container").ok());
+  ASSERT_TRUE(machine.disk().make_directories(directory.path() + "/container"));
   put("container/cgroup.procs", std::to_string(::getpid()) + "\n99999999\n");  // the second is gone
   auto usage = cgroup_usage(directory.path());
-  ASSERT_TRUE(usage.ok());
+  ASSERT_TRUE(usage);
   EXPECT_EQ(usage->processes, 1U);
   EXPECT_GT(usage->memory_bytes, 1U << 20);
   put("cpu.stat", "usage_usec 30\nuser_usec 20\nsystem_usec 10\n");
@@ -87,12 +86,12 @@ TEST(HostFiles, facts_of_what_lies_below_a_directory_are_told_and_of_nothing_els
   const std::string box = directory.path() + "/box";
   const auto host = make_host();
   const auto disk = make_disk();
-  ASSERT_TRUE(disk->make_directories(box + "/inner").ok());
-  ASSERT_TRUE(ports::write_file_atomically(*disk, box + "/inner/b", "12345").ok());
+  ASSERT_TRUE(disk->make_directories(box + "/inner"));
+  ASSERT_TRUE(ports::write_file_atomically(*disk, box + "/inner/b", "12345"));
   ASSERT_EQ(::symlink("b", (box + "/inner/a").c_str()), 0);
   ASSERT_EQ(::symlink("/etc", (box + "/out").c_str()), 0);
   const auto inner = host->list_beneath(box, "inner");
-  ASSERT_TRUE(inner.ok()) << to_string(inner.error());
+  ASSERT_TRUE(inner) << to_string(inner.error());
   ASSERT_EQ(inner->size(), 2U);
   EXPECT_EQ((*inner)[0].name, "a");  // a link is told as one
   EXPECT_EQ((*inner)[0].mode & 0170000U, 0120000U);
@@ -101,10 +100,10 @@ TEST(HostFiles, facts_of_what_lies_below_a_directory_are_told_and_of_nothing_els
   EXPECT_FALSE((*inner)[1].owner.empty());
   EXPECT_GT((*inner)[1].modified.millis, 1'000'000'000'000);
   const auto whole = host->list_beneath(box, "");
-  ASSERT_TRUE(whole.ok());
+  ASSERT_TRUE(whole);
   EXPECT_TRUE(whole->front().is_directory());
   const auto file = host->list_beneath(box, "inner/b");
-  ASSERT_TRUE(file.ok());
+  ASSERT_TRUE(file);
   ASSERT_EQ(file->size(), 1U);
   EXPECT_EQ(file->front().name, "");
   EXPECT_EQ(host->list_beneath(box, "out").error().code, ErrorCode::permission_denied);

@@ -155,14 +155,14 @@ TEST(Log, lines_have_one_form_and_cannot_be_forged) {
   const std::string path = directory.path() + "/log";
   {
     auto log = open_log_file(path, LogLevel::info);
-    ASSERT_TRUE(log.ok());
+    ASSERT_TRUE(log);
     (*log)->info("engine", "elected ballot={}", 3);
     (*log)->debug("engine", "not shown");
     (*log)->warning("edge", "from a peer: {}", "x\nfake");
   }
   Machine machine({.log_path = "", .log_level = LogLevel::error});
   const auto text = ports::read_file(machine.disk(), path, 10'000);
-  ASSERT_TRUE(text.ok());
+  ASSERT_TRUE(text);
   EXPECT_THAT(*text, testing::MatchesRegex(
                          "[0-9]+-[0-9][0-9]-[0-9][0-9]T[0-9:]+\\.[0-9]+Z info engine elected "
                          "ballot=3\n[^ ]+ warning edge from a peer: x fake\n"));

@@ -56,7 +56,7 @@ std::unique_ptr<Log> make_log(const MachineOptions& options) {
     return open_log(options.log_level);
   }
   auto file = open_log_file(options.log_path, options.log_level);
-  if (file.ok()) {
+  if (file) {
     return std::move(file).value();
   }
   auto log = open_log(options.log_level);

@@ -71,7 +71,7 @@ class Opening {
     what_ = "connect " + ports::to_string(to);
     peer_.address = to;
     auto socket = make_socket(target.family());
-    if (!socket.ok()) {
+    if (!socket) {
       fail_later(with_context(what_, std::move(socket).error()));
       return;
     }
@@ -301,7 +301,7 @@ class TcpListener final : public ports::Listener {
         std::make_unique<Opening>(lane_, [this, id](Result<std::unique_ptr<ports::Stream>> stream) {
           // On a later turn: the Opening that calls must not die inside its own call.
           lane_.post(scope_.wrap([this, id] { openings_.erase(id); }));
-          if (stream.ok()) {
+          if (stream) {
             accepted_(std::move(stream).value());
           } else {
             say_refused(stream.error());
@@ -396,13 +396,13 @@ class TcpNetwork final : public ports::Network {
                                     const ports::DialOptions& options, Dialled done) override {
     auto& thread = static_cast<ThreadLane&>(lane);
     const auto target = to_socket_address(to);
-    if (!target.ok()) {
+    if (!target) {
       return std::make_unique<FailedDial>(thread, target.error(), std::move(done));
     }
     std::shared_ptr<TlsContext> tls;
     if (options.tls.enabled()) {
       auto made = client_tls_context(options.tls);
-      if (!made.ok()) {
+      if (!made) {
         return std::make_unique<FailedDial>(thread, std::move(made).error(), std::move(done));
       }
       tls = std::move(made).value();
@@ -428,7 +428,7 @@ class TcpNetwork final : public ports::Network {
 
   void resolve(ports::Lane& lane, const ports::HostPort& endpoint, Resolved done) override {
     auto& thread = static_cast<ThreadLane&>(lane);
-    if (to_socket_address({endpoint.host, endpoint.port}).ok()) {
+    if (to_socket_address({endpoint.host, endpoint.port})) {
       thread.post([endpoint, done = std::move(done)] {
         done(std::vector<ports::Address>{{endpoint.host, endpoint.port}});
       });

@@ -57,7 +57,7 @@ class NetworkTest : public testing::Test {
                                                   [this](std::unique_ptr<ports::Stream> stream) {
                                                     server.take(real.lane(), std::move(stream));
                                                   });
-      ASSERT_TRUE(made.ok()) << to_string(made.error());
+      ASSERT_TRUE(made) << to_string(made.error());
       listener = std::move(made).value();
       address = listener->address();
     });
@@ -68,7 +68,7 @@ class NetworkTest : public testing::Test {
       dial = real.machine().network().dial(real.lane(), to, options,
                                            [this](Result<std::unique_ptr<ports::Stream>> result) {
                                              ++dialled;
-                                             if (result.ok()) {
+                                             if (result) {
                                                client.take(real.lane(), std::move(result).value());
                                              } else {
                                                failure = result.error();
@@ -148,7 +148,7 @@ TEST_F(NetworkTest, a_file_is_a_server_s_address_for_its_owner_alone) {
                                                   [this](std::unique_ptr<ports::Stream> stream) {
                                                     server.take(real.lane(), std::move(stream));
                                                   });
-      ASSERT_TRUE(made.ok()) << to_string(made.error());
+      ASSERT_TRUE(made) << to_string(made.error());
       listener = std::move(made).value();
     });
     struct stat found {};
@@ -303,7 +303,7 @@ TEST_F(NetworkTest, a_taken_port_is_told) {
   real.on_lane([&] {
     const auto second = real.machine().network().listen(real.lane(), address, {},
                                                         [](std::unique_ptr<ports::Stream>) {});
-    ASSERT_FALSE(second.ok());
+    ASSERT_FALSE(second);
     EXPECT_EQ(second.error().code, ErrorCode::already_exists);
   });
 }
@@ -320,11 +320,11 @@ TEST_F(NetworkTest, names_resolve_and_numbers_resolve_to_themselves) {
     EXPECT_FALSE(number.has_value());
   });
   ASSERT_TRUE(real.eventually([&] { return name && number && nonsense; }));
-  ASSERT_TRUE(name->ok());
+  ASSERT_TRUE(name->has_value());
   EXPECT_TRUE(ports::is_loopback((**name)[0]));
   EXPECT_EQ((**name)[0].port, 7);
   EXPECT_EQ(**number, (std::vector<ports::Address>{{"::1", 8}}));
-  EXPECT_FALSE(nonsense->ok());
+  EXPECT_FALSE(nonsense->has_value());
 }
 
 // Whoever listens may wait for it.
@@ -332,7 +332,7 @@ TEST_F(NetworkTest, an_address_that_is_not_here_is_unreachable) {
   real.on_lane([&] {
     const auto listening = real.machine().network().listen(real.lane(), {"192.0.2.1", 0}, {},
                                                            [](std::unique_ptr<ports::Stream>) {});
-    ASSERT_FALSE(listening.ok());
+    ASSERT_FALSE(listening);
     EXPECT_EQ(listening.error().code, ErrorCode::unreachable) << listening.error().message;
   });
 }

@@ -292,7 +292,7 @@ class KernelProcesses final : public ports::Processes {
       auto command = read_kernel_file(place + "/cmdline");
       ports::RunningProcess& one = found.emplace_back();
       one.id = id;
-      one.argv = split_zero_ended(command.ok() ? *command : std::string());
+      one.argv = split_zero_ended(command ? *command : std::string());
       for (const std::string& assignment : assignments) {
         const std::size_t equals = std::min(assignment.find('='), assignment.size());
         one.env[assignment.substr(0, equals)] =
@@ -310,7 +310,7 @@ class KernelProcesses final : public ports::Processes {
 
  private:
   Result<std::unique_ptr<ports::Child>> adopt(Result<SpawnedProcess> process) {
-    if (!process.ok()) {
+    if (!process) {
       return std::move(process).error();
     }
     reaper().adopt(process->id, std::move(process->pidfd));

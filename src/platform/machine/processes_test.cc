@@ -52,7 +52,7 @@ class ProcessesTest : public testing::Test {
     Status status;
     real.on_lane([&] {
       auto made = real.machine().processes().spawn(real.lane(), spec);
-      if (!made.ok()) {
+      if (!made) {
         status = made.error();
         return;
       }
@@ -87,7 +87,7 @@ TEST_F(ProcessesTest, a_child_has_exactly_its_environment_and_directory) {
   auto spec = shell("pwd; echo $A; tr '\\0' '\\n' </proc/$$/environ");
   spec.env["A"] = "b c";
   spec.directory = "/usr";
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   EXPECT_EQ(finish(), "/usr\nb c\nA=b c\nPATH=/usr/bin:/bin\n");
   EXPECT_EQ(exit->code, 0);
 }
@@ -96,26 +96,26 @@ TEST_F(ProcessesTest, a_child_has_exactly_its_descriptors) {
   auto spec = shell("");
   spec.argv = {"sleep", "100"};
   spec.descriptors.push_back({5, Kind::null, ""});
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   // The loader opens a library for a moment; what was handed down would stay.
   const std::vector<std::string> wanted = {"0", "1", "2", "5"};
   EXPECT_TRUE(real.eventually([&] {
     const auto fds = real.machine().disk().list("/proc/" + std::to_string(child->id().pid) + "/fd");
-    return fds.ok() && *fds == wanted;
+    return fds && *fds == wanted;
   }));
-  real.on_lane([&] { EXPECT_TRUE(real.machine().processes().signal(child->id(), SIGTERM).ok()); });
+  real.on_lane([&] { EXPECT_TRUE(real.machine().processes().signal(child->id(), SIGTERM)); });
   finish();
   EXPECT_EQ(exit->signal, SIGTERM);
 }
 
 TEST_F(ProcessesTest, exit_statuses_and_signals_are_told_apart) {
-  ASSERT_TRUE(start(shell("exit 3")).ok());
+  ASSERT_TRUE(start(shell("exit 3")));
   finish();
   EXPECT_EQ(exit, (ports::ExitStatus{3, {}}));
   EXPECT_EQ(to_string(*exit), "exit status 3");
   exit.reset();
   output = {};
-  ASSERT_TRUE(start(shell("kill -9 $$")).ok());
+  ASSERT_TRUE(start(shell("kill -9 $$")));
   finish();
   EXPECT_EQ(exit, (ports::ExitStatus{{}, 9}));
 }
@@ -123,7 +123,7 @@ TEST_F(ProcessesTest, exit_statuses_and_signals_are_told_apart) {
 TEST_F(ProcessesTest, signals_are_as_at_birth) {
   // SIGPIPE is ignored in the parent and must not be in the child.
   auto spec = shell("grep -E 'Sig(Blk|Ign)' /proc/self/status");
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   EXPECT_EQ(finish(), "SigBlk:\t0000000000000000\nSigIgn:\t0000000000000000\n");
 }
 
@@ -148,7 +148,7 @@ TEST_F(ProcessesTest, a_missing_program_directory_or_right_is_told_at_once) {
 TEST_F(ProcessesTest, standard_input_reaches_the_child_and_its_end_too) {
   auto spec = shell("cat; echo done");
   spec.descriptors.push_back({0, Kind::pipe_in, ""});
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   Output input;
   real.on_lane([&] {
     input.stream = child->take_pipe(0);
@@ -168,7 +168,7 @@ TEST_F(ProcessesTest, a_file_takes_the_output_of_many) {
     auto spec = shell(std::string("echo ") + word + "; echo " + word + " >&2");
     spec.descriptors = {{1, Kind::append_file, path}, {2, Kind::append_file, path}};
     exit.reset();
-    ASSERT_TRUE(start(spec).ok());
+    ASSERT_TRUE(start(spec));
     finish();
   }
   EXPECT_EQ(*ports::read_file(real.machine().disk(), path, 100), "one\none\ntwo\ntwo\n");
@@ -178,11 +178,11 @@ TEST_F(ProcessesTest, a_barrier_holds_until_released) {
   auto spec = shell("echo ran");
   spec.barrier = true;
   spec.new_session = true;
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   real.on_lane([&] {
     EXPECT_TRUE(real.machine().processes().alive(child->id()));
     EXPECT_EQ(stat_of(child->id().pid)->session, child->id().pid);
-    EXPECT_TRUE(child->release().ok());
+    EXPECT_TRUE(child->release());
   });
   EXPECT_EQ(finish(), "ran\n");
   EXPECT_EQ(exit->code, 0);
@@ -200,8 +200,8 @@ TEST_F(ProcessesTest, children_start_while_another_thread_asks_about_sigabrt) {
   spec.barrier = true;  // so it shares no memory with us
   for (int i = 0; i < 20; ++i) {
     auto process = spawn_process(spec);
-    EXPECT_TRUE(process.ok() && release_process(*process).ok());
-    if (process.ok()) {
+    EXPECT_TRUE(process && release_process(*process));
+    if (process) {
       ::waitpid(static_cast<pid_t>(process->id.pid), nullptr, 0);
     }
   }
@@ -213,7 +213,7 @@ TEST_F(ProcessesTest, a_program_of_ours_may_wait_itself) {
   auto spec = shell("read x <&$SYNOD_BARRIER; test -n \"$x\" && echo ran");
   spec.barrier = true;
   spec.barrier_at = 3;
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   std::optional<Status> released;
   real.on_lane([&] {
     EXPECT_EQ(child->id(), *real.machine().processes().find(child->id().pid));
@@ -221,7 +221,7 @@ TEST_F(ProcessesTest, a_program_of_ours_may_wait_itself) {
     child.reset();  // which closes the barrier: an end of the line for `read`
   });
   EXPECT_EQ(finish(), "ran\n");
-  EXPECT_TRUE(released && released->ok());
+  EXPECT_TRUE(released && released->has_value());
 }
 
 TEST_F(ProcessesTest, nobody_waits_for_a_start) {
@@ -230,12 +230,13 @@ TEST_F(ProcessesTest, nobody_waits_for_a_start) {
   bool heard = false;
   real.on_lane([&] {
     real.machine().processes().start(real.lane(), spec, [&](auto made) {
-      ASSERT_TRUE(made.ok());
+      ASSERT_TRUE(made);
       child = std::move(*made);
       watch_child();
       output.stream = child->take_pipe(1);
       output.stream->attach(real.lane(), output);
-      child->release_and_tell(real.lane(), [&](const Status& status) { heard = status.ok(); });
+      child->release_and_tell(real.lane(),
+                              [&](const Status& status) { heard = status.has_value(); });
     });
     EXPECT_EQ(child, nullptr);
   });
@@ -255,7 +256,7 @@ TEST_F(ProcessesTest, a_failed_exec_is_told_by_release) {
   auto spec = shell("");
   spec.argv = {"no-such-program"};
   spec.barrier = true;
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   real.on_lane([&] { EXPECT_EQ(child->release().error().code, ErrorCode::not_found); });
   finish();
   EXPECT_EQ(exit->code, 127);
@@ -265,7 +266,7 @@ TEST_F(ProcessesTest, a_dropped_child_behind_its_barrier_runs_nothing) {
   test::TemporaryDirectory directory;
   auto spec = shell("touch " + directory.path() + "/ran");
   spec.barrier = true;
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   real.on_lane([&] { child.reset(); });
   finish();
   EXPECT_EQ(exit->code, 127);
@@ -291,7 +292,7 @@ TEST_F(ProcessesTest, a_child_behind_its_barrier_dies_with_its_parent) {
   ::close(tell[1]);
   auto& processes = real.machine().processes();
   const auto id = processes.find(grandchild);
-  ASSERT_TRUE(id.ok());
+  ASSERT_TRUE(id);
   ::kill(parent, SIGKILL);
   ASSERT_EQ(::waitpid(parent, nullptr, 0), parent);
   EXPECT_TRUE(real.eventually([&] { return !processes.alive(*id); }));
@@ -299,7 +300,7 @@ TEST_F(ProcessesTest, a_child_behind_its_barrier_dies_with_its_parent) {
 }
 
 TEST_F(ProcessesTest, a_late_watch_still_hears_the_status) {
-  ASSERT_TRUE(start(shell("exit 7")).ok());
+  ASSERT_TRUE(start(shell("exit 7")));
   finish();
   exit.reset();
   real.on_lane([&] {
@@ -314,7 +315,7 @@ TEST_F(ProcessesTest, unwatched_children_leave_no_zombie) {
   std::int64_t pid = 0;
   real.on_lane([&] {
     auto made = real.machine().processes().spawn(real.lane(), shell("exit 0"));
-    ASSERT_TRUE(made.ok());
+    ASSERT_TRUE(made);
     pid = (*made)->id().pid;
   });
   EXPECT_TRUE(real.eventually([&] { return !stat_of(pid).has_value(); }));
@@ -322,15 +323,15 @@ TEST_F(ProcessesTest, unwatched_children_leave_no_zombie) {
 
 TEST_F(ProcessesTest, strangers_are_watched_without_a_status) {
   // A grandchild, whose parent leaves at once.
-  ASSERT_TRUE(start(shell("sleep 100 >/dev/null & echo $!")).ok());
+  ASSERT_TRUE(start(shell("sleep 100 >/dev/null & echo $!")));
   const std::int64_t pid = std::stol(finish());
   exit.reset();
   real.on_lane([&] {
     auto& processes = real.machine().processes();
     const auto id = processes.find(pid);
-    ASSERT_TRUE(id.ok());
+    ASSERT_TRUE(id);
     watch = processes.watch(real.lane(), *id, [this](ports::ExitStatus status) { exit = status; });
-    EXPECT_TRUE(processes.signal(*id, SIGTERM).ok());
+    EXPECT_TRUE(processes.signal(*id, SIGTERM));
   });
   ASSERT_TRUE(real.eventually([&] { return exit.has_value(); }));
   EXPECT_EQ(exit, ports::ExitStatus{});
@@ -339,15 +340,15 @@ TEST_F(ProcessesTest, strangers_are_watched_without_a_status) {
 
 TEST_F(ProcessesTest, who_is_left_to_us_is_a_child) {
   ASSERT_EQ(::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0);
-  ASSERT_TRUE(start(shell("sleep 100 >/dev/null & echo $!")).ok());
+  ASSERT_TRUE(start(shell("sleep 100 >/dev/null & echo $!")));
   const std::int64_t pid = std::stol(finish());
   exit.reset();
   real.on_lane([&] {
     auto& processes = real.machine().processes();
     const auto id = processes.find(pid);
-    ASSERT_TRUE(id.ok());
+    ASSERT_TRUE(id);
     watch = processes.watch(real.lane(), *id, [this](ports::ExitStatus status) { exit = status; });
-    EXPECT_TRUE(processes.signal(*id, SIGTERM).ok());
+    EXPECT_TRUE(processes.signal(*id, SIGTERM));
   });
   ASSERT_TRUE(real.eventually([&] { return exit.has_value(); }));
   EXPECT_EQ(exit->signal, SIGTERM);
@@ -357,11 +358,11 @@ TEST_F(ProcessesTest, who_is_left_to_us_is_a_child) {
 
 TEST_F(ProcessesTest, who_is_left_to_us_and_has_ended_is_a_child_too) {
   ASSERT_EQ(::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0);
-  ASSERT_TRUE(start(shell("sleep 100 >/dev/null & echo $!")).ok());
+  ASSERT_TRUE(start(shell("sleep 100 >/dev/null & echo $!")));
   const std::int64_t pid = std::stol(finish());
   exit.reset();
   const auto id = real.machine().processes().find(pid);
-  ASSERT_TRUE(id.ok());
+  ASSERT_TRUE(id);
   ASSERT_EQ(::kill(static_cast<pid_t>(pid), SIGTERM), 0);
   ASSERT_TRUE(real.eventually([&] { return stat_of(pid)->state == 'Z'; }));
   real.on_lane([&] {
@@ -375,7 +376,7 @@ TEST_F(ProcessesTest, who_is_left_to_us_and_has_ended_is_a_child_too) {
 }
 
 TEST_F(ProcessesTest, a_pid_with_another_start_time_is_somebody_else) {
-  ASSERT_TRUE(start(shell("exec sleep 100")).ok());
+  ASSERT_TRUE(start(shell("exec sleep 100")));
   real.on_lane([&] {
     auto& processes = real.machine().processes();
     ports::ProcessId other = child->id();
@@ -384,7 +385,7 @@ TEST_F(ProcessesTest, a_pid_with_another_start_time_is_somebody_else) {
     EXPECT_EQ(processes.signal(other, SIGKILL).error().code, ErrorCode::not_found);
     EXPECT_EQ(processes.signal_group(other, SIGKILL).error().code, ErrorCode::not_found);
     EXPECT_TRUE(processes.alive(child->id()));
-    EXPECT_TRUE(processes.signal(child->id(), SIGKILL).ok());
+    EXPECT_TRUE(processes.signal(child->id(), SIGKILL));
   });
   finish();
   EXPECT_EQ(exit->signal, SIGKILL);
@@ -393,18 +394,17 @@ TEST_F(ProcessesTest, a_pid_with_another_start_time_is_somebody_else) {
 TEST_F(ProcessesTest, a_group_is_signalled_even_without_its_leader) {
   auto spec = shell("sleep 100 & exit 0");
   spec.new_session = true;
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   ASSERT_TRUE(real.eventually([&] { return exit.has_value(); }));
   EXPECT_FALSE(output.eof);  // the sleeper holds the pipe
-  real.on_lane(
-      [&] { EXPECT_TRUE(real.machine().processes().signal_group(child->id(), SIGKILL).ok()); });
+  real.on_lane([&] { EXPECT_TRUE(real.machine().processes().signal_group(child->id(), SIGKILL)); });
   finish();
 }
 
 TEST_F(ProcessesTest, limits_hold) {
   auto spec = shell("ulimit -n");
   spec.limits = {{RLIMIT_NOFILE, 77, 77}};
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   EXPECT_EQ(finish(), "77\n");
 }
 
@@ -419,7 +419,7 @@ TEST_F(ProcessesTest, a_user_by_number_begins_behind_a_closed_folder) {
   ports::ProcessSpec spec = shell("id -u; id -g; pwd; ls ..");
   spec.user = "70123";
   spec.directory = inside;
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   EXPECT_EQ(finish(), "70123\n70123\n" + inside + "\n") << "and it finds nothing else there";
   ::rmdir(inside.c_str());
   ::rmdir(closed);
@@ -431,7 +431,7 @@ TEST_F(ProcessesTest, another_user_runs_the_command) {
   }
   auto spec = shell("id -un; id -G");
   spec.user = "nobody";
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   EXPECT_EQ(finish(), "nobody\n65534\n");
   spec.user = "no-such-user";
   EXPECT_EQ(start(spec).error().code, ErrorCode::not_found);
@@ -453,12 +453,12 @@ TEST_F(ProcessesTest, a_child_is_in_its_cgroups_from_birth) {
   if (spec.cgroups.empty()) {
     GTEST_SKIP() << "no cgroups can be made here";
   }
-  EXPECT_TRUE(start(spec).ok());
+  EXPECT_TRUE(start(spec));
   EXPECT_EQ(finish(), std::to_string(spec.cgroups.size()) + "\n");
   for (const std::string& cgroup : spec.cgroups) {
     EXPECT_TRUE(real.eventually([&] { return ::rmdir(cgroup.c_str()) == 0; })) << cgroup;
   }
-  EXPECT_FALSE(start(spec).ok());  // they are gone
+  EXPECT_FALSE(start(spec));  // they are gone
 }
 
 TEST_F(ProcessesTest, the_environment_finds_its_processes) {
@@ -466,7 +466,7 @@ TEST_F(ProcessesTest, the_environment_finds_its_processes) {
   spec.argv = {"sleep", "100"};  // a shell in between would be found now and then
   const std::string mark = "test-" + std::to_string(::getpid());
   spec.env["SYNOD_CLUSTER"] = mark;
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   real.on_lane([&] {
     auto& processes = real.machine().processes();
     const auto found = processes.find_by_environment("SYNOD_CLUSTER", mark);
@@ -474,7 +474,7 @@ TEST_F(ProcessesTest, the_environment_finds_its_processes) {
     EXPECT_EQ(found[0].id, child->id());
     EXPECT_EQ(found[0].argv, (std::vector<std::string>{"sleep", "100"}));
     EXPECT_TRUE(processes.find_by_environment("SYNOD_CLUSTER", mark + "x").empty());
-    EXPECT_TRUE(processes.signal(child->id(), SIGKILL).ok());
+    EXPECT_TRUE(processes.signal(child->id(), SIGKILL));
   });
   finish();
 }
@@ -485,14 +485,14 @@ TEST_F(ProcessesTest, the_environment_finds_a_process_that_is_in_exec) {
   auto spec = shell(again);
   spec.env["AGAIN"] = again;
   spec.env["SYNOD_CLUSTER"] = mark;
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   auto& processes = real.machine().processes();
   int missed = 0;
   for (int i = 0; i < 100; ++i) {
     missed += processes.find_by_environment("SYNOD_CLUSTER", mark).empty() ? 1 : 0;
   }
   EXPECT_EQ(missed, 0);
-  EXPECT_TRUE(processes.signal(child->id(), SIGKILL).ok());
+  EXPECT_TRUE(processes.signal(child->id(), SIGKILL));
   finish();
 }
 
@@ -505,13 +505,13 @@ TEST_F(ProcessesTest, a_child_may_have_a_terminal) {
   if (::geteuid() == 0) {
     spec.user = "nobody";  // who may open it by its name, too
   }
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   real.on_lane([&] {
     output.stream = child->take_pipe(0);
     output.stream->attach(real.lane(), output);
   });
   ASSERT_TRUE(real.eventually([&] { return output.text.find("ready") != std::string::npos; }));
-  real.on_lane([&] { EXPECT_TRUE(child->resize({41, 132}).ok()); });
+  real.on_lane([&] { EXPECT_TRUE(child->resize({41, 132})); });
   EXPECT_EQ(finish(), "30 100\r\nall\r\nready\r\n41 132\r\n");
   EXPECT_EQ(exit->code, 4);
 }
@@ -521,7 +521,7 @@ TEST_F(ProcessesTest, a_terminal_that_is_given_up_hangs_up) {
   spec.argv = {"sleep", "100"};
   spec.descriptors.clear();
   spec.terminal = ports::TerminalSize{};
-  ASSERT_TRUE(start(spec).ok());
+  ASSERT_TRUE(start(spec));
   real.on_lane([&] {
     EXPECT_TRUE(child->take_pipe(0) != nullptr);
     child.reset();

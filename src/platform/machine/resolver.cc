@@ -32,7 +32,7 @@ struct Ask {
 
   void answer(Result<Addresses> found) {
     if (auto to = std::exchange(done, nullptr)) {
-      if (found.ok()) {
+      if (found) {
         for (ports::Address& address : *found) {
           address.port = port;
         }
@@ -90,7 +90,7 @@ struct Resolver::Names {
   void found(const std::string& host, Result<Addresses> addresses) {
     Name& name = all[host];
     name.under_way = false;
-    if (addresses.ok()) {
+    if (addresses) {
       name.good = *addresses;
     } else if (addresses.error().code != ErrorCode::not_found && name.good.has_value()) {
       addresses = *name.good;

@@ -105,13 +105,13 @@ TEST_F(ResolverTest, the_last_good_address_counts_while_nobody_answers) {
   servers_->say("one", Answer(Error{ErrorCode::unreachable, "no name server"}));
   resolve("one");
   ASSERT_TRUE(hears("one", 4));
-  ASSERT_TRUE(heard_["one"][3].ok());
+  ASSERT_TRUE(heard_["one"][3]);
   EXPECT_EQ(heard_["one"][3]->front().host, "10.0.0.2");
 
   servers_->say("one", Answer(Error{ErrorCode::not_found, "no such host"}));
   resolve("one");
   ASSERT_TRUE(hears("one", 5));
-  EXPECT_FALSE(heard_["one"][4].ok()) << "who says that there is none is believed";
+  EXPECT_FALSE(heard_["one"][4]) << "who says that there is none is believed";
 }
 
 }  // namespace

@@ -88,7 +88,7 @@ std::optional<pid_t> trusted_announcer(const std::string& name) {
 
 bool has_listener(const ports::Address& address) {
   const auto at = to_socket_address(address);
-  if (!at.ok()) {
+  if (!at) {
     return false;
   }
   const Descriptor socket(::socket(at->family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
@@ -114,7 +114,7 @@ bool may_be_held_by_agent(const ports::Address& address) {
 ServerPorts::ServerPorts(const std::string& role, const std::vector<ports::Address>& addresses) {
   std::vector<ports::Address> announced;
   for (ports::Address at : addresses) {
-    at.host = to_socket_address(at).ok() ? at.host : "0.0.0.0";
+    at.host = to_socket_address(at) ? at.host : "0.0.0.0";
     if (at.port != 0) {
       sockets_.push_back(announce(announcement_prefix, "/" + role + "/" + ports::to_string(at)));
       announced.push_back(std::move(at));
@@ -145,7 +145,7 @@ std::map<ports::Address, std::string> ServerPortsReader::read() {
     const std::size_t role = name.find('/', announcement_prefix.size()) + 1;
     const std::size_t address = name.rfind('/') + 1;
     const auto at = ports::parse_host_port(name.substr(address), 0);
-    if (is_trusted && at.ok() && role != 0 && role < address) {
+    if (is_trusted && at && role != 0 && role < address) {
       servers[{at->host, at->port}] = name.substr(role, address - 1 - role);
     }
   }

@@ -67,7 +67,7 @@ void forget(int number, int pipe) {
 
 Signals::Signals(ThreadLane& lane) : watch_(*this) {
   Result<Pipe> made = make_pipe();
-  SYNOD_CHECK(made.ok());
+  SYNOD_CHECK(made);
   pipe_ = std::move(made).value();
   for (const Descriptor* end : {&pipe_.read_end, &pipe_.write_end}) {
     ::fcntl(end->get(), F_SETFL, ::fcntl(end->get(), F_GETFL) | O_NONBLOCK);

@@ -661,7 +661,7 @@ Result<SpawnedProcess> spawn_from_this_thread(const ports::ProcessSpec& spec) {
   if (spec.barrier) {
     process.barrier = std::move(barrier.write_end);
   }
-  if (Status begun = await_report(process); !begun.ok()) {
+  if (Status begun = await_report(process); !begun) {
     reap(process);
     return std::move(begun).error();
   }

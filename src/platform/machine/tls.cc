@@ -115,7 +115,7 @@ Status load_own(SSL_CTX* context, const ports::Tls& tls) {
   if (own.key == nullptr) {
     return Error{ErrorCode::invalid_argument, where + ": there is no private key in it"};
   }
-  if (const Status ordered = order_chain(own); !ordered.ok()) {
+  if (const Status ordered = order_chain(own); !ordered) {
     return with_context(where, ordered.error());
   }
   bool taken = SSL_CTX_use_certificate(context, own.certificates.front().get()) == 1 &&
@@ -584,7 +584,7 @@ const std::shared_ptr<TlsContext>& TlsFiles::context(Instant now) {
   }
   stamps_ = std::move(stamps);
   auto made = make_server_context(tls_);
-  if (made.ok()) {
+  if (made) {
     context_ = std::move(made).value();
     log_.info("tls", "reloaded {}", tls_.certificate_path);
   } else {

@@ -70,7 +70,7 @@ class TlsTest : public testing::Test {
                                                     server.stream = std::move(stream);
                                                     server.stream->attach(real.lane(), server);
                                                   });
-      ASSERT_TRUE(made.ok()) << to_string(made.error());
+      ASSERT_TRUE(made) << to_string(made.error());
       listener = std::move(made).value();
     });
   }
@@ -79,7 +79,7 @@ class TlsTest : public testing::Test {
       dial = real.machine().network().dial(real.lane(), listener->address(),
                                            {.timeout = Duration::seconds(5), .tls = tls},
                                            [this](Result<std::unique_ptr<ports::Stream>> result) {
-                                             if (!result.ok()) {
+                                             if (!result) {
                                                failure = result.error();
                                                return;
                                              }
@@ -307,7 +307,7 @@ TEST_F(TlsTest, one_port_for_tls_and_clear_text) {
 TEST_F(TlsTest, what_no_configuration_can_mean_is_said) {
   const auto why = [&](const ports::Tls& tls) {
     const auto context = make_tls_context(tls, TlsRole::server);
-    return context.ok() ? "" : context.error().message;
+    return context ? "" : context.error().message;
   };
   ports::Tls tls = server_tls;
   EXPECT_EQ(why(tls), "");
@@ -330,7 +330,7 @@ TEST_F(TlsTest, what_no_configuration_can_mean_is_said) {
 TEST_F(TlsTest, files_that_change_are_taken_up_once_they_fit_together) {
   const std::unique_ptr<Log> log = open_log(LogLevel::error);
   auto opened = TlsFiles::open(server_tls, *log);
-  ASSERT_TRUE(opened.ok());
+  ASSERT_TRUE(opened);
   TlsFiles& files = **opened;
   Instant now = Instant() + Duration::seconds(10);
   const auto first = files.context(now);

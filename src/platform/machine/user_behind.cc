@@ -47,7 +47,7 @@ void set_address(const SocketAddress& address, __be32* host, __be16* port) {
 std::optional<Question> question_about(const ports::Address& theirs, const ports::Address& ours) {
   const auto from = to_socket_address(theirs);
   const auto to = to_socket_address(ours);
-  if (!from.ok() || !to.ok() || from->family() != to->family()) {
+  if (!from || !to || from->family() != to->family()) {
     return std::nullopt;
   }
   Question question{};
@@ -230,7 +230,7 @@ std::string interface_towards(const std::string& host) {
 bool can_identify_local_users() {
   const Descriptor listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const auto loopback = to_socket_address({"127.0.0.1", 0});
-  if (!listener.is_open() || !loopback.ok() ||
+  if (!listener.is_open() || !loopback ||
       ::bind(listener.get(), loopback->get(), loopback->size) != 0 ||
       ::listen(listener.get(), 1) != 0) {
     return true;  // another fault, which the servers report

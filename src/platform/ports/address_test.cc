@@ -28,7 +28,7 @@ TEST(Address, parses_what_users_write) {
   };
   for (const Row& row : rows) {
     const auto parsed = parse_host_port(row.text, 2181);
-    ASSERT_EQ(parsed.ok(), row.host != nullptr) << row.text;
+    ASSERT_EQ(parsed.has_value(), row.host != nullptr) << row.text;
     if (row.host != nullptr) {
       EXPECT_EQ(parsed->host, row.host);
       EXPECT_EQ(parsed->port, row.port);

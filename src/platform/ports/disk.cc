@@ -37,7 +37,7 @@ Result<Bytes> read_file(Disk& disk, const std::string& path, std::size_t size_ma
 
 Result<Bytes> read_file(Disk& disk, const std::string& path, const limits::Limit& size_max) {
   auto file = read_file(disk, path, static_cast<std::size_t>(size_max.value));
-  if (!file.ok() && file.error().code == ErrorCode::too_large) {
+  if (!file && file.error().code == ErrorCode::too_large) {
     return Error{ErrorCode::too_large, path + ": " + limits::past(size_max)};
   }
   return file;

@@ -22,7 +22,7 @@ Variables libprocess(const Variables& more = {}) {
 
 std::string refusal(const Variables& environment, const std::string& file = "") {
   const auto tls = member_tls(file, environment);
-  return tls.ok() ? "" : tls.error().message;
+  return tls ? "" : tls.error().message;
 }
 
 TEST(MemberTls, one_file_has_it_all) {

@@ -15,7 +15,7 @@ void ask(Network& network, Lane& lane, const HostPort& endpoint, Instant until, 
   network.resolve(
       lane, endpoint,
       [&network, &lane, endpoint, until, told, done = std::move(done)](auto&& addresses) mutable {
-        if (addresses.ok() || lane.now() >= until) {
+        if (addresses || lane.now() >= until) {
           done(std::forward<decltype(addresses)>(addresses));
           return;
         }

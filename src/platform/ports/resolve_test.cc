@@ -50,7 +50,7 @@ TEST_F(ResolveOwn, waits_for_a_name_that_comes_late) {
   options.address = "10.0.0.2";
   world_.add_machine(options);
   world_.run_for(Duration::seconds(1));
-  ASSERT_TRUE(asker.answer.has_value() && asker.answer->ok());
+  ASSERT_TRUE(asker.answer.has_value() && asker.answer->has_value());
   EXPECT_EQ((*asker.answer)->front().host, "10.0.0.2");
 }
 
@@ -60,7 +60,7 @@ TEST_F(ResolveOwn, gives_up_in_the_end) {
   EXPECT_FALSE(asker.answer.has_value());
   world_.run_for(Duration::seconds(2));
   ASSERT_TRUE(asker.answer.has_value());
-  EXPECT_FALSE(asker.answer->ok());
+  EXPECT_FALSE(asker.answer->has_value());
 }
 
 }  // namespace

@@ -577,7 +577,7 @@ Result<std::vector<YamlNode>> parse_yaml_tree(std::string_view text, const std::
 std::size_t yaml_line_of(std::string_view text, std::size_t document,
                          std::span<const std::string> steps) {
   auto documents = Composer(text).documents();
-  if (!documents.ok()) {
+  if (!documents) {
     return 0;
   }
   std::erase_if(*documents, [](const NodePtr& root) {

@@ -85,7 +85,7 @@ TEST(YamlWriter, what_is_written_is_read_back) {
     const json::Value value = json::Value::object({{"v", random_value(random, 3)}});
     const std::string text = to_yaml(value);
     const auto read = parse_yaml(text);
-    ASSERT_TRUE(read.ok()) << "seed " << seed << ": " << read.error().message << "\n" << text;
+    ASSERT_TRUE(read) << "seed " << seed << ": " << read.error().message << "\n" << text;
     ASSERT_EQ(json::to_string(read->front()), json::to_string(value)) << "seed " << seed;
   }
 }

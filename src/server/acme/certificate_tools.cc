@@ -23,7 +23,7 @@ Status check_servable(const std::string& pem) {
   }
   const std::string path = "/proc/self/fd/" + std::to_string(file.get());
   const auto loaded = machine::make_tls_context({path}, machine::TlsRole::server);
-  if (loaded.ok()) {
+  if (loaded) {
     return {};
   }
   const std::string& why = loaded.error().message;
@@ -46,7 +46,7 @@ class MachineTools final : public certificates::Tools {
   Result<access::SecretKeys> secret_keys() const override {
     auto keys = secrets_key_.empty() ? Error{ErrorCode::not_found, "it is not given"}
                                      : read_secrets_key(secrets_key_);
-    return keys.ok() ? keys : with_context("the app scheduler's --secrets_key", keys.error());
+    return keys ? keys : with_context("the app scheduler's --secrets_key", keys.error());
   }
 
   Result<Parsed> parse(const Bytes& saved) const override { return parse_certificate(saved); }

@@ -24,7 +24,7 @@ TEST(ParseCertificate, takes_files_as_people_join_and_save_them) {
         own.certificate.substr(0, own.certificate.size() - 1) + ca.certificate + "\xef\xbb\xbf" +
             own.key}) {
     const auto parsed = parse_certificate(saved);
-    ASSERT_TRUE(parsed.ok()) << parsed.error().message;
+    ASSERT_TRUE(parsed) << parsed.error().message;
     EXPECT_EQ(parsed->pem, clean);
     EXPECT_THAT(parsed->certificate.hosts, testing::ElementsAre("web.test"));
   }

@@ -63,7 +63,7 @@ class Lego final : public certificates::Tools::Running {
     spec.descriptors = {{2, ports::Descriptor::Kind::append_file, path_of("log")}};
     SYNOD_TRY(run(spec, [this](const ports::ExitStatus& status) {
       Result<Bytes> outcome = outcome_of(status);
-      outcome.ok() ? finish(std::move(outcome)) : check_version(outcome.error());
+      outcome ? finish(std::move(outcome)) : check_version(outcome.error());
     }));
     machine_.main_lane().after(order_time_max, scope_.wrap([this] {
       watch_.reset();
@@ -99,7 +99,7 @@ class Lego final : public certificates::Tools::Running {
                                 fmt::format("{} has lego {}, but Synod needs lego 4",
                                             machine_.host().name(), major)});
     });
-    if (!started.ok()) {
+    if (!started) {
       finish(failure);
     }
   }

@@ -31,7 +31,7 @@ std::string failure_with_lego(const std::string& version) {
     failure = outcome.error().message;
     machine.stop();
   });
-  if (running.ok()) {
+  if (running) {
     machine.run();
   }
   ::setenv("PATH", path.c_str(), 1);

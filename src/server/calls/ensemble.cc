@@ -10,7 +10,7 @@ constexpr Duration ensemble_patience = Duration::seconds(10);
 Target ensemble_at(const std::string& zk) {
   Target target;
   target.zk = zk;
-  if (const auto connect = zkclient::parse_connect_string(zk); connect.ok()) {
+  if (const auto connect = zkclient::parse_connect_string(zk); connect) {
     for (const ports::HostPort& server : connect->servers) {
       target.coordinators.push_back(ports::to_string(server));
     }
@@ -54,7 +54,7 @@ Result<T> result_of(const std::optional<zkclient::Answer<T>>& answer) {
   if (!answer.has_value()) {
     return Error{ErrorCode::timed_out, "the coordinator does not respond"};
   }
-  if (!answer->ok()) {
+  if (!answer->has_value()) {
     const zkclient::Failure& why = answer->error();
     return Error{why.code == zkwire::Code::no_node   ? ErrorCode::not_found
                  : why.code == zkwire::Code::no_auth ? ErrorCode::permission_denied
@@ -83,7 +83,7 @@ Result<std::vector<std::string>> Ensemble::children(const std::string& path) {
 Status Ensemble::sync() {
   const auto answer =
       ask<void>([&](auto done) { connection_.client().sync("/", std::move(done)); });
-  return answer->has_value() && (*answer)->ok()
+  return answer->has_value() && (*answer)->has_value()
              ? Status()
              : Error{ErrorCode::timed_out, "the coordinator does not respond"};
 }
@@ -103,7 +103,7 @@ Result<bool> Ensemble::change(const std::string& joining, const std::string& lea
   if (!answer->has_value()) {
     return false;
   }
-  if ((*answer)->ok()) {
+  if ((*answer)->has_value()) {
     return true;
   }
   switch ((*answer)->error().code) {
@@ -124,15 +124,15 @@ Status Ensemble::check_right() {
   const auto answer = ask<zkwire::Stat>([&](auto done) {
     connection_.client().set_data("/zookeeper/config", "", no_version, std::move(done));
   });
-  const bool refused =
-      answer->has_value() && !(*answer)->ok() && (*answer)->error().code == zkwire::Code::no_auth;
+  const bool refused = answer->has_value() && !(*answer)->has_value() &&
+                       (*answer)->error().code == zkwire::Code::no_auth;
   return refused ? Status(no_right()) : Status();
 }
 
 Status Ensemble::check_reconfig_enabled() {
   const auto answer = ask<zkclient::Data>(
       [&](auto done) { connection_.client().reconfig("", "0", "", INT64_MAX, std::move(done)); });
-  if (!answer->has_value() || (*answer)->ok()) {
+  if (!answer->has_value() || (*answer)->has_value()) {
     return Error{ErrorCode::timed_out, "the coordinator does not respond"};
   }
   return (*answer)->error().code == zkwire::Code::reconfig_disabled

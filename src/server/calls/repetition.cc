@@ -12,9 +12,9 @@ Repetition::Repetition(const http::Request& request)
 }
 
 std::optional<Result<http::Response>> Repetition::judge(const Result<http::Response>& response) {
-  const int status = response.ok() ? response->status : 0;
+  const int status = response ? response->status : 0;
   const auto failed_with = [&response](ErrorCode code) {
-    return !response.ok() && response.error().code == code;
+    return !response && response.error().code == code;
   };
   if (failed_with(ErrorCode::permission_denied)) {
     return response;
@@ -27,12 +27,12 @@ std::optional<Result<http::Response>> Repetition::judge(const Result<http::Respo
   }
   may_have_acted_ =
       may_have_acted_ ||
-      (response.ok() ? status == 502 || response->headers.get("synod-error-code") == "NotStoredYet"
-                     : !failed_with(ErrorCode::refused) && !failed_with(ErrorCode::unreachable));
+      (response ? status == 502 || response->headers.get("synod-error-code") == "NotStoredYet"
+                : !failed_with(ErrorCode::refused) && !failed_with(ErrorCode::unreachable));
   if (may_have_acted_ && method_ == "DELETE" && status == 404) {
     return http::json_response(200, "{}");
   }
-  if (!response.ok() || status == 503 || status == 307 || (status == 502 && is_idempotent_)) {
+  if (!response || status == 503 || status == 307 || (status == 502 && is_idempotent_)) {
     return std::nullopt;
   }
   return response;

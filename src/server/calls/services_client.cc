@@ -31,7 +31,7 @@ std::string author(Session& session) {
 }
 
 Result<http::Response> accepted(Session& session, Result<http::Response> response) {
-  if (!response.ok()) {
+  if (!response) {
     return response;
   }
   for (const auto& [name, value] : response->headers) {
@@ -73,13 +73,13 @@ Result<http::Response> call_services(Session& session, const Target& target, htt
     put_responsive_first(session, "/ping", services, target.found->services);
     for (const std::string& address : services) {
       auto response = session.call(address, request, timeout);
-      if (response.ok() && response->status == 307) {
+      if (response && response->status == 307) {
         const auto url = http::parse_url(std::string(response->headers.get("location")));
-        if (url.ok()) {
+        if (url) {
           response = session.call(ports::to_string(url->endpoint), request, timeout);
         }
       }
-      if (!response.ok() && session.interrupted()) {
+      if (!response && session.interrupted()) {
         return response;
       }
       const bool had_timed_out = repetition.timeout().has_value();
@@ -89,10 +89,10 @@ Result<http::Response> call_services(Session& session, const Target& target, htt
       if (!had_timed_out && repetition.timeout()) {
         deadline.emplace(session.deadline(patience));
       }
-      last = response.ok() ? Error{ErrorCode::unreachable,
-                                   "scheduler " + address + ": " + sentence_of(*response)}
-                           : Error{ErrorCode::unreachable,
-                                   "scheduler " + address + ": " + response.error().message};
+      last = response ? Error{ErrorCode::unreachable,
+                              "scheduler " + address + ": " + sentence_of(*response)}
+                      : Error{ErrorCode::unreachable,
+                              "scheduler " + address + ": " + response.error().message};
     }
     target.found->services.clear();  // another one may lead now
   } while ((!known || !target.services.empty()) && !deadline->has_passed() &&
@@ -159,7 +159,7 @@ std::int64_t count_of_tasks(const Json& app) {
 
 std::string message_of(const http::Response& response, const Json& sent) {
   const auto answer = json::parse(response.body);
-  const std::string text = answer.ok() ? refusal_in_words(*answer, sent) : "";
+  const std::string text = answer ? refusal_in_words(*answer, sent) : "";
   return text.empty() ? sentence_of(response) : text;
 }
 
@@ -212,7 +212,7 @@ std::string why_waiting(Session& session, const Target& target, const Json& app)
       session, target,
       fmt::format("/synod/v1/explain?cpus={}&mem={}&disk={}&ports={}", app["cpus"].as_double(),
                   app["mem"].as_double(), app["disk"].as_double(), app["ports"].as_int()));
-  return answer.ok() ? std::string((*answer)["text"].as_string()) : answer.error().message;
+  return answer ? std::string((*answer)["text"].as_string()) : answer.error().message;
 }
 
 }  // namespace synod::cli

@@ -42,12 +42,12 @@ std::optional<Error> ZkConnection::connect() {
     servers += (servers.empty() ? "" : ",") + address;
   }
   const auto connect = zkclient::parse_connect_string(servers);
-  if (!connect.ok()) {
+  if (!connect) {
     return Error{ErrorCode::invalid_argument,
                  "no coordinators are known; give them with --zk zk://host:port,..."};
   }
   options.connect = *connect;
-  if (const auto named = zkclient::parse_connect_string(target_.zk); named.ok()) {
+  if (const auto named = zkclient::parse_connect_string(target_.zk); named) {
     options.connect.tls = named->tls;
     options.connect.checks_hosts = named->checks_hosts;
   }

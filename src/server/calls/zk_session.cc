@@ -50,7 +50,7 @@ std::optional<KeptSession> take_session(const std::string& directory, WallTime n
   text << std::ifstream(path).rdbuf();
   std::filesystem::remove(path, error);
   const auto json = json::parse(text.str());
-  if (!json.ok()) {
+  if (!json) {
     return std::nullopt;
   }
   KeptSession session;

@@ -25,7 +25,7 @@ Servers read_servers(const std::string& path, const std::string& given) {
     if (line.starts_with("given ")) {
       counts = value == given;
     } else if (counts && line.starts_with("server ")) {
-      if (const auto server = ports::parse_host_port(value, 0); server.ok() && server->port != 0) {
+      if (const auto server = ports::parse_host_port(value, 0); server && server->port != 0) {
         servers.push_back(*server);
       }
     }
@@ -108,7 +108,7 @@ std::shared_ptr<zkclient::Roster> keep_coordinators(ports::Lane& writer,
 std::string with_kept_coordinators(const std::string& zk,
                                    const std::vector<std::string>& work_directories) {
   auto connect = zkclient::parse_connect_string(zk);
-  if (!connect.ok()) {
+  if (!connect) {
     return zk;
   }
   const std::string given = zkclient::servers_text(*connect);

@@ -29,7 +29,7 @@ constexpr std::string_view file_scheme = "file://";
 std::string value_in_file(const std::string& flag, const std::string& value) {
   const std::string path = value.substr(file_scheme.size());
   const auto content = read_content(path);
-  if (!content.ok()) {
+  if (!content) {
     throw CLI::ValidationError(flag, content.error().message);
   }
   std::string text = to_utf8(*content);
@@ -253,10 +253,10 @@ void Flags::duration(const std::string& name, Duration* target, const std::strin
                            : std::to_string(target->millis()) + "ms";
   impl_->add_with_files(flag, [target](const std::string& value) {
     const Result<Duration> parsed = parse_duration(value);
-    if (parsed.ok()) {
+    if (parsed) {
       *target = *parsed;
     }
-    return parsed.ok();
+    return parsed.has_value();
   });
 }
 

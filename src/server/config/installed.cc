@@ -38,7 +38,7 @@ std::string unquoted(const std::string& value) {
 std::string setting(ports::Disk& disk, const std::string& name) {
   for (const char* path : {settings_path, joined_settings_path}) {
     const auto text = ports::read_file(disk, path, limits::settings_size);
-    if (std::string found = setting_in(text.ok() ? *text : "", name); !found.empty()) {
+    if (std::string found = setting_in(text ? *text : "", name); !found.empty()) {
       return found;
     }
   }
@@ -95,7 +95,7 @@ std::string installed_zk(ports::Disk& disk) {
     return zk;
   }
   const auto text = ports::read_file(disk, installed_settings_path, limits::settings_size);
-  if (std::string begun = setting_in(text.ok() ? *text : "", "SYNOD_ZK"); !begun.empty()) {
+  if (std::string begun = setting_in(text ? *text : "", "SYNOD_ZK"); !begun.empty()) {
     return begun;
   }
   return disk.exists(settings_path).value_or(false) ? "zk://127.0.0.1:2181/mesos" : "";

@@ -44,11 +44,11 @@ Status replace_private_file(const std::string& path, const std::string& text) {
   const std::string fresh = real.string() + ".new-" + std::to_string(::getpid());
   std::filesystem::remove(fresh, error);
   Status written = write_new_file(fresh, text);
-  if (written.ok() && (::chown(fresh.c_str(), facts.st_uid, facts.st_gid) != 0 ||
-                       ::chmod(fresh.c_str(), facts.st_mode & 0777) != 0)) {
+  if (written && (::chown(fresh.c_str(), facts.st_uid, facts.st_gid) != 0 ||
+                  ::chmod(fresh.c_str(), facts.st_mode & 0777) != 0)) {
     written = Error{ErrorCode::permission_denied, path + " cannot keep its owner and mode"};
   }
-  written = written.ok() ? machine::publish_file(fresh, real) : written;
+  written = written ? machine::publish_file(fresh, real) : written;
   std::filesystem::remove(fresh, error);
   return written;
 }

@@ -55,7 +55,7 @@ Result<access::SecretKeys> read_secrets_key(const std::string& path) {
   }
   SYNOD_TRY_ASSIGN(const std::string text, read_content(path));
   auto keys = access::secret_keys_from(text);
-  return keys.ok() ? std::move(keys) : with_context(path, keys.error());
+  return keys ? std::move(keys) : with_context(path, keys.error());
 }
 
 Status make_secrets_key(const std::string& path, const std::string& user) {
@@ -75,7 +75,7 @@ Status put_joined_secrets_key(const std::string& path, const std::string& super,
                               const std::string& user) {
   const std::string key = access::to_hex(joined_secrets_key(super));
   const auto there = read_content(path);
-  const std::string text = there.ok() ? *there : "";
+  const std::string text = there ? *there : "";
   return text.find(key) != std::string::npos
              ? Status()  // perhaps another one was put before it since
              : write_secret(path, key + (text.empty() ? "" : "\n" + text), user);

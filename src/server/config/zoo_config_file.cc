@@ -50,7 +50,7 @@ std::string newest_members_file(ports::Disk& disk, const std::string& path,
   const std::string prefix = path.substr(slash) + ".dynamic.";
   const auto known = members_version(named, folder + prefix);
   const auto names = disk.list(folder.empty() ? "." : folder);
-  if (!known.has_value() || !names.ok()) {
+  if (!known.has_value() || !names) {
     return named;
   }
   std::uint64_t newest = *known;
@@ -73,11 +73,11 @@ Result<coordinator::ZooConfig> read_zoo_config(ports::Disk& disk, const std::str
   if (!config.dynamic_file.empty()) {
     config.dynamic_file = newest_members_file(disk, path, config.dynamic_file);
     auto lines = ports::read_file(disk, config.dynamic_file, limits::zoo_cfg_size);
-    if (!lines.ok()) {
+    if (!lines) {
       return with_context("dynamicConfigFile", lines.error());
     }
     const Status taken = coordinator::take_dynamic_config(config, to_utf8(*lines));
-    if (!taken.ok()) {
+    if (!taken) {
       return with_context(config.dynamic_file, taken.error());
     }
   }
@@ -93,7 +93,7 @@ Result<coordinator::ZooConfig> read_zoo_config(ports::Disk& disk, const std::str
   }
   std::optional<std::string> my_id;
   auto file = ports::read_file(disk, config.data_dir + "/myid", limits::my_id_size);
-  if (file.ok()) {
+  if (file) {
     my_id = std::move(file).value();
   } else if (file.error().code != ErrorCode::not_found) {
     return file.error();
@@ -181,7 +181,7 @@ Status refuse_zookeeper_data(ports::Disk& disk, const coordinator::ZooConfig& co
   std::string theirs;
   for (const std::string& directory : {config.data_dir, config.data_log_dir}) {
     const auto names = disk.list(directory + zookeeper_data);
-    if (names.ok() && std::any_of(names->begin(), names->end(), [](const std::string& name) {
+    if (names && std::any_of(names->begin(), names->end(), [](const std::string& name) {
           return name.starts_with("snapshot.") || name.starts_with("log.");
         })) {
       theirs = directory + zookeeper_data;

@@ -16,12 +16,12 @@ constexpr char members[] = "server.1=a:1:2:participant;0.0.0.0:2181\n";
 class DynamicConfig : public testing::Test {
  protected:
   DynamicConfig() {
-    EXPECT_TRUE(disk_.make_directories("/conf").ok() && disk_.make_directories("/data").ok());
+    EXPECT_TRUE(disk_.make_directories("/conf") && disk_.make_directories("/data"));
     write("/conf/zoo.cfg", static_text);
     write("/data/myid", "1\n");
   }
   void write(const std::string& path, const std::string& text) {
-    EXPECT_TRUE(ports::write_file_atomically(disk_, path, text).ok());
+    EXPECT_TRUE(ports::write_file_atomically(disk_, path, text));
   }
   std::string read(const std::string& path) {
     return ports::read_file(disk_, path, 1 << 20).value_or("none");
@@ -33,24 +33,24 @@ class DynamicConfig : public testing::Test {
 
 TEST_F(DynamicConfig, IsReadWithTheFile) {
   const auto without = read_zoo_config(disk_, "/conf/zoo.cfg");
-  ASSERT_FALSE(without.ok());
+  ASSERT_FALSE(without);
   EXPECT_NE(without.error().message.find("dynamicConfigFile"), std::string::npos);
   write("/conf/zoo.cfg.dynamic", members);
   const auto config = read_zoo_config(disk_, "/conf/zoo.cfg");
-  ASSERT_TRUE(config.ok()) << config.error().message;
+  ASSERT_TRUE(config) << config.error().message;
   EXPECT_EQ(config->servers.size(), 1U);
 }
 
 TEST_F(DynamicConfig, FollowsTheMembersAndKeepsTheRestOfTheFile) {
   const std::string changed = std::string(members) + "version=10000002a";
   const auto written = write_dynamic_config(disk_, "/conf/zoo.cfg", changed);
-  ASSERT_TRUE(written.ok()) << written.error().message;
+  ASSERT_TRUE(written) << written.error().message;
   EXPECT_TRUE(*written);
   EXPECT_EQ(read("/conf/zoo.cfg.dynamic.10000002a"), members);
   EXPECT_EQ(read("/conf/zoo.cfg"),
             "# ours\r\ndataDir=/data\r\nclientPort=2181\r\n"
             "dynamicConfigFile=/conf/zoo.cfg.dynamic.10000002a\r\n# the end\r\n");
-  EXPECT_TRUE(read_zoo_config(disk_, "/conf/zoo.cfg").ok());
+  EXPECT_TRUE(read_zoo_config(disk_, "/conf/zoo.cfg"));
   EXPECT_FALSE(write_dynamic_config(disk_, "/conf/zoo.cfg", changed).value_or(true));
   // One that keeps its servers itself stays as it is.
   write("/conf/zoo.cfg", "dataDir=/data\n#dynamicConfigFile=/no\ndynamicConfigFiles=/no\n");
@@ -62,12 +62,12 @@ TEST_F(DynamicConfig, AServerKilledBetweenBothWritesStartsWithTheNewMembers) {
   const std::string others = "server.2=b:1:2:participant;0.0.0.0:2181\n";
   write("/conf/zoo.cfg", "dataDir=/data\ndynamicConfigFile=/conf/zoo.cfg.dynamic.10000002a\n");
   write("/conf/zoo.cfg.dynamic.10000002a", others);
-  EXPECT_FALSE(read_zoo_config(disk_, "/conf/zoo.cfg").ok());
+  EXPECT_FALSE(read_zoo_config(disk_, "/conf/zoo.cfg"));
   write("/conf/zoo.cfg.dynamic.next", "left by ZooKeeper\n");
   write("/conf/zoo.cfg.dynamic.100000100", others + members);
   write("/conf/zoo.cfg.dynamic.9", others);
   const auto config = read_zoo_config(disk_, "/conf/zoo.cfg");
-  ASSERT_TRUE(config.ok()) << config.error().message;
+  ASSERT_TRUE(config) << config.error().message;
   EXPECT_EQ(config->servers.size(), 2U);
 }
 
@@ -84,18 +84,18 @@ TEST_F(DynamicConfig, InitializeCountsForOneStart) {
 TEST_F(DynamicConfig, WhatIsNotObeyedIsRefusedWhereThereIsNoData) {
   write("/conf/zoo.cfg", "dataDir=/data\nclientPort=2181\nletAnySaslUserDoX=x\n");
   const auto config = read_zoo_config(disk_, "/conf/zoo.cfg");
-  ASSERT_TRUE(config.ok()) << config.error().message;
+  ASSERT_TRUE(config) << config.error().message;
   const Status refused = refuse_what_is_not_obeyed(disk_, *config);
-  ASSERT_FALSE(refused.ok());
+  ASSERT_FALSE(refused);
   EXPECT_NE(refused.error().message.find("line 3: letAnySaslUserDoX: not supported"),
             std::string::npos);
-  ASSERT_TRUE(disk_.make_directories("/data/log").ok());
-  EXPECT_TRUE(refuse_what_is_not_obeyed(disk_, *config).ok());
+  ASSERT_TRUE(disk_.make_directories("/data/log"));
+  EXPECT_TRUE(refuse_what_is_not_obeyed(disk_, *config));
 }
 
 TEST(KeyStores, AreLookedAtBeforeAnythingIsFounded) {
   coordinator::ZooConfig config;
-  EXPECT_TRUE(check_key_stores(config).ok());
+  EXPECT_TRUE(check_key_stores(config));
   config.secure_client_port = 2281;
   config.client_tls.files.certificate_path = "/no/such/store.jks";
   config.client_tls.client_auth = coordinator::TlsKeys::Certificates::none;

@@ -73,7 +73,7 @@ void AbandonmentWatch::report() {
                                static_cast<std::uint16_t>(kept["port"].as_int())};
   call_ =
       client_.request(master, std::move(request), {}, [this](const Result<http::Response>& answer) {
-        if (answer.ok() && answer->status != 503) {
+        if (answer && answer->status != 503) {
           attempts_ = report_attempts_max;
         }
       });

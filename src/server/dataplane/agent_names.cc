@@ -53,7 +53,7 @@ std::string stored_service_ports(ports::Disk& disk, const std::string& work_dir)
     return kept;
   }
   const auto journal = disk.list(containerizer::journal_directory(work_dir));
-  if (journal.ok() && !journal->empty()) {
+  if (journal && !journal->empty()) {
     return "off";
   }
   static_cast<void>(ports::write_file_atomically(disk, path, "own"));
@@ -157,13 +157,13 @@ bool can_serve_port_53(machine::Machine& machine) {
   const ports::Address unused{fmt::format("127.95.{}.{}", random & 255, random >> 8 & 255), 53};
   const auto socket =
       machine::make_datagram_network()->open(lane, unused, [](const ports::Address&, ByteView) {});
-  if (!socket.ok()) {
+  if (!socket) {
     lane.log().warning("agent",
                        "tasks use the machine's name servers, and do not find names in .synod: {}; "
                        "does another program listen on port 53 of all addresses?",
                        socket.error().message);
   }
-  return socket.ok();
+  return socket.has_value();
 }
 
 Result<DataplaneSettings> settings_of(machine::Machine& machine, const NamesFlags& flags,
@@ -190,7 +190,7 @@ Result<DataplaneSettings> settings_of(machine::Machine& machine, const NamesFlag
   settings.identities =
       options.secrets_directory.empty() ? "" : options.secrets_directory + "/identities";
   const auto total = agent::total_resources(options, machine.host());
-  const resources::Ranges task_ports = total.ok() ? total->ranges("ports") : resources::Ranges();
+  const resources::Ranges task_ports = total ? total->ranges("ports") : resources::Ranges();
   for (const resources::Range& range : task_ports.intervals()) {
     settings.task_ports.emplace_back(range.begin, range.end);
   }
@@ -240,8 +240,8 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
   const bool has_work = settings.dns_port != 0 || settings.xds_port != 0 ||
                         settings.service_ports != "off" || settings.overlay;
   // Schedulers are found by the coordination service alone.
-  if (!options->master.starts_with("zk://") ||
-      !zkclient::parse_connect_string(options->master).ok() || !has_work) {
+  if (!options->master.starts_with("zk://") || !zkclient::parse_connect_string(options->master) ||
+      !has_work) {
     if (struct stat there = {}; ::stat(path.c_str(), &there) == 0) {
       stop_dataplanes(machine.processes(), path);
       ::unlink(held.c_str());
@@ -249,14 +249,14 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
     return std::unique_ptr<AgentNames>();
   }
   auto directory = DataplaneDirectory::open(path);
-  if (!directory.ok()) {
+  if (!directory) {
     // The agent reports why it cannot use its work_dir, or runs tasks without names.
     machine.log().error("agent", "no data plane: {}", directory.error().message);
     return std::unique_ptr<AgentNames>();
   }
   if (!settings.virtual_ips || settings.service_ports == "off") {
     ::unlink(held.c_str());
-  } else if (!directory->read(ports::held_file).ok()) {
+  } else if (!directory->read(ports::held_file)) {
     static_cast<void>(directory->write(ports::held_file, ""));
   }
   auto made = std::unique_ptr<AgentNames>(new AgentNames(
@@ -336,7 +336,7 @@ void AgentNames::copy_resolver_sockets() {
   is_offering_ = false;
   resolver_sockets_ = std::make_unique<machine::Handover>(machine_.main_lane(), machine_.network(),
                                                           directory_.short_path("handover"));
-  if (const Status copied = resolver_sockets_->keep_copies(resolvers_); !copied.ok()) {
+  if (const Status copied = resolver_sockets_->keep_copies(resolvers_); !copied) {
     machine_.log().warning("agent", "the data plane: {}", copied.error().message);
   }
 }
@@ -347,7 +347,7 @@ void AgentNames::offer_resolver_sockets() {
   }
   // The next data plane has written its status by then, and is copied in turn.
   const auto taken = [this] { supervise_later(Duration::millis(500)); };
-  if (!resolver_sockets_->take_over(taken).ok()) {
+  if (!resolver_sockets_->take_over(taken)) {
     resolver_sockets_.reset();  // it must bind them itself
   }
 }
@@ -378,7 +378,7 @@ void AgentNames::supervise() {
     if (!current) {
       offer_resolver_sockets();
     }
-    if (const Status launched = launch(); !launched.ok()) {
+    if (const Status launched = launch(); !launched) {
       lane.log().error("agent", "cannot start the data plane: {}", launched.error().message);
       return supervise_later(backoff_.next(lane.entropy().next()));
     }

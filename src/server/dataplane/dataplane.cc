@@ -267,7 +267,7 @@ void DataplaneProcess::await_table(Instant until) {
   ::flock(directory_.descriptor(), LOCK_EX);
   status_ = serve();
   ::flock(directory_.descriptor(), LOCK_UN);
-  if (status_.ok()) {
+  if (status_) {
     return tick();
   }
   if (dataplane_ != nullptr) {
@@ -309,7 +309,7 @@ Status DataplaneProcess::serve() {
   // If the disk is full we serve all the same.
   const Status recorded =
       directory_.write_record("status.json", {self, machine_.host().boot_id(), digest_});
-  if (!recorded.ok()) {
+  if (!recorded) {
     lane_.log().warning("dataplane", "{}", recorded.error().message);
   }
   return {};
@@ -411,7 +411,7 @@ void DataplaneProcess::retire() {
   retired_at_ = lane_.now();
   dataplane::Successor successor;
   if (const auto next = dataplane_settings_from(directory_.read("settings.json").value_or(""));
-      next.ok()) {
+      next) {
     successor = {next->virtual_ips && next->service_ports != "off", next->overlay.has_value()};
   }
   dataplane_->retire(successor);
@@ -507,7 +507,7 @@ int dataplane_main(const std::vector<std::string>& arguments) {
   }
   machine::Machine machine({"", log_level_of(level)});
   const Status status = run_dataplane(machine, absolute_path(directory));
-  return status.ok() ? exit_success : fail("dataplane", status.error());
+  return status ? exit_success : fail("dataplane", status.error());
 }
 
 }  // namespace synod::cli

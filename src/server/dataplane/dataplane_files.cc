@@ -125,7 +125,7 @@ Result<Bytes> DataplaneDirectory::read(const std::string& name) const {
 }
 
 Status DataplaneDirectory::write(const std::string& name, const std::string& text) const {
-  if (const auto there = read(name); there.ok() && *there == text) {
+  if (const auto there = read(name); there && *there == text) {
     return {};
   }
   return ports::write_file_atomically(private_disk(), path_ + "/" + name, text);
@@ -134,7 +134,7 @@ Status DataplaneDirectory::write(const std::string& name, const std::string& tex
 std::optional<DataplaneRecord> DataplaneDirectory::read_record(const std::string& name,
                                                                const std::string& boot_id) const {
   const auto record = json::parse(read(name).value_or(""));
-  if (!record.ok() || (*record)["boot_id"].as_string() != boot_id) {
+  if (!record || (*record)["boot_id"].as_string() != boot_id) {
     return std::nullopt;
   }
   return DataplaneRecord{{(*record)["pid"].as_int(), (*record)["start_time"].as_unsigned()},

@@ -8,7 +8,7 @@ ReservedPorts::ReservedPorts(ports::Disk& disk, Log& log, std::string file, Inst
     : disk_(disk), log_(log), file_(std::move(file)) {
   constexpr std::size_t file_size_max = 1 << 20;
   const auto kept = ports::read_file(disk_, file_, file_size_max);
-  written_ = kept.ok() ? *kept : "";
+  written_ = kept ? *kept : "";
   std::istringstream lines(written_);
   ports::Address at;
   for (std::string role; lines >> at.host >> at.port >> role;) {
@@ -29,7 +29,7 @@ std::map<ports::Address, std::string> ReservedPorts::refresh(Instant now) {
     text += at.host + " " + std::to_string(at.port) + " " + seen.role + "\n";
   }
   if (text != written_) {
-    if (const Status kept = ports::write_file_atomically(disk_, file_, text); !kept.ok()) {
+    if (const Status kept = ports::write_file_atomically(disk_, file_, text); !kept) {
       log_.warning("names", "{}: {}", file_, to_string(kept.error()));
     }
     written_ = std::move(text);

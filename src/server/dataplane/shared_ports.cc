@@ -87,7 +87,7 @@ void SharedPorts::step() {
   }
   if (is_needed && !changed_.empty()) {
     const std::string app = std::move(changed_.extract(changed_.begin()).value());
-    if (const Status carried = carry(app); !carried.ok()) {
+    if (const Status carried = carry(app); !carried) {
       warn(carried.error());
     }
     return step_after(Duration::millis(1));
@@ -106,14 +106,14 @@ void SharedPorts::step() {
 
 void SharedPorts::connect() {
   auto made = machine::NetworkNamespace::make();
-  if (!made.ok()) {
+  if (!made) {
     warn(made.error());
     return step_after(host_repair_interval);
   }
   space_ = std::move(*made);
   run("set -- " + space_->path() + "\n" + containerizer::link_script(id_, addresses_),
       [this](const Status& linked) {
-        const Status found = !linked.ok() ? linked : space_->visit([this] {
+        const Status found = !linked ? linked : space_->visit([this] {
           for (const ports::Address& own : network_.local_addresses()) {
             if (!ports::is_loopback(own) && own.host.find(':') == std::string::npos) {
               address_ = own.host;
@@ -121,7 +121,7 @@ void SharedPorts::connect() {
           }
           return Status();
         });
-        if (!found.ok()) {
+        if (!found) {
           warn(found.error());
           return disconnect([this] { step_after(host_repair_interval); });
         }

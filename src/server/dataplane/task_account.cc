@@ -34,7 +34,7 @@ void add_task_account(const std::string& user, const std::string& home,
   const Status mounted =
       is_written ? machine::bind_file(path, "/etc/passwd") : machine::last_error(path);
   ::unlink(path.c_str());  // the mount keeps it
-  if (!mounted.ok()) {
+  if (!mounted) {
     stdio::println(stderr, "synod: warning: the user {} has no passwd entry: {}", user,
                    mounted.error().message);
   }

@@ -41,7 +41,7 @@ Result<dockerapi::LogBatch> read_task_logs(ports::Disk& disk, const std::string&
                                            const std::string& task, dockerapi::LogOffsets from) {
   for (const std::string& agent :
        disk.list(containerizer::sandboxes_directory(work_dir)).value_or({})) {
-    if (const auto sandbox = agent::find_sandbox(disk, work_dir, agent, "", task); sandbox.ok()) {
+    if (const auto sandbox = agent::find_sandbox(disk, work_dir, agent, "", task); sandbox) {
       dockerapi::LogBatch batch{{}, from};
       SYNOD_TRY(add_log_lines(disk, sandbox->directory, 1, &batch));
       SYNOD_TRY(add_log_lines(disk, sandbox->directory, 2, &batch));

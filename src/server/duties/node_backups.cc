@@ -27,7 +27,7 @@ class BackupProcess {
     spec.directory = "/";
     auto started = agent::PipedProgram::start(node.lane, node.machine.processes(), spec,
                                               agent::PipedProgram::Direction::reads_output);
-    if (!started.ok()) {
+    if (!started) {
       take(started.error());
       return;
     }
@@ -52,15 +52,15 @@ class BackupProcess {
 
  private:
   void take(const Result<Bytes>& piece) {
-    if (piece.ok() && !piece->empty()) {
+    if (piece && !piece->empty()) {
       printed_ += *piece;
       return program_->read(std::bind_front(&BackupProcess::take, this));
     }
     const auto outcome =
-        piece.ok() ? json::parse(text::split(text::trim(printed_), '\n').back()) : piece.error();
+        piece ? json::parse(text::split(text::trim(printed_), '\n').back()) : piece.error();
     if (outcome_.is_null()) {
-      outcome_ = outcome.ok() ? *outcome
-                              : json::Value::object({{"problem", problem_line(outcome.error())}});
+      outcome_ =
+          outcome ? *outcome : json::Value::object({{"problem", problem_line(outcome.error())}});
     }
   }
 
@@ -164,7 +164,7 @@ std::unique_ptr<NodeDuty> make_node_backups(const NodeDuty::Node& node) {
 }
 
 std::string problem_line(const Status& status) {
-  if (status.ok()) {
+  if (status) {
     return "";
   }
   std::string line = status.error().message.substr(0, problem_line_size_max);

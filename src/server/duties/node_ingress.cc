@@ -234,10 +234,10 @@ class NodeIngress final : public NodeDuty {
   void follow(const json::Value& order, const std::string& host) override {
     address_ = order["address"].as_string();
     const auto config = address_.empty() ? std::string() : keepalived_config(order, host);
-    obstacle_ = config.ok() ? "" : config.error().message;
+    obstacle_ = config ? "" : config.error().message;
     const std::vector<std::string> command =
         order["run"].as_bool() ? std::vector<std::string>{"sh", "-c", ingress_units_sh,
-                                                          "sh", "on", config.ok() ? *config : ""}
+                                                          "sh", "on", config ? *config : ""}
                                : ingress_off_command();
     if (node_.has_units && command != applied_ && (script_ == nullptr || !script_->is_busy())) {
       apply(command);
@@ -272,8 +272,8 @@ class NodeIngress final : public NodeDuty {
 
   void apply(const std::vector<std::string>& command) {
     const auto end = [this, command](const Result<Bytes>& outcome) {
-      failure_ = outcome.ok() ? "" : "cannot change its units: " + outcome.error().message;
-      applied_ = outcome.ok() ? command : std::vector<std::string>();
+      failure_ = outcome ? "" : "cannot change its units: " + outcome.error().message;
+      applied_ = outcome ? command : std::vector<std::string>();
       arp_ = arp_of_configured_address();
     };
     ports::ProcessSpec spec;
@@ -282,7 +282,7 @@ class NodeIngress final : public NodeDuty {
     spec.directory = "/";
     auto started = agent::PipedProgram::start(node_.lane, node_.machine.processes(), spec,
                                               agent::PipedProgram::Direction::reads_output);
-    if (!started.ok()) {
+    if (!started) {
       return end(started.error());
     }
     script_ = *std::move(started);

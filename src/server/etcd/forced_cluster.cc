@@ -14,7 +14,7 @@ Result<bool> has_other_members(ports::Disk& disk, const std::string& directory) 
     return was_interrupted;
   }
   const auto stored = coordinator::replay(disk, {directory + "/log", directory + "/snapshots"}, {});
-  if (!stored.ok()) {
+  if (!stored) {
     return stored.error().code == ErrorCode::not_found ? Result<bool>(false) : stored.error();
   }
   return stored->membership.members().size() != 1;

@@ -34,7 +34,7 @@ std::string members_path(const std::string& directory) { return directory + "/et
 // Empty if there is no such file.
 Result<std::string> read_if_present(ports::Disk& disk, const std::string& path) {
   const Result<Bytes> text = ports::read_file(disk, path, limits::zoo_cfg_size);
-  if (!text.ok()) {
+  if (!text) {
     return text.error().code == ErrorCode::not_found ? Result<std::string>(std::string())
                                                      : Result<std::string>(text.error());
   }
@@ -78,7 +78,7 @@ Result<std::optional<NodeId>> id_of_data(ports::Disk& disk, const std::string& d
   }
   SYNOD_TRY_ASSIGN(const std::string my_id, read_if_present(disk, directory + "/myid"));
   const Result<NodeId> id = coordinator::parse_my_id(my_id);
-  return id.ok() ? std::optional(*id) : std::nullopt;
+  return id ? std::optional(*id) : std::nullopt;
 }
 
 Result<EtcdPeers> peers_of_data(ports::Disk& disk, EtcdSettings& settings, EtcdPeers initial,
@@ -194,7 +194,7 @@ Result<EtcdPeers> join_etcd_peers(ports::Disk& disk, EtcdSettings& settings,
     if (auto decided = decide_joining(initial, found, is_existing, lane.now() < deadline)) {
       if (found.id != NodeId()) {
         SYNOD_TRY(store_etcd_members(disk, settings.directory(), found.id, found.config_text));
-      } else if (is_existing && decided->ok()) {
+      } else if (is_existing && decided->has_value()) {
         settings.warnings.emplace_back("no member lists this one: IDs follow the order of names");
       } else if (found.config_text.empty() &&
                  !disk.exists(settings.directory() + "/initialize").value_or(false)) {
@@ -221,7 +221,7 @@ Result<EtcdPeers> join_etcd_peers(ports::Disk& disk, EtcdSettings& settings,
 Result<EtcdPeers> with_missed_changes(EtcdPeers peers, std::uint64_t version) {
   const std::vector<ports::HostPort> others = other_addresses(peers);
   const auto tls = etcd_peer_tls(peers);
-  if (others.empty() || !tls.ok() || find_member(peers.members, peers.self) == nullptr) {
+  if (others.empty() || !tls || find_member(peers.members, peers.self) == nullptr) {
     return peers;  // the server reports what is wrong
   }
   machine::Machine machine({.log_path = ""});

@@ -18,7 +18,7 @@ class MemberQuery final : public ports::StreamHandler {
               std::function<void()> done)
       : machine_(machine), tls_(std::move(tls)), done_(std::move(done)) {
     machine.network().resolve(machine.main_lane(), peer, scope_.wrap([this](auto&& addresses) {
-      if (!addresses.ok()) {
+      if (!addresses) {
         return end(addresses.error().message);
       }
       addresses_ = *addresses;
@@ -31,7 +31,7 @@ class MemberQuery final : public ports::StreamHandler {
  private:
   void dial(std::size_t index) {
     const auto dialled = [this, index](Result<std::unique_ptr<ports::Stream>> stream) {
-      if (stream.ok()) {
+      if (stream) {
         answer.has_connected = true;
         stream_ = std::move(stream).value();
         stream_->attach(machine_.main_lane(), *this);
@@ -49,12 +49,11 @@ class MemberQuery final : public ports::StreamHandler {
   void on_bytes(ByteView bytes) override {
     reader_.feed(bytes);
     const Result<ByteView> payload = reader_.next();
-    if (payload.ok() && payload->empty()) {
+    if (payload && payload->empty()) {
       return;
     }
-    const auto frame = coordinator::peer::decode_payload(payload.ok() ? *payload : ByteView());
-    const auto* said =
-        frame.ok() ? std::get_if<coordinator::peer::MemberSettings>(&*frame) : nullptr;
+    const auto frame = coordinator::peer::decode_payload(payload ? *payload : ByteView());
+    const auto* said = frame ? std::get_if<coordinator::peer::MemberSettings>(&*frame) : nullptr;
     for (std::size_t i = 1; said != nullptr && i < said->names_and_values.size(); i += 2) {
       answer.settings[said->names_and_values[i - 1]] = said->names_and_values[i];
     }
@@ -85,14 +84,14 @@ class MemberQuery final : public ports::StreamHandler {
 PeerPortHolder::PeerPortHolder(machine::Machine& machine, const ports::HostPort& at,
                                const coordinator::peer::PeerTls& tls) {
   const auto listen = [this, &machine, tls](const Result<std::vector<ports::Address>>& addresses) {
-    if (!addresses.ok()) {
+    if (!addresses) {
       return;
     }
     ports::Network& network = machine.network();
     auto listener =
         network.listen(machine.main_lane(), ports::with_ipv6(network, addresses->front()),
                        {.tls = tls.listen}, [](const std::unique_ptr<ports::Stream>&) {});
-    if (listener.ok()) {
+    if (listener) {
       listener_ = std::move(listener).value();
     }
   };

@@ -112,7 +112,7 @@ EtcdPeers single_peer(EtcdSettings settings, PeerUrls cluster) {
   }
   EtcdPeers peers = numbered_peers(settings, cluster);
   if (settings.problems.empty()) {
-    if (const auto tls = etcd_peer_tls(peers); !tls.ok()) {
+    if (const auto tls = etcd_peer_tls(peers); !tls) {
       settings.problems.push_back(tls.error().message);
     }
   }

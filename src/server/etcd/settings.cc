@@ -147,12 +147,12 @@ std::vector<EtcdSettings::Given> EtcdSettings::read_variables(
 
 std::vector<EtcdSettings::Given> EtcdSettings::read_file(const std::string& path) {
   const Result<std::string> content = read_content(path);
-  const auto documents = content.ok() ? parse_yaml_tree(to_utf8(*content), path)
-                                      : Result<std::vector<YamlNode>>(content.error());
-  if (!documents.ok() || documents->size() > 1 ||
+  const auto documents = content ? parse_yaml_tree(to_utf8(*content), path)
+                                 : Result<std::vector<YamlNode>>(content.error());
+  if (!documents || documents->size() > 1 ||
       (!documents->empty() && !documents->front().is_map())) {
-    problems.push_back("--config-file: " + (documents.ok() ? path + " is not one YAML mapping"
-                                                           : documents.error().message));
+    problems.push_back("--config-file: " +
+                       (documents ? path + " is not one YAML mapping" : documents.error().message));
     return {};
   }
   std::vector<Given> all;
@@ -209,7 +209,7 @@ void EtcdSettings::take_value(const std::string& flag, Given given) {
   given.value.erase(0, names_file ? file_scheme.size() : 0);
   if (names_file && kind == EtcdFlag::Kind::text) {
     const Result<std::string> content = read_content(given.value);
-    if (!content.ok()) {
+    if (!content) {
       return problems.push_back(given.source + ": " + content.error().message);
     }
     given.value = text::trim(to_utf8(*content));
@@ -241,7 +241,7 @@ std::vector<http::Url> EtcdSettings::urls(const std::string& flag) {
   const std::string value = text(flag);
   std::vector<http::Url> all;
   for (const std::string_view item : synod::text::fields(value, ", ")) {
-    if (Result<http::Url> url = http::parse_url(std::string(item)); url.ok()) {
+    if (Result<http::Url> url = http::parse_url(std::string(item)); url) {
       all.push_back(std::move(url).value());
     } else {
       problems.push_back(fmt::format("{}: expected http://HOST:PORT or https://HOST:PORT, found {}",

@@ -79,10 +79,10 @@ std::optional<Duration> etcd_duration(EtcdSettings& settings, const std::string&
   std::uint64_t number = 0;
   const Result<Duration> span =
       parse_duration(coordinator::parse_number(value, number) ? value + unit : value);
-  if (!span.ok() && !value.empty()) {
+  if (!span && !value.empty()) {
     settings.problems.push_back(settings.source(flag) + ": " + span.error().message);
   }
-  return span.ok() ? std::optional(*span) : std::nullopt;
+  return span ? std::optional(*span) : std::nullopt;
 }
 
 std::string compaction_keys(EtcdSettings& settings) {

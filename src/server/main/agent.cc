@@ -334,13 +334,13 @@ std::string complete_images(AgentFlags& given) {
   }
   if (!given.seccomp_config_dir.empty()) {
     auto profiles = read_seccomp_profiles(given.seccomp_config_dir);
-    if (!profiles.ok()) {
+    if (!profiles) {
       return "--seccomp_config_dir: " + profiles.error().message;
     }
     options.seccomp_profiles = std::move(*profiles);
   }
   const auto prefix = containerizer::network_prefix(given.container_network);
-  if (!prefix.ok()) {
+  if (!prefix) {
     return "--container_network: " + prefix.error().message;
   }
   options.network_prefix = *prefix;
@@ -364,7 +364,7 @@ std::string complete_images(AgentFlags& given) {
 std::string complete_fetcher(AgentFlags& given) {
   agent::Options& options = given.options;
   const auto size = parse_mebibytes(given.fetcher_cache_size);
-  if (!size.ok()) {
+  if (!size) {
     return "--fetcher_cache_size: " + size.error().message;
   }
   options.fetcher_cache_bytes = static_cast<std::uint64_t>(*size * (1 << 20));
@@ -392,13 +392,13 @@ std::string complete_housekeeping(AgentFlags& given) {
   }
   options.completed_executors_max = static_cast<std::size_t>(given.completed_executors_max);
   auto rotation = rotation_from(given.container_logger, given.modules);
-  if (!rotation.ok()) {
+  if (!rotation) {
     return rotation.error().message;
   }
   options.rotation = std::move(*rotation);
   const Status lent = read_oversubscription(given.resource_estimator, given.qos_controller,
                                             given.modules, options.oversubscription);
-  return lent.ok() ? "" : lent.error().message;
+  return lent ? "" : lent.error().message;
 }
 
 Status complete_guests(const Flags& flags, AgentFlags& given) {
@@ -428,7 +428,7 @@ std::string complete_environment(const std::map<std::string, std::string>& own, 
     return "";
   }
   const auto json = json::parse(given.executor_environment_variables);
-  if (!json.ok() || !json->is_object()) {
+  if (!json || !json->is_object()) {
     return "--executor_environment_variables is not a JSON object";
   }
   for (const auto& [name, value] : json->members()) {
@@ -456,7 +456,7 @@ bool complete(const Flags& flags, AgentFlags& given) {
   if (given.advertise_port < 0 || given.advertise_port > 65535) {
     return wrong("--advertise_port must be between 0 and 65535");
   }
-  if (const Status read = read_domain(given.domain, &options.region, &options.zone); !read.ok()) {
+  if (const Status read = read_domain(given.domain, &options.region, &options.zone); !read) {
     return wrong(read.error().message);
   }
   options.work_dir = absolute_path(options.work_dir);
@@ -488,13 +488,13 @@ bool complete(const Flags& flags, AgentFlags& given) {
   }
   const auto environment = own_environment();
   auto tls = member_tls(given.tls, environment);
-  if (!tls.ok()) {
+  if (!tls) {
     return wrong(tls.error().message);
   }
   options.tls = std::move(*tls);
   for (const Status& part :
        {complete_guests(flags, given), complete_socket(given.socket, options)}) {
-    if (!part.ok()) {
+    if (!part) {
       return wrong(part.error().message);
     }
   }
@@ -519,8 +519,8 @@ int serve(const AgentFlags& given) {
   bool has_listened = false;
   bool has_ended_tasks = false;
   const auto ended = [&](const Status& why) {
-    has_ended_tasks = why.ok();
-    if (!why.ok()) {
+    has_ended_tasks = why.has_value();
+    if (!why) {
       machine.log().error("agent", "{}", to_string(why.error()));
       stdio::println(stderr, "synod agent: {}", why.error().message);
       code = exit_failed;
@@ -535,12 +535,12 @@ int serve(const AgentFlags& given) {
   machine.on_signal(SIGUSR2, [&] { lane.post([&] { node->stop_with_machine(); }); });
   agent::Options options = given.options;
   if (const Status prepared = prepare_work_dir(machine.disk(), given.remembered, &options);
-      !prepared.ok()) {
+      !prepared) {
     stdio::println(stderr, "synod agent: {}", prepared.error().message);
     return exit_usage;
   }
   follow_credentials(given.guests, machine.log(), &options.guests);
-  if (const auto connect = zkclient::parse_connect_string(options.master); connect.ok()) {
+  if (const auto connect = zkclient::parse_connect_string(options.master); connect) {
     options.coordinators = keep_coordinators(machine.main_lane(), options.work_dir, *connect);
   }
   const machine::ServerPorts announced("agent", {{options.ip, options.port}});
@@ -548,7 +548,7 @@ int serve(const AgentFlags& given) {
   names_flags.tls = given.tls;
   names_flags.logging_level = given.logging_level;
   auto names = AgentNames::make(machine, names_flags, &options);
-  if (!names.ok()) {
+  if (!names) {
     stdio::println(stderr, "synod agent: {}", names.error().message);
     return exit_usage;
   }
@@ -563,7 +563,7 @@ int serve(const AgentFlags& given) {
         agent::NodePorts{lane, journal_lane, files_lane, machine.network(), machine.disk(),
                          machine.processes(), machine.host()},
         agent::NodeHandler{[&](const ports::Address&) { has_listened = true; }, ended});
-    if (const Status started = node->start(); !started.ok()) {
+    if (const Status started = node->start(); !started) {
       ended(started);
     }
   });

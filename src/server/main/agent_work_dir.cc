@@ -27,7 +27,7 @@ void close_directories(ports::Disk& disk, const agent::Options& options) {
       {work_dir + "/volumes", 0700},
       {options.fetcher_cache_directory, 0711}};
   for (const auto& [directory, mode] : directories) {
-    if (disk.make_directories(directory).ok()) {
+    if (disk.make_directories(directory)) {
       static_cast<void>(machine::narrow(directory, mode));
     }
   }
@@ -42,15 +42,15 @@ Result<bool> decide_flag(ports::Disk& disk, const std::string& work_dir, const s
     return Error{ErrorCode::invalid_argument, "--" + name + " must be on or off"};
   }
   const auto journal = disk.list(containerizer::journal_directory(work_dir));
-  if (!journal.ok()) {
+  if (!journal) {
     return wanted != "off";  // the agent reports why it cannot use this directory
   }
   const std::string path = work_dir + "/meta/" + name;
   const auto stored = ports::read_file(disk, path, 16);
-  if (!stored.ok() && stored.error().code != ErrorCode::not_found) {
+  if (!stored && stored.error().code != ErrorCode::not_found) {
     return stored.error();
   }
-  if (wanted.empty() && stored.ok()) {
+  if (wanted.empty() && stored) {
     return !stored->starts_with("off");
   }
   if (wanted.empty()) {
@@ -59,7 +59,7 @@ Result<bool> decide_flag(ports::Disk& disk, const std::string& work_dir, const s
     }
     wanted = "on";
   }
-  if (!stored.ok() || *stored != wanted + "\n") {
+  if (!stored || *stored != wanted + "\n") {
     SYNOD_TRY(ports::write_file_atomically(disk, path, wanted + "\n"));
   }
   return wanted == "on";

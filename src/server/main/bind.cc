@@ -42,10 +42,10 @@ int bind_main(const std::vector<std::string>& arguments) {
     return exit_usage;
   }
   const Status done = bind_and_run(arguments);
-  if (!done.ok()) {
+  if (!done) {
     stdio::println(stderr, "{}", done.error().message);
   }
-  return done.ok() ? exit_success : exit_failed;
+  return done ? exit_success : exit_failed;
 }
 
 }  // namespace synod::cli

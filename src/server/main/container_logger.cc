@@ -53,7 +53,7 @@ Result<containerizer::RotationOptions> rotation_from(const std::string& logger,
     return options;
   }
   const auto parsed = json::parse(modules);
-  if (!parsed.ok() || !parsed->is_object()) {
+  if (!parsed || !parsed->is_object()) {
     return Error{ErrorCode::invalid_argument, "--modules is not a JSON object"};
   }
   for (const json::Value& library : (*parsed)["libraries"].items()) {
@@ -69,7 +69,7 @@ Result<containerizer::RotationOptions> rotation_from(const std::string& logger,
       for (const json::Value& parameter : module["parameters"].items()) {
         const std::string key(parameter["key"].as_string());
         const Status set = set_parameter(key, std::string(parameter["value"].as_string()), options);
-        if (!set.ok()) {
+        if (!set) {
           return Error{set.error().code, "--modules: " + key + ": " + set.error().message};
         }
       }

@@ -82,7 +82,7 @@ Result<coordinator::ForeignSnapshot> snapshot_for_zookeeper(ports::Disk& disk,
 void close_to_others(machine::Machine& machine, const coordinator::ZooConfig& config) {
   for (const std::string& directory :
        {config.data_log_dir + "/log", config.data_dir + "/snapshots"}) {
-    if (const Status closed = machine::narrow(directory, 0700); !closed.ok()) {
+    if (const Status closed = machine::narrow(directory, 0700); !closed) {
       machine.log().warning("coordinator", "other users can read {}: {}", directory,
                             closed.error().message);
     }
@@ -107,8 +107,8 @@ void use_files(machine::Machine& machine, const std::string& path,
                coordinator::NodeOptions& options) {
   close_to_others(machine, options.config);
   const Result<bool> vouched = take_initialize_file(machine.disk(), options.config);
-  options.founds_with_majority = vouched.ok() && *vouched;
-  if (!vouched.ok()) {
+  options.founds_with_majority = vouched && *vouched;
+  if (!vouched) {
     machine.log().warning("coordinator",
                           "the file initialize could not be removed and is ignored: {}",
                           to_string(vouched.error()));
@@ -129,7 +129,7 @@ void use_files(machine::Machine& machine, const std::string& path,
     const std::shared_ptr<ports::Disk> disk = machine::make_disk();
     options.on_members = [&machine, &path, disk](const std::string& members) {
       const Result<bool> written = write_dynamic_config(*disk, path, members);
-      if (!written.ok()) {
+      if (!written) {
         machine.log().warning("coordinator", "cannot save the membership beside {}: {}", path,
                               to_string(written.error()));
       } else if (*written) {
@@ -170,24 +170,24 @@ std::optional<int> refuse_to_start(machine::Machine& machine, const std::string&
   if (!config.warning.empty()) {
     machine.log().warning("coordinator", "{}", config.warning);
   }
-  if (const Status data = refuse_zookeeper_data(machine.disk(), config); !data.ok()) {
+  if (const Status data = refuse_zookeeper_data(machine.disk(), config); !data) {
     return end_at_start(data.error().message, exit_usage);
   }
-  if (const Status asked = refuse_what_is_not_obeyed(machine.disk(), config); !asked.ok()) {
+  if (const Status asked = refuse_what_is_not_obeyed(machine.disk(), config); !asked) {
     return end_at_start(path + ": " + asked.error().message, exit_usage);
   }
   if (!config.not_obeyed.empty()) {
     machine.log().warning("coordinator", "{}", config.not_obeyed);
   }
-  if (const Status stores = check_key_stores(config); !stores.ok()) {
+  if (const Status stores = check_key_stores(config); !stores) {
     return end_at_start(stores.error().message, exit_usage);
   }
   const Result<bool> interrupted =
       coordinator::recovery_was_interrupted(machine.disk(), config.data_dir);
-  if (!interrupted.ok() || *interrupted) {
+  if (!interrupted || *interrupted) {
     const std::string why =
-        interrupted.ok() ? "its recovery was interrupted: run synod data recover --yes again first"
-                         : interrupted.error().message;
+        interrupted ? "its recovery was interrupted: run synod data recover --yes again first"
+                    : interrupted.error().message;
     return end_at_start(config.data_dir + ": " + why, exit_failed);
   }
   return std::nullopt;
@@ -224,14 +224,14 @@ std::optional<int> serve(const CoordinatorRun& run) {
   machine::Machine machine(
       {.log_path = run.log_path, .log_level = run.log_level, .others = machine::Others::nothing});
   Result<coordinator::ZooConfig> config = read_zoo_config(machine.disk(), path);
-  if (!config.ok()) {
+  if (!config) {
     return end_at_start(path + ": " + config.error().message, exit_usage);
   }
   if (const auto code = refuse_to_start(machine, path, *config)) {
     return code;
   }
   const auto kerberos = start_kerberos(machine, config->auth.kerberos);
-  if (!kerberos.ok()) {
+  if (!kerberos) {
     return end_at_start(kerberos.error().message, exit_usage);
   }
   const machine::ServerPorts announced("coordinator", listening_addresses(*config));
@@ -310,7 +310,7 @@ int coordinator_main(const std::vector<std::string>& arguments) {
     return exit_usage;
   }
   path = files.empty() ? path : files.front();
-  if (const Status own = check_not_replaced(path); !own.ok()) {
+  if (const Status own = check_not_replaced(path); !own) {
     return own.error().code == ErrorCode::closed ? exit_success
                                                  : end_at_start(own.error().message, exit_failed);
   }

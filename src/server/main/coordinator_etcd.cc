@@ -53,7 +53,7 @@ void print_etcd_lines(const char* prefix, std::vector<std::string>& lines) {
 // Published units have Type=notify: systemd kills a server that stays silent.
 void notify_when_ready(machine::Machine& machine, coordinator::NodeOptions& options) {
   options.on_etcd_ready = [&log = machine.log(), socket = own_environment()["NOTIFY_SOCKET"]] {
-    if (const Status told = socket.empty() ? Status() : machine::notify_ready(socket); !told.ok()) {
+    if (const Status told = socket.empty() ? Status() : machine::notify_ready(socket); !told) {
       log.warning("etcd", "systemd was not notified: {}", told.error().message);
     }
   };
@@ -64,7 +64,7 @@ void follow_members(machine::Machine& machine, coordinator::NodeOptions& options
   options.on_members = [&machine, directory = options.config.data_dir,
                         self = options.config.my_id.value_or(NodeId())](const std::string& text) {
     const Result<bool> is_member = store_etcd_members(machine.disk(), directory, self, text);
-    if (!is_member.ok()) {
+    if (!is_member) {
       machine.log().warning("etcd", "cannot save the members: {}", is_member.error().message);
     } else if (!*is_member) {
       machine.log().warning("etcd", "this member has been removed from the cluster: stopping");
@@ -97,7 +97,7 @@ Result<int> run_etcd_member(EtcdSettings& settings) {
   }
   const Result<EtcdPeers> peers = settle_etcd_peers(*disk, settings, std::move(initial));
   print_etcd_lines("warning", settings.warnings);
-  if (!peers.ok()) {
+  if (!peers) {
     return peers.error().code == ErrorCode::closed ? Result<int>(exit_success) : peers.error();
   }
   SYNOD_TRY(mark_member_directory(*disk, settings.directory()));
@@ -125,7 +125,7 @@ int etcd_main(const std::vector<std::string>& arguments) {
     return exit_success;
   }
   const Result<int> code = run_etcd_member(settings);
-  if (!code.ok()) {
+  if (!code) {
     stdio::println(stderr, "synod etcd: {}", code.error().message);
     return code.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
   }

@@ -18,7 +18,7 @@ Status read_domain(const std::string& flag, std::string* region, std::string* zo
     SYNOD_TRY_ASSIGN(text, read_content(text));
   }
   const auto json = json::parse(text);
-  if (json.ok()) {
+  if (json) {
     const json::Value& domain = (*json)["fault_domain"];
     *region = std::string(domain["region"]["name"].as_string());
     *zone = std::string(domain["zone"]["name"].as_string());

@@ -85,10 +85,9 @@ class MemberDirectory {
     const Result<etcdwire::DatabaseOrigin> origin = etcdwire::read_origin(file);
     // A restore logs one entry for each member, in term 1. Once etcd has run there, its WAL may
     // hold writes that the database lacks.
-    SYNOD_TRY_ASSIGN(const bool is_restored,
-                     has(fmt::format("/member/snap/{:016x}-{:016x}.snap", 1,
-                                     origin.ok() ? origin->applied_index : 0)));
-    if (origin.ok() && is_restored) {
+    SYNOD_TRY_ASSIGN(const bool is_restored, has(fmt::format("/member/snap/{:016x}-{:016x}.snap", 1,
+                                                             origin ? origin->applied_index : 0)));
+    if (origin && is_restored) {
       return restore(file, *origin, initial);
     }
     if (has_state_ && state_id_.empty() && !was_interrupted) {
@@ -125,7 +124,7 @@ class MemberDirectory {
                       directory_, origin.applied_index)};
     }
     auto keys = etcdwire::read_snapshot(file, origin.fingerprint, &warnings_);
-    if (!keys.ok()) {
+    if (!keys) {
       return with_context(directory_ + etcd_database, keys.error());
     }
     const std::int64_t count = (*keys)->history().index().live();

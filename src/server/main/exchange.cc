@@ -14,10 +14,10 @@ int exchange_paths_main(const std::vector<std::string>& arguments) {
     return exit_usage;
   }
   const Status done = machine::exchange_paths(arguments[0], arguments[1]);
-  if (!done.ok()) {
+  if (!done) {
     stdio::println(stderr, "{}", done.error().message);
   }
-  return done.ok() ? exit_success : exit_failed;
+  return done ? exit_success : exit_failed;
 }
 
 }  // namespace synod::cli

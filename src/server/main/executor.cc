@@ -93,7 +93,7 @@ void hide_other_processes() {
   }
   ::unsetenv(variable);
   const Status apart = machine::unshare_mounts();
-  if (const Status hidden = apart.ok() ? machine::hide_other_processes() : apart; !hidden.ok()) {
+  if (const Status hidden = apart ? machine::hide_other_processes() : apart; !hidden) {
     stdio::println(stderr, "synod: warning: the task can see all processes: {}",
                    hidden.error().message);
   }
@@ -186,15 +186,15 @@ int executor_main(const std::vector<std::string>& arguments) {
     return *code;
   }
   auto options = executor::options_from_environment(own_environment());
-  if (!options.ok()) {
+  if (!options) {
     stdio::println(stderr, "synod executor: {}", options.error().message);
     return exit_usage;
   }
-  if (const Status joined = join_group_network(*options); !joined.ok()) {
+  if (const Status joined = join_group_network(*options); !joined) {
     stdio::println(stderr, "synod executor: network setup failed: {}", joined.error().message);
     return exit_failed;
   }
-  if (const Status filtered = filter_system_calls(*options); !filtered.ok()) {
+  if (const Status filtered = filter_system_calls(*options); !filtered) {
     options->cannot_start = filtered.error().message;
   }
   if (!resolv_conf.empty()) {
@@ -221,7 +221,7 @@ int executor_main(const std::vector<std::string>& arguments) {
   std::optional<DockerSocket> docker;
   if (const auto app = options->environment.extract("SYNOD_DOCKER_API"); !app.empty()) {
     docker.emplace(machine.main_lane(), machine.network(), app.mapped());
-    if (const Status opened = docker->open(options->image.bundle); !opened.ok()) {
+    if (const Status opened = docker->open(options->image.bundle); !opened) {
       options->cannot_start = opened.error().message;
     }
   }
@@ -289,7 +289,7 @@ int shim_main(const std::vector<std::string>& arguments) {
     return exit_unwanted;
   }
   machine.main_lane().after(Duration(), [&shim] {
-    if (const Status started = shim->start(); !started.ok()) {
+    if (const Status started = shim->start(); !started) {
       stdio::println(stderr, "synod shim: {}", started.error().message);
     }
   });

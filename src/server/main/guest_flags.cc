@@ -23,8 +23,8 @@ Status only(const std::string& flag, const std::string& value, const std::string
 Result<access::Credentials> read_credentials(const std::string& path) {
   SYNOD_TRY_ASSIGN(const std::string text, read_content(path));
   auto credentials = access::Credentials::from(text);
-  return credentials.ok() ? std::move(credentials)
-                          : with_context("--credentials: " + path, credentials.error());
+  return credentials ? std::move(credentials)
+                     : with_context("--credentials: " + path, credentials.error());
 }
 
 constexpr char acls_help[] =
@@ -37,7 +37,7 @@ Result<std::shared_ptr<const access::Acls>> read_acls(const std::string& given) 
     SYNOD_TRY_ASSIGN(text, read_content(given));
   }
   auto acls = access::Acls::from(text);
-  if (!acls.ok()) {
+  if (!acls) {
     return with_context(is_path ? "--acls: " + given : "--acls", acls.error());
   }
   return std::make_shared<const access::Acls>(*std::move(acls));
@@ -64,7 +64,7 @@ class Followed {
     }
     seen_ = seen;
     auto read = read_credentials(path_);
-    if (read.ok()) {
+    if (read) {
       log_.info("credentials", "loaded {} principals from {}", read->size(), path_);
       held_ = std::make_shared<const access::Credentials>(*std::move(read));
     } else {
@@ -168,8 +168,8 @@ void follow_credentials(const GuestFlags& given, Log& log, http::Guests* guests)
 Result<access::Credential> read_credential(const std::string& path) {
   SYNOD_TRY_ASSIGN(const std::string text, read_content(path));
   auto credential = access::credential_from(text);
-  return credential.ok() ? std::move(credential)
-                         : with_context("--credential: " + path, credential.error());
+  return credential ? std::move(credential)
+                    : with_context("--credential: " + path, credential.error());
 }
 
 }  // namespace synod::cli

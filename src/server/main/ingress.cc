@@ -216,7 +216,7 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
   follows.file = given.work_dir.empty() ? "" : given.work_dir + "/names";
   ports::Lane& files_lane = machine.start_lane("files");
   if (!given.work_dir.empty()) {
-    if (const Status made = machine.disk().make_directories(given.work_dir); !made.ok()) {
+    if (const Status made = machine.disk().make_directories(given.work_dir); !made) {
       machine.log().warning("ingress", "--work_dir: {}", made.error().message);
     }
   }
@@ -233,7 +233,7 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
   options.reaches_quorum = [&node] { return node.reaches_quorum(); };
   std::optional<ingress::AccessLog> access_log;
   if (!given.access_log.empty()) {
-    if (const Status opened = append_to_access_log(given.access_log, ""); !opened.ok()) {
+    if (const Status opened = append_to_access_log(given.access_log, ""); !opened) {
       return fail("ingress", opened.error());
     }
     options.access_log = &access_log.emplace(session.lane(), files_lane,
@@ -245,9 +245,9 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
   const auto certificates = cache_certificates(ports, follows.tls, node, server, given);
   keys = certificates.get();
   Status status = server.start();
-  const auto metrics = status.ok() ? serve_metrics(session, server, given.metrics_port, &status)
-                                   : std::unique_ptr<http::Server>();
-  if (!status.ok()) {
+  const auto metrics = status ? serve_metrics(session, server, given.metrics_port, &status)
+                              : std::unique_ptr<http::Server>();
+  if (!status) {
     return fail("ingress", status.error());
   }
   ports::Scope beats;
@@ -281,12 +281,12 @@ int ingress_main(const std::vector<std::string>& arguments) {
   }
   given.adds_https = given.port == 80 && !flags.given().contains("tls_port");
   auto options = ingress_options_of(given);
-  if (!options.ok()) {
+  if (!options) {
     return fail("ingress", options.error(), "synod help ingress");
   }
   Session session(LogLevel::info);
   const auto target = find_target(session, target_options);
-  if (!target.ok()) {
+  if (!target) {
     return fail("ingress", target.error());
   }
   // Commands use the user certificate of `synod up --secure`; the ingress is a server.
@@ -296,7 +296,7 @@ int ingress_main(const std::vector<std::string>& arguments) {
     session.reach_members_by(node);
   }
   const auto connect = zkclient::parse_connect_string(target->zk);
-  if (!connect.ok() || connect->path.empty()) {
+  if (!connect || connect->path.empty()) {
     return fail("ingress", Error{ErrorCode::invalid_argument,
                                  "the coordinators are unknown: pass them with --zk"});
   }

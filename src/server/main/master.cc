@@ -181,7 +181,7 @@ Status read_zk(const MasterFlags& flags, master::Options& options) {
                  "--zk is required, such as --zk=zk://127.0.0.1:2181/mesos"};
   }
   auto connect = zkclient::parse_connect_string(text);
-  if (!connect.ok()) {
+  if (!connect) {
     return with_context("--zk", connect.error());
   }
   options.zk = *std::move(connect);
@@ -201,7 +201,7 @@ Status read_allocation(const MasterFlags& flags, master::Options& options) {
   options.allocator.min_allocatable.clear();
   for (const std::string& least : text::to_strings(text::fields(flags.min_allocatable, "|"))) {
     auto quantities = resources::parse_quantities(least);
-    if (!quantities.ok()) {
+    if (!quantities) {
       return with_context("--min_allocatable_resources", quantities.error());
     }
     options.allocator.min_allocatable.push_back(*std::move(quantities));
@@ -221,7 +221,7 @@ Status read_roles(const MasterFlags& flags, master::Options& options) {
     const std::size_t cut = pair.find('=');
     const auto weight =
         resources::parse_milli(cut == std::string::npos ? std::string() : pair.substr(cut + 1));
-    if (!weight.ok() || *weight <= 0) {
+    if (!weight || *weight <= 0) {
       return Error{ErrorCode::invalid_argument, "--weights: '" + pair + "' is not role=weight"};
     }
     options.weights[pair.substr(0, cut)] = *weight;
@@ -258,10 +258,10 @@ Status read_rest(const MasterFlags& flags, master::Options& options) {
   options.audit = audit_options(flags.audit, flags.work_dir);
   if (!flags.secrets_key.empty()) {
     const auto keys = read_secrets_key(flags.secrets_key);
-    if (!keys.ok() && keys.error().code != ErrorCode::not_found) {
+    if (!keys && keys.error().code != ErrorCode::not_found) {
       return with_context("--secrets_key", keys.error());
     }
-    if (!keys.ok()) {  // what has nothing to do with secrets goes on without it
+    if (!keys) {  // what has nothing to do with secrets goes on without it
       stdio::println(stderr, "synod master: secrets are unavailable until {} exists",
                      flags.secrets_key);
     }
@@ -423,7 +423,7 @@ int master_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   const Status finished = finish(flags.given(), parsed);
-  if (!finished.ok()) {
+  if (!finished) {
     stdio::println(stderr, "synod master: {}", flags.as_given(finished.error().message));
     return exit_usage;
   }
@@ -432,7 +432,7 @@ int master_main(const std::vector<std::string>& arguments) {
   options.log_level = log_level_of(parsed.logging_level);
   options.watches_steps = true;
   machine::Machine machine(options);
-  if (const Status reach = check_reach(machine, flags.given(), parsed.options); !reach.ok()) {
+  if (const Status reach = check_reach(machine, flags.given(), parsed.options); !reach) {
     stdio::println(stderr, "synod master: {}", reach.error().message);
     return exit_usage;
   }

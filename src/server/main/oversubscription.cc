@@ -19,7 +19,7 @@ Error wrong_in_module(const std::string& module, const std::string& why) {
 
 Result<ModuleParameters> parameters_of_module(const std::string& modules, const std::string& name) {
   const auto parsed = json::parse(modules.empty() ? "{}" : modules);
-  if (!parsed.ok() || !parsed->is_object()) {
+  if (!parsed || !parsed->is_object()) {
     return Error{ErrorCode::invalid_argument, "--modules is not a JSON object"};
   }
   ModuleParameters found;
@@ -42,7 +42,7 @@ Status read_estimator(const ModuleParameters& parameters, agent::Oversubscriptio
       return wrong_in_module(fixed_estimator, "unknown parameter " + key);
     }
     const auto all = translate::parse_resources_flag(value);
-    if (!all.ok()) {
+    if (!all) {
       return wrong_in_module(fixed_estimator, all.error().message);
     }
     for (resources::Resource item : *all) {

@@ -71,7 +71,7 @@ std::string find_successor(Session& session, const Target& target, const std::st
   for (const std::string& server : target.coordinators) {
     const std::string host = ports::parse_host_port(server, 0).value_or({}).host;
     const auto take = [&, host](const Result<http::Response>& answer) {
-      const json::Value body = json::parse(answer.ok() ? answer->body : "").value_or({});
+      const json::Value body = json::parse(answer ? answer->body : "").value_or({});
       if (std::ranges::count(body["replaced"].items(), json::Value(id)) != 0) {
         successor = host;
       }
@@ -140,7 +140,7 @@ class SuccessorWatch {
   void ask(const std::string& host, http::Client& client) {
     const auto take = [this, host, &client](const Result<http::Response>& answer) {
       const auto ended = std::move(calls_[host]);
-      if (answer.ok()) {
+      if (answer) {
         stop_if_replaced(host, json::parse(answer->body).value_or({}));
       } else if (&client == certified_.get()) {  // the successor may have revoked it
         ask(host, *anonymous_);
@@ -163,7 +163,8 @@ class SuccessorWatch {
         "coordinator", "`synod cluster recover` on {} has replaced this ensemble: stopping", host);
     // Without the file, the next start asks again.
     static_cast<void>(
-        ports::write_file_atomically(machine_.disk(), successor_marker(paths_, id), host).ok());
+        ports::write_file_atomically(machine_.disk(), successor_marker(paths_, id), host)
+            .has_value());
     machine_.stop();
   }
 

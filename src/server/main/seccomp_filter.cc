@@ -144,8 +144,7 @@ Result<std::map<std::string, std::string>> read_seccomp_profiles(const std::stri
     }
     SYNOD_TRY_ASSIGN(const std::string content, read_content(entry.path()));
     profiles[name] = to_utf8(content);
-    if (const auto usable = containerizer::named_seccomp_profile(profiles[name], {}, "");
-        !usable.ok()) {
+    if (const auto usable = containerizer::named_seccomp_profile(profiles[name], {}, ""); !usable) {
       return with_context(name, usable.error());
     }
   }

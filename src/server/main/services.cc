@@ -80,7 +80,7 @@ Result<http::Guests> marathon_guests_from(const MarathonFlags& given) {
     return guests;
   }
   auto read = access::Credentials::from_pair(given.credentials);
-  if (!read.ok()) {
+  if (!read) {
     return with_context("--http_credentials", read.error());
   }
   guests.credentials = [held = std::make_shared<const access::Credentials>(*std::move(read))] {
@@ -147,7 +147,7 @@ int serve(services::NodeOptions options, const SchedulerPaths& paths, std::uint1
                         code = exit_failed;
                         machine.stop();
                       });
-  if (const Status started = node.start(); !started.ok()) {
+  if (const Status started = node.start(); !started) {
     return fail("services", started.error());
   }
   machine.log().info("services", "listening at {}", ports::to_string(node.address()));
@@ -206,24 +206,24 @@ int services_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   auto connect = zkclient::parse_connect_string(zk);
-  if (!connect.ok() || connect->path.empty()) {
-    return fail("services",
-                Error{ErrorCode::invalid_argument,
-                      connect.ok() ? "--zk lacks the masters' path, such as /mesos"
-                                   : "--zk: " + connect.error().message},
-                "synod services --zk=zk://127.0.0.1:2181/mesos");
+  if (!connect || connect->path.empty()) {
+    return fail(
+        "services",
+        Error{ErrorCode::invalid_argument, connect ? "--zk lacks the masters' path, such as /mesos"
+                                                   : "--zk: " + connect.error().message},
+        "synod services --zk=zk://127.0.0.1:2181/mesos");
   }
-  if (const Status login = take_login(&*connect); !login.ok()) {
+  if (const Status login = take_login(&*connect); !login) {
     return fail("services", login.error());
   }
   options.zk = *connect;
   auto guests = marathon_guests_from(marathon);
-  if (!guests.ok()) {
+  if (!guests) {
     return fail("services", guests.error());
   }
   options.guests = *std::move(guests);
   auto tls = member_tls(tls_file, own_environment());
-  if (!tls.ok()) {
+  if (!tls) {
     return fail("services", tls.error());
   }
   options.tls = std::move(*tls);

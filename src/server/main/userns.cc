@@ -46,10 +46,10 @@ Status run_userns_verb(const std::vector<std::string>& words) {
 
 int userns_main(const std::vector<std::string>& arguments) {
   const Status done = run_userns_verb(arguments);
-  if (!done.ok()) {
+  if (!done) {
     stdio::println(stderr, "{}", done.error().message);
   }
-  return done.ok() ? exit_success : exit_failed;
+  return done ? exit_success : exit_failed;
 }
 
 }  // namespace synod::cli

@@ -44,10 +44,10 @@ class BackupRoute final : public master::Extension {
  private:
   void read_last(const std::function<void(const Status&)>& done) {
     read_(last_backup_node, scope_.wrap([this, done](const Result<Bytes>& stored) {
-      if (stored.ok()) {
+      if (stored) {
         last_ms_ = json::parse(*stored).value_or({})["at"].as_int();
       }
-      done(stored.ok() || stored.error().code == ErrorCode::not_found ? Status() : stored.error());
+      done(stored || stored.error().code == ErrorCode::not_found ? Status() : stored.error());
     }));
   }
 
@@ -61,8 +61,8 @@ class BackupRoute final : public master::Extension {
   void report_last(const std::shared_ptr<http::Responder>& to) {
     read_last([this, to](const Status& read) {
       const json::Value last = json::Value::object({{"last_at_ms", last_ms_}});
-      to->respond(read.ok() ? http::json_response(200, json::to_string(last))
-                            : http::error_response(503, read.error().message));
+      to->respond(read ? http::json_response(200, json::to_string(last))
+                       : http::error_response(503, read.error().message));
     });
   }
 
@@ -85,7 +85,7 @@ class BackupRoute final : public master::Extension {
         json::to_string(json::Value(order_).set("zxid", asked["zxid"]));
     auto program = agent::PipedProgram::start(lane_, processes_, std::move(spec),
                                               agent::PipedProgram::Direction::reads_output);
-    if (!program.ok()) {
+    if (!program) {
       responder.respond(http::error_response(500, program.error().message));
       return;
     }
@@ -102,7 +102,7 @@ class BackupRoute final : public master::Extension {
 
   // The head waits for the first piece, so that an early failure can be explained.
   void send(const Result<Bytes>& piece) {
-    if (!piece.ok()) {
+    if (!piece) {
       stream_ == nullptr ? responder_.respond(http::error_response(500, piece.error().message))
                          : stream_->cut();
       finish();

@@ -33,7 +33,7 @@ void end_bootstrap_when_done(ports::Lane& lane, ports::Disk& disk, const std::st
   }
   if (!belongs_to_ensemble(disk, data)) {
     lane.after(bootstrap_poll, [&lane, &disk, data] { end_bootstrap_when_done(lane, disk, data); });
-  } else if (const Status removed = disk.remove(bootstrap_marker(data)); !removed.ok()) {
+  } else if (const Status removed = disk.remove(bootstrap_marker(data)); !removed) {
     lane.log().warning("coordinator", "delete {}: {}", bootstrap_marker(data),
                        removed.error().message);
   }

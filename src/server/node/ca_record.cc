@@ -41,7 +41,7 @@ Status set_intermediate(CaRecord* record, const json::Value& change, const CaCon
     return bad_change("the key does not belong to the intermediate CA");
   }
   for (const std::string& roots : {context.trusted, chain[1].pem}) {
-    if (const Status known = machine::verify_chain(certificate, roots); !known.ok()) {
+    if (const Status known = machine::verify_chain(certificate, roots); !known) {
       return bad_change("this is not the CA that the cluster trusts (" + known.error().message +
                         "): name the directory in which its certificates were created");
     }
@@ -74,7 +74,7 @@ Status add_root(CaRecord* record, const std::string& pem) {
 Status retire_root(CaRecord* record, const std::string& key_id) {
   record->trust.retired.insert(key_id);
   record->trust.roots = merged_authorities(record->trust.roots, record->trust.retired);
-  return machine::verify_chain(record->intermediate, record->trust.roots).ok()
+  return machine::verify_chain(record->intermediate, record->trust.roots)
              ? Status()
              : bad_change("this CA has signed the intermediate CA that is in use");
 }
@@ -177,7 +177,7 @@ Result<CaRecord> changed_ca_record(CaRecord record, const json::Value& change,
   const auto text = [&change](const char* name) { return std::string(change[name].as_string()); };
   if (change.find("intermediate") != nullptr) {
     SYNOD_TRY(set_intermediate(&record, change, context));
-  } else if (!machine::verify_chain(record.intermediate, context.trusted).ok()) {
+  } else if (!machine::verify_chain(record.intermediate, context.trusted)) {
     return Error{ErrorCode::busy,
                  "the masters do not manage this cluster's certificates yet. In the CA's "
                  "directory: synod tls auto"};
@@ -239,7 +239,7 @@ Result<std::string> updated_node_file(const std::string& file, const Trust& trus
     return bad_change("it is not a PEM file with an unencrypted key and its certificate");
   }
   const std::string authorities = merged_authorities(file + "\n" + trust.roots, trust.retired);
-  if (const Status valid = machine::verify_chain(own.certificate, authorities); !valid.ok()) {
+  if (const Status valid = machine::verify_chain(own.certificate, authorities); !valid) {
     return with_context("its certificate would not be valid", valid.error());
   }
   // A cluster that was restored from a backup knows fewer of them.

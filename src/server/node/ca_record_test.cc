@@ -22,21 +22,21 @@ TEST(CaRecord, RefusesChangesThatWouldLockNodesOut) {
   const machine::Identity root = root_named("root");
   const CaContext context{"login", root.certificate, {}, WallTime{5000}};
   const auto revoke = [](const char* name) { return json::Value::object({{"revoke", name}}); };
-  EXPECT_FALSE(changed_ca_record({}, revoke("h1"), context).ok());
-  EXPECT_FALSE(changed_ca_record({}, intermediate_of(root_named("other")), context).ok());
-  EXPECT_FALSE(changed_ca_record({}, intermediate_of(root).set("key", root.key), context).ok());
-  EXPECT_FALSE(changed_ca_record({}, intermediate_of(root).set("lifetime_s", 14), context).ok());
+  EXPECT_FALSE(changed_ca_record({}, revoke("h1"), context));
+  EXPECT_FALSE(changed_ca_record({}, intermediate_of(root_named("other")), context));
+  EXPECT_FALSE(changed_ca_record({}, intermediate_of(root).set("key", root.key), context));
+  EXPECT_FALSE(changed_ca_record({}, intermediate_of(root).set("lifetime_s", 14), context));
 
   const CaRecord record = changed_ca_record({}, intermediate_of(root), context).value();
   const std::string id = machine::certificates_in(root.certificate).front().key_id;
-  EXPECT_FALSE(changed_ca_record(record, json::Value::object({{"retire", id}}), context).ok());
-  EXPECT_FALSE(changed_ca_record(record, revoke("h1\nRevoked: 9 h2"), context).ok());
+  EXPECT_FALSE(changed_ca_record(record, json::Value::object({{"retire", id}}), context));
+  EXPECT_FALSE(changed_ca_record(record, revoke("h1\nRevoked: 9 h2"), context));
   EXPECT_EQ(changed_ca_record(record, revoke("h1"), context).value().trust.revoked.at("h1"), 5);
 
   const std::string stored = encode_ca_record(record);
   EXPECT_EQ(stored.find("PRIVATE"), std::string::npos);
-  EXPECT_TRUE(issuer_of(decode_ca_record(stored).value(), "login").ok());
-  EXPECT_FALSE(issuer_of(decode_ca_record(stored).value(), "another").ok());
+  EXPECT_TRUE(issuer_of(decode_ca_record(stored).value(), "login"));
+  EXPECT_FALSE(issuer_of(decode_ca_record(stored).value(), "another"));
 }
 
 TEST(CaRecord, ANodeKeepsItsRevocationsAndItsOwnCa) {
@@ -48,7 +48,7 @@ TEST(CaRecord, ANodeKeepsItsRevocationsAndItsOwnCa) {
   trust.revoked.clear();  // as after a restore
   EXPECT_EQ(updated_node_file(file, trust, {}).value(), file);
   trust.retired = {machine::certificates_in(root.certificate).front().key_id};
-  EXPECT_FALSE(updated_node_file(file, trust, {}).ok());
+  EXPECT_FALSE(updated_node_file(file, trust, {}));
 }
 
 }  // namespace

@@ -136,7 +136,7 @@ class MastersCa final : public MachineCa {
   std::string root_key_id() const override {
     const std::string own = trusted();
     for (const machine::CertificateFacts& one : machine::certificates_in(own)) {
-      if (one.is_root && machine::verify_chain(own, one.pem).ok()) {
+      if (one.is_root && machine::verify_chain(own, one.pem)) {
         return one.key_id;
       }
     }
@@ -154,11 +154,11 @@ class MastersCa final : public MachineCa {
 
   void read_record(const WithRecord& then) override {
     read_(ca_node, scope_.wrap([this, then](const Result<Bytes>& stored) {
-      if (!stored.ok() && stored.error().code != ErrorCode::not_found) {
+      if (!stored && stored.error().code != ErrorCode::not_found) {
         return then(Error{ErrorCode::unreachable, stored.error().message});
       }
-      const Result<CaRecord> record = stored.ok() ? decode_ca_record(*stored) : CaRecord();
-      if (record.ok()) {
+      const Result<CaRecord> record = stored ? decode_ca_record(*stored) : CaRecord();
+      if (record) {
         has_intermediate_ = !record->intermediate.empty();
         removals_ = record->removals;
       }
@@ -172,7 +172,7 @@ class MastersCa final : public MachineCa {
     with_unused(address, strings_in(request["names"]),
                 [=, this](const std::vector<std::string>& unused) {
                   const auto join = [=](CaRecord record, const CaContext&) {
-                    if (former.ok() && !machine::is_revoked(record.trust.revoked, *former)) {
+                    if (former && !machine::is_revoked(record.trust.revoked, *former)) {
                       record.names.transfer(former->hosts, joined_address(*former), address);
                     }
                     record.names.claim(address, unused);
@@ -209,7 +209,7 @@ class MastersCa final : public MachineCa {
       return with_node_removed(record, name, context);
     };
     update(remove, [done](const Result<CaRecord>& record) {
-      done(record.ok() ? Status() : Error{ErrorCode::refused, record.error().message});
+      done(record ? Status() : Error{ErrorCode::refused, record.error().message});
     });
   }
 
@@ -248,8 +248,7 @@ class MastersCa final : public MachineCa {
 
   // False also for the record of a backup that was restored with another CA.
   bool is_active(const CaRecord& record) const {
-    return !record.intermediate.empty() &&
-           machine::verify_chain(record.intermediate, trusted()).ok();
+    return !record.intermediate.empty() && machine::verify_chain(record.intermediate, trusted());
   }
 
   // A CA that was extended counts with its earlier date while any node still has that.
@@ -279,8 +278,8 @@ class MastersCa final : public MachineCa {
     const Reply to = [shared = std::make_shared<http::Responder>(std::move(responder))](
                          http::Response response) { shared->respond(std::move(response)); };
     read_record([this, work, request, to](const Result<CaRecord>& record) {
-      record.ok() ? (this->*work)(*record, request, to)
-                  : to(http::error_response(503, record.error().message));
+      record ? (this->*work)(*record, request, to)
+             : to(http::error_response(503, record.error().message));
     });
   }
 
@@ -345,9 +344,9 @@ class MastersCa final : public MachineCa {
     }
     const auto issued = Issuer{record, zk_.digest, lane_.wall()}.for_user(
         name, std::string(asked["public_key"].as_string()), asked["days"].as_int());
-    to(issued.ok() ? http::json_response(
-                         200, json::to_string(json::Value::object({{"certificates", *issued}})))
-                   : ca_refusal(issued.error()));
+    to(issued ? http::json_response(
+                    200, json::to_string(json::Value::object({{"certificates", *issued}})))
+              : ca_refusal(issued.error()));
   }
 
   // Without the names that other nodes go by: those of an earlier release have claimed none.
@@ -407,9 +406,9 @@ class MastersCa final : public MachineCa {
       return changed_ca_record(record, wanted, context);
     };
     update(apply, [to](const Result<CaRecord>& record) {
-      to(record.ok() ? http::json_response(200, json::to_string(json::Value::object(
-                                                    {{"revision", record->trust.revision}})))
-                     : ca_refusal(record.error()));
+      to(record ? http::json_response(200, json::to_string(json::Value::object(
+                                               {{"revision", record->trust.revision}})))
+                : ca_refusal(record.error()));
     });
   }
 
@@ -429,8 +428,8 @@ class MastersCa final : public MachineCa {
     client_->get_data(
         record_path(), nullptr,
         scope_.wrap([this, change, then](const zkclient::Answer<zkclient::Data>& stored) {
-          if (stored.ok() || stored.error().code == zkwire::Code::no_node) {
-            write(stored.ok() ? &*stored : nullptr, change, then);
+          if (stored || stored.error().code == zkwire::Code::no_node) {
+            write(stored ? &*stored : nullptr, change, then);
           } else {
             then(Error{ErrorCode::unreachable, zkclient::to_string(stored.error())});
           }
@@ -442,8 +441,8 @@ class MastersCa final : public MachineCa {
     const std::array<std::uint64_t, 2> words{lane_.entropy().next(), lane_.entropy().next()};
     std::memcpy(context.nonce.data(), words.data(), context.nonce.size());
     const Result<CaRecord> before = stored == nullptr ? CaRecord() : decode_ca_record(stored->data);
-    const Result<CaRecord> record = before.ok() ? change(*before, context) : before;
-    if (!record.ok()) {
+    const Result<CaRecord> record = before ? change(*before, context) : before;
+    if (!record) {
       return then(record);
     }
     const auto version = stored == nullptr ? std::nullopt : std::optional(stored->stat.version);
@@ -455,7 +454,7 @@ class MastersCa final : public MachineCa {
     // Tokens first: after an interruption no certificate counts as revoked while its tokens work.
     revoke_tokens_(revoked->first, revoked->second,
                    scope_.wrap([this, record = *record, version, then](const Status& ended) {
-                     if (ended.ok()) {
+                     if (ended) {
                        commit(record, version, then);
                      } else {
                        then(Error{ErrorCode::unreachable, ended.error().message});
@@ -466,7 +465,7 @@ class MastersCa final : public MachineCa {
   // `version`: of the stored record that this one replaces.
   void commit(const CaRecord& record, std::optional<std::int32_t> version, const WithRecord& then) {
     const auto done = [this, then, record](const auto& answer) {
-      if (!answer.ok()) {
+      if (!answer) {
         return then(Error{ErrorCode::unreachable, zkclient::to_string(answer.error())});
       }
       std::erase_if(nodes_, [&](const auto& node) {
@@ -545,7 +544,7 @@ class MastersCa final : public MachineCa {
       nodes_[address] = std::move(node);
     }
     name_node(record, own, strings_in(asked["names"]), [=, this](const Result<CaRecord>& named) {
-      named.ok() ? answer_node(*named, own, asked, to) : to(ca_refusal(named.error()));
+      named ? answer_node(*named, own, asked, to) : to(ca_refusal(named.error()));
     });
   }
 
@@ -560,7 +559,7 @@ class MastersCa final : public MachineCa {
       answer.set("unnamed", is_unnamed(record, own));
       if (is_due && asked.find("public_key") != nullptr) {
         const auto renewed = renew(record, asked);
-        if (!renewed.ok()) {
+        if (!renewed) {
           to(ca_refusal(renewed.error()));
           return;
         }

@@ -72,7 +72,7 @@ void Installer::follow(const json::Value& order, const ports::HostPort& master) 
       fetch(order, master);
     }
   } else if (order["install"].as_bool() && state == "staged") {
-    if (const Status begun = hand_over("install"); !begun.ok()) {
+    if (const Status begun = hand_over("install"); !begun) {
       failure_ = begun.error().message;
     }
   }
@@ -83,18 +83,18 @@ void Installer::clean_up() {
   ports::Disk& disk = machine_.disk();
   if (upgrade_text("state").starts_with("upgraded") &&
       disk.exists(upgrade_path("old.deb")).value_or(false)) {
-    static_cast<void>(disk.remove_tree(previous_directory).ok());
+    static_cast<void>(disk.remove_tree(previous_directory).has_value());
     if (upgrade_text("rollback").empty()) {
-      static_cast<void>(disk.rename(upgrade_directory, previous_directory).ok());
+      static_cast<void>(disk.rename(upgrade_directory, previous_directory).has_value());
     }
   }
-  static_cast<void>(disk.remove_tree(upgrade_directory).ok());
+  static_cast<void>(disk.remove_tree(upgrade_directory).has_value());
 }
 
 // After an error, the next order continues.
 void Installer::fetch(const json::Value& order, const ports::HostPort& master) {
   if (std::ssize(fetched_) >= order["size"].as_int()) {
-    if (const Status staged = stage(order); !staged.ok()) {
+    if (const Status staged = stage(order); !staged) {
       failure_ = staged.error().message;
     }
     return;
@@ -103,7 +103,7 @@ void Installer::fetch(const json::Value& order, const ports::HostPort& master) {
   request.target = fmt::format("{}/{}/{}", upgrade::package_route, id_, fetched_.size());
   const auto take = [this, order, master](const Result<http::Response>& piece) {
     const auto ended = std::move(call_);
-    if (!piece.ok() || piece->status != 200 || piece->body.empty()) {
+    if (!piece || piece->status != 200 || piece->body.empty()) {
       return;
     }
     fetched_ += piece->body;
@@ -150,7 +150,7 @@ void Installer::run(std::vector<std::string> argv) {
   spec.argv = std::move(argv);
   spec.env["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
   spec.directory = "/";
-  if (const auto child = machine_.processes().spawn(lane_, spec); child.ok()) {
+  if (const auto child = machine_.processes().spawn(lane_, spec); child) {
     is_child_running_ = true;
     child_ = machine_.processes().watch(
         lane_, (*child)->id(), [this](const ports::ExitStatus&) { is_child_running_ = false; });

@@ -82,8 +82,8 @@ TEST_F(IssuerTest, NoRenewalEscapesARevocation) {
   const CaRecord stale = record;
   remove(own.name);
   now.millis += 60'000;
-  EXPECT_FALSE(issuer().renew(own, key.public_key).ok());
-  EXPECT_FALSE(issuer().extend(own, key.public_key).ok());
+  EXPECT_FALSE(issuer().renew(own, key.public_key));
+  EXPECT_FALSE(issuer().extend(own, key.public_key));
   EXPECT_TRUE(is_removed(record, leaf(Issuer{stale, "login", now}.extend(own, key.public_key))));
 }
 
@@ -97,7 +97,7 @@ TEST_F(IssuerTest, ACertificateFromTheFutureIsReplacedButEscapesNoRemoval) {
   now.millis += 60'000;
   remove(own.name);
   now.millis += 60'000;
-  EXPECT_FALSE(issuer().renew(own, key.public_key).ok());
+  EXPECT_FALSE(issuer().renew(own, key.public_key));
   const auto extended = leaf(Issuer{stale, "login", now}.extend(own, key.public_key));
   EXPECT_FALSE(is_out_of_date(extended, now));
   EXPECT_TRUE(is_removed(record, extended));
@@ -120,7 +120,7 @@ TEST_F(IssuerTest, RenewalAddsNamesToJoinedNodesOnly) {
 TEST_F(IssuerTest, ReservedAndTakenNamesAreRefused) {
   change(json::Value::object({{"add_name", "lb"}}));
   EXPECT_TRUE(record.names.claim("10.0.0.1", {"h1"}));
-  EXPECT_FALSE(record.names.add_to_cluster("H1").ok());
+  EXPECT_FALSE(record.names.add_to_cluster("H1"));
   for (const char* name : {"", "H1", "h1.", "lb", "*.example.com", "10.0.0.1", "::1", "localhost",
                            "a,b", "Leader.Master.Synod", "h1.agent.synod", "leader.mesos"}) {
     EXPECT_FALSE(record.names.claim("10.0.0.2", {name})) << name;
@@ -128,7 +128,7 @@ TEST_F(IssuerTest, ReservedAndTakenNamesAreRefused) {
 }
 
 TEST_F(IssuerTest, AUserIsNoNode) {
-  EXPECT_FALSE(issuer().for_user("control-10.0.0.1", key.public_key, 1).ok());
+  EXPECT_FALSE(issuer().for_user("control-10.0.0.1", key.public_key, 1));
   const auto user = leaf(issuer().for_user("node-exporter", key.public_key, 1));
   EXPECT_TRUE(machine::is_client_only(user.pem));
   EXPECT_FALSE(is_automatic(user));
@@ -144,7 +144,7 @@ TEST_F(IssuerTest, AnExpiredCertificateStillNeedsItsKeyAndItsCa) {
                json::Value::object(
                    {{"certificates", chain}, {"public_key", "new"}, {"signature", signature}}),
                ca, expiry)
-        .ok();
+        .has_value();
   };
   const auto other = machine::make_authority({.name = "root"}).value();
   EXPECT_TRUE(proves(key.key, root.certificate, machine::Expiry::ignored));

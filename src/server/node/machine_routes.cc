@@ -48,7 +48,7 @@ bool own_coordinator_admits_tasks(const std::string& certificate) {
                             ? installed
                             : NodePaths(certificate.substr(0, certificate.rfind('/')));
   const auto config = coordinator::parse_zoo_config(read_content(own.zoo_config).value_or(""));
-  return config.ok() && coordinator::admits_workloads(config->auth);
+  return config && coordinator::admits_workloads(config->auth);
 }
 
 http::Response begin_leaving(nodes::NodeRound& round, const std::string& host,
@@ -134,8 +134,8 @@ void MachineRoutes::join(const http::Request& request, const Reply& reply) {
   const json::Value body = json::parse(request.body).value_or({});
   const auto token = nodes::parse_join_token(body["token"].as_string());
   const std::string host(body["host"].as_string());
-  if (!token.ok() || !request.by_tls) {
-    return reply(http::error_response(400, token.ok() ? "use HTTPS" : token.error().message));
+  if (!token || !request.by_tls) {
+    return reply(http::error_response(400, token ? "use HTTPS" : token.error().message));
   }
   // Otherwise a token would get a certificate for any machine.
   if (host != request.peer.address.host) {
@@ -160,10 +160,9 @@ void MachineRoutes::join(const http::Request& request, const Reply& reply) {
     const std::string name = nodes::node_certificate_name(token->is_control_plane, host);
     const std::string key(body["public_key"].as_string());
     ca_.enroll(host, body, [=, this](const Result<CaRecord>& record) {
-      const auto issued = record.ok()
-                              ? Issuer{*record, login_, lane_.wall()}.for_node(name, host, key)
-                              : record.error();
-      if (!issued.ok()) {
+      const auto issued =
+          record ? Issuer{*record, login_, lane_.wall()}.for_node(name, host, key) : record.error();
+      if (!issued) {
         return reply(ca_refusal(issued.error()));
       }
       lane_.log().info("nodes", "{} has joined with the token {}", host, token->id);
@@ -209,7 +208,7 @@ void MachineRoutes::serve_node(const http::Request& request, const Reply& reply)
   }
   if (role["removed"].as_bool() && body["details"].as_bool()) {
     return ca_.note_informed(name, [=](const Result<CaRecord>& noted) {
-      reply(noted.ok() ? document_response(role) : ca_refusal(noted.error()));
+      reply(noted ? document_response(role) : ca_refusal(noted.error()));
     });
   }
   reply(document_response(role));
@@ -230,11 +229,11 @@ void MachineRoutes::leave(const nodes::NodeRound& last, const std::string& name,
   }
   // It cannot tell whether another node has a current copy of a replicated volume.
   nodes::check_copies(master_, node->agent, [=, this](const Result<Bytes>& needed) {
-    if (needed.ok() ? !needed->empty() : needed.error().code == ErrorCode::busy) {
-      return reply(http::error_response(409, needed.ok() ? *needed : needed.error().message));
+    if (needed ? !needed->empty() : needed.error().code == ErrorCode::busy) {
+      return reply(http::error_response(409, needed ? *needed : needed.error().message));
     }
     nodes::check_data(master_, node->agent,
-                      [submit](const Result<Bytes>& why) { submit(why.ok() && why->empty()); });
+                      [submit](const Result<Bytes>& why) { submit(why && why->empty()); });
   });
 }
 
@@ -291,7 +290,7 @@ void MachineRoutes::probe(const std::string& host, const Reply& reply) {
       [this, number, reply](const Result<http::Response>& answer) {
         const auto call = probes_.extract(number);
         reply(document_response(
-            json::Value::object({{"problem", answer.ok() ? "" : answer.error().message}})));
+            json::Value::object({{"problem", answer ? "" : answer.error().message}})));
       });
 }
 

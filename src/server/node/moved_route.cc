@@ -32,7 +32,7 @@ class MoveFollower {
     spec.new_session = true;
     spec.descriptors = {{2, ports::Descriptor::Kind::inherit, ""}};
     const auto child = processes_.spawn(lane_, spec);
-    if (!child.ok()) {
+    if (!child) {
       return http::error_response(500, child.error().message);
     }
     lane_.log().info("node", "the control plane has moved to {}", host);

@@ -46,7 +46,7 @@ std::optional<NodePaths> joined_paths(const std::string& zoo_config) {
   const auto text = read_content(zoo_config);
   // Operators edit the file. Its first line only tells it from those of `synod up`.
   const bool is_joined =
-      zoo_config == paths.zoo_config && text.ok() &&
+      zoo_config == paths.zoo_config && text &&
       (paths.has_units() || text->find("# Written by `synod join`") != text->npos);
   return is_joined ? std::optional(paths) : std::nullopt;
 }

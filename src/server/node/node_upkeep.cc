@@ -117,8 +117,8 @@ class NodeUpkeep::Renewal {
     new_key_.clear();
     if (std::exchange(is_due_, false)) {
       const auto pair = machine::make_key();
-      const auto signature = pair.ok() ? machine::sign_text(own, pair->public_key) : pair.error();
-      if (signature.ok()) {
+      const auto signature = pair ? machine::sign_text(own, pair->public_key) : pair.error();
+      if (signature) {
         new_key_ = pair->key;
         body.set("public_key", pair->public_key).set("signature", access::to_base64url(*signature));
       }
@@ -135,11 +135,11 @@ class NodeUpkeep::Renewal {
 
   // Returns when to ask again.
   Duration take(const Result<http::Response>& answer) {
-    const int status = answer.ok() ? answer->status : 0;
+    const int status = answer ? answer->status : 0;
     if (status != 200) {
       const auto leader =
           http::parse_url(status == 307 ? std::string(answer->headers.get("location")) : "");
-      master_ = leader.ok() ? leader->endpoint : named_;
+      master_ = leader ? leader->endpoint : named_;
       if (status == 0) {
         source_->refresh();
       } else if (!new_key_.empty()) {
@@ -159,13 +159,13 @@ class NodeUpkeep::Renewal {
     }
     // The file is compared each time: an operator may have installed another one.
     const Status updated = update(trust, renewed);
-    const std::string problem = updated.ok() ? "" : updated.error().message;
+    const std::string problem = updated ? "" : updated.error().message;
     if (std::exchange(problem_, problem) != problem && !problem.empty()) {
       lane_.log().warning("tls", "cannot update the node's certificate: {}", problem);
     }
     is_unnamed_ = body["unnamed"].as_bool();
     is_due_ = body["renew"].as_bool() && !renewed;
-    if (!updated.ok()) {
+    if (!updated) {
       return usual;
     }
     const bool has_news = std::exchange(revision_, trust.revision) != trust.revision || renewed ||
@@ -184,7 +184,7 @@ class NodeUpkeep::Renewal {
       return {};
     }
     const auto after = updated_node_file(before, trust, renewed);
-    if (!after.ok()) {
+    if (!after) {
       return with_context(path, after.error());
     }
     if (*after != before) {

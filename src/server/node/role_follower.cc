@@ -58,7 +58,7 @@ WallTime RoleFollower::last_backup() const {
 void RoleFollower::ask() {
   // `synod join` writes the file last.
   const auto own = read_node_file(machine_.disk(), paths_.node_file);
-  if (!master_ || !own.ok()) {
+  if (!master_ || !own) {
     standing_.set_accepted(false);
     return ask_after(role_retry);
   }
@@ -79,8 +79,8 @@ void RoleFollower::ask() {
 
 // Returns when to ask again.
 Duration RoleFollower::take(const NodeFile& own, const Result<http::Response>& answer) {
-  standing_.set_accepted(answer.ok() && answer->status == 200);
-  if (!answer.ok() || answer->status != 200 || !master_) {
+  standing_.set_accepted(answer && answer->status == 200);
+  if (!answer || answer->status != 200 || !master_) {
     return role_retry;
   }
   const json::Value role = json::parse(answer->body).value_or({});
@@ -118,7 +118,7 @@ void RoleFollower::run(const std::string& what, const std::vector<std::string>& 
   spec.directory = "/";
   spec.new_session = true;
   spec.descriptors = {{2, Kind::append_file, output_}};
-  static_cast<void>(machine_.disk().remove(output_).ok());
+  static_cast<void>(machine_.disk().remove(output_).has_value());
   const auto end = [=, this](const std::string& why) {
     is_running_ = false;
     problem_ = why.empty() ? "" : "it cannot " + what + ": " + why;
@@ -129,7 +129,7 @@ void RoleFollower::run(const std::string& what, const std::vector<std::string>& 
     }
   };
   const auto child = machine_.processes().spawn(lane_, spec);
-  if (!child.ok()) {
+  if (!child) {
     return end(child.error().message);
   }
   is_running_ = true;

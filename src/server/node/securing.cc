@@ -24,7 +24,7 @@ class SecuringSupervisor {
       return;
     }
     const auto child = machine_.processes().spawn(lane_, program_);
-    if (!child.ok()) {
+    if (!child) {
       lane_.log().warning("node", "cannot start secure-node: {}", child.error().message);
       return pause();
     }

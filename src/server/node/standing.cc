@@ -14,8 +14,8 @@ StandingQuery::StandingQuery(ports::Lane& lane, ports::Network& network,
 void StandingQuery::ask(const std::string& pem, std::vector<std::string> hosts, Done done) {
   const auto chain = machine::certificates_in(pem);
   const auto pair = machine::make_key();
-  const auto signature = pair.ok() ? machine::sign_text(pem, pair->public_key) : pair.error();
-  if (chain.empty() || !signature.ok()) {
+  const auto signature = pair ? machine::sign_text(pem, pair->public_key) : pair.error();
+  if (chain.empty() || !signature) {
     return done({});
   }
   std::string certificates;
@@ -48,7 +48,7 @@ void StandingQuery::ask_next() {
 
 void StandingQuery::send(const ports::HostPort& master, bool follows_redirect) {
   const auto take = [this, follows_redirect](const Result<http::Response>& answer) {
-    const int status = answer.ok() ? answer->status : 0;
+    const int status = answer ? answer->status : 0;
     if (status == 200) {
       return done_(read(answer->body));
     }
@@ -57,7 +57,7 @@ void StandingQuery::send(const ports::HostPort& master, bool follows_redirect) {
     }
     const auto leader =
         http::parse_url(status == 307 ? std::string(answer->headers.get("location")) : "");
-    leader.ok() && follows_redirect ? send(leader->endpoint, false) : ask_next();
+    leader&& follows_redirect ? send(leader->endpoint, false) : ask_next();
   };
   call_ = client_.request(master, request_, {.connect_timeout = Duration::seconds(3)}, take);
 }

@@ -39,7 +39,7 @@ Result<json::Value> standing_of(const StandingRequest& asked, const nodes::Recor
     return answer.set("standing", "expired");
   }
   const auto renewed = issuer.renew(own, asked.public_key);
-  if (!renewed.ok() && renewed.error().code == ErrorCode::permission_denied) {
+  if (!renewed && renewed.error().code == ErrorCode::permission_denied) {
     return answer.set("standing", "expired");
   }
   SYNOD_TRY(renewed);
@@ -59,14 +59,14 @@ struct StandingHandler {
     }
     const json::Value body = json::parse(request.body).value_or({});
     const auto own = proven_certificate(body, ca.trusted(), machine::Expiry::ignored);
-    if (!own.ok() || joined_address(*own).empty()) {
+    if (!own || joined_address(*own).empty()) {
       return reply(
           http::error_response(403, "This needs the certificate of a node of this cluster"));
     }
     const StandingRequest asked{*own, std::string(body["public_key"].as_string()),
                                 request.peer.address.host};
     ca.read_record([*this, asked, reply](const Result<CaRecord>& record) {
-      record.ok() ? answer(asked, *record, reply) : reply(ca_refusal(record.error()));
+      record ? answer(asked, *record, reply) : reply(ca_refusal(record.error()));
     });
   }
 
@@ -77,7 +77,7 @@ struct StandingHandler {
       return reply(http::error_response(503, "the node controller is starting"));
     }
     const auto standing = standing_of(asked, round->stored.records, {record, login, lane.wall()});
-    if (!standing.ok()) {
+    if (!standing) {
       return reply(ca_refusal(standing.error()));
     }
     const std::string& name = asked.certificate.name;

@@ -77,7 +77,7 @@ void StandingWatch::act(const Standing& standing) {
   } else if (standing.renewed) {
     const Status installed =
         install_renewed(paths_.certificate, standing.key_id, standing.trust, *standing.renewed);
-    if (installed.ok()) {
+    if (installed) {
       lane_.log().info("tls", "renewed {}, which was out of date", paths_.certificate);
     } else {
       lane_.log().warning("tls", "cannot use the renewed certificate; check the clocks: {}",

@@ -73,7 +73,7 @@ std::vector<RunningProcess> leftovers(Session& session, const std::string& direc
 void signal_all(Session& session, const std::vector<RunningProcess>& all, int number) {
   for (const RunningProcess& process : all) {
     const Status sent = session.machine().processes().signal(process.id, number);
-    (void)sent.ok();  // gone already
+    (void)sent.has_value();  // gone already
   }
 }
 
@@ -106,7 +106,7 @@ void remove_container_rules(Session& session, int attempts) {
                    containerizer::disconnect_script({}) +
                    "); nft list table ip synod || exit 0; sleep 0.1; done"};
   spec.env = {{"PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}};
-  if (const auto child = processes.spawn(session.lane(), spec); child.ok()) {
+  if (const auto child = processes.spawn(session.lane(), spec); child) {
     wait_until(session, task_patience, [&] { return !processes.alive((*child)->id()); });
   }
 }
@@ -127,8 +127,8 @@ json::Value end_record_of(Session& session, const RunningProcess& executor) {
   constexpr std::size_t size_max = 1 << 20;
   const auto file =
       session.machine().disk().open_beneath(variable_of(executor, "MESOS_SANDBOX"), ".synod/end");
-  return file.ok() ? json::parse((*file)->read_at(0, size_max).value_or("")).value_or({})
-                   : json::Value();
+  return file ? json::parse((*file)->read_at(0, size_max).value_or("")).value_or({})
+              : json::Value();
 }
 
 // Stops the tasks of built-in executors. Only its executor signals a task, and kills it after its
@@ -288,12 +288,12 @@ namespace {
 void forget_secrets(Session& session, const Result<ClusterFile>& file,
                     const std::string& directory) {
   for (const ClusterProcess* agent :
-       file.ok() ? file->of_role("agent") : std::vector<const ClusterProcess*>()) {
+       file ? file->of_role("agent") : std::vector<const ClusterProcess*>()) {
     const std::string folder = folder_in_memory(directory + "/" + agent->id, ::geteuid() == 0);
     for (const char* part : {"", ".identities"}) {
       const Status gone =
           folder.empty() ? Status() : session.machine().disk().remove_tree(folder + part);
-      (void)gone.ok();  // in memory: it ends with the machine
+      (void)gone.has_value();  // in memory: it ends with the machine
     }
   }
 }
@@ -356,7 +356,7 @@ int take_down(Session& session, const std::string& directory) {
     return exit_success;
   }
   const auto servers = std::count_if(before.begin(), before.end(), [&](const auto& process) {
-    return is_listed_server(process) || (file.ok() && is_listed(*file, process));
+    return is_listed_server(process) || (file && is_listed(*file, process));
   });
   const auto tasks = std::count_if(before.begin(), before.end(), [](const RunningProcess& process) {
     return is_subcommand(process, "executor");
@@ -365,10 +365,10 @@ int take_down(Session& session, const std::string& directory) {
   TaskCgroups cgroups;
   cgroups.note(before);
   StopOrder order;
-  if (file.ok() && processes.alive(file->supervisor)) {
+  if (file && processes.alive(file->supervisor)) {
     if (tasks > 1 && !file->of_role("services").empty()) {
       auto asked = ask_stop_order(session, directory);
-      if (!asked.ok()) {
+      if (!asked) {
         stdio::println(stderr,
                        " warning: all tasks stop at once, as their dependencies are unknown: {}",
                        asked.error().message);
@@ -377,7 +377,7 @@ int take_down(Session& session, const std::string& directory) {
     }
     const ports::ProcessId supervisor = file->supervisor;
     const Status sent = processes.signal(supervisor, SIGTERM);
-    if (sent.ok()) {
+    if (sent) {
       wait_until(session, supervisor_patience, [&] { return !processes.alive(supervisor); });
     }
   }

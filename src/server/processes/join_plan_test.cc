@@ -17,7 +17,7 @@ JoinPlan plan_for(JoinWishes wishes, const std::string& config_node) {
   wishes.data_dir = "/d/c1";
   wishes.zoo_config = "/d/c1/zoo.cfg";
   const auto members = coordinator::parse_members(config_node);
-  EXPECT_TRUE(members.ok());
+  EXPECT_TRUE(members);
   return plan_join(wishes, *members, "/usr/bin/synod");
 }
 
@@ -72,7 +72,7 @@ TEST(JoinPlan, a_coordinator_takes_the_least_free_number) {
   EXPECT_FALSE(plan.is_member);
   EXPECT_EQ(plan.zk, "zk://10.0.0.1:2181,10.0.0.2:2182,10.0.0.9:2181/mesos");
   const auto config = coordinator::parse_zoo_config(plan.zoo_config);
-  ASSERT_TRUE(config.ok());
+  ASSERT_TRUE(config);
   EXPECT_EQ(config->my_id, NodeId(3));
   EXPECT_EQ(config->servers.size(), 4U);
   EXPECT_TRUE(config->reconfig_enabled);
@@ -118,8 +118,8 @@ TEST(JoinPlan, with_certificates_coordinators_speak_tls_alone) {
   EXPECT_EQ(plan.zk, "zk://10.0.0.9:2181/mesos?tls=/t/h9.pem&login=/d/login");
   EXPECT_THAT(plan.settings, HasSubstr("SYNOD_TLS=/t/h9.pem\n"));
   auto config = coordinator::parse_zoo_config(plan.zoo_config);
-  ASSERT_TRUE(config.ok()) << config.error().message;
-  ASSERT_TRUE(coordinator::complete_zoo_config(*config, std::nullopt).ok());
+  ASSERT_TRUE(config) << config.error().message;
+  ASSERT_TRUE(coordinator::complete_zoo_config(*config, std::nullopt));
   EXPECT_EQ(config->warning, "");
   EXPECT_FALSE(config->client_port.has_value());
   EXPECT_EQ(config->secure_client_port, std::optional<std::uint16_t>(2181));
@@ -148,7 +148,7 @@ TEST(JoinPlan, the_first_founds_an_ensemble_that_can_grow) {
   const JoinPlan plan =
       plan_for({.through = {"10.0.0.9", 2181}, .coordinator = true, .first = true}, "version=0");
   const auto config = coordinator::parse_zoo_config(plan.zoo_config);
-  ASSERT_TRUE(config.ok());
+  ASSERT_TRUE(config);
   EXPECT_FALSE(config->standalone());
   ASSERT_EQ(config->servers.size(), 1U);
   EXPECT_EQ(config->servers[0].client, (ports::HostPort{"10.0.0.9", 2181}));

@@ -35,7 +35,7 @@ UpPlan plan_of(const ClusterFile& file, const std::string& directory) {
 // What is kept in the directory must be what is planned, or an earlier form of it.
 Status check_kept(ports::Disk& disk, const UpPlan& plan) {
   const auto kept = read_cluster_file(disk, plan.directory);
-  if (!kept.ok()) {
+  if (!kept) {
     return {};
   }
   for (const ClusterProcess& process : kept->processes) {
@@ -169,13 +169,13 @@ int keep_main(const std::vector<std::string>& arguments) {
   }
   machine::Machine machine({});
   const auto file = read_cluster_file(machine.disk(), directory);
-  if (!file.ok()) {
+  if (!file) {
     return fail("keep", file.error());
   }
   const UpPlan plan = plan_of(*file, directory);
   Supervisor supervisor(machine.main_lane(), machine.processes(), machine.disk(), plan,
                         {.restart = true, .environment = own_environment()});
-  if (const Status started = supervisor.start(); !started.ok()) {
+  if (const Status started = supervisor.start(); !started) {
     machine.log().error("join", "{}", started.error().message);
   }
   machine.run();

@@ -30,7 +30,7 @@ std::set<std::string> agents_of_tasks(const std::string& work_dir) {
     std::string sandbox;
     std::string agent;
     for (const std::string& one :
-         machine::split_zero_ended(environment.ok() ? *environment : std::string())) {
+         machine::split_zero_ended(environment ? *environment : std::string())) {
       if (one.starts_with("MESOS_DIRECTORY=")) {
         sandbox = one.substr(one.find('=') + 1);
       } else if (one.starts_with("MESOS_AGENT_ENDPOINT=")) {
@@ -83,8 +83,8 @@ int stop_local_node(Session& session, const NodePaths& paths) {
   const Status stopped = run_program(
       session, {"systemctl", "--quiet", "disable", "--now", "synod.target", "synod-agent.service",
                 "synod-services.service", "synod-master.service", "synod-coordinator.service"});
-  const Status all = stopped.ok() ? run_program(session, ingress_off_command()) : stopped;
-  return all.ok() ? end_installed_tasks(session) : fail("leave", all.error());
+  const Status all = stopped ? run_program(session, ingress_off_command()) : stopped;
+  return all ? end_installed_tasks(session) : fail("leave", all.error());
 }
 
 Status set_local_state_aside(ports::Disk& disk, const NodePaths& paths) {
@@ -109,7 +109,7 @@ Status set_local_state_aside(ports::Disk& disk, const NodePaths& paths) {
       continue;
     }
     const auto aside = set_aside(disk, directory);
-    if (!aside.ok()) {
+    if (!aside) {
       result = with_context("this machine has left its cluster, but " + directory +
                                 " must be moved away before it joins one again",
                             aside.error());
@@ -119,7 +119,7 @@ Status set_local_state_aside(ports::Disk& disk, const NodePaths& paths) {
   }
   for (const std::string& file : files) {
     const Status removed = disk.remove(file);
-    if (!removed.ok() && removed.error().code != ErrorCode::not_found) {
+    if (!removed && removed.error().code != ErrorCode::not_found) {
       result =
           with_context("this machine has left its cluster, but still has " + file, removed.error());
     }

@@ -56,7 +56,7 @@ Status Supervisor::start() {
   Status first;
   for (auto& child : children_) {
     Status started = spawn(*child);
-    if (!started.ok() && first.ok()) {
+    if (!started && first) {
       first = with_context("start " + child->plan->id, std::move(started).error());
     }
   }
@@ -116,7 +116,7 @@ void Supervisor::ended(Child& child, const ports::ExitStatus& status) {
       return;
     }
     const Status started = spawn(child);
-    if (!started.ok()) {
+    if (!started) {
       lane_.log().error("up", "{} cannot be started: {}", child.plan->id, started.error().message);
     }
     write_file();
@@ -129,7 +129,7 @@ void Supervisor::look_at_logs() {
   lane_.after(interval, scope_.wrap([this] {
     for (const auto& child : children_) {
       // One that never started has none.
-      static_cast<void>(keep_log_small(disk_, child->plan->log).ok());
+      static_cast<void>(keep_log_small(disk_, child->plan->log).has_value());
     }
     look_at_logs();
   }));
@@ -146,7 +146,7 @@ void Supervisor::write_file() {
         {plan.role, plan.id, child->id, plan.address, plan.log, plan.command, plan.etcd});
   }
   const Status written = write_cluster_file(disk_, plan_.directory, file);
-  if (!written.ok()) {
+  if (!written) {
     lane_.log().error("up", "cluster.json not written: {}", written.error().message);
   }
 }
@@ -193,7 +193,7 @@ void Supervisor::signal_stage(int number) {
   for (const auto& child : children_) {
     if (child->plan->role == stages_.back() && child->id.pid != 0) {
       const Status sent = processes_.signal(child->id, number);
-      (void)sent.ok();  // it may have ended a moment ago: the watch tells
+      (void)sent.has_value();  // it may have ended a moment ago: the watch tells
     }
   }
 }

@@ -11,7 +11,7 @@ namespace {
 
 std::vector<std::string> words_of(std::int64_t pid, const char* file) {
   const auto text = machine::read_kernel_file("/proc/" + std::to_string(pid) + "/" + file);
-  return machine::split_zero_ended(text.ok() ? *text : std::string());
+  return machine::split_zero_ended(text ? *text : std::string());
 }
 
 std::string container_of(std::int64_t pid) {
@@ -32,16 +32,16 @@ bool is_agent(std::int64_t pid) {
 // With the groups that a container made below its own.
 bool remove_group(ports::Disk& disk, const std::string& directory) {
   const auto names = disk.list(directory);
-  if (!names.ok()) {
+  if (!names) {
     return names.error().code == ErrorCode::not_found;
   }
   for (const std::string& name : *names) {
     const std::string below = directory + "/" + name;
-    if (const auto there = disk.exists(below + "/cgroup.procs"); there.ok() && *there) {
+    if (const auto there = disk.exists(below + "/cgroup.procs"); there && *there) {
       remove_group(disk, below);
     }
   }
-  return disk.remove(directory).ok();
+  return disk.remove(directory).has_value();
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ bool TaskCgroups::remove_all(ports::Disk& disk) {
   if (gone && std::none_of(pids.begin(), pids.end(), is_agent)) {
     for (const std::string& parent : parents) {
       const Status removed = disk.remove(parent);
-      (void)removed.ok();  // others may have theirs there
+      (void)removed.has_value();  // others may have theirs there
     }
   }
   return gone;

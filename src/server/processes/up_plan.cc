@@ -205,7 +205,7 @@ class Planner {
     // A gigabyte, or a quarter of a small machine, stays for the servers themselves.
     const std::uint64_t reserve = std::min<std::uint64_t>(memory_mib / 4, 1024);
     const auto space = host_.disk_space(".");
-    const std::uint64_t disk_mib = space.ok() ? space->available_bytes >> 20 : 1024;
+    const std::uint64_t disk_mib = space ? space->available_bytes >> 20 : 1024;
     for (std::int64_t i = 0; i < options_.agents; ++i) {
       AgentShare share;
       share.id = fmt::format("a{}", i + 1);
@@ -260,7 +260,7 @@ std::int64_t base_port_of(const ClusterFile& file) {
     const ClusterProcess* process = file.find(id);
     const auto at = process == nullptr ? Result<ports::HostPort>(Error{})
                                        : ports::parse_host_port(process->address, 0);
-    if (at.ok()) {
+    if (at) {
       return at->port == port ? 0 : at->port - offset;
     }
   }

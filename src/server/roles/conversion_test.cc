@@ -17,10 +17,10 @@ TEST(Conversion, takes_only_coordinators_of_join) {
   const auto members = members_with_tls(
       "server.1=a:2888:3888:participant;a:2181\nserver.2=b:2888:3888:participant;;b:2181\nversion="
       "1");
-  ASSERT_TRUE(members.ok());
+  ASSERT_TRUE(members);
   EXPECT_EQ(joining_list(*members),
             "server.1=a:2888:3888:participant;;a:2181,server.2=b:2888:3888:participant;;b:2181");
-  EXPECT_FALSE(members_with_tls("server.1=a:31001:31002:participant;a:31000\nversion=1").ok());
+  EXPECT_FALSE(members_with_tls("server.1=a:31001:31002:participant;a:31000\nversion=1"));
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ bool tell_of_move(Session& session, const NodePaths& paths, const std::string& n
   const auto answer =
       session.call(ports::to_string(ports::HostPort{node, 5051}), request, Duration::seconds(3));
   session.reach_members_by("");
-  return answer.ok() && answer->status == 204;
+  return answer && answer->status == 204;
 }
 
 bool has_lost_control_plane(ports::Disk& disk, const NodePaths& paths, const json::Value& role) {
@@ -42,7 +42,7 @@ bool has_lost_control_plane(ports::Disk& disk, const NodePaths& paths, const jso
                                    {paths.directory + "/a1"});
   const auto known = zkclient::parse_connect_string(zk);
   const auto members = coordinator::parse_members(std::string(role["members"].as_string()));
-  return known.ok() && members.ok() && !members->servers.empty() &&
+  return known && members && !members->servers.empty() &&
          std::ranges::none_of(members->servers, [&known](const coordinator::ServerLine& server) {
            return std::ranges::count(known->servers, server.peer.host, &ports::HostPort::host) != 0;
          });
@@ -67,7 +67,7 @@ Status call_other_nodes(Session& session, const NodePaths& paths, const std::str
     for (const json::Value& agent : view["agents"].items()) {
       const std::string_view state = agent["state"].as_string();
       const auto at = ports::parse_host_port(std::string(agent["address"].as_string()), 0);
-      if (at.ok() && (state == "active" || state == "draining" || state == "deactivated")) {
+      if (at && (state == "active" || state == "draining" || state == "deactivated")) {
         awaited.erase(at->host);
       }
     }

@@ -60,10 +60,10 @@ Result<std::string> keep_own_settings(ports::Disk& disk, const NodePaths& paths,
     SYNOD_TRY_ASSIGN(const std::string config, read_content(paths.zoo_config));
     SYNOD_TRY(ports::write_file_atomically(disk, paths.spare_config, own_settings(config)));
   }
-  const std::string own = own_settings(read_content(paths.spare_config).value_or(""));
+  std::string own = own_settings(read_content(paths.spare_config).value_or(""));
   // They may name the former address, at which no coordinator could start.
   const auto former = read_node_file(disk, paths.node_file);
-  if (!own.empty() && former.ok() && former->host != host) {
+  if (!own.empty() && former && former->host != host) {
     SYNOD_TRY_ASSIGN(const std::string aside, set_aside(disk, paths.spare_config));
     stdio::println(stderr, " the address has changed, so the coordinator does not use {}", aside);
     return std::string();
@@ -75,7 +75,7 @@ Status write_control_plane_secrets(ports::Disk& disk, const NodePaths& paths,
                                    const json::Value& role) {
   const std::string keys(role["secrets_keys"].as_string());
   const auto own = read_secrets_key(paths.secrets_key);
-  if (!keys.empty() && (!own.ok() || access::text_of_secret_keys(*own) != keys)) {
+  if (!keys.empty() && (!own || access::text_of_secret_keys(*own) != keys)) {
     if (disk.exists(paths.secrets_key).value_or(false)) {
       SYNOD_TRY(set_aside(disk, paths.secrets_key));  // backups of an earlier cluster may need it
     }
@@ -159,8 +159,8 @@ Result<json::Value> ask_controller(Session& session, const Target& target, const
   for (;;) {
     auto answer =
         ask_rights(session, target, "POST", std::string(nodes::nodes_route) + "/" + what, body);
-    const bool may_pass = !answer.ok() && (answer.error().code == ErrorCode::unreachable ||
-                                           answer.error().code == ErrorCode::timed_out);
+    const bool may_pass = !answer && (answer.error().code == ErrorCode::unreachable ||
+                                      answer.error().code == ErrorCode::timed_out);
     if (!may_pass || deadline.has_passed() || !session.wait(node_retry_delay)) {
       return answer;
     }
@@ -177,7 +177,7 @@ Result<std::unique_ptr<ports::DirectoryLock>> lock_node(Session& session, const 
   }
   Deadline deadline = session.deadline(lock_timeout);
   auto lock = disk.lock(directory);
-  while (!lock.ok() && lock.error().code == ErrorCode::busy && !deadline.has_passed() &&
+  while (!lock && lock.error().code == ErrorCode::busy && !deadline.has_passed() &&
          session.wait(node_retry_delay)) {
     lock = disk.lock(directory);
   }
@@ -239,7 +239,7 @@ int node_role_main(const std::vector<std::string>& arguments) {
                       : !removed.empty() ? leave_if_removed(session, paths, removed)
                                          : extend_own_certificate(session.machine().disk(), paths,
                                                                   extend, session.lane().wall());
-  return done.ok() ? exit_success : fail("node-role", done.error());
+  return done ? exit_success : fail("node-role", done.error());
 }
 
 }  // namespace synod::cli

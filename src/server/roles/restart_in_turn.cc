@@ -87,7 +87,7 @@ class Turn {
       target_.coordinators.push_back(ports::to_string(server));
     }
     session_.reach_coordinators_as(target_.zk);
-    const bool has_login = take_login(&connect).ok() && !connect.digest.empty();
+    const bool has_login = take_login(&connect) && !connect.digest.empty();
     connection_ = std::make_unique<ZkConnection>(
         session_, target_,
         ZkConnectionOptions{request_time, has_login ? "digest:" + connect.digest : "", false,
@@ -110,7 +110,7 @@ class Turn {
     const auto read = ask<zkclient::Data>([this](const auto& done) {
       connection_->client().get_data("/zookeeper/config", nullptr, done);
     });
-    if (!read || !read->ok()) {
+    if (!read || !read->has_value()) {
       return false;
     }
     *members = (*read)->data;
@@ -121,9 +121,9 @@ class Turn {
     const auto made = ask<zkclient::Created>([&](const auto& done) {
       connection_->client().create(path, "", zkclient::CreateMode::ephemeral, done);
     });
-    return !made        ? zkwire::Code::connection_loss
-           : made->ok() ? zkwire::Code::ok
-                        : made->error().code;
+    return !made               ? zkwire::Code::connection_loss
+           : made->has_value() ? zkwire::Code::ok
+                               : made->error().code;
   }
 
   bool lock() {
@@ -176,10 +176,9 @@ int restart_in_turn_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const auto connect = zkclient::parse_connect_string(installed_zk(session.machine().disk()));
-  Turn turn(session, connect.ok() ? *connect : zkclient::ConnectString());
+  Turn turn(session, connect ? *connect : zkclient::ConnectString());
   const bool waits =
-      connect.ok() &&
-      run_program(session, {"systemctl", "--quiet", "is-active", "synod-coordinator"}).ok() &&
+      connect && run_program(session, {"systemctl", "--quiet", "is-active", "synod-coordinator"}) &&
       turn.is_needed();
   const bool may_restart = !waits || turn.take();
   const Status restarted = restart_servers(session, may_restart);
@@ -192,7 +191,7 @@ int restart_in_turn_main(const std::vector<std::string>& arguments) {
     turn.wait_for_own();
   }
   turn.leave();
-  return restarted.ok() ? exit_success : fail("restart-in-turn", restarted.error());
+  return restarted ? exit_success : fail("restart-in-turn", restarted.error());
 }
 
 }  // namespace synod::cli

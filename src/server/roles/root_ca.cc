@@ -45,7 +45,7 @@ Result<machine::Identity> root_ca_for_new_cluster(ports::Disk& disk, const NodeP
   const Certificates directory(paths.authority, root_ca_days);
   if (is_root_ca_marked(disk, paths) || was_created_for_cluster(directory)) {
     const auto aside = set_aside(disk, paths.authority);
-    if (!aside.ok()) {
+    if (!aside) {
       return with_context("move the CA of an earlier cluster out of " + paths.authority,
                           aside.error());
     }
@@ -64,7 +64,7 @@ void mark_root_ca_used(ports::Disk& disk, const NodePaths& paths) {
   const Status written = ports::write_file_atomically(
       disk, marker_path(paths), "A cluster has used this CA, so a new cluster gets another.\n");
   // An operator's CA may be mounted read-only.
-  if (!written.ok()) {
+  if (!written) {
     stdio::println(stderr, " warning: the CA cannot be marked as used: {}",
                    written.error().message);
   }

@@ -49,10 +49,10 @@ class NodeConversion {
       SYNOD_TRY(save("committed", true));
     }
     Status done = has_switched ? Status() : switch_servers();
-    if (done.ok()) {
+    if (done) {
       done = planned("first") == host_ ? finish() : forget();
     }
-    SYNOD_TRY(done.ok() ? Status() : save("problem", done.error().message));
+    SYNOD_TRY(done ? Status() : save("problem", done.error().message));
     return done;
   }
 
@@ -119,7 +119,7 @@ class NodeConversion {
     SYNOD_TRY(ensemble.sync());
     do {
       const auto text = ensemble.read(conversion_znode(connect.path));
-      if (!text.ok()) {
+      if (!text) {
         return text.error().code == ErrorCode::not_found ? Result<bool>(false) : text.error();
       }
       SYNOD_TRY_ASSIGN(const json::Value plan, json::parse(*text));
@@ -175,11 +175,11 @@ class NodeConversion {
       return {};
     }
     const auto chain = ensemble.read(conversion_znode(planned("path"), host_));
-    if (!chain.ok()) {
+    if (!chain) {
       return chain.error().code == ErrorCode::not_found ? Status() : chain.error();
     }
     json::Value report = get("report");
-    if (const Status valid = machine::verify_chain(*chain, *chain); !valid.ok()) {
+    if (const Status valid = machine::verify_chain(*chain, *chain); !valid) {
       return save("report", report.set("problem", "check its clock: " + valid.error().message));
     }
     SYNOD_TRY(write_secret(staged_, std::string(get("key").as_string()) + *chain));
@@ -239,7 +239,7 @@ class NodeConversion {
     const Status removed =
         ensemble.write({zkclient::remove_part(conversion_znode(planned("path")), -1)});
     ensemble.leave();
-    return removed.ok() || removed.error().code == ErrorCode::not_found ? Status() : removed;
+    return removed || removed.error().code == ErrorCode::not_found ? Status() : removed;
   }
 
   // On the node with the CA. The command takes the administrator's token from the file.
@@ -289,7 +289,7 @@ int secure_node_main(const std::vector<std::string>& arguments) {
   }
   Session session;
   const Status done = NodeConversion(session, NodePaths::of_node_file(node_file), ip).run();
-  return done.ok() ? exit_success : fail("secure-node", done.error());
+  return done ? exit_success : fail("secure-node", done.error());
 }
 
 }  // namespace synod::cli

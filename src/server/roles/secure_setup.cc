@@ -83,7 +83,7 @@ void SecureSetup::log_in(const std::string& token) const {
   if (const Status kept = keep_proof({ports::to_string(ports::HostPort{host_, 2181}),
                                       ports::to_string(ports::HostPort{host_, 5050})},
                                      token);
-      !kept.ok()) {
+      !kept) {
     stdio::println(stderr, " warning: you are not logged in: {}", kept.error().message);
   }
 }

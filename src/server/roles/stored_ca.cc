@@ -13,7 +13,7 @@ Result<std::optional<CaRecord>> read_stored_ca(ports::Disk& disk, const NodePath
   const auto found =
       coordinator::replay(disk, {paths.data + "/log", paths.data + "/snapshots"}, {});
   const znode::Node* node =
-      found.ok() ? found->state.tree().find(path + rights::records_path + "/" + ca_node) : nullptr;
+      found ? found->state.tree().find(path + rights::records_path + "/" + ca_node) : nullptr;
   if (node == nullptr) {
     return std::optional<CaRecord>();
   }

@@ -93,7 +93,7 @@ Result<ClusterFile> read_cluster_file(ports::Disk& disk, const std::string& dire
   SYNOD_TRY_ASSIGN(const Bytes text,
                    ports::read_file(disk, cluster_file_path(directory), 16 << 20));
   auto file = parse_cluster_file(text);
-  if (!file.ok()) {
+  if (!file) {
     return with_context(cluster_file_path(directory) + " is damaged", std::move(file).error());
   }
   return file;

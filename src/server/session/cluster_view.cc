@@ -52,8 +52,8 @@ ClusterView ensemble_view(Session& session, const Target& target, Duration patie
   for (const std::string& server : target.coordinators) {
     const auto at = ports::parse_host_port(server, 0);
     const auto answer =
-        at.ok() ? ask_word(session, *at, "mntr", patience) : Result<std::string>(at.error());
-    auto lines = lines_of_mntr(answer.ok() ? *answer : std::string());
+        at ? ask_word(session, *at, "mntr", patience) : Result<std::string>(at.error());
+    auto lines = lines_of_mntr(answer ? *answer : std::string());
     if (lines["zk_synod_serving"] != "1") {
       continue;
     }
@@ -144,7 +144,7 @@ Json merged_status(const ClusterView& view, const Target& target) {
   merged.set("secured", !target.tls.empty());
   if (target.file) {
     const auto file = json::parse(to_json(*target.file));
-    if (file.ok()) {
+    if (file) {
       merged.set("processes", (*file)["processes"]);
     }
   }

@@ -18,7 +18,7 @@ std::optional<InTask> around_task() {
   }
   const std::string folder = file.substr(0, file.rfind('/'));
   const auto url = http::parse_url(read_secret(folder + "/master"));
-  if (!url.ok()) {
+  if (!url) {
     return std::nullopt;
   }
   const std::string authority = folder + "/authority.pem";

@@ -56,7 +56,7 @@ Result<std::string> master_address(const std::string& typed) {
     return typed;
   }
   const auto address = ports::parse_host_port(bare(typed), master_port);
-  if (!address.ok()) {
+  if (!address) {
     return Error{ErrorCode::invalid_argument,
                  "--master is HOST, HOST:PORT or a master's socket: " + address.error().message};
   }
@@ -164,8 +164,7 @@ void put_responsive_first(Session& session, const char* path, std::vector<std::s
     http::Request probe;
     probe.target = path;
     const auto answer = session.call(*next, std::move(probe), probe_timeout);
-    if (answer.ok() || answer.error().code == ErrorCode::permission_denied ||
-        session.interrupted()) {
+    if (answer || answer.error().code == ErrorCode::permission_denied || session.interrupted()) {
       responsive = *next;
     }
   }

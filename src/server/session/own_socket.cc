@@ -22,7 +22,7 @@ Result<Target> find_target_or_socket(Session& session, const TargetOptions& opti
   SYNOD_TRY_ASSIGN(Target target, find_target(session, options));
   const bool is_named = !options.master.empty() || !options.zk.empty() || !options.tls.empty();
   const std::string socket = is_named ? "" : own_master_socket(session);
-  if (!socket.empty() && session.get(socket, "/version").ok()) {
+  if (!socket.empty() && session.get(socket, "/version")) {
     target.masters = target.services = {socket};
   }
   return target;

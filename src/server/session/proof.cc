@@ -58,7 +58,7 @@ std::vector<Login> kept_logins(const std::vector<std::string>& servers) {
   }
   for (const fs::directory_entry& entry : fs::directory_iterator(folder, error)) {
     const auto json = json::parse(read_secret(entry.path()));
-    if (!json.ok() || (*json)["token"].as_string().empty()) {
+    if (!json || (*json)["token"].as_string().empty()) {
       continue;
     }
     Login login{entry.path(), {}, std::string((*json)["token"].as_string())};
@@ -138,7 +138,7 @@ std::string sentence_of(const http::Response& response) {
   const auto json = json::parse(response.body);
   std::string sentence;
   for (const char* member : {"error", "message"}) {
-    if (sentence.empty() && json.ok() && json->is_object()) {
+    if (sentence.empty() && json && json->is_object()) {
       sentence = (*json)[member].as_string();
     }
   }

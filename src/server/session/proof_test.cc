@@ -37,8 +37,8 @@ class Logins : public testing::Test {
 };
 
 TEST_F(Logins, a_cluster_is_known_again_by_any_of_its_servers) {
-  ASSERT_TRUE(keep_proof({"10.0.0.1:2181", "10.0.0.1:5050"}, "synod_a").ok());
-  ASSERT_TRUE(keep_proof({"10.0.0.9:2181"}, "synod_b").ok());
+  ASSERT_TRUE(keep_proof({"10.0.0.1:2181", "10.0.0.1:5050"}, "synod_a"));
+  ASSERT_TRUE(keep_proof({"10.0.0.9:2181"}, "synod_b"));
   EXPECT_EQ(kept_proof({"10.0.0.7:5050", "10.0.0.1:5050"}).token, "synod_a");
   EXPECT_EQ(kept_proof({"10.0.0.9:2181"}).token, "synod_b");
   EXPECT_EQ(kept_proof({"10.0.0.7:5050"}).token, "");
@@ -46,8 +46,8 @@ TEST_F(Logins, a_cluster_is_known_again_by_any_of_its_servers) {
 }
 
 TEST_F(Logins, the_newest_login_of_a_cluster_counts_until_it_is_forgotten) {
-  ASSERT_TRUE(keep_proof({"a:2181", "b:2181"}, "synod_old").ok());
-  ASSERT_TRUE(keep_proof({"b:2181", "c:2181"}, "synod_new").ok());
+  ASSERT_TRUE(keep_proof({"a:2181", "b:2181"}, "synod_old"));
+  ASSERT_TRUE(keep_proof({"b:2181", "c:2181"}, "synod_new"));
   EXPECT_EQ(kept_proof({"a:2181"}).token, "");
   EXPECT_EQ(kept_proof({"b:2181"}).token, "synod_new");
   EXPECT_TRUE(forget_proof({"c:2181"}).value());
@@ -56,7 +56,7 @@ TEST_F(Logins, the_newest_login_of_a_cluster_counts_until_it_is_forgotten) {
 }
 
 TEST_F(Logins, nobody_else_can_read_them) {
-  ASSERT_TRUE(keep_proof({"a:2181"}, "synod_a").ok());
+  ASSERT_TRUE(keep_proof({"a:2181"}, "synod_a"));
   int files = 0;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder_)) {
     struct stat found = {};
@@ -71,7 +71,7 @@ TEST_F(Logins, nobody_else_can_read_them) {
 
 TEST_F(Logins, in_a_task_its_own_identity_is_shown) {
   const std::string file = folder_ + "/identity";
-  ASSERT_TRUE(write_secret(file, "eyJ.a.b").ok());
+  ASSERT_TRUE(write_secret(file, "eyJ.a.b"));
   ::unsetenv("SYNOD_TOKEN");
   ::setenv("SYNOD_IDENTITY_FILE", file.c_str(), 1);
   EXPECT_EQ(proof_of_environment().token, "eyJ.a.b");
@@ -87,10 +87,10 @@ TEST_F(Logins, in_a_task_the_leading_master_is_known) {
   const std::string file = folder_ + "/identity";
   ::setenv("SYNOD_IDENTITY_FILE", file.c_str(), 1);
   EXPECT_FALSE(around_task()) << "its agent has found no master yet";
-  ASSERT_TRUE(write_secret(folder_ + "/master", "https://h1:5050").ok());
+  ASSERT_TRUE(write_secret(folder_ + "/master", "https://h1:5050"));
   EXPECT_EQ(around_task()->master, "h1:5050");
   EXPECT_EQ(around_task()->authority, "");
-  ASSERT_TRUE(write_secret(folder_ + "/authority.pem", "-----BEGIN CERTIFICATE-----").ok());
+  ASSERT_TRUE(write_secret(folder_ + "/authority.pem", "-----BEGIN CERTIFICATE-----"));
   EXPECT_EQ(around_task()->authority, folder_ + "/authority.pem");
   ::unsetenv("SYNOD_IDENTITY_FILE");
   EXPECT_FALSE(around_task());

@@ -145,7 +145,7 @@ Result<http::Response> Session::call(const std::string& host_port, http::Request
       lane(), timeout,
       [&] {
         probe = client.request(to, health, {}, [&](const Result<http::Response>& got) {
-          if (got.ok() && json::parse(got->body).value_or({})["trouble"].as_string().empty()) {
+          if (got && json::parse(got->body).value_or({})["trouble"].as_string().empty()) {
             liveness.restart();
           }
         });
@@ -165,14 +165,14 @@ Result<http::Response> Session::call(const std::string& host_port, http::Request
   if (!answer) {
     return Error{ErrorCode::closed, "interrupted"};
   }
-  if (answer->ok() && (*answer)->status < 500 && timeout <= change_timeout) {
+  if (answer->has_value() && (*answer)->status < 500 && timeout <= change_timeout) {
     slowness_.note(lane().now() - began);
   }
   constexpr int unauthorized = 401;
-  if (answer->ok() && (*answer)->status == unauthorized) {
+  if (answer->has_value() && (*answer)->status == unauthorized) {
     return *denial_of(**answer, proof_);
   }
-  if (displays_text_ && answer->ok() &&
+  if (displays_text_ && answer->has_value() &&
       (*answer)->headers.get("Content-Type").starts_with("application/json")) {
     (*answer)->body = escape_json_strings((*answer)->body);
   }
@@ -262,7 +262,7 @@ std::string machine_cluster_directory() {
 }
 
 void Session::reach_coordinators_as(const std::string& zk) {
-  if (auto connect = zkclient::parse_connect_string(zk); connect.ok()) {
+  if (auto connect = zkclient::parse_connect_string(zk); connect) {
     coordinators_ = std::move(connect).value();
   }
 }
@@ -326,7 +326,7 @@ Status read_target(const ClusterFile& file, const std::string& directory, Target
   const bool has_address =
       std::any_of(file.processes.begin(), file.processes.end(), [](const ClusterProcess& process) {
         const auto at = ports::parse_host_port(process.address, 0);
-        return at.ok() && !ports::is_loopback({at->host, 0});
+        return at && !ports::is_loopback({at->host, 0});
       });
   target->joined = has_others && has_address;
   if (target->joined || target->coordinators.empty()) {
@@ -348,7 +348,7 @@ Status check_started(Session& session) {
   }
   constexpr Duration patience_here = Duration::millis(300);
   const auto answer = ask_word(session, {"127.0.0.1", 2181}, "ruok", patience_here);
-  return answer.ok() || answer.error().code != ErrorCode::refused
+  return answer || answer.error().code != ErrorCode::refused
              ? Status()
              : Status(Error{ErrorCode::not_found,
                             "Synod is not running on this machine. Start a single-node cluster "
@@ -426,7 +426,7 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
     directory = machine_cluster_directory();
   }
   auto file = read_cluster_file(disk, directory);
-  if (!file.ok()) {
+  if (!file) {
     if (file.error().code == ErrorCode::not_found) {
       target.zk = named ? "" : installed_zk(session.machine().disk());
       target.zk = with_kept_coordinators(target.zk, installed_work_dirs());
@@ -478,14 +478,14 @@ Result<http::Response> ask_each(Session& session, const Target& target,
   put_responsive_first(session, "/health", masters, target.found->master);
   for (const std::string& master : masters) {
     auto response = session.call(master, request, timeout);
-    if (response.ok() && response->status == 307) {
+    if (response && response->status == 307) {
       const auto url = http::parse_url(std::string(response->headers.get("location")));
-      if (url.ok()) {
+      if (url) {
         attempts->is_there = true;
         response = session.call(ports::to_string(url->endpoint), request, timeout);
       }
     }
-    if (response.ok() && !is_passing(*response)) {
+    if (response && !is_passing(*response)) {
       if (auto denial = denial_of(*response, session.proof())) {
         const std::string socket = own_master_socket(session);
         denial->message +=
@@ -496,22 +496,22 @@ Result<http::Response> ask_each(Session& session, const Target& target,
           attempts->is_unknown && request.method == "DELETE" && response->status == 404;
       return is_done ? http::json_response(200, "{}") : *std::move(response);
     }
-    if (!response.ok() && response.error().code == ErrorCode::permission_denied) {
+    if (!response && response.error().code == ErrorCode::permission_denied) {
       return response;
     }
     last = Error{ErrorCode::unreachable,
                  "master " + master +
-                     (response.ok() ? " answered " + std::to_string(response->status) + ": " +
-                                          sentence_of(*response)
-                                    : ": " + response.error().message)};
+                     (response ? " answered " + std::to_string(response->status) + ": " +
+                                     sentence_of(*response)
+                               : ": " + response.error().message)};
     if (session.interrupted()) {
       return Error{ErrorCode::closed, "interrupted"};
     }
-    const bool is_unknown = !response.ok() && (response.error().code == ErrorCode::timed_out ||
-                                               response.error().code == ErrorCode::closed);
-    attempts->is_there |= response.ok() || is_unknown;
+    const bool is_unknown = !response && (response.error().code == ErrorCode::timed_out ||
+                                          response.error().code == ErrorCode::closed);
+    attempts->is_there |= response || is_unknown;
     attempts->is_unknown |=
-        request.method != "GET" && (is_unknown || (response.ok() && response->status == 502));
+        request.method != "GET" && (is_unknown || (response && response->status == 502));
     if (attempts->is_unknown && request.headers.get(idempotency_header).empty()) {
       return Error{ErrorCode::timed_out, last.message};
     }
@@ -526,7 +526,7 @@ Result<http::Response> ask_each(Session& session, const Target& target,
 std::optional<Error> explained_by_quorum(Session& session, const Target& target,
                                          const Error& error) {
   for (const std::string& master : target.masters) {
-    if (const auto answer = session.get(master, quorum_path, Duration::seconds(3)); answer.ok()) {
+    if (const auto answer = session.get(master, quorum_path, Duration::seconds(3)); answer) {
       const std::string trouble((*answer)["trouble"].as_string());
       return trouble.empty() ? std::nullopt
                              : std::optional(Error{error.code, trouble + ".\n " + error.message});
@@ -546,14 +546,14 @@ Result<http::Response> ask_until_answered(Session& session, const Target& target
     const bool was_unknown = attempts->is_unknown;
     auto response = ask_each(session, target, request, timeout, attempts);
     if (attempts->is_unknown && !was_unknown) {
-      if (auto lost = !response.ok() && deadline->has_passed()
+      if (auto lost = !response && deadline->has_passed()
                           ? explained_by_quorum(session, target, response.error())
                           : std::nullopt) {
         return *std::move(lost);
       }
       deadline.emplace(session.deadline(master_patience));  // a silent leader has used it up
     }
-    if (response.ok()) {
+    if (response) {
       return response;
     }
     if (response.error().code != ErrorCode::unreachable || !target.patient) {
@@ -580,7 +580,7 @@ Result<http::Response> ask_until_answered(Session& session, const Target& target
 // read it shows a certificate of their own.
 std::string with_certificate(const std::string& zk, const std::string& tls) {
   auto connect = zkclient::parse_connect_string(zk);
-  if (!connect.ok() || connect->tls.certificate_path.empty() || tls.empty() ||
+  if (!connect || connect->tls.certificate_path.empty() || tls.empty() ||
       ::access(connect->tls.certificate_path.c_str(), R_OK) == 0) {
     return zk;
   }
@@ -598,7 +598,7 @@ std::vector<std::string> known_servers(const Target& target) {
 
 Result<Target> find_target(Session& session, const TargetOptions& options) {
   Result<Target> target = look_for_target(session, options);
-  if (target.ok()) {
+  if (target) {
     target->zk = with_certificate(target->zk, target->tls);
     const std::string shown =
         zkclient::parse_connect_string(target->zk).value_or({}).tls.certificate_path;
@@ -637,7 +637,7 @@ Result<http::Response> call_master(Session& session, const Target& target, http:
   }
   Attempts attempts;
   auto response = ask_until_answered(session, target, request, &attempts);
-  if (response.ok() || !attempts.is_unknown) {
+  if (response || !attempts.is_unknown) {
     return response;
   }
   const Error& error = response.error();

@@ -211,9 +211,9 @@ void Admin::give_snapshot(const http::Request& request, http::Responder responde
   options_.take_snapshot(applied, [this, answer, not_super](Result<ForeignSnapshot> snapshot) {
     takes_snapshot_ = false;
     // Below another path than the default one, only the walk for a snapshot finds it.
-    has_cluster_state_ = snapshot.ok() ? snapshot->has_cluster_state : has_cluster_state_;
-    const bool is_denied = snapshot.ok() && has_cluster_state_ && not_super.has_value();
-    if (snapshot.ok() && !is_denied) {
+    has_cluster_state_ = snapshot ? snapshot->has_cluster_state : has_cluster_state_;
+    const bool is_denied = snapshot && has_cluster_state_ && not_super.has_value();
+    if (snapshot && !is_denied) {
       send_snapshot(std::move(snapshot).value(), *answer);
       return;
     }
@@ -233,7 +233,7 @@ void Admin::shed(const http::Request& request, http::Responder responder) {
     return http::json_response(status, to_string(json));
   };
   const Result<Json> body = json::parse(request.body);
-  const std::int64_t percent = body.ok() ? (*body)["percentage"].as_int(-1) : -1;
+  const std::int64_t percent = body ? (*body)["percentage"].as_int(-1) : -1;
   if (percent < 0 || percent > 100) {
     responder.respond(
         say(400, Json::object(), "expected {\"percentage\": N} with N from 0 to 100"));

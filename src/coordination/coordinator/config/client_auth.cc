@@ -135,12 +135,12 @@ Result<bool> take_auth_key(const Property& p, ZooConfig& config) {
   } else {
     return false;
   }
-  return taken.ok() ? Result<bool>(true) : Result<bool>(taken.error());
+  return taken ? Result<bool>(true) : Result<bool>(taken.error());
 }
 
 Status take_logins(ZooConfig& config, std::string_view text) {
   auto section = parse_logins(text, config.auth.login_section);
-  if (!section.ok()) {
+  if (!section) {
     return with_context(config.auth.login_file, std::move(section).error());
   }
   config.auth.kerberos = std::move(section->kerberos);

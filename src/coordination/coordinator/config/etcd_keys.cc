@@ -50,7 +50,7 @@ Status take_etcd_listeners(const Property& p, bool serves_calls, EtcdKeys& keys)
   for (const std::string_view url : text::fields(p.value, ", ")) {
     const std::string_view rest = has_http_scheme(url) ? url.substr(url.find("//") + 2) : "";
     const Result<ports::HostPort> at = ports::parse_host_port(std::string(rest), 0);
-    if (!at.ok() || at->port == 0) {
+    if (!at || at->port == 0) {
       return unexpected(p, etcd_url_form);
     }
     keys.more_listeners.push_back({*at, url.starts_with("https"), serves_calls});

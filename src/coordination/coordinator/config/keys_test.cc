@@ -42,7 +42,7 @@ TEST(ZooKeys, what_is_obeyed_has_somebody_who_does_it) {
       name = name.ends_with(".N") ? name.substr(0, name.size() - 1) + "1" : name;
       EXPECT_EQ(find_key(name), &group) << name << " is there twice";
       const Result<ZooConfig> config = parse_zoo_config("dataDir=/d\n" + name + "=\n");
-      const std::string said = config.ok() ? config->warning : "";
+      const std::string said = config ? config->warning : "";
       EXPECT_EQ(said.find("not known"), std::string::npos) << name;
       EXPECT_EQ(said.find("no effect here: " + name) != std::string::npos,
                 group.fate == KeyFate::without_effect)
@@ -94,7 +94,7 @@ TEST(ZooKeys, a_typing_error_names_what_was_meant) {
 TEST(ZooKeys, what_is_not_obeyed_is_said_with_what_to_do) {
   const Result<ZooConfig> config =
       parse_zoo_config("dataDir=/d\nzookeeper.ensembleAuthName=a\nmetricsProvider.httpsPort=-1\n");
-  ASSERT_TRUE(config.ok());
+  ASSERT_TRUE(config);
   EXPECT_EQ(config->not_obeyed,
             "line 2: ensembleAuthName: not supported: clients cannot select an ensemble by name; "
             "give each ensemble its own ports or certificates. Remove this line");

@@ -13,7 +13,7 @@ const std::string kerberos = "com.sun.security.auth.module.Krb5LoginModule";
 
 std::string wrong(const std::string& text) {
   const auto logins = parse_logins(text, "Server");
-  return logins.ok() ? "" : logins.error().message;
+  return logins ? "" : logins.error().message;
 }
 
 TEST(Logins, of_the_section_that_is_asked_for) {
@@ -24,7 +24,7 @@ TEST(Logins, of_the_section_that_is_asked_for) {
                            " required\n  user_super=\"a \\\"b\\\\ {}\"\n  user_j\xc3\xb6rg=bare\n"
                            "  # user_gone=\"x\"\n  serviceName=zookeeper;\n};\n";
   const auto logins = parse_logins(text, "Server");
-  ASSERT_TRUE(logins.ok()) << logins.error().message;
+  ASSERT_TRUE(logins) << logins.error().message;
   EXPECT_EQ(logins->users, (Logins{{"super", "a \"b\\ {}"}, {"j\xc3\xb6rg", "bare"}}));
 }
 
@@ -51,7 +51,7 @@ TEST(Logins, the_key_of_a_server_in_kerberos) {
                                         "  storeKey=true\n  useTicketCache=false\n"
                                         "  principal=\"zookeeper/zk1.example@EXAMPLE\";\n};\n",
                                     "Server");
-  ASSERT_TRUE(section.ok()) << section.error().message;
+  ASSERT_TRUE(section) << section.error().message;
   EXPECT_EQ(section->kerberos, (KerberosKey{"/etc/zk.keytab", "zookeeper/zk1.example@EXAMPLE"}));
   EXPECT_TRUE(section->users.empty());
   const std::string begin = "Server {" + kerberos + " required keyTab=\"/k\" principal=\"p\" ";

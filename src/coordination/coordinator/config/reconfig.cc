@@ -112,7 +112,7 @@ std::string address_of(const ServerLine& line) {
 
 std::optional<ports::HostPort> peer_of(const std::string& address) {
   const Result<ZooConfig> line = parse_server_lines("server.1=" + address);
-  if (!line.ok() || line->servers.size() != 1) {
+  if (!line || line->servers.size() != 1) {
     return std::nullopt;
   }
   return line->servers[0].peer;
@@ -161,7 +161,7 @@ Reconfigured reconfigure(const paxos::Membership& now, const std::string& config
     return no(Code::bad_version, "the configuration version does not match");
   }
   Result<ZooConfig> config = wanted(now, request);
-  if (!config.ok()) {
+  if (!config) {
     return no(Code::bad_arguments, config.error().message);
   }
   const auto voters = std::count_if(config->servers.begin(), config->servers.end(),
@@ -169,7 +169,7 @@ Reconfigured reconfigure(const paxos::Membership& now, const std::string& config
   if (voters < (standalone_enabled ? 2 : 1)) {
     return no(Code::bad_arguments, fmt::format("{} voters are too few", voters));
   }
-  if (const Status checked = check_servers(*config); !checked.ok()) {
+  if (const Status checked = check_servers(*config); !checked) {
     return no(Code::bad_arguments, checked.error().message);
   }
   Reconfigured result;

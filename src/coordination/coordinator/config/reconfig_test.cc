@@ -15,7 +15,7 @@ constexpr const char* three =
 
 paxos::Membership members_from(const std::string& text) {
   Result<ZooConfig> config = parse_server_lines(text);
-  EXPECT_TRUE(config.ok() && check_servers(*config).ok());
+  EXPECT_TRUE(config && check_servers(*config));
   return paxos::Membership(members_of(*config));
 }
 

@@ -14,7 +14,7 @@ RulesVersion rules_of(const paxos::Entry& entry) {
     return RulesVersion();
   }
   const Result<znode::BatchReader> reader = znode::BatchReader::begin(batch);
-  return reader.ok() ? reader->header().rules : RulesVersion();
+  return reader ? reader->header().rules : RulesVersion();
 }
 
 RulesVersion rules_of(const paxos::Membership& members) {

@@ -35,7 +35,7 @@ Status parse_client_endpoint(const Property& p, std::string_view text,
   Result<ports::HostPort> client = text.find(':') == std::string_view::npos
                                        ? ports::parse_host_port("0.0.0.0:" + std::string(text), 0)
                                        : ports::parse_host_port(std::string(text), 0);
-  if (!client.ok()) {
+  if (!client) {
     return unexpected(p, "[client address:]client port after ';'");
   }
   into = client.value();

@@ -15,7 +15,7 @@ Result<ZooConfig> configure(const std::string& lines) {
 
 std::string why_not(const std::string& lines) {
   const auto config = configure(lines);
-  return config.ok() ? "" : config.error().message;
+  return config ? "" : config.error().message;
 }
 
 const std::string client_files =
@@ -24,7 +24,7 @@ const std::string client_files =
 
 TEST(TlsKeys, a_port_for_clients_by_tls) {
   const auto config = configure("secureClientPort=2281\n" + client_files);
-  ASSERT_TRUE(config.ok()) << config.error().message;
+  ASSERT_TRUE(config) << config.error().message;
   EXPECT_FALSE(config->client_port.has_value());  // none in clear text
   const ports::Tls tls = client_tls_of(*config);
   EXPECT_EQ(tls.certificate_path, "/k.p12");
@@ -118,13 +118,13 @@ TEST(ClientAuthKeys, logins_and_who_must_have_one) {
   ZooConfig config =
       parse_zoo_config("dataDir=/d\n" + port + jaas + "sessionRequireClientSASLAuth=true\n")
           .value();
-  ASSERT_TRUE(take_logins(config, logins).ok());
-  ASSERT_TRUE(complete_zoo_config(config, std::nullopt).ok());
+  ASSERT_TRUE(take_logins(config, logins));
+  ASSERT_TRUE(complete_zoo_config(config, std::nullopt));
   EXPECT_EQ(config.auth.logins, (Logins{{"ann", "p w"}}));
   EXPECT_EQ(config.auth.required, std::set<std::string>{"sasl"});
   config = parse_zoo_config("dataDir=/d\n" + port + jaas + "fips-mode=true\n").value();
-  ASSERT_TRUE(take_logins(config, logins).ok());
-  EXPECT_FALSE(complete_zoo_config(config, std::nullopt).ok());
+  ASSERT_TRUE(take_logins(config, logins));
+  EXPECT_FALSE(complete_zoo_config(config, std::nullopt));
   EXPECT_EQ(take_logins(config, "Client {};").error().message,
             "/jaas.conf: section Server is missing");
 }

@@ -391,7 +391,7 @@ Result<ZooConfig> parse_zoo_config(std::string_view saved) {
   if (!passed.without_effect.empty()) {
     config.warn("these keys have no effect here: " + passed.without_effect);
   }
-  if (const Status whole = check_whole(config); !whole.ok()) {
+  if (const Status whole = check_whole(config); !whole) {
     return with_warning(whole.error().message, config);
   }
   return config;

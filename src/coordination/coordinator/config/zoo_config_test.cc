@@ -11,7 +11,7 @@ namespace {
 
 std::string error_of(const std::string& text) {
   const Result<ZooConfig> config = parse_zoo_config(text);
-  return config.ok() ? "no error" : config.error().message;
+  return config ? "no error" : config.error().message;
 }
 
 TEST(ZooConfig, MetricsListenWhereTheyAreTold) {
@@ -19,7 +19,7 @@ TEST(ZooConfig, MetricsListenWhereTheyAreTold) {
   EXPECT_EQ(parse_zoo_config(all)->metrics_address, parse_zoo_config(all)->admin_address);
   const Result<ZooConfig> told =
       parse_zoo_config(all + "metricsProvider.httpHost=127.0.0.1\nadmin.serverAddress=10.0.0.1\n");
-  ASSERT_TRUE(told.ok()) << told.error().message;
+  ASSERT_TRUE(told) << told.error().message;
   EXPECT_EQ(told->metrics_address, "127.0.0.1");
   EXPECT_EQ(told->admin_address, "10.0.0.1");
   EXPECT_EQ(told->warning, "");
@@ -42,7 +42,7 @@ TEST(ZooConfig, SampleFileOfThree) {
       "leaderServes=yes\n"
       "zookeeper.skipACL=yes\n"
       "4lw.commands.whitelist=stat, ruok\n");
-  ASSERT_TRUE(config.ok()) << config.error().message;
+  ASSERT_TRUE(config) << config.error().message;
   EXPECT_EQ(config->tick_ms, 2000);
   EXPECT_EQ(config->data_dir, "/var/lib/zookeeper");
   EXPECT_EQ(config->data_log_dir, "/var/lib/zookeeper");
@@ -70,7 +70,7 @@ TEST(ZooConfig, SampleFileOfThree) {
       "4lw.commands.whitelist contains unknown commands: rouk (ruok?), zzzz");
 
   ZooConfig third = *config;
-  EXPECT_TRUE(complete_zoo_config(third, "3\n").ok());
+  EXPECT_TRUE(complete_zoo_config(third, "3\n"));
   EXPECT_EQ(third.client_port_address, "10.0.0.3");
   EXPECT_EQ(edge_options(third, 0).self, NodeId(3));
   ZooConfig first = *config;
@@ -87,12 +87,12 @@ TEST(ZooConfig, GroupsAndWeightsMakeTheQuorum) {
   Result<ZooConfig> config = parse_zoo_config(
       "dataDir=/d\nclientPort=2181\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n"
       "server.4=d:1:2:OBSERVER\ngroup.1=1:2\ngroup.7=3\nweight.2=0\n");
-  ASSERT_TRUE(config.ok()) << config.error().message;
+  ASSERT_TRUE(config) << config.error().message;
   EXPECT_EQ(config_node_text(*config),
             "server.1=a:1:2:participant\nserver.2=b:1:2:participant\nserver.3=c:1:2:participant\n"
             "server.4=d:1:2:observer\ngroup.1=1:2\ngroup.7=3\n"
             "weight.1=1\nweight.2=0\nweight.3=1\nweight.4=1\nversion=0");
-  ASSERT_TRUE(complete_zoo_config(*config, "4").ok());
+  ASSERT_TRUE(complete_zoo_config(*config, "4"));
   const EngineOptions options = engine_options(*config);
   const paxos::Membership members(options.members);
   const auto has = [](std::uint32_t a, std::uint32_t b) {
@@ -108,8 +108,8 @@ TEST(ZooConfig, TheLineOfTheServerCountsMoreThanItsPeerType) {
   Result<ZooConfig> config = parse_zoo_config(
       "dataDir=/d\nclientPort=2181\nserver.1=a:1:2\nserver.2=b:1:2:observer\nweight.1=3\n"
       "peerType=observer\n");
-  ASSERT_TRUE(config.ok()) << config.error().message;
-  ASSERT_TRUE(complete_zoo_config(*config, "1").ok());
+  ASSERT_TRUE(config) << config.error().message;
+  ASSERT_TRUE(complete_zoo_config(*config, "1"));
   EXPECT_FALSE(edge_options(*config, 0).observer);
   EXPECT_EQ(config->warning,
             "weights have no effect without groups; peerType differs from the line of server.1, "
@@ -121,7 +121,7 @@ TEST(ZooConfig, TheLineOfTheServerCountsMoreThanItsPeerType) {
 TEST(ZooConfig, LinesAreReadAsZooKeeperReadsThem) {
   Result<ZooConfig> twice = parse_zoo_config(
       "dataDir=/d # data\nclientPort=2181\nserver.1=a:1:2;2181\nserver.1=0.0.0.0:1:2;2181\n");
-  ASSERT_TRUE(twice.ok()) << twice.error().message;
+  ASSERT_TRUE(twice) << twice.error().message;
   EXPECT_EQ(config_node_text(*twice), "server.1=0.0.0.0:1:2:participant;0.0.0.0:2181\nversion=0");
   EXPECT_EQ(twice->data_dir, "/d # data");
   EXPECT_EQ(twice->warning,
@@ -130,8 +130,8 @@ TEST(ZooConfig, LinesAreReadAsZooKeeperReadsThem) {
 
   Result<ZooConfig> zero = parse_zoo_config(
       "dataDir=/d\nclientPort=1\nserver.0=a:1:2\nserver.1=b:1:2\ngroup.1=0:1\nweight.0=2\n");
-  ASSERT_TRUE(zero.ok()) << zero.error().message;
-  ASSERT_TRUE(complete_zoo_config(*zero, "0").ok());
+  ASSERT_TRUE(zero) << zero.error().message;
+  ASSERT_TRUE(complete_zoo_config(*zero, "0"));
   EXPECT_NE(*zero->my_id, NodeId());
   EXPECT_EQ(zero->find_server(*zero->my_id)->peer.host, "a");
   EXPECT_EQ(zero->find_server(*zero->my_id)->weight, 2U);
@@ -142,8 +142,8 @@ TEST(ZooConfig, LinesAreReadAsZooKeeperReadsThem) {
 TEST(ZooConfig, FilesAsPeopleSaveThem) {
   const auto port_of = [](const std::string& text) {
     const Result<ZooConfig> config = parse_zoo_config(text);
-    return config.ok() ? std::to_string(config->client_port.value_or(0)) + config->data_dir
-                       : config.error().message;
+    return config ? std::to_string(config->client_port.value_or(0)) + config->data_dir
+                  : config.error().message;
   };
   EXPECT_EQ(port_of("\xef\xbb\xbf"
                     "clientPort=2181\r\ndataDir=/d\r\n"),
@@ -166,8 +166,8 @@ TEST(ZooConfig, LimitsAreDividedAmongServersAndEdges) {
   Result<ZooConfig> config = parse_zoo_config(
       "dataDir=/d\nclientPort=2181\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n"
       "globalOutstandingLimit=1000\nsynod.stateLimit=3G\n");
-  ASSERT_TRUE(config.ok()) << config.error().message;
-  ASSERT_TRUE(complete_zoo_config(*config, "1").ok());
+  ASSERT_TRUE(config) << config.error().message;
+  ASSERT_TRUE(complete_zoo_config(*config, "1"));
   EXPECT_EQ(config->state_limit_bytes, std::uint64_t{3} << 30);
   const EdgeOptions one = edge_options(*config, 0);
   const EdgeOptions of_four = edge_options(*config, 0, 4);
@@ -197,8 +197,8 @@ TEST(ZooConfig, LeasesAreNoLongerThanAnElectionWaits) {
 
 TEST(ZooConfig, StandaloneNeedsNoId) {
   Result<ZooConfig> config = parse_zoo_config("dataDir=/d\nclientPort=0\n");
-  ASSERT_TRUE(config.ok());
-  EXPECT_TRUE(complete_zoo_config(*config, std::nullopt).ok());
+  ASSERT_TRUE(config);
+  EXPECT_TRUE(complete_zoo_config(*config, std::nullopt));
   EXPECT_EQ(config->my_id, NodeId(1));
   EXPECT_EQ(config->session_timeout_ms_min, 6000);
 }
@@ -244,7 +244,7 @@ TEST(ZooConfig, ProtectionsThatAreMissingAreRefused) {
       "dataDir=/d\nsslQuorum=false\nquorum.auth.enableSasl = false \nssl.crl=false\n"
       "audit.enable=no\nenforce.auth.enabled=false\n"
       "authProvider.1=org.apache.zookeeper.server.auth.DigestAuthenticationProvider\n");
-  ASSERT_TRUE(config.ok()) << config.error().message;
+  ASSERT_TRUE(config) << config.error().message;
   EXPECT_EQ(config->warning, "");
   EXPECT_EQ(error_of("dataDir=/d\naudit.enable=perhaps\n"),
             "line 2: audit.enable: expected true or false, found \"perhaps\"");
@@ -254,7 +254,7 @@ TEST(ZooConfig, LargeFramesAsJavaWritesThem) {
   EXPECT_EQ(parse_zoo_config("dataDir=/d\n")->frame_size_bytes_max, 0xfffffU);
   for (const char* text : {"4194304", "0x400000", " 4194304 "}) {
     const auto config = parse_zoo_config(std::string("dataDir=/d\njute.maxbuffer=") + text + "\n");
-    ASSERT_TRUE(config.ok()) << text;
+    ASSERT_TRUE(config) << text;
     EXPECT_EQ(config->frame_size_bytes_max, 4U << 20) << text;
   }
   for (const char* text : {"16777217", "0x", "0x40000g", "-1", "4M", ""}) {
@@ -270,17 +270,17 @@ TEST(ZooConfig, TlsPortsOfClientsStandInServerLines) {
       "dataDir=/d\nserver.1=a:1:2;2181;2281\nserver.2=b:1:2;;10.0.0.2:2282\n"
       "server.3=c:1:2:observer;2183;\nssl.keyStore.location=/k.pem\n"
       "ssl.trustStore.location=/t.pem\n");
-  ASSERT_TRUE(config.ok()) << config.error().message;
+  ASSERT_TRUE(config) << config.error().message;
   EXPECT_EQ(config_node_text(*config),
             "server.1=a:1:2:participant;0.0.0.0:2181;0.0.0.0:2281\n"
             "server.2=b:1:2:participant;;10.0.0.2:2282\n"
             "server.3=c:1:2:observer;0.0.0.0:2183\nversion=0");
   ZooConfig first = *config;
-  ASSERT_TRUE(complete_zoo_config(first, "1").ok());
+  ASSERT_TRUE(complete_zoo_config(first, "1"));
   EXPECT_EQ(first.client_port, std::optional<std::uint16_t>(2181));
   EXPECT_EQ(first.secure_client_port, std::optional<std::uint16_t>(2281));
   ZooConfig second = *config;
-  ASSERT_TRUE(complete_zoo_config(second, "2").ok());
+  ASSERT_TRUE(complete_zoo_config(second, "2"));
   EXPECT_EQ(second.client_port, std::nullopt);
   EXPECT_EQ(second.secure_client_port_address, "10.0.0.2");
   second = *config;
@@ -294,7 +294,7 @@ TEST(ZooConfig, ServerLinesMayStandInAFileOfTheirOwn) {
   const char* lines = "server.1=a:1:2:participant;2181\nserver.2=b:1:2:participant;2181\nversion=0";
   ZooConfig config = parse_zoo_config(text).value();
   EXPECT_EQ(config.dynamic_file, "/zoo.cfg.dynamic");
-  ASSERT_TRUE(take_dynamic_config(config, lines).ok());
+  ASSERT_TRUE(take_dynamic_config(config, lines));
   EXPECT_FALSE(config.standalone());
   EXPECT_EQ(config.servers.size(), 2U);
   ZooConfig both = parse_zoo_config(text + "server.3=c:1:2\n").value();

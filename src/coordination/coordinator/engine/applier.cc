@@ -100,7 +100,7 @@ bool Applier::on(const LogRead& report) {
   }
   for (auto it = report.slots.rbegin(); it != report.slots.rend(); ++it) {
     Result<paxos::RecoveredEntry> entry = to_paxos(*it);
-    if (!entry.ok()) {
+    if (!entry) {
       owner_.failed(entry.error());
       return true;
     }
@@ -120,7 +120,7 @@ void Applier::on(SnapshotContent report) {
     return;
   }
   if (!report.piece.bytes.empty()) {
-    if (Status fed = install_item->loader->feed(std::move(report.piece)); !fed.ok()) {
+    if (Status fed = install_item->loader->feed(std::move(report.piece)); !fed) {
       install_item->loader.reset();
       fed.error().code == ErrorCode::corrupt
           ? owner_.refused(report.slot, fed.error())
@@ -129,7 +129,7 @@ void Applier::on(SnapshotContent report) {
     return;
   }
   Result<znode::State> state = install_item->loader->finish();
-  if (!state.ok()) {
+  if (!state) {
     owner_.failed(with_context("the snapshot does not contain a valid state", state.error()));
     return;
   }
@@ -194,13 +194,13 @@ bool Applier::run_slots() {
     const Status known = check_rules(next.slot, rules, rules_);
     rules_seen_ = std::max(rules_seen_, rules);
     const bool passes_over = state_options_.planted == PlantedBug::rules_not_agreed;
-    if (!known.ok() && !passes_over) {
+    if (!known && !passes_over) {
       owner_.failed(known.error());
       return false;
     }
     Ready ready = std::move(std::get<Ready>(queue_.front()));
     queue_.pop_front();
-    if (!known.ok()) {
+    if (!known) {
       ready.entry = paxos::make_entry(paxos::EntryKind::readmit, paxos::encode(paxos::Readmit{}));
     }
     if (!apply(open_.emplace(std::move(ready)))) {
@@ -260,7 +260,7 @@ bool Applier::apply_commands(OpenSlot& open) {
     const Instant began = lane_.now();
     for (std::size_t i = 0; i < commands_per_hold && !entry.at_end(); ++i) {
       const Result<const znode::Command*> command = entry.next();
-      if (!command.ok()) {
+      if (!command) {
         lane_.log().error("engine", "slot {}: {}: the rest of the batch is ignored", slot.value(),
                           command.error().message);
         return true;

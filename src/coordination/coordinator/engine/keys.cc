@@ -21,7 +21,7 @@ void refuse_key_commands(std::vector<Bytes>& commands) {
     if (!znode::is_key_command(bytes)) {
       continue;
     }
-    if (Result<znode::Command> command = znode::decode_command(bytes); command.ok()) {
+    if (Result<znode::Command> command = znode::decode_command(bytes); command) {
       command->request = znode::NoOp{};
       bytes = znode::encode_command(*command);
     }

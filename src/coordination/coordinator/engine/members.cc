@@ -56,11 +56,11 @@ bool Engine::judge_reconfig() {
     return false;
   }
   const Result<znode::Command> command = znode::decode_command(queue_.reconfig());
-  if (command.ok() && command->sequence == Sequence() && options_.changes_etcd_members) {
+  if (command && command->sequence == Sequence() && options_.changes_etcd_members) {
     judge_member_change(*command);
     return true;
   }
-  if (!command.ok() || !shared_.state.is_next(*command)) {
+  if (!command || !shared_.state.is_next(*command)) {
     // A repeat, or out of its turn: apply says so.
     fail_reconfig(zkwire::Code::bad_arguments, "");
     return true;
@@ -128,7 +128,7 @@ bool Engine::reaches_quorum_of(const paxos::Membership& members) const {
 // It takes its place in the order, and a zxid, as genuine ZooKeeper logs an error transaction.
 void Engine::fail_reconfig(zkwire::Code code, const std::string& why) {
   Result<znode::Command> command = znode::decode_command(queue_.take_reconfig());
-  if (!command.ok()) {
+  if (!command) {
     return;
   }
   if (!why.empty()) {

@@ -33,7 +33,7 @@ void Engine::take(Opened&& r) {
   opened_ = std::move(r);
   lost_.reset();
   Result<RecoveredNode> node = to_paxos(opened_->state);
-  if (!node.ok()) {
+  if (!node) {
     fail(node.error());
     return;
   }
@@ -63,7 +63,7 @@ void Engine::take(Opened&& r) {
   }
   const Status known =
       check_rules(id.slot, rules_of(recovered_.membership), options_.release.rules);
-  if (!known.ok() && options_.planted != PlantedBug::rules_not_agreed) {
+  if (!known && options_.planted != PlantedBug::rules_not_agreed) {
     fail(known.error());
     return;
   }
@@ -137,7 +137,7 @@ void Engine::replay(std::vector<storage::SlotValue> slots) {
   for (storage::SlotValue& value : slots) {
     const Slot slot = value.slot;
     Result<paxos::RecoveredEntry> entry = to_paxos(std::move(value));
-    if (!entry.ok()) {
+    if (!entry) {
       fail(entry.error());
       return;
     }

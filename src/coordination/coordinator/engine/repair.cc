@@ -121,7 +121,7 @@ bool Repair::give(const LogRead& read, Slot chosen) {
     give.before = paxos::Chain(read.before_chain);
     for (const storage::SlotValue& slot : read.slots) {
       Result<paxos::RecoveredEntry> entry = to_paxos(slot);
-      if (!entry.ok()) {
+      if (!entry) {
         break;
       }
       give.entries.push_back(std::move(entry).value().entry);

@@ -196,7 +196,7 @@ void Engine::refuse_too_large(std::vector<Bytes>& commands, RulesVersion known) 
       continue;
     }
     Result<znode::Command> command = znode::decode_command(bytes);
-    if (command.ok() && znode::is_sequenced(command->request)) {
+    if (command && znode::is_sequenced(command->request)) {
       lane_.log().warning("engine",
                           "a request of {} bytes is rejected: a server runs a release that cannot "
                           "store it; upgrade it first",

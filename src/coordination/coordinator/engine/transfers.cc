@@ -142,7 +142,7 @@ bool Transfers::on(const LogRead& report) {
   for (const storage::SlotValue& slot : report.slots) {
     size_bytes += slot.bytes.size();
     Result<paxos::RecoveredEntry> entry = to_paxos(slot);
-    if (!entry.ok()) {
+    if (!entry) {
       finish(to, false);
       return true;
     }

@@ -30,7 +30,7 @@ class EtcdGrpc : public testing::Test {
               "synod.etcd.maxRequestBytes=300000\nsynod.etcd.progressIntervalMs=60000\n" +
               more_keys)
               .value();
-      EXPECT_TRUE(complete_zoo_config(options.config, std::nullopt).ok());
+      EXPECT_TRUE(complete_zoo_config(options.config, std::nullopt));
       return std::make_shared<Node>(NodePorts{p.main_lane(),
                                               p.add_lane("journal"),
                                               p.add_lane("packer"),

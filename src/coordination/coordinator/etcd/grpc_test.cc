@@ -174,8 +174,8 @@ TEST(EtcdCredentials, TheCommonNameIsNotTakenFromAnotherAttribute) {
 TEST(EtcdKeys, WhatIsNotEnforcedIsRejected) {
   const auto error_of = [](const std::string& lines) -> std::string {
     Result<ZooConfig> config = parse_zoo_config("dataDir=/d\nsynod.etcd.port=2379\n" + lines);
-    const Status whole = config.ok() ? complete_zoo_config(*config, std::nullopt) : config.error();
-    return whole.ok() ? "" : whole.error().message;
+    const Status whole = config ? complete_zoo_config(*config, std::nullopt) : config.error();
+    return whole ? "" : whole.error().message;
   };
   EXPECT_EQ(error_of(""), "");
   EXPECT_EQ(error_of("synod.etcd.trustedCAFile=/ca"),

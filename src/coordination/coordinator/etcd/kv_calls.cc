@@ -155,7 +155,7 @@ void serve_kv(Context& context, const CallPtr& call, const etcdwire::Message& re
                                                           : Kind::remove,
                                 request);
   const keyspace::Failure invalid =
-      op.ok() ? keyspace::validate(*op, context.options.txn_ops_max) : op.error();
+      op ? keyspace::validate(*op, context.options.txn_ops_max) : op.error();
   if (invalid != keyspace::Failure::none) {
     return call->fail(invalid);
   }

@@ -84,7 +84,7 @@ TEST_F(LargeRevision, ZooKeeperClientsWriteWhileItIsApplied) {
   begin_delete();
   bool is_written = false;
   own.main_lane().post([&] {
-    zookeeper->create_path("/beside", [&](const auto& result) { is_written = result.ok(); });
+    zookeeper->create_path("/beside", [&](const auto& result) { is_written = result.has_value(); });
   });
   ASSERT_TRUE(until([&] { return is_written; }));
   EXPECT_TRUE(store().is_busy());

@@ -295,7 +295,7 @@ class Service::Parts {
   std::vector<Bytes> messages_of(const Arrival& arrival) const {
     if (arrival.is_json) {
       auto messages = etcdwire::from_json(arrival.call->method().request, arrival.request.body);
-      if (!messages.ok()) {
+      if (!messages) {
         arrival.call->fail({3, messages.error().message});
       }
       return std::move(messages).value_or({});

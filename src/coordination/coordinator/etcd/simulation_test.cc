@@ -75,7 +75,7 @@ class SimClient {
     call_ = http_.request({server_address(server), 2379}, post(path, std::move(body)),
                           {.timeout = Duration::seconds(2)},
                           [done = std::move(done)](const Result<http::Response>& response) {
-                            const bool ok = response.ok() && response->status == 200;
+                            const bool ok = response && response->status == 200;
                             done(ok ? json::parse(response->body).value() : Json());
                           });
   }
@@ -278,7 +278,7 @@ class Simulation {
       }
       NodeOptions options;
       options.config = parse_zoo_config(text).value();
-      EXPECT_TRUE(complete_zoo_config(options.config, std::to_string(i + 1)).ok());
+      EXPECT_TRUE(complete_zoo_config(options.config, std::to_string(i + 1)));
       options.log.first_segment_size_bytes = 32 << 10;
       options.log.segment_size_bytes = 64 << 10;
       options.ballast_size_bytes = 4096;

@@ -26,7 +26,7 @@ class KeyCheck {
   // One that cannot be decoded is rejected as malformed later.
   bool request(keyspace::OpResult::Kind kind, const etcdwire::Message& message) const {
     const auto op = etcdwire::decode_op(kind, message);
-    return !op.ok() || (*this)(*op);
+    return !op || (*this)(*op);
   }
 
   // NOLINTBEGIN(misc-no-recursion): decoding limits the depth

@@ -62,7 +62,7 @@ void Journal::Impl::low_step() {
 // Not to be used again: after a restart the one before takes its place. True if that was done now.
 bool Journal::Impl::drop_damaged(Slot slot, const Error& error) {
   lane_.log().error("journal", "snapshot of slot {} is damaged: {}", slot.value(), error.message);
-  if (Status aside = snapshots_->set_aside(slot); !aside.ok()) {
+  if (Status aside = snapshots_->set_aside(slot); !aside) {
     lane_.log().error("journal", "and cannot be quarantined: {}", aside.error().message);
     return false;
   }
@@ -88,17 +88,17 @@ bool Journal::Impl::step_reading() {
   Result<std::size_t> size = 0;
   if (checking_) {
     size = reader_->check_next();
-  } else if (auto piece = reader_->next(); piece.ok()) {
+  } else if (auto piece = reader_->next(); piece) {
     bytes = std::move(piece).value();
     size = bytes.size();
   } else {
     size = piece.error();
   }
-  const bool ended = !size.ok() || *size == 0;
+  const bool ended = !size || *size == 0;
   if (ended) {
     reader_.reset();
   }
-  if (!size.ok() && size.error().code == ErrorCode::corrupt) {
+  if (!size && size.error().code == ErrorCode::corrupt) {
     if (drop_damaged(ref.id.slot, size.error())) {
       return true;
     }
@@ -106,11 +106,11 @@ bool Journal::Impl::step_reading() {
   if (checking_) {
     // What is read from the disk, which may be far less than what it unpacks to.
     const std::uint64_t content = std::max<std::uint64_t>(ref.content_size_bytes, 1);
-    const std::uint64_t read = size.ok() ? *size * ref.file_size_bytes / content : 0;
+    const std::uint64_t read = size ? *size * ref.file_size_bytes / content : 0;
     next_low_ = pace_.own_next(next_low_, lane_.now(), read);
     if (ended) {
       SnapshotWritten written;
-      if (size.ok()) {
+      if (size) {
         written.ref = ref;
       } else {
         written.error = size.error();
@@ -121,7 +121,7 @@ bool Journal::Impl::step_reading() {
   }
   SnapshotContent content;
   content.slot = ref.id.slot;
-  if (size.ok()) {
+  if (size) {
     content.piece = maker_.take(std::move(bytes), content_under_way_ >= engine_busy_from);
   } else {
     content.error = size.error();
@@ -142,7 +142,7 @@ void Journal::Impl::perform(const BeginSnapshot& command) {
     give_up_ballast();
   }
   auto writer = snapshots_->begin();
-  if (writer.ok()) {
+  if (writer) {
     writer_ = std::move(writer).value();
     write_packed(packer_.begin(command.id, options_.snapshot), false);
   } else {
@@ -156,10 +156,10 @@ void Journal::Impl::write_packed(ByteView file_bytes, bool last) {
     return;
   }
   Status written = writer_->append(file_bytes);
-  if (written.ok() && last) {
+  if (written && last) {
     written = writer_->end();
   }
-  if (!written.ok()) {
+  if (!written) {
     writer_error_ = written.error();
     writer_.reset();
   }
@@ -198,21 +198,21 @@ void Journal::Impl::perform(const FinishSnapshot& command) {
       writer_error_.value_or(Error{ErrorCode::internal, "no snapshot is in progress"});
   if (writer_ != nullptr) {
     const Status named = writer_->finish(packer_.ref());
-    ref = named.ok() ? Result<storage::SnapshotRef>(packer_.ref()) : named.error();
+    ref = named ? Result<storage::SnapshotRef>(packer_.ref()) : named.error();
     writer_.reset();
   }
-  if (!ref.ok() && std::exchange(makes_room_, false)) {
+  if (!ref && std::exchange(makes_room_, false)) {
     snapshots_->drop_unfinished();
     make_ballast();
   }
-  if (ref.ok() && options_.planted == PlantedBug::snapshot_not_atomic) {
+  if (ref && options_.planted == PlantedBug::snapshot_not_atomic) {
     report(SnapshotWritten{std::move(ref).value(), {}});
     return;
   }
-  if (ref.ok()) {
+  if (ref) {
     // Read back past the page cache before anything is removed on its account.
     auto reader = snapshots_->read(ref->id.slot, true);
-    if (reader.ok()) {
+    if (reader) {
       reader_ = std::move(reader).value();
       checking_ = true;
       return;
@@ -227,7 +227,7 @@ void Journal::Impl::perform(const FinishSnapshot& command) {
 
 void Journal::Impl::perform(const LoadSnapshot& command) {
   auto reader = snapshots_->read(command.slot);
-  if (!reader.ok()) {
+  if (!reader) {
     SnapshotContent content;
     content.slot = command.slot;
     content.error = reader.error();
@@ -264,7 +264,7 @@ void Journal::Impl::perform(const ReadSnapshotFile& command) {
     }
     answer.ref = ref;
     auto bytes = snapshots_->read_file_at(ref.id.slot, command.offset, command.size_bytes);
-    if (bytes.ok()) {
+    if (bytes) {
       answer.bytes = std::move(bytes).value();
       answer.error.reset();
     } else {
@@ -280,7 +280,7 @@ void Journal::Impl::perform(const BeginReceive& command) {
   receiver_error_.reset();
   receive_ticket_ = command.ticket;
   auto receiver = snapshots_->receive();
-  if (receiver.ok()) {
+  if (receiver) {
     receiver_ = std::move(receiver).value();
   } else {
     receiver_error_ = receiver.error();
@@ -291,7 +291,7 @@ void Journal::Impl::perform(const ReceivePart& command) {
   if (receiver_ == nullptr) {
     return;
   }
-  if (Status taken = receiver_->append(command.file_bytes); !taken.ok()) {
+  if (Status taken = receiver_->append(command.file_bytes); !taken) {
     receiver_error_ = taken.error();
     receiver_.reset();
     return;
@@ -305,7 +305,7 @@ void Journal::Impl::perform(const FinishReceive& command) {
   if (receiver_ != nullptr) {
     auto ref = receiver_->finish(command.expected);
     receiver_.reset();
-    if (ref.ok()) {
+    if (ref) {
       answer.ref = std::move(ref).value();
     } else {
       answer.error = ref.error();
@@ -320,7 +320,7 @@ void Journal::Impl::perform(const FinishReceive& command) {
   report(std::move(answer));
   if (repair_ != nullptr && ref.has_value()) {
     Status taken = repair_->take_snapshot(*ref);
-    taken.ok() ? step_repair(true) : fail(taken.error());
+    taken ? step_repair(true) : fail(taken.error());
   }
 }
 
@@ -334,7 +334,7 @@ void Journal::Impl::perform(const ShortenLog& command) {
   purged_at_ = lane_.now();
   const Slot first = first_given();
   const auto oldest = snapshots_->remove_old(command.covered);
-  if (!oldest.ok()) {
+  if (!oldest) {
     lane_.log().warning("journal", "cannot delete old snapshots: {}", oldest.error().message);
     return;
   }
@@ -353,14 +353,14 @@ bool Journal::Impl::step_shortening() {
     return false;
   }
   Result<bool> removed = snapshots_->free_step();
-  if (removed.ok() && !*removed) {
+  if (removed && !*removed) {
     removed = log_->remove_step(shortening_->covered, shortening_->keep_slots);
   }
-  if (!removed.ok()) {
+  if (!removed) {
     lane_.log().warning("journal", "cannot delete old snapshots or segments: {}",
                         removed.error().message);
   }
-  if (removed.ok() && *removed) {
+  if (removed && *removed) {
     next_low_ = pace_.own_next(next_low_, lane_.now(), storage::Removal::step_size_bytes);
     return true;
   }
@@ -383,7 +383,7 @@ void Journal::Impl::perform(const SetSnapshotsAside&) {
   reader_.reset();
   SnapshotsSetAside done;
   for (const storage::SnapshotRef& ref : snapshots_->all()) {
-    if (Status aside = snapshots_->set_aside(ref.id.slot); !aside.ok()) {
+    if (Status aside = snapshots_->set_aside(ref.id.slot); !aside) {
       done.error = aside.error();
     }
   }

@@ -107,16 +107,16 @@ void Journal::Impl::flush() {
   }
   const Instant started = lane_.now();
   Status flushed = log_->flush();
-  while (!flushed.ok() && give_up_retired(flushed.error())) {
+  while (!flushed && give_up_retired(flushed.error())) {
     flushed = log_->flush();
   }
-  if (!flushed.ok() && flushed.error().code == ErrorCode::full) {
+  if (!flushed && flushed.error().code == ErrorCode::full) {
     say_full(flushed.error().message);
     if (give_up_ballast()) {
       flushed = log_->flush();
     }
   }
-  if (!flushed.ok()) {
+  if (!flushed) {
     if (flushed.error().code != ErrorCode::full) {
       fail(flushed.error());
       return;
@@ -165,23 +165,23 @@ void Journal::Impl::make_ballast() {
     return;
   }
   const std::string path = options_.log_directory + "/ballast";
-  if (auto old = disk_.open(path, ports::OpenMode::read); old.ok()) {
+  if (auto old = disk_.open(path, ports::OpenMode::read); old) {
     const auto size = (*old)->size();
-    ballast_ = size.ok() && *size == options_.ballast_size_bytes;
+    ballast_ = size && *size == options_.ballast_size_bytes;
   }
   const auto space = disk_.space(options_.log_directory);
-  if (ballast_ || !space.ok() || space->available_bytes < 4 * options_.ballast_size_bytes) {
+  if (ballast_ || !space || space->available_bytes < 4 * options_.ballast_size_bytes) {
     return;
   }
   auto file = disk_.open(path, ports::OpenMode::create);
-  Status made = file.ok() ? Status{} : Status(file.error());
-  if (made.ok()) {
+  Status made = file ? Status{} : Status(file.error());
+  if (made) {
     made = (*file)->write_at(0, Bytes(options_.ballast_size_bytes, '\0'));
   }
-  if (made.ok()) {
+  if (made) {
     made = (*file)->flush();
   }
-  ballast_ = made.ok();
+  ballast_ = made.has_value();
   if (!ballast_) {
     static_cast<void>(disk_.remove(path));
   }
@@ -200,7 +200,7 @@ bool Journal::Impl::give_up_ballast() {
   if (!std::exchange(ballast_, false)) {
     return false;
   }
-  const bool gone = disk_.remove(options_.log_directory + "/ballast").ok();
+  const bool gone = disk_.remove(options_.log_directory + "/ballast").has_value();
   if (gone) {
     lane_.log().warning("journal", "released the reserved disk space of {} bytes",
                         options_.ballast_size_bytes);
@@ -230,8 +230,7 @@ void Journal::Impl::watch_room() {
   }
   next_room_look_ = lane_.now() + options_.room_interval;
   const auto space = disk_.space(options_.log_directory);
-  if (space.ok() &&
-      space->available_bytes < std::min(options_.room_low_bytes, space->total_bytes / 8)) {
+  if (space && space->available_bytes < std::min(options_.room_low_bytes, space->total_bytes / 8)) {
     report(RoomLow{space->available_bytes});
   }
 }
@@ -257,7 +256,7 @@ void Journal::Impl::read_log(const ReadLog& read) {
   auto slots = log_->read(read.from, read.through, read.size_bytes_max);
   const auto before =
       log_->state().chain_at(Slot(std::max<std::uint64_t>(read.from.value(), 1) - 1));
-  if (!slots.ok()) {
+  if (!slots) {
     answer.error = slots.error();
   } else if (slots->empty() || !before.has_value()) {
     answer.error = Error{ErrorCode::not_found,
@@ -296,7 +295,7 @@ void Journal::Impl::witness_later() {
       return;
     }
     Status written = log_->flush_witness();
-    if (!written.ok() && written.error().code != ErrorCode::full) {
+    if (!written && written.error().code != ErrorCode::full) {
       fail(written.error());
     }
   }));
@@ -313,7 +312,7 @@ void Journal::Impl::fill_later(Duration delay) {
       return;
     }
     const auto more = log_->prepare_step();
-    if (!more.ok()) {
+    if (!more) {
       lane_.log().warning("journal", "cannot preallocate the next segment: {}",
                           more.error().message);
       fill_later(Duration::seconds(5));
@@ -331,10 +330,10 @@ void Journal::Impl::finish(Slot chosen) {
     log_->append(storage::Chosen{chosen});
   }
   Status written = log_->flush();
-  if (written.ok()) {
+  if (written) {
     written = log_->flush_witness();
   }
-  if (!written.ok()) {
+  if (!written) {
     lane_.log().warning("journal", "cannot write the witness record after the last group: {}",
                         to_string(written.error()));
   }

@@ -448,10 +448,9 @@ TEST_F(JournalTest, TheBallastGivesRoomForWhatMakesRoom) {
 
 TEST_F(JournalTest, AFullDiskTakesWhatIsKeptForBackupsFirst) {
   const std::string retired = "data/log/retired";
-  ASSERT_TRUE(machine->disk().make_directories(retired).ok());
+  ASSERT_TRUE(machine->disk().make_directories(retired));
   for (const char* name : {"/segment-0000000000000001", "/segment-0000000000000002"}) {
-    ASSERT_TRUE(
-        ports::write_file_atomically(machine->disk(), retired + name, Bytes(100'000, 's')).ok());
+    ASSERT_TRUE(ports::write_file_atomically(machine->disk(), retired + name, Bytes(100'000, 's')));
   }
   options.log.fill_ahead = false;
   start();

@@ -37,7 +37,7 @@ Status LogRepair::choose_snapshot(storage::SnapshotStore& snapshots) {
     if (slot > state_.last || !ours || !fits) {
       continue;
     }
-    if (Status sound = snapshots.verify(slot); !sound.ok()) {
+    if (Status sound = snapshots.verify(slot); !sound) {
       if (sound.error().code != ErrorCode::corrupt) {
         return sound;
       }
@@ -99,7 +99,7 @@ Status LogRepair::walk() {
     }
     const bool own = fetched_.count(slot) == 0;
     const auto chain = chain_of(verified_chain_, slot, found->bytes);
-    if (!chain.ok() || *chain != found->chain) {
+    if (!chain || *chain != found->chain) {
       // Either what was fetched is of another history, or this value was dropped within a gap.
       tentative_.has_value() ? drop_tentative() : salvage_.forget(slot);
       return {};

@@ -39,7 +39,7 @@ class RepairedLog {
  public:
   RepairedLog() : disk_(clock_, 1) {
     auto opened = storage::Log::open(disk_, repaired_directory, small_segments(), 77);
-    EXPECT_TRUE(opened.ok());
+    EXPECT_TRUE(opened);
     log_ = std::move(opened->log);
     log_->append(storage::Identity{ClusterId(5), NodeId(1), Incarnation(9), "founders"});
     log_->append(storage::Promise{dropped_ballot});
@@ -47,7 +47,7 @@ class RepairedLog {
     flush();
   }
 
-  void flush() { ASSERT_TRUE(log_->flush().ok()); }
+  void flush() { ASSERT_TRUE(log_->flush()); }
   void value(storage::Ballot ballot, const storage::SlotValue& v) {
     log_->append(storage::Value{ballot, v.slot, v.chain, v.bytes});
     flush();
@@ -64,7 +64,7 @@ class RepairedLog {
     flush();
   }
   void close() {
-    ASSERT_TRUE(log_->flush_witness().ok());
+    ASSERT_TRUE(log_->flush_witness());
     log_.reset();
   }
   void spoil(const std::string& text) {
@@ -76,15 +76,15 @@ class RepairedLog {
   }
   std::unique_ptr<LogRepair> begin() {
     auto snapshots = storage::SnapshotStore::open(disk_, "d/snapshots", {});
-    EXPECT_TRUE(snapshots.ok());
+    EXPECT_TRUE(snapshots);
     snapshots_ = std::move(*snapshots);
     auto repair = LogRepair::begin(disk_, repaired_directory, *snapshots_);
-    EXPECT_TRUE(repair.ok());
+    EXPECT_TRUE(repair);
     return std::move(repair).value();
   }
   std::unique_ptr<storage::Log> reopen() {
     auto opened = storage::Log::open(disk_, repaired_directory, small_segments(), 78);
-    EXPECT_TRUE(opened.ok());
+    EXPECT_TRUE(opened);
     EXPECT_FALSE(opened->damage.has_value());
     return std::move(opened->log);
   }
@@ -138,17 +138,17 @@ TEST(LogRepair, AnAdoptionLostInTheGapDropsWhatItDroppedAndNothingBehindIt) {
   EXPECT_EQ(repair->needs()->first, Slot(7));
   for (int round = 0; round < 10 && repair->needs().has_value(); ++round) {
     const auto took = repair->take(answer(*repair->needs(), slots));
-    ASSERT_TRUE(took.ok());
+    ASSERT_TRUE(took);
     EXPECT_EQ(repair->last(), Slot(12)) << "in round " << round;
   }
   ASSERT_FALSE(repair->needs().has_value());
-  ASSERT_TRUE(repair->finish(79).ok());
+  ASSERT_TRUE(repair->finish(79));
 
   const std::unique_ptr<storage::Log> made = log.reopen();
   ASSERT_EQ(made->state().last, Slot(12));
   EXPECT_EQ(made->state().promised, adopted_ballot);
   const auto read = made->read(Slot(1), Slot(12), SIZE_MAX);
-  ASSERT_TRUE(read.ok());
+  ASSERT_TRUE(read);
   for (const storage::SlotValue& v : *read) {
     EXPECT_EQ(v.bytes, slots[v.slot.value() - 1].bytes);
   }

@@ -89,7 +89,7 @@ class Replaying {
         return false;
       }
       const Result<const znode::Command*> command = reader.next();
-      if (!command.ok()) {
+      if (!command) {
         break;
       }
       to_.state.apply(header, **command);
@@ -113,11 +113,11 @@ Result<std::optional<Slot>> slot_of_time(storage::LogSalvage& salvage, WallTime 
       continue;
     }
     const Result<paxos::Entry> entry = decode_entry(value->bytes);
-    if (!entry.ok() || entry->kind != paxos::EntryKind::batch) {
+    if (!entry || entry->kind != paxos::EntryKind::batch) {
       continue;
     }
     const Result<znode::BatchReader> batch = znode::BatchReader::begin(*entry->value);
-    if (batch.ok() && batch->header().time > time) {
+    if (batch && batch->header().time > time) {
       return std::optional<Slot>(Slot(at->value() - 1));
     }
   }
@@ -141,7 +141,7 @@ Result<Replayed> begin_replay(ports::Disk& disk, const DataPlace& place, Slot th
     }
     Result<LoadedSnapshot> loaded = load_snapshot(disk, place.snapshots, name);
     paxos::Membership membership;
-    if (!loaded.ok() || !paxos::decode(loaded->id.meta, membership) ||
+    if (!loaded || !paxos::decode(loaded->id.meta, membership) ||
         (limit.zxid.has_value() && loaded->state.last_zxid() > *limit.zxid)) {
       continue;
     }
@@ -199,7 +199,7 @@ Result<Replayed> replay(ports::Disk& disk, const DataPlace& place, const ReplayL
     const auto entry = value.has_value() && trusted
                            ? decode_entry(value->bytes)
                            : Result<paxos::Entry>(Error{ErrorCode::not_found, "unreadable"});
-    if (!entry.ok() || paxos::chain_after(replayed.chain, slot, *entry).value() != value->chain) {
+    if (!entry || paxos::chain_after(replayed.chain, slot, *entry).value() != value->chain) {
       replayed.missing = slot;
       replayed.missing_through = absent.has_value() ? absent->last : Slot();
       break;

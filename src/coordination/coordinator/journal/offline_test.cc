@@ -29,7 +29,7 @@ class WrittenLog {
   WrittenLog(ports::Disk& disk, const std::string& directory,
              const storage::LogOptions& options = {}) {
     auto opened = storage::Log::open(disk, directory + "/log", options, 1);
-    EXPECT_TRUE(opened.ok() && opened->log != nullptr);
+    EXPECT_TRUE(opened && opened->log != nullptr);
     log_ = std::move(opened->log);
     storage::Identity identity;
     identity.cluster = ClusterId(77);
@@ -69,8 +69,8 @@ class WrittenLog {
   }
   void finish() {
     log_->append(storage::Chosen{Slot(slot_.value() - 1)});
-    EXPECT_TRUE(log_->flush().ok());
-    EXPECT_TRUE(log_->flush_witness().ok());
+    EXPECT_TRUE(log_->flush());
+    EXPECT_TRUE(log_->flush_witness());
   }
 
  private:
@@ -115,7 +115,7 @@ class Offline : public testing::Test {
 
 TEST_F(Offline, everything_is_replayed) {
   const auto all = replay(*disk_, place_in(offline_place), {});
-  ASSERT_TRUE(all.ok());
+  ASSERT_TRUE(all);
   EXPECT_TRUE(has(*all, "/a") && has(*all, "/b") && has(*all, "/c"));
   EXPECT_EQ(all->slot, Slot(5));
   EXPECT_EQ(all->chosen, Slot(4));
@@ -128,18 +128,18 @@ TEST_F(Offline, a_replay_ends_at_a_zxid_a_time_or_a_slot) {
   ReplayLimit limit;
   limit.zxid = Zxid((std::int64_t{1} << 32) + 3);  // in the midst of a batch: a session, no node
   auto some = replay(*disk_, place_in(offline_place), limit);
-  ASSERT_TRUE(some.ok());
+  ASSERT_TRUE(some);
   EXPECT_TRUE(has(*some, "/a") && !has(*some, "/b"));
   EXPECT_EQ(some->state.last_zxid(), *limit.zxid);
   limit = {};
   limit.time = WallTime{2500};
   some = replay(*disk_, place_in(offline_place), limit);
-  ASSERT_TRUE(some.ok());
+  ASSERT_TRUE(some);
   EXPECT_TRUE(has(*some, "/b") && !has(*some, "/c"));
   limit = {};
   limit.slot = Slot(2);
   some = replay(*disk_, place_in(offline_place), limit);
-  ASSERT_TRUE(some.ok());
+  ASSERT_TRUE(some);
   EXPECT_TRUE(has(*some, "/a") && !has(*some, "/b"));
 }
 
@@ -148,7 +148,7 @@ TEST_F(Offline, a_log_that_ends_before_the_limit_is_missing_a_slot) {
   const auto missing = [this](ReplayLimit limit) {
     limit.slot = Slot(7);
     const auto replayed = replay(*disk_, place_in(offline_place), limit);
-    return replayed.ok() ? replayed->missing : Slot(UINT64_MAX);
+    return replayed ? replayed->missing : Slot(UINT64_MAX);
   };
   const std::int64_t last_zxid = (std::int64_t{2} << 32) + 2;
   ReplayLimit limit;
@@ -168,23 +168,23 @@ TEST_F(Offline, a_log_that_ends_before_the_limit_is_missing_a_slot) {
 TEST_F(Offline, moments_before_a_snapshot_of_a_peer_are_replayed) {
   {
     auto opened = storage::Log::open(*disk_, std::string(offline_place) + "/log", {}, 9);
-    ASSERT_TRUE(opened.ok() && opened->log != nullptr);
+    ASSERT_TRUE(opened && opened->log != nullptr);
     storage::Adopt adopt;
     adopt.ballot = {2, NodeId(3)};
     adopt.keep_through = adopt.last = Slot(50);
     adopt.snapshot = true;
     opened->log->append(adopt);
-    ASSERT_TRUE(opened->log->flush().ok());
+    ASSERT_TRUE(opened->log->flush());
   }
   ReplayLimit limit;
   limit.slot = Slot(3);
   auto some = replay(*disk_, place_in(offline_place), limit);
-  ASSERT_TRUE(some.ok());
+  ASSERT_TRUE(some);
   EXPECT_TRUE(has(*some, "/a") && has(*some, "/b"));
   EXPECT_EQ(some->missing, Slot());
   limit.slot = Slot(20);
   some = replay(*disk_, place_in(offline_place), limit);
-  ASSERT_TRUE(some.ok());
+  ASSERT_TRUE(some);
   // Slot 5 was not known to be chosen.
   EXPECT_EQ(some->missing, Slot(5));
   EXPECT_EQ(some->missing_through, Slot(50));
@@ -204,9 +204,9 @@ TEST_F(Offline, all_before_a_lost_segment_is_recovered) {
     }
     log.finish();
   }
-  ASSERT_TRUE(disk_->remove("/lost/log/segment-0000000000000003").ok());
+  ASSERT_TRUE(disk_->remove("/lost/log/segment-0000000000000003"));
   const auto all = replay(*disk_, place_in("/lost"), {});
-  ASSERT_TRUE(all.ok()) << all.error().message;
+  ASSERT_TRUE(all) << all.error().message;
   ASSERT_GT(all->missing, Slot(10));
   EXPECT_GT(all->missing_through, all->missing);
   // The first slot opened the epoch.
@@ -215,7 +215,7 @@ TEST_F(Offline, all_before_a_lost_segment_is_recovered) {
 
 TEST_F(Offline, what_is_founded_anew_is_another_cluster_with_the_same_tree) {
   auto all = replay(*disk_, place_in(offline_place), {});
-  ASSERT_TRUE(all.ok());
+  ASSERT_TRUE(all);
   const Zxid before = all->state.last_zxid();
   begin_anew(all->state, WallTime{9000});
   EXPECT_TRUE(all->state.sessions().empty());
@@ -228,10 +228,10 @@ TEST_F(Offline, what_is_founded_anew_is_another_cluster_with_the_same_tree) {
   member.node = NodeId(3);
   member.incarnation = Incarnation(9);
   founding.membership = paxos::Membership({member});
-  ASSERT_TRUE(write_founded(*disk_, place_in("/new"), *all, founding, 2).ok());
-  EXPECT_FALSE(write_founded(*disk_, place_in("/new"), *all, founding, 3).ok());
+  ASSERT_TRUE(write_founded(*disk_, place_in("/new"), *all, founding, 2));
+  EXPECT_FALSE(write_founded(*disk_, place_in("/new"), *all, founding, 3));
   const auto again = replay(*disk_, place_in("/new"), {});
-  ASSERT_TRUE(again.ok());
+  ASSERT_TRUE(again);
   EXPECT_EQ(again->cluster, ClusterId(88));
   EXPECT_EQ(again->membership, founding.membership);
   EXPECT_EQ(again->state.digest(), all->state.digest());

@@ -11,7 +11,7 @@
 namespace synod::coordinator {
 
 void Journal::Impl::open() {
-  if (Status opened = try_open(); !opened.ok()) {
+  if (Status opened = try_open(); !opened) {
     fail(opened.error());
     return;
   }
@@ -78,7 +78,7 @@ Status Journal::Impl::try_open() {
 // Disks that were exchanged, or a wrong myid.
 Status Journal::Impl::check_owner(const std::optional<storage::Identity>& identity) {
   const auto owner = read_owner(disk_, options_.snapshot_directory);
-  const bool told = owner.ok() && owner->has_value();
+  const bool told = owner && owner->has_value();
   const NodeId node = identity.has_value() ? identity->node : told ? (*owner)->node : NodeId();
   if (options_.self == NodeId() || node == NodeId() || node == options_.self) {
     return {};
@@ -99,10 +99,10 @@ Result<std::optional<LostLog>> Journal::Impl::lost_log() {
   }
   const auto owner = read_owner(disk_, options_.snapshot_directory);
   const auto newest = snapshots_->latest();
-  if (!owner.ok() && owner.error().code != ErrorCode::corrupt) {
+  if (!owner && owner.error().code != ErrorCode::corrupt) {
     return owner.error();
   }
-  if (!newest.has_value() && owner.ok() && !owner->has_value()) {
+  if (!newest.has_value() && owner && !owner->has_value()) {
     return std::optional<LostLog>{};
   }
   for (const storage::SnapshotRef& ref : snapshots_->all()) {
@@ -116,7 +116,7 @@ Result<std::optional<LostLog>> Journal::Impl::lost_log() {
     lost.snapshot = newest->id.slot;
     lost.members = newest->id.meta;
   } else {
-    lost.cluster = owner.ok() ? (*owner)->cluster : paxos::cluster_unknown;
+    lost.cluster = owner ? (*owner)->cluster : paxos::cluster_unknown;
   }
   return std::optional<LostLog>(std::move(lost));
 }
@@ -143,12 +143,12 @@ void Journal::Impl::remember_owner() {
   owner_known_ = true;
   const DataOwner owner{identity->node, identity->cluster, options_.log_directory};
   Status done = move_out(std::exchange(orphans_, {}), "has lost its log");
-  if (done.ok()) {
+  if (done) {
     const auto before = read_owner(disk_, options_.snapshot_directory);
-    const bool same = before.ok() && before->has_value() && **before == owner;
+    const bool same = before && before->has_value() && **before == owner;
     done = same ? Status() : write_owner(disk_, options_.snapshot_directory, owner);
   }
-  if (!done.ok()) {
+  if (!done) {
     lane_.log().warning("journal", "{} does not record the location of the log: {}",
                         options_.snapshot_directory, done.error().message);
   }

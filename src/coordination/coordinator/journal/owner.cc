@@ -42,7 +42,7 @@ bool read_number(const std::string& text, int base, Number& to) {
 
 bool any_snapshot(ports::Disk& disk, const std::string& data_directory) {
   const auto names = disk.list(data_directory + "/snapshots");
-  return names.ok() && !names->empty();
+  return names && !names->empty();
 }
 
 // A log in dataDir that the owner does not name is an old copy: the one that went on lay elsewhere.
@@ -58,7 +58,7 @@ std::string log_left_behind(ports::Disk& disk, const ZooConfig& config,
 Result<std::optional<DataOwner>> read_owner(ports::Disk& disk,
                                             const std::string& snapshot_directory) {
   const auto bytes = ports::read_file(disk, path_of(snapshot_directory), owner_size_bytes_max);
-  if (!bytes.ok()) {
+  if (!bytes) {
     return bytes.error().code == ErrorCode::not_found
                ? Result<std::optional<DataOwner>>(std::nullopt)
                : bytes.error();
@@ -108,9 +108,8 @@ Status write_owner(ports::Disk& disk, const std::string& snapshot_directory,
 
 bool holds_log(ports::Disk& disk, const std::string& log_directory) {
   const auto names = disk.list(log_directory);
-  return names.ok() && std::any_of(names->begin(), names->end(), [](const std::string& name) {
-           return name.starts_with("segment-");
-         });
+  return names && std::any_of(names->begin(), names->end(),
+                              [](const std::string& name) { return name.starts_with("segment-"); });
 }
 
 Result<std::string> use_data_where_it_lies(ports::Disk& disk, ZooConfig& config) {

@@ -32,7 +32,7 @@ void Journal::Impl::step_repair(bool helped) {
     report(std::move(*needs));
     return;
   }
-  if (Status done = repair_->finish(lane_.entropy().next()); !done.ok()) {
+  if (Status done = repair_->finish(lane_.entropy().next()); !done) {
     fail(with_context("the log cannot be repaired", done.error()));
     return;
   }
@@ -47,7 +47,7 @@ void Journal::Impl::step_repair(bool helped) {
 void Journal::Impl::take_repair(JournalCommand command) {
   if (auto* slots = std::get_if<RepairSlots>(&command)) {
     auto helped = repair_->take(*slots);
-    helped.ok() ? step_repair(*helped) : fail(helped.error());
+    helped ? step_repair(*helped) : fail(helped.error());
   } else if (auto* read = std::get_if<ReadLog>(&command)) {
     report(read_for_peer(*read));
   } else if (std::holds_alternative<ReadSnapshotFile>(command) ||
@@ -68,10 +68,10 @@ LogRead Journal::Impl::read_for_peer(const ReadLog& read) {
   const auto newest = snapshots_->latest();
   answer.snapshot = newest.has_value() ? newest->id.slot : Slot();
   auto slots = repair_->read(read.from, read.through, read.size_bytes_max, answer.before_chain);
-  if (slots.ok() && !slots->empty()) {
+  if (slots && !slots->empty()) {
     answer.slots = std::move(slots).value();
   } else {
-    answer.error = slots.ok() ? Error{ErrorCode::not_found, "not readable here"} : slots.error();
+    answer.error = slots ? Error{ErrorCode::not_found, "not readable here"} : slots.error();
   }
   return answer;
 }
@@ -108,10 +108,10 @@ void Journal::Impl::scrub_log(std::size_t size_bytes) {
     next_scrub_round_ = lane_.now() + options_.scrub_interval * scrub_round_intervals_min;
   }
   const auto found = log_->scrub_step(scrub_at_, size_bytes);
-  if (found.ok() && found->has_value()) {
+  if (found && found->has_value()) {
     const storage::Damage& d = **found;
     say_rot(fmt::format("{}/{} at {}: {}", options_.log_directory, d.file, d.offset, d.reason));
-  } else if (!found.ok()) {
+  } else if (!found) {
     say_rot(
         fmt::format("{} cannot be read back: {}", options_.log_directory, found.error().message));
   }
@@ -124,7 +124,7 @@ void Journal::Impl::scrub_snapshots() {
       if (scrubbed_.value() == 0 || ref.id.slot < scrubbed_) {
         scrubbed_ = ref.id.slot;
         auto reader = snapshots_->read(ref.id.slot, true);
-        if (reader.ok()) {
+        if (reader) {
           scrub_reader_ = std::move(reader).value();
         } else if (reader.error().code == ErrorCode::corrupt) {
           say_rot(reader.error().message);
@@ -140,13 +140,13 @@ void Journal::Impl::scrub_snapshots() {
   const bool kept = std::any_of(all.begin(), all.end(), [this](const storage::SnapshotRef& ref) {
     return ref.id.slot == scrubbed_;
   });
-  if (!size.ok() && kept) {  // an old one may have been removed meanwhile
+  if (!size && kept) {  // an old one may have been removed meanwhile
     say_rot(fmt::format("snapshot of slot {}: {}", scrubbed_.value(), size.error().message));
     if (size.error().code == ErrorCode::corrupt) {
       static_cast<void>(snapshots_->set_aside(scrubbed_));
     }
   }
-  if (!size.ok() || *size == 0) {
+  if (!size || *size == 0) {
     scrub_reader_.reset();
   }
 }

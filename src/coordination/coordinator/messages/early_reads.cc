@@ -24,7 +24,7 @@ std::optional<std::string> path_of(const zkwire::RequestHeader& header, ByteView
     return std::nullopt;
   }
   Result<zkwire::Request> request = zkwire::decode_request_body(op, body);
-  if (!request.ok()) {
+  if (!request) {
     return std::nullopt;
   }
   auto& read = std::get<zkwire::PathWatchRequest>(request.value());

@@ -26,7 +26,7 @@ EntryReader::EntryReader(const paxos::Entry& entry) {
     }
   }
   Result<znode::BatchReader> batch = znode::BatchReader::begin(bytes);
-  if (batch.ok()) {
+  if (batch) {
     batch_ = std::move(batch).value();
   } else {
     malformed_ = batch.error();
@@ -49,7 +49,7 @@ Result<const znode::Command*> EntryReader::next() {
     return *malformed_;
   }
   Result<const znode::Command*> command = batch_->next();
-  done_ = !command.ok();
+  done_ = !command;
   return command;
 }
 

@@ -43,7 +43,7 @@ TEST(JournalRecords, WhatTheCoreDecidedComesBack) {
   EXPECT_EQ(state.chosen, Slot(1));
   EXPECT_EQ(state.identity->node, NodeId(7));
   const auto node = to_paxos(state);
-  ASSERT_TRUE(node.ok());
+  ASSERT_TRUE(node);
   EXPECT_EQ(node->identity.cluster, ClusterId(5));
   EXPECT_EQ(node->identity.incarnation, Incarnation(17));
   EXPECT_EQ(node->identity.founders, founders);
@@ -71,14 +71,14 @@ TEST(JournalRecords, EntriesKeepTheirKind) {
                           paxos::EntryKind::readmit, paxos::EntryKind::membership}) {
     const auto back =
         to_paxos(storage::SlotValue{Slot(4), {}, 8, encode_entry(paxos::make_entry(kind, "x"))});
-    ASSERT_TRUE(back.ok());
+    ASSERT_TRUE(back);
     EXPECT_EQ(back->slot, Slot(4));
     EXPECT_EQ(back->chain, paxos::Chain(8));
     EXPECT_EQ(back->entry.kind, kind);
     EXPECT_EQ(*back->entry.value, "x");
   }
-  EXPECT_FALSE(decode_entry("").ok());
-  EXPECT_FALSE(decode_entry("\x09value").ok());
+  EXPECT_FALSE(decode_entry(""));
+  EXPECT_FALSE(decode_entry("\x09value"));
 }
 
 TEST(JournalRecords, FoundersThatAreNoMembersAreMalformed) {

@@ -40,12 +40,11 @@ class Links::Incoming final : public ports::StreamHandler {
     reader_.feed(bytes);
     while (!ended_) {
       Result<ByteView> payload = reader_.next();
-      if (payload.ok() && payload->empty()) {
+      if (payload && payload->empty()) {
         return;
       }
-      Result<Frame> frame =
-          payload.ok() ? decode_payload(*payload) : Result<Frame>(payload.error());
-      if (!frame.ok()) {
+      Result<Frame> frame = payload ? decode_payload(*payload) : Result<Frame>(payload.error());
+      if (!frame) {
         links_.lane_.log().warning("peer", "connection from {} closed: {}",
                                    to_string(stream_->peer().address), frame.error().message);
         end();
@@ -186,7 +185,7 @@ void Links::on_direct_down(NodeId node, bool refused) {
 // than the process: of a pod, or one that moves between machines.
 void Links::listen() {
   network_.resolve(lane_, options_.listen, scope_.wrap([this](auto&& addresses) {
-    if (!addresses.ok()) {
+    if (!addresses) {
       listen_later(addresses.error());
       return;
     }
@@ -208,7 +207,7 @@ void Links::listen() {
     auto listener =
         network_.listen(lane_, ports::with_ipv6(network_, addresses->front()), listen_options,
                         [this](std::unique_ptr<ports::Stream> s) { accept(std::move(s)); });
-    if (listener.ok()) {
+    if (listener) {
       listener_ = std::move(listener).value();
     } else if (listener.error().code == ErrorCode::unreachable) {
       listen_later(listener.error());

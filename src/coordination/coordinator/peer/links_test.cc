@@ -89,9 +89,9 @@ TEST(PeerFrames, every_type_comes_back_as_it_was) {
     FrameReader reader;
     reader.feed(bytes);
     const Result<ByteView> payload = reader.next();
-    ASSERT_TRUE(payload.ok());
+    ASSERT_TRUE(payload);
     const Result<Frame> decoded = decode_payload(*payload);
-    ASSERT_TRUE(decoded.ok()) << decoded.error().message;
+    ASSERT_TRUE(decoded) << decoded.error().message;
     EXPECT_EQ(decoded->index(), frame.index());
     EXPECT_EQ(to_hex(encode_frame(*decoded)), to_hex(bytes));
   }
@@ -110,10 +110,10 @@ TEST(PeerFrames, the_bytes_of_each_type) {
     FrameReader reader;
     reader.feed(script::read_kept(kept));
     Bytes again;
-    for (Result<ByteView> payload = reader.next(); payload.ok() && !payload->empty();
+    for (Result<ByteView> payload = reader.next(); payload && !payload->empty();
          payload = reader.next()) {
       const Result<Frame> frame = decode_payload(*payload);
-      ASSERT_TRUE(frame.ok()) << frame.error().message;
+      ASSERT_TRUE(frame) << frame.error().message;
       read.insert(to_hex(encode_frame(*frame)));
       again += encode_frame(*frame);
     }
@@ -135,9 +135,9 @@ TEST(PeerFrames, a_body_that_is_short_or_long_is_malformed) {
   for (const Frame& frame : examples()) {
     const Bytes payload = encode_frame(frame).substr(8);
     for (std::size_t size = 0; size < payload.size(); ++size) {
-      EXPECT_FALSE(decode_payload(ByteView(payload).substr(0, size)).ok());
+      EXPECT_FALSE(decode_payload(ByteView(payload).substr(0, size)));
     }
-    EXPECT_FALSE(decode_payload(payload + "x").ok());
+    EXPECT_FALSE(decode_payload(payload + "x"));
   }
 }
 
@@ -153,8 +153,8 @@ TEST(PeerFrames, frames_cut_anywhere_are_put_together) {
     const std::size_t size = 1 + prng.below(20);
     reader.feed(ByteView(stream).substr(at, size));
     at += size;
-    for (Result<ByteView> next = reader.next(); next.ok() && !next->empty(); next = reader.next()) {
-      EXPECT_TRUE(decode_payload(*next).ok());
+    for (Result<ByteView> next = reader.next(); next && !next->empty(); next = reader.next()) {
+      EXPECT_TRUE(decode_payload(*next));
       ++found;
     }
   }
@@ -169,7 +169,7 @@ TEST(PeerFrames, damage_is_noticed) {
     FrameReader reader;
     reader.feed(bad);
     const Result<ByteView> next = reader.next();
-    EXPECT_TRUE(!next.ok() || next->empty()) << "byte " << at;
+    EXPECT_TRUE(!next || next->empty()) << "byte " << at;
   }
 }
 
@@ -436,7 +436,8 @@ TEST(PeerFrames, a_kind_of_entry_that_nobody_writes_is_malformed) {
     paxos::Accept accept{second_ballot, Slot(2), paxos::Chain(3), Slot(1), {entry("value")}};
     accept.entries[0].kind = static_cast<paxos::EntryKind>(number);
     const Bytes frame = encode_frame(PeerMessage(paxos::Message(accept)));
-    EXPECT_EQ(decode_payload(ByteView(frame).substr(8)).ok(), number < 5 && number != 3) << number;
+    EXPECT_EQ(decode_payload(ByteView(frame).substr(8)).has_value(), number < 5 && number != 3)
+        << number;
   }
 }
 

@@ -97,7 +97,7 @@ void Links::Outgoing::dial() {
   resolving_ = true;
   network_.resolve(lane_, endpoint_, scope_.wrap([this](auto&& addresses) {
     resolving_ = false;
-    if (addresses.ok()) {
+    if (addresses) {
       addresses_ = *addresses;
       resolved_ = lane_.now();
     } else if (addresses_.empty()) {
@@ -123,7 +123,7 @@ void Links::Outgoing::dial_at(const ports::Address& address) {
     // The Dial must outlive its own callback.
     std::shared_ptr<ports::Dial> done = std::move(dial_);
     lane_.after(Duration(), [done] {});
-    if (stream.ok()) {
+    if (stream) {
       connected(std::move(stream).value());
     } else {
       failed(stream.error());
@@ -160,11 +160,11 @@ void Links::Outgoing::on_bytes(ByteView bytes) {
   reader_.feed(bytes);
   while (stream_ != nullptr) {
     Result<ByteView> payload = reader_.next();
-    if (payload.ok() && payload->empty()) {
+    if (payload && payload->empty()) {
       return;
     }
-    Result<Frame> frame = payload.ok() ? decode_payload(*payload) : Result<Frame>(payload.error());
-    if (!frame.ok()) {
+    Result<Frame> frame = payload ? decode_payload(*payload) : Result<Frame>(payload.error());
+    if (!frame) {
       drop(frame.error().message);
       return;
     }

@@ -171,7 +171,7 @@ void Relays::take_at_target(NodeId through, const Relayed& m) {
     return;
   }
   Result<Frame> frame = decode_payload(m.payload);
-  auto* message = frame.ok() ? std::get_if<PeerMessage>(&*frame) : nullptr;
+  auto* message = frame ? std::get_if<PeerMessage>(&*frame) : nullptr;
   if (message == nullptr || !may_be_relayed(*message)) {
     lane_.log().warning("peer", "node {} sent a malformed message through node {}", m.from.value(),
                         through.value());

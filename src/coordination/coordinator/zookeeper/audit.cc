@@ -136,7 +136,7 @@ std::string path_made(const zkwire::Reply& reply) {
 
 std::vector<std::string> audit_lines(OpCode op, ByteView command, const znode::Outcome& outcome) {
   const Result<znode::Command> decoded = znode::decode_command(command);
-  if (!decoded.ok()) {
+  if (!decoded) {
     return {};
   }
   const bool done = took_effect(outcome);

@@ -256,7 +256,7 @@ void EdgeConnection::take_frame(ByteView frame) {
   }
   ByteView body = frame;
   const Result<zkwire::RequestHeader> header = zkwire::decode_request_header(body);
-  if (!header.ok()) {
+  if (!header) {
     close("a request without a header");
     return;
   }

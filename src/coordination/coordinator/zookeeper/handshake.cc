@@ -89,7 +89,7 @@ bool EdgeConnection::answer_four_letter_word() {
 
 void EdgeConnection::connect(ByteView frame) {
   const Result<zkwire::ConnectRequest> request = zkwire::decode_connect_request(frame);
-  if (!request.ok()) {
+  if (!request) {
     door_.warn_of_wrong_protocol(address(), "a malformed connect request");
     close("a malformed connect request");
     return;

@@ -61,7 +61,7 @@ void EdgeConnection::drop_revoked_identities() {
 void EdgeConnection::take_auth(const zkwire::RequestHeader& header, ByteView body) {
   const Result<zkwire::Request> request = zkwire::decode_request_body(zkwire::OpCode::auth, body);
   std::optional<std::vector<zkwire::Id>> ids;
-  const auto* asked = request.ok() ? &std::get<zkwire::AuthRequest>(request.value()) : nullptr;
+  const auto* asked = request ? &std::get<zkwire::AuthRequest>(request.value()) : nullptr;
   if (const std::string& rights = edge().options().auth.rights;
       asked != nullptr && asked->scheme == "synod" && !rights.empty()) {
     RightsLogin login;
@@ -95,12 +95,12 @@ void EdgeConnection::take_sasl(const zkwire::RequestHeader& header, ByteView bod
   const ClientAuth& auth = edge().options().auth;
   const Result<zkwire::Request> request = zkwire::decode_request_body(zkwire::OpCode::sasl, body);
   const Bytes token =
-      request.ok() ? std::get<zkwire::SaslRequest>(request.value()).token.value_or("") : "";
-  if (request.ok() && edge().options().kerberos != nullptr) {
+      request ? std::get<zkwire::SaslRequest>(request.value()).token.value_or("") : "";
+  if (request && edge().options().kerberos != nullptr) {
     take_kerberos(header, token);
     return;
   }
-  if (request.ok() && token.empty() && !auth.logins.empty()) {
+  if (request && token.empty() && !auth.logins.empty()) {
     push_ready(header, 0, zkwire::Code::ok,
                zkwire::SaslReply{digest_challenge(edge().open_challenge(id_))}, false);
     return;
@@ -130,19 +130,19 @@ void EdgeConnection::answer_kerberos(const zkwire::RequestHeader& header,
   }
   work_->logs_in = false;
   edge().make_ready(id_);
-  if (step.ok() && step->principal.empty()) {
+  if (step && step->principal.empty()) {
     push_ready(header, 0, zkwire::Code::ok, zkwire::SaslReply{std::move(step->token)}, false);
   } else {
     const ClientAuth& auth = edge().options().auth;
     const auto ended = edge().end_kerberos_login(id_);
-    const auto user = !step.ok() ? std::nullopt
-                                 : kerberos_user(step->principal,
-                                                 edge().options().kerberos->default_realm(), auth);
+    const auto user =
+        !step ? std::nullopt
+              : kerberos_user(step->principal, edge().options().kerberos->default_realm(), auth);
     if (user.has_value() && add_identities(login_identities(*user, auth))) {
       push_ready(header, 0, zkwire::Code::ok, zkwire::SaslReply{}, false);  // by none it knows
     } else {
-      refuse_login(header, step.ok() ? ": " + step->principal + " belongs to another realm"
-                                     : ": " + step.error().message);
+      refuse_login(header, step ? ": " + step->principal + " belongs to another realm"
+                                : ": " + step.error().message);
     }
   }
   edge().wake();

@@ -31,7 +31,7 @@ bool is_long_read(Edge& edge, const zkwire::RequestHeader& header, ByteView body
     return true;  // to decode it is long already
   }
   const Result<zkwire::Request> request = zkwire::decode_request_body(op, body);
-  if (!request.ok()) {
+  if (!request) {
     return false;
   }
   // Nothing of this reaches the client, so the inbox need not be empty.

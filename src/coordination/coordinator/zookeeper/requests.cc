@@ -318,7 +318,7 @@ void EdgeConnection::defer_read(const zkwire::RequestHeader& header, ByteView bo
 void EdgeConnection::take_write(const zkwire::RequestHeader& header, ByteView body) {
   const auto op = static_cast<OpCode>(header.type);
   Result<zkwire::Request> request = zkwire::decode_request_body(op, body);
-  if (!request.ok()) {
+  if (!request) {
     push_write(header, op, znode::FailWrite{Code::marshalling_error});
   } else if (op == OpCode::close_session) {
     push_write(header, op, znode::CloseSession{});
@@ -429,7 +429,7 @@ void EdgeConnection::take_client_write(const zkwire::RequestHeader& header,
 
 void EdgeConnection::take_sync(const zkwire::RequestHeader& header, ByteView body) {
   Result<zkwire::Request> request = zkwire::decode_request_body(OpCode::sync, body);
-  if (!request.ok()) {
+  if (!request) {
     push_ready(header, last_zxid_, Code::marshalling_error, zkwire::EmptyReply{}, false);
     return;
   }
@@ -489,7 +489,7 @@ void EdgeConnection::run_read(const zkwire::RequestHeader& header, ByteView body
   }
   const auto op = static_cast<OpCode>(header.type);
   Result<zkwire::Request> request = zkwire::decode_request_body(op, body);
-  if (request.ok() && (op == OpCode::set_watches || op == OpCode::set_watches2)) {
+  if (request && (op == OpCode::set_watches || op == OpCode::set_watches2)) {
     work_->restore = std::make_unique<Restore>();
     work_->restore->xid = header.xid;
     work_->restore->request = std::move(std::get<zkwire::SetWatchesRequest>(request.value()));
@@ -503,9 +503,9 @@ void EdgeConnection::run_read(const zkwire::RequestHeader& header, ByteView body
       return;
     }
     zxid = state.last_zxid().value();
-    if (request.ok() && exceeds_watches(op, *request)) {
+    if (request && exceeds_watches(op, *request)) {
       result = failed(state_limit_code);
-    } else if (request.ok()) {
+    } else if (request) {
       ReadContext context{
           state, {identities_, edge().switches()}, edge().watches(), id_, session_, identities_};
       result = read(context, op, request.value());

@@ -46,7 +46,7 @@ std::string line(zkwire::OpCode op, std::string path, SessionId session) {
 
 std::string slow_write_text(ByteView command) {
   const Result<znode::Command> decoded = znode::decode_command(command);
-  if (!decoded.ok()) {
+  if (!decoded) {
     return "a write";
   }
   if (const auto* write = std::get_if<znode::ClientWrite>(&decoded->request)) {
@@ -58,7 +58,7 @@ std::string slow_write_text(ByteView command) {
 std::string slow_read_text(SessionId session, const zkwire::RequestHeader& header, ByteView body) {
   const auto op = static_cast<zkwire::OpCode>(header.type);
   const Result<zkwire::Request> request = zkwire::decode_request_body(op, body);
-  return line(op, request.ok() ? path_in(*request) : "", session);
+  return line(op, request ? path_in(*request) : "", session);
 }
 
 }  // namespace synod::coordinator

@@ -133,7 +133,7 @@ bool task_may_read(std::string_view path, const TaskView& task, const zkwire::Ac
 
 bool task_may_read(zkwire::OpCode op, ByteView body, const TaskView& task) {
   const Result<zkwire::Request> request = zkwire::decode_request_body(op, body);
-  if (!request.ok()) {
+  if (!request) {
     return false;
   }
   if (const auto* one = std::get_if<zkwire::PathWatchRequest>(&*request)) {

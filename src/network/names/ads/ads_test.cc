@@ -100,7 +100,7 @@ class Ads : public testing::Test {
                                          [this](http::Request request, http::Responder responder) {
                                            (*router)(std::move(request), std::move(responder));
                                          });
-      ASSERT_TRUE(http->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(http->listen({"127.0.0.1", 0}));
     });
   }
   void put(const std::string& name, core::Instances instances, bool is_whole = true) {

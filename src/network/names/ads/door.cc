@@ -56,12 +56,12 @@ void Door::listen() {
   std::string trouble;
   std::erase_if(closed_, [&](const ports::Address& at) {
     const Status opened = server_.listen(at);
-    if (opened.ok()) {
+    if (opened) {
       lane_.log().info("names", "serving ADS on {}", ports::to_string(at));
     } else {
       trouble = opened.error().message;
     }
-    return opened.ok();
+    return opened.has_value();
   });
   if (trouble != trouble_ && !trouble.empty()) {
     lane_.log().info("names", "{}: retrying every second", trouble);

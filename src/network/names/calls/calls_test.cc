@@ -152,9 +152,9 @@ TEST(Report, WhatCannotBeIsRefused) {
                           R"({"to":"a","kind":"requests","count":1,"failed":0,"by_time":[2]})",
                           R"({"to":"a","kind":"letters","count":1,"failed":0})",
                           R"({"kind":"requests","count":1,"failed":0})", "7"}) {
-    EXPECT_FALSE(tally_of(std::string("{\"calls\":[") + row + "]}").ok()) << row;
+    EXPECT_FALSE(tally_of(std::string("{\"calls\":[") + row + "]}")) << row;
   }
-  EXPECT_FALSE(tally_of("[]").ok());
+  EXPECT_FALSE(tally_of("[]"));
 }
 
 TEST(Traffic, KnowsTheLastMinuteAndTheSums) {

@@ -46,7 +46,7 @@ std::size_t HttpWatch::read_request(ByteView input, Instant now) {
     is_head_told_ = false;
   }
   const auto used = request_->feed(input);
-  if (!used.ok() || open_.size() >= unanswered_max) {
+  if (!used || open_.size() >= unanswered_max) {
     is_over_ = true;
     return 0;
   }
@@ -81,7 +81,7 @@ std::size_t HttpWatch::read_answer(ByteView input, Instant now) {
         open_.front().wants_no_body ? Expect::no_body : Expect::body, [](ByteView) {});
   }
   const auto used = response_->feed(input);
-  if (!used.ok()) {
+  if (!used) {
     is_over_ = true;
     return 0;
   }

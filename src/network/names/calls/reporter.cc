@@ -58,7 +58,7 @@ void Reporter::send() {
   call_ = client_.request(*to, std::move(request), {.timeout = pace_.usual + Duration::seconds(1)},
                           scope_.wrap([this](const Result<http::Response>& answer) {
                             call_.reset();
-                            if (!answer.ok() || answer->status != 204) {
+                            if (!answer || answer->status != 204) {
                               leaving_.clear();
                             }
                             send();

@@ -154,7 +154,7 @@ JournalSeq Core::persist(Record record) {
   const JournalSeq seq = last_seq_.next();
   last_seq_ = seq;
   emit(Persist{seq, record});
-  SYNOD_CHECK(apply(record, seq).ok());
+  SYNOD_CHECK(apply(record, seq));
   return seq;
 }
 

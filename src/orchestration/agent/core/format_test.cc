@@ -63,7 +63,7 @@ TEST(JournalFormat, EachKindOfRecord) {
   while (in.ok() && !in.at_end()) {
     const ByteView bytes = in.sized();
     const Result<Record> record = decode_record(bytes);
-    ASSERT_TRUE(record.ok()) << record.error().message;
+    ASSERT_TRUE(record) << record.error().message;
     EXPECT_EQ(record->index(), kinds++);
     EXPECT_EQ(to_hex(encode(*record)), to_hex(bytes));
   }
@@ -79,7 +79,7 @@ TEST(JournalFormat, WallsStandBehindALaunch) {
   const Bytes with_walls = encode(launch);
   EXPECT_TRUE(with_walls.starts_with(before));
   EXPECT_EQ(std::get<LaunchIntended>(*decode_record(with_walls)).executor, launch.executor);
-  EXPECT_FALSE(decode_record(with_walls.substr(0, with_walls.size() - 1)).ok());
+  EXPECT_FALSE(decode_record(with_walls.substr(0, with_walls.size() - 1)));
 }
 
 }  // namespace

@@ -231,16 +231,16 @@ class AgentScript : public script::Handler {
     std::string out = "replayed " + std::to_string(journal_.size()) + "\n";
     for (const Bytes& bytes : journal_) {
       const Result<Record> record = decode_record(bytes);
-      EXPECT_TRUE(record.ok());
+      EXPECT_TRUE(record);
       const Status status = core_->replay(*record);
-      if (!status.ok()) {
+      if (!status) {
         out += "error " + status.error().message + "\n";
       }
     }
     // What a rewritten journal would hold must come to the same.
     Core again(options_);
     for (const Record& record : core_->condensed()) {
-      EXPECT_TRUE(again.replay(record).ok());
+      EXPECT_TRUE(again.replay(record));
     }
     EXPECT_EQ(lines(core_->condensed()), lines(again.condensed()));
     return out;

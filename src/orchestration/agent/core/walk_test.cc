@@ -49,7 +49,7 @@ class Walk {
     options.seed = prng_.next();
     core_ = std::make_unique<Core>(options);
     for (const Bytes& bytes : journal_) {
-      ASSERT_TRUE(core_->replay(*decode_record(bytes)).ok());
+      ASSERT_TRUE(core_->replay(*decode_record(bytes)));
     }
     flushed_ = journal_.size();
     spawns_.clear();

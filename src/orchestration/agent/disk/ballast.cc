@@ -17,16 +17,16 @@ void Ballast::hold(std::int64_t size_bytes) {
                std::to_string(size_bytes)};
   auto started = PipedProgram::start(ports_.lane, ports_.processes, std::move(spec),
                                      PipedProgram::Direction::reads_output);
-  if (!started.ok()) {
+  if (!started) {
     return;
   }
   program_ = *std::move(started);
   program_->read([this, path](const Result<Bytes>& end) {
     ports::submit(
         ports_.lane, ports_.journal_lane,
-        [disk = &ports_.disk, path, is_whole = end.ok()] {
+        [disk = &ports_.disk, path, is_whole = end.has_value()] {
           auto file = disk->open(path, ports::OpenMode::read);
-          const bool is_held = disk->remove(path).ok() && file.ok() && is_whole;
+          const bool is_held = disk->remove(path) && file && is_whole;
           return std::shared_ptr<ports::File>(is_held ? *std::move(file) : nullptr);
         },
         scope_.wrap([this](const std::shared_ptr<ports::File>& file) {

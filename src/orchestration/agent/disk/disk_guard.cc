@@ -168,7 +168,7 @@ std::string DiskGuard::admit(const core::ContainerId& container) {
 // A privileged namespace may turn seccomp off, or need its notifications itself.
 bool DiskGuard::limits_allocations(const Bytes& walls) const {
   const auto limits = access::walls_from(walls);
-  return is_active() && !walls.empty() && limits.ok() && !limits->privileged;
+  return is_active() && !walls.empty() && limits && !limits->privileged;
 }
 
 std::map<std::string, std::string> DiskGuard::executor_variables(
@@ -392,7 +392,7 @@ void DiskGuard::measure(Account& account, const std::string& name_space) {
   }
   const auto ended = [this, &account, name_space, due](const Result<Bytes>& output) {
     const auto over = account.measurements.extract(name_space);
-    if (!output.ok() || output->size() >= PipedProgram::piece_size_bytes) {
+    if (!output || output->size() >= PipedProgram::piece_size_bytes) {
       ports_.lane.log().warning("agent", "the disk usage of {} cannot be measured", name_space);
       ports_.lane.after(Duration::seconds(5), scope_.wrap([&account, name_space] {
         account.ledger.record(name_space, {});
@@ -406,7 +406,7 @@ void DiskGuard::measure(Account& account, const std::string& name_space) {
   // Through a pipe, because the disk may be full.
   auto program = PipedProgram::start(ports_.lane, ports_.processes, std::move(spec),
                                      PipedProgram::Direction::reads_output);
-  if (!program.ok()) {
+  if (!program) {
     return ended(program.error());
   }
   (account.measurements[name_space] = *std::move(program))->read(ended);
@@ -419,7 +419,7 @@ void DiskGuard::record(Account& account, const std::string& name_space,
       ports_.lane, ports_.journal_lane,
       [disk = &ports_.disk, work_dir = host_.options.work_dir] { return disk->space(work_dir); },
       scope_.wrap([this, &account, name_space, sizes](const Result<ports::Space>& space) {
-        set_space(space.ok() ? *space : space_);
+        set_space(space ? *space : space_);
         stop(account.ledger.record(name_space, sizes));
         start_waiting();
       }));
@@ -482,7 +482,7 @@ void DiskGuard::save() {
       ports_.lane, ports_.journal_lane,
       [disk = &ports_.disk, path = host_.options.work_dir + shares_file, text] {
         const std::string own_user;
-        return disk->write_private(path, &own_user, text).ok();
+        return disk->write_private(path, &own_user, text).has_value();
       },
       scope_.wrap([this, text](bool is_written) { saved_ = is_written ? text : ""; }));
 }

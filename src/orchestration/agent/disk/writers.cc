@@ -50,7 +50,7 @@ std::int64_t leading_number(std::string_view text) {
 
 std::string path_of_executor(const core::ExecutorSpec& executor) {
   const auto walls = access::walls_from(executor.walls);
-  return walls.ok() ? walls->place : "";
+  return walls ? walls->place : "";
 }
 
 std::string cgroup_of(const containerizer::Options& options, const core::Core& core,
@@ -85,7 +85,7 @@ std::vector<DiskLedger::Path> written_paths(const containerizer::Options& option
   const auto plan = containerizer::plan(
       options, {key, is_command ? containerizer::RunKind::command : containerizer::RunKind::custom,
                 framework, messages.executor, messages.tasks, executor.spec.walls});
-  if (!plan.ok()) {
+  if (!plan) {
     return paths;
   }
   if (!plan->container && !plan->sandbox_owner.empty() && !access::is_root(plan->sandbox_owner)) {
@@ -129,7 +129,7 @@ std::optional<Writes> writes_of(ports::Disk& disk, ports::Processes& processes,
       Writes& all = writes ? *writes : writes.emplace();
       all.bytes += bytes;
       if (bytes > 0) {
-        if (const auto process = processes.find(pid); process.ok()) {
+        if (const auto process = processes.find(pid); process) {
           all.processes.push_back(*process);
         }
       }

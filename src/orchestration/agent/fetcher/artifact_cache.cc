@@ -11,7 +11,7 @@ ArtifactCache::ArtifactCache(const LauncherPorts& ports, ArtifactOptions options
       [disk = &ports_.disk, lane = &ports_.lane, directory = options_.cache_directory, back] {
         const auto names = disk->list(directory);
         std::vector<std::string> left;
-        for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
+        for (const std::string& name : names ? *names : std::vector<std::string>()) {
           left.push_back(directory + "/" + name);
         }
         if (!left.empty()) {
@@ -50,7 +50,7 @@ void ArtifactCache::begin(const Key& key, const containerizer::Artifact& artifac
     if (it == entries_.end() || it->second.directory != wish.directory) {
       return removal_.remove({wish.directory});  // nobody waits any more
     }
-    if (!made.ok()) {
+    if (!made) {
       return fetched(key, made.error());
     }
     it->second.download = std::make_unique<Download>(
@@ -72,7 +72,7 @@ void ArtifactCache::fetched(const Key& key, const Result<std::uint64_t>& size) {
   const std::map<std::string, Ready> waiting = std::move(it->second.waiting);
   it->second.waiting.clear();
   const std::string directory = it->second.directory;
-  if (size.ok()) {
+  if (size) {
     it->second.size = *size;
     for (const auto& [container, ready] : waiting) {
       it->second.containers.insert(container);
@@ -83,10 +83,10 @@ void ArtifactCache::fetched(const Key& key, const Result<std::uint64_t>& size) {
     removal_.remove({directory});
   }
   for (const auto& [container, ready] : waiting) {
-    if (!size.ok()) {
+    if (!size) {
       held_.erase(container);
     }
-    ready(size.ok() ? Result<std::string>(directory + "/data") : Result<std::string>(size.error()));
+    ready(size ? Result<std::string>(directory + "/data") : Result<std::string>(size.error()));
   }
 }
 

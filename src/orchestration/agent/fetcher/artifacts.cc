@@ -45,7 +45,7 @@ void Artifacts::step(const std::string& container) {
       DownloadWish{artifact, directory, fetch.wish.user, std::move(environment),
                    options_.stall_timeout},
       [this, container](const Result<std::uint64_t>& size) {
-        fetched(container, size.ok() ? Result<std::string>("") : Result<std::string>(size.error()));
+        fetched(container, size ? Result<std::string>("") : Result<std::string>(size.error()));
       });
 }
 
@@ -54,7 +54,7 @@ void Artifacts::fetched(const std::string& container, const Result<std::string>&
   if (it == fetches_.end()) {
     return;  // cancelled
   }
-  if (!cached.ok()) {
+  if (!cached) {
     return fail(container, cached.error().message);
   }
   Fetch& fetch = it->second;
@@ -103,7 +103,7 @@ bool Artifacts::cancel(const std::string& container) {
   auto back = scope_.wrap([this, aside] { removal_.remove({aside}); });
   ports_.journal_lane.post([disk = &ports_.disk, lane = &ports_.lane,
                             directory = containerizer::fetch_directory(sandbox), aside, back] {
-    if (disk->rename(directory, aside).ok()) {
+    if (disk->rename(directory, aside)) {
       lane->post([back]() mutable { back(); });
     }
   });

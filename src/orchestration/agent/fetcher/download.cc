@@ -17,8 +17,7 @@ constexpr int write_failed = 23;
 
 Download::Download(const LauncherPorts& ports, DownloadWish wish, Done done)
     : ports_(ports), wish_(std::move(wish)), done_(std::move(done)) {
-  auto back =
-      scope_.wrap([this](const Status& made) { made.ok() ? start() : finish(made.error()); });
+  auto back = scope_.wrap([this](const Status& made) { made ? start() : finish(made.error()); });
   ports_.journal_lane.post([disk = &ports_.disk, lane = &ports_.lane,
                             path = wish_.directory + request_name,
                             text = fetch_request(wish_.artifact), back] {
@@ -57,12 +56,12 @@ void Download::ended(const ProgramEnd& end) {
 
 Download::Sizes Download::sizes_in(ports::Disk& disk, const std::string& directory) {
   Sizes sizes;
-  if (const auto file = disk.open_beneath(directory, "data"); file.ok()) {
+  if (const auto file = disk.open_beneath(directory, "data"); file) {
     sizes.here = (*file)->size().value_or(0);
   }
-  if (const auto file = disk.open_beneath(directory, "headers"); file.ok()) {
+  if (const auto file = disk.open_beneath(directory, "headers"); file) {
     const auto text = (*file)->read_at(0, headers_size_max);
-    sizes.whole = text.ok() ? containerizer::content_length(*text) : 0;
+    sizes.whole = text ? containerizer::content_length(*text) : 0;
   }
   return sizes;
 }

@@ -17,7 +17,7 @@ std::uint64_t charge_for(std::uint64_t size) { return std::max<std::uint64_t>(si
 
 std::uint64_t size_of_file(ports::Disk& disk, const std::string& path) {
   const auto file = disk.open(path, ports::OpenMode::read);
-  return file.ok() ? (*file)->size().value_or(0) : 0;
+  return file ? (*file)->size().value_or(0) : 0;
 }
 
 }  // namespace
@@ -49,8 +49,8 @@ bool ContentFiles::has(const content::Reference& object) const {
 
 bool ContentFiles::is_unpacked(const content::Reference& object) const {
   const auto trees = disk_.list(directory_ + "/" + object.name_space + "/trees/" + object.digest);
-  return trees.ok() && std::ranges::any_of(
-                           *trees, [](const std::string& name) { return !name.ends_with(".new"); });
+  return trees && std::ranges::any_of(
+                      *trees, [](const std::string& name) { return !name.ends_with(".new"); });
 }
 
 // 0 if it is not stored yet: its own check then counts the others.
@@ -72,7 +72,7 @@ Status ContentFiles::check_room(const std::string& name_space, std::uint64_t byt
   if (!used_.contains(name_space)) {
     SYNOD_TRY(disk_.make_directories(directory_));
     if (const Status own = disk_.make_own_directory(directory_, ports::Disk::Passage::closed);
-        !own.ok() && own.error().code != ErrorCode::unsupported) {  // a disk without users
+        !own && own.error().code != ErrorCode::unsupported) {  // a disk without users
       return own.error();
     }
     std::uint64_t used = 0;
@@ -166,7 +166,7 @@ Result<Bytes> ContentFiles::read_verified(const std::string& path) {
 Result<Bytes> ContentFiles::read(const content::Reference& object, const std::string& chunk) {
   auto data =
       read_verified(chunk.empty() ? index_path(object) : chunk_path(object.name_space, chunk));
-  if (!data.ok() && data.error().code == ErrorCode::not_found) {
+  if (!data && data.error().code == ErrorCode::not_found) {
     SYNOD_TRY(remove(object));
   }
   return data;
@@ -182,11 +182,11 @@ void ContentFiles::sweep(Instant now) {
   used_.clear();
   for (const std::string& name_space : disk_.list(directory_).value_or({})) {
     auto objects = disk_.list(index_path({name_space, ""}));
-    bool is_known = objects.ok();
+    bool is_known = objects.has_value();
     std::set<std::string> kept;
     for (const std::string& name : std::move(objects).value_or({})) {
       auto text = read_verified(index_path({name_space, name}));
-      is_known = is_known && text.ok();
+      is_known = is_known && text;
       for (const content::Chunk& chunk :
            content::parse_index(std::move(text).value_or("")).value_or({})) {
         kept.insert(chunk.digest);

@@ -15,7 +15,7 @@ struct StoredContent : testing::Test {
     return files.put_index({team, object.digest}, index, quota, {})->size();
   }
   void upload() {
-    ASSERT_TRUE(files.put_chunk("shop", data, quota, {}).ok());
+    ASSERT_TRUE(files.put_chunk("shop", data, quota, {}));
     ASSERT_EQ(missing(), 0U);
   }
 
@@ -35,17 +35,17 @@ TEST_F(StoredContent, an_object_exists_once_it_is_complete_and_only_in_its_names
   disk.power_cut(clock.now());
   files.sweep(Instant() + Duration::seconds(7200));
   EXPECT_EQ(missing("pay"), 1U);
-  EXPECT_FALSE(files.put_index({"shop", chunk}, index, quota, {}).ok());
+  EXPECT_FALSE(files.put_index({"shop", chunk}, index, quota, {}));
   EXPECT_EQ(files.list(), std::vector{object});
   EXPECT_TRUE(files.read(object, chunk).value_or({}) == data);
 }
 
 TEST_F(StoredContent, an_abandoned_upload_counts_for_an_hour) {
-  ASSERT_TRUE(files.put_chunk("shop", Bytes(data.size(), 'y'), quota, {}).ok());
+  ASSERT_TRUE(files.put_chunk("shop", Bytes(data.size(), 'y'), quota, {}));
   files.sweep(Instant() + Duration::seconds(3599));
   EXPECT_EQ(files.put_chunk("shop", data, quota, {}).error().code, ErrorCode::too_large);
   EXPECT_EQ(files.put_index(object, index, quota, {}).error().code, ErrorCode::too_large);
-  EXPECT_TRUE(files.put_chunk("pay", data, quota, {}).ok());
+  EXPECT_TRUE(files.put_chunk("pay", data, quota, {}));
   files.sweep(Instant() + Duration::seconds(3600));
   upload();
 }
@@ -53,9 +53,8 @@ TEST_F(StoredContent, an_abandoned_upload_counts_for_an_hour) {
 TEST_F(StoredContent, a_damaged_chunk_is_not_served_and_is_asked_for_again) {
   upload();
   ASSERT_TRUE(
-      ports::write_file_atomically(disk, "/content/shop/chunks/" + chunk, Bytes(data.size(), 'y'))
-          .ok());
-  EXPECT_FALSE(files.read(object, chunk).ok());
+      ports::write_file_atomically(disk, "/content/shop/chunks/" + chunk, Bytes(data.size(), 'y')));
+  EXPECT_FALSE(files.read(object, chunk));
   EXPECT_FALSE(files.has(object));
   EXPECT_EQ(files.put_index(object, index, UINT64_MAX, {}).value_or({}), std::set{chunk});
 }

@@ -21,7 +21,7 @@ constexpr Duration content_sweep_delay = Duration::seconds(600);
 constexpr std::size_t seed_checks_max = 8;
 
 http::Response content_response(Result<Bytes> result) {
-  if (result.ok()) {
+  if (result) {
     return {200, {{"Content-Type", "application/octet-stream"}}, *std::move(result)};
   }
   const ErrorCode code = result.error().code;
@@ -90,7 +90,7 @@ void ContentStore::handle(http::Request request, http::Responder responder) {
   const Reply reply = scope_.wrap(
       [this, writes, name = writes ? query["object"] : "",
        to = std::make_shared<http::Responder>(std::move(responder))](Result<Bytes> result) {
-        if (writes && result.ok()) {
+        if (writes && result) {
           arrived_at_ = ports_.lane.now();
           rejected_.erase(name);
         } else if (writes && result.error().code == ErrorCode::full) {
@@ -129,7 +129,7 @@ void ContentStore::tell_of_seed(const std::string& volume, const std::string& ne
   containerizer::Mount mount;
   mount.source = volume;
   mount.is_named = true;
-  if (!containerizer::check_name(mount).ok()) {
+  if (!containerizer::check_name(mount)) {
     return reply(Error{ErrorCode::malformed, "the name of the volume is not valid"});
   }
   if (new_sum.find_first_not_of("0123456789abcdef-") != std::string::npos) {

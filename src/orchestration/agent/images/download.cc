@@ -37,7 +37,7 @@ Status add_stand_ins(ports::Disk& disk, const std::string& directory) {
     const Bytes listed =
         ports::read_file(disk, images + id + "/blobs", manifest_size_max).value_or({});
     for (const std::string_view digest : text::fields(listed, "\n")) {
-      if (const auto path = blob_path(directory, digest); path.ok() && paths.insert(*path).second) {
+      if (const auto path = blob_path(directory, digest); path && paths.insert(*path).second) {
         SYNOD_TRY(write_layout_file(disk, *path, ""));
       }
     }
@@ -57,7 +57,7 @@ Result<Manifest> downloaded_manifest(ports::Disk& disk, const std::string& direc
 Result<std::vector<Manifest>> downloaded_manifests(ports::Disk& disk,
                                                    const std::string& directory) {
   const auto top = downloaded_manifest(disk, directory);
-  if (!top.ok()) {
+  if (!top) {
     return Error{ErrorCode::malformed, "the copy of another node does not have its digest"};
   }
   const std::string instance = containerizer::instance_for(json::parse(top->text).value_or({}),
@@ -67,7 +67,7 @@ Result<std::vector<Manifest>> downloaded_manifests(ports::Disk& disk,
   }
   SYNOD_TRY_ASSIGN(const std::string path, blob_path(directory, instance));
   const auto text = ports::read_file(disk, path, manifest_size_max);
-  if (!text.ok()) {
+  if (!text) {
     return Error{ErrorCode::malformed, "the copy of another node is not for this processor"};
   }
   return std::vector{*top, Manifest{instance, *text}};
@@ -98,7 +98,7 @@ Result<bool> remove_wrong_stand_ins(ports::Disk& disk, const std::string& direct
   bool found = false;
   for (const std::string& digest : needed) {
     SYNOD_TRY_ASSIGN(const std::string path, blob_path(directory, digest));
-    if (const auto magic = magic_of(disk, path); magic.ok() && magic->empty()) {
+    if (const auto magic = magic_of(disk, path); magic && magic->empty()) {
       SYNOD_TRY(disk.remove(path));
       found = true;
     }
@@ -115,7 +115,7 @@ Status finish_download(ports::Disk& disk, const std::string& directory,
   for (const json::Value& layer : read["layers"].items()) {
     SYNOD_TRY_ASSIGN(const std::string path, blob_path(directory, layer["digest"].as_string()));
     if (const auto magic = magic_of(disk, path);
-        magic.ok() && (magic->empty() || *magic == "\x1f\x8b")) {
+        magic && (magic->empty() || *magic == "\x1f\x8b")) {
       SYNOD_TRY(disk.rename(path, layout + path.substr(path.rfind('/'))));
     }
     if (layer["size"].as_int() >= stand_in_size_min) {

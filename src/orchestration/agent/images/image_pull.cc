@@ -76,14 +76,14 @@ void ImagePull::find_credentials() {
         // Passwords expire, and a new login rewrites the file.
         constexpr std::size_t size_max = 4 << 20;
         const auto text = ports::read_file(*disk, wish.credentials_file, size_max);
-        return text.ok() && !text->empty() ? *text : wish.credentials;
+        return text && !text->empty() ? *text : wish.credentials;
       },
       back);
 }
 
 void ImagePull::use_credentials(const std::string& text) {
   const auto credentials = containerizer::credentials_for(text, wish_.reference.host);
-  if (!credentials.ok()) {
+  if (!credentials) {
     ports_.lane.after(Duration(), scope_.wrap([this, why = credentials.error()] { finish(why); }));
   } else if (credentials->helper.empty() || !wish_.runs_helpers) {
     if (!credentials->helper.empty()) {
@@ -103,7 +103,7 @@ void ImagePull::ask_helper(const containerizer::Credentials& credentials) {
   const auto answered = [this, credentials, program](const ProgramEnd& end) {
     const auto file = end.well() ? with_answer(credentials, end.output)
                                  : Result<std::string>(Error{ErrorCode::not_found, ""});
-    if (file.ok()) {
+    if (file) {
       return keep_credentials(*file);
     }
     if (end.status.code == 127) {
@@ -119,8 +119,7 @@ void ImagePull::ask_helper(const containerizer::Credentials& credentials) {
 
 void ImagePull::keep_credentials(const std::string& file) {
   has_credentials_ = true;
-  auto back =
-      scope_.wrap([this](const Status& made) { made.ok() ? begin() : finish(made.error()); });
+  auto back = scope_.wrap([this](const Status& made) { made ? begin() : finish(made.error()); });
   ports::submit(
       ports_.lane, ports_.journal_lane,
       [disk = &ports_.disk, directory = wish_.directory, registry = wish_.reference.host, file] {
@@ -138,7 +137,7 @@ void ImagePull::on_disk(Work work, Then then) {
         return work(*disk, directory);
       },
       scope_.wrap([this, then = std::move(then)](const auto& result) {
-        result.ok() ? then(result) : finish(result.error());
+        result ? then(result) : finish(result.error());
       }));
 }
 

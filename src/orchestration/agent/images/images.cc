@@ -55,14 +55,14 @@ why=$(unshare --mount mount -t overlay overlay -o $folders root 2>&1) ||
 
 std::string text_or_none(ports::Disk& disk, const std::string& path) {
   auto text = ports::read_file(disk, path, file_size_max);
-  return text.ok() ? std::move(*text) : std::string();
+  return text ? std::move(*text) : std::string();
 }
 
 // Of what a stranger packed: a link in it leads nowhere else.
 std::string text_beneath(ports::Disk& disk, const std::string& directory, const char* path) {
   const auto file = disk.open_beneath(directory, path);
-  auto text = file.ok() ? (*file)->read_at(0, file_size_max) : Result<Bytes>(file.error());
-  return text.ok() ? std::move(*text) : std::string();
+  auto text = file ? (*file)->read_at(0, file_size_max) : Result<Bytes>(file.error());
+  return text ? std::move(*text) : std::string();
 }
 
 Result<Images::Provided> read_image(ports::Disk& disk, const std::string& directory,
@@ -135,7 +135,7 @@ std::set<std::string> pinned_names(const containerizer::ImageReference& image,
 
 std::vector<std::string> names_in(ports::Disk& disk, const std::string& directory) {
   auto names = disk.list(directory);
-  return names.ok() ? std::move(*names) : std::vector<std::string>();
+  return names ? std::move(*names) : std::vector<std::string>();
 }
 
 }  // namespace
@@ -194,7 +194,7 @@ void Images::start(const std::set<std::string>& running) {
         auto found = std::make_shared<Opened>();
         for (const char* name : {"images", "layers", "containers", "trial/lower", "trial/upper",
                                  "trial/work", "trial/root", "layer-removal"}) {
-          if (found->status.ok()) {
+          if (found->status) {
             found->status = disk->make_passing_directories(directory + "/" + name);
           }
         }
@@ -221,7 +221,7 @@ void Images::start(const std::set<std::string>& running) {
 }
 
 void Images::opened(const Opened& opened) {
-  if (!opened.status.ok()) {
+  if (!opened.status) {
     return decide(opened.status.error().message);
   }
   if (!needed_) {
@@ -235,7 +235,7 @@ void Images::opened(const Opened& opened) {
   }
   // One that cannot be read names nothing: what was there is pulled anew.
   const auto index = json::parse(opened.index);
-  const std::int64_t format = index.ok() ? (*index)["format"].as_int() : 0;
+  const std::int64_t format = index ? (*index)["format"].as_int() : 0;
   const bool known = format == 1 || format == index_format;
   layers_.insert(opened.layers.begin(), opened.layers.end());
   for (const auto& [id, layers] : opened.images) {
@@ -320,7 +320,7 @@ void Images::answer(Asked asked) {
     return find_or_pull(std::move(asked));
   }
   content_.await(asked.container, std::move(needs), [this, asked](const Status& arrived) {
-    arrived.ok() ? find_or_pull(asked) : asked.done(arrived.error());
+    arrived ? find_or_pull(asked) : asked.done(arrived.error());
   });
 }
 
@@ -367,7 +367,7 @@ void Images::search_meanwhile(const std::string& pull_key) {
 void Images::use_copy(Asked asked, const content::Reference& object) {
   asked.copy = object;
   content_.await(asked.container, {{object}}, [this, asked](const Status& arrived) {
-    arrived.ok() ? pull(asked, indexed_key(*asked.key)) : asked.done(arrived.error());
+    arrived ? pull(asked, indexed_key(*asked.key)) : asked.done(arrived.error());
   });
 }
 
@@ -379,7 +379,7 @@ void Images::share(const containerizer::ImageWish& wanted, const std::string& na
   // Its tasks will name the digest.
   const auto pinned = containerizer::parse_reference(wanted.image.name + "@" + digest_of(wanted));
   if (const auto key =
-          peer_key({pinned.ok() ? *pinned : wanted.image, false, wanted.credentials}, name_space)) {
+          peer_key({pinned ? *pinned : wanted.image, false, wanted.credentials}, name_space)) {
     set_key(*key, *id);
   }
 }
@@ -450,7 +450,7 @@ void Images::pull(Asked asked, const std::string& name) {
         it == pulls_.end() || it->second->directory != wish.directory) {
       return removal_.remove({wish.directory});  // cancelled
     }
-    if (!made.ok()) {
+    if (!made) {
       return pulled(key, name, made.error());
     }
     pulls_.at(key)->pull = std::make_unique<ImagePull>(
@@ -472,7 +472,7 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
   for (const Asked& asked : over->asked) {
     peers_.cancel(asked.container);
   }
-  if (!result.ok()) {
+  if (!result) {
     removal_.remove({over->directory});
     for (const Asked& asked : over->asked) {
       take_from_peer(asked, result.error());
@@ -509,7 +509,7 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
   auto back = scope_.wrap(
       [this, id, directory = over->directory, asked = over->asked](const Status& placed) {
         removal_.remove({directory});
-        if (!placed.ok()) {
+        if (!placed) {
           index_.erase(id);
           return refuse(asked, placed.error());
         }
@@ -547,7 +547,7 @@ void Images::hand_over(Asked asked, const std::string& id) {
     set_key(*asked.key, id);
   }
   auto back = scope_.wrap([this, id, asked = std::move(asked)](const Result<Provided>& made) {
-    if (!made.ok()) {
+    if (!made) {
       if (made.error().code == ErrorCode::not_found) {
         index_.erase(id);  // somebody took its files: it is pulled anew by the next who asks
       }
@@ -741,7 +741,7 @@ std::string Images::index_text() const {
 void Images::write_index() {
   ports_.journal_lane.post([disk = &ports_.disk, log = &ports_.lane.log(),
                             path = options_.directory + "/index", text = index_text()] {
-    if (const Status kept = ports::write_file_atomically(*disk, path, text); !kept.ok()) {
+    if (const Status kept = ports::write_file_atomically(*disk, path, text); !kept) {
       log->warning("agent", "{}", to_string(kept.error()));
     }
   });

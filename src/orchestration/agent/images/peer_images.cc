@@ -111,7 +111,7 @@ std::string PeerImages::offer(const content::Reference& key) {
 void PeerImages::pack(const std::shared_ptr<Archive>& archive) {
   using Command = Result<std::vector<std::string>>;
   const auto run = [this, archive](const Command& command) {
-    if (!command.ok()) {
+    if (!command) {
       return finish(*archive, command.error());
     }
     ports::ProcessSpec spec;
@@ -139,17 +139,17 @@ void PeerImages::store(const std::shared_ptr<Archive>& archive) {
         return archive->store_next(*disk, *files, now);
       },
       scope_.wrap([this, archive](const Result<std::string>& object) {
-        object.ok() && object->empty() ? store(archive) : finish(*archive, object);
+        object && object->empty() ? store(archive) : finish(*archive, object);
       }));
 }
 
 void PeerImages::finish(const Archive& archive, const Result<std::string>& object) {
-  if (!object.ok()) {
+  if (!object) {
     ports_.lane.log().warning("agent", "the image {} cannot be sent to another node: {}", packing_,
                               object.error().message);
   }
   packing_.clear();
-  packed_[archive.key] = object.ok() ? *object : "";
+  packed_[archive.key] = object ? *object : "";
   ports_.lane.after(packed_image_lifetime,
                     scope_.wrap([this, key = archive.key] { packed_.erase(key); }));
   removal_.remove({archive.directory});

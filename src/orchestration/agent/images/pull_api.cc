@@ -74,7 +74,7 @@ void PullApi::keep(const http::Request& request, http::Responder responder) cons
   for (const json::Value& name : body["images"].items()) {
     const auto image =
         containerizer::parse_reference(std::string(name.as_string()), host_.default_registry);
-    if (image.ok()) {  // else no image has that name
+    if (image) {  // else no image has that name
       in_use.images.insert(image->name);
     }
   }
@@ -87,15 +87,15 @@ void PullApi::keep(const http::Request& request, http::Responder responder) cons
   host_.images().keep(
       std::move(in_use),
       [to = std::make_shared<http::Responder>(std::move(responder))](const Status& kept) {
-        to->respond(kept.ok() ? http::json_response(200, "{}")
-                              : http::text_response(500, kept.error().message));
+        to->respond(kept ? http::json_response(200, "{}")
+                         : http::text_response(500, kept.error().message));
       });
 }
 
 http::Response PullApi::begin(const http::Request& request) {
   const auto image =
       containerizer::parse_reference(pull_parameter(request, "image"), host_.default_registry);
-  if (!image.ok()) {
+  if (!image) {
     return http::text_response(400, image.error().message);
   }
   // The master has checked that the caller may change apps there.
@@ -133,7 +133,7 @@ http::Response PullApi::begin(const http::Request& request) {
                            const auto pull = pulls_.find(id);
                            if (pull == pulls_.end()) {
                              host_.images().release(id);
-                           } else if (provided.ok()) {
+                           } else if (provided) {
                              pull->second.digest = host_.images().digest_of(wanted);
                              host_.images().share(wanted, name_space);
                              if (only_asks) {
@@ -156,7 +156,7 @@ http::Response PullApi::report(const std::string& id) {
   json::Value out = json::Value::object({{"id", id}});
   if (const auto& digest = pull->second.digest; !digest) {
     out.set("state", "pulling").set("message", host_.images().progress(id));
-  } else if (digest->ok()) {
+  } else if (digest->has_value()) {
     out.set("state", "ready").set("digest", **digest);
   } else {
     out.set("state", "failed").set("message", digest->error().message);

@@ -61,7 +61,7 @@ std::string usual_credentials(ports::Disk& disk,
       continue;
     }
     auto text = ports::read_file(disk, variable->second + place.path, document_size_max);
-    if (text.ok() && containerizer::speaks_for(*text, registry)) {
+    if (text && containerizer::speaks_for(*text, registry)) {
       return std::move(*text);
     }
   }
@@ -80,12 +80,12 @@ std::uint64_t arrived_bytes(ports::Disk& disk, const std::string& directory) {
   std::uint64_t bytes = 0;
   for (const char* folder : {"/download/blobs/sha256/", "/download/", "/layers/"}) {
     const auto names = disk.list(directory + folder);
-    for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
+    for (const std::string& name : names ? *names : std::vector<std::string>()) {
       if (name == "blobs" || name == "index.json" || name == "oci-layout") {
         continue;
       }
       const auto file = disk.open(directory + folder + name, ports::OpenMode::read);
-      bytes += file.ok() ? (*file)->size().value_or(0) : 0;
+      bytes += file ? (*file)->size().value_or(0) : 0;
     }
   }
   return bytes;

@@ -52,7 +52,7 @@ std::string join(const std::vector<std::string>& parts, std::size_t from) {
 Result<Piece> read_piece(ports::Disk& disk, const PieceRequest& request) {
   Piece piece;
   auto file = disk.open_beneath(request.sandbox, request.relative);
-  if (!file.ok()) {
+  if (!file) {
     if (request.absent_is_empty && file.error().code == ErrorCode::not_found) {
       return piece;
     }
@@ -92,8 +92,8 @@ constexpr std::size_t index_size_max = 64 << 10;
 
 std::string read_index(ports::Disk& disk, const PieceRequest& request) {
   const auto file = disk.open_beneath(request.sandbox, "." + request.relative);
-  const auto text = file.ok() ? (*file)->read_at(0, index_size_max) : Result<Bytes>(Bytes());
-  return text.ok() ? *text : "";
+  const auto text = file ? (*file)->read_at(0, index_size_max) : Result<Bytes>(Bytes());
+  return text ? *text : "";
 }
 
 std::vector<OutputPart> parts_in(const std::string& index, const std::string& name) {
@@ -135,7 +135,7 @@ Result<Piece> read_by(ports::Disk& disk, PieceRequest request, std::vector<Outpu
   }
   for (const OutputPart& part : parts) {
     auto piece = read_part(disk, request, part);
-    if (piece.ok()) {
+    if (piece) {
       piece->size = std::max(piece->size, last.size);
       return piece;
     }
@@ -159,7 +159,7 @@ Result<Piece> read_output(ports::Disk& disk, const PieceRequest& request) {
       break;
     }
   }
-  if (!piece.ok() && piece.error().code == ErrorCode::not_found && request.absent_is_empty) {
+  if (!piece && piece.error().code == ErrorCode::not_found && request.absent_is_empty) {
     Piece none;
     none.offset = none.next_offset = none.size =
         static_cast<std::uint64_t>(std::max<std::int64_t>(request.offset, 0));
@@ -198,12 +198,12 @@ Result<FoundSandbox> find_sandbox(ports::Disk& disk, const std::string& work_dir
   std::vector<std::string> frameworks{framework_id};
   if (framework_id.empty()) {
     auto names = disk.list(base);
-    frameworks = names.ok() ? std::move(*names) : std::vector<std::string>{};
+    frameworks = names ? std::move(*names) : std::vector<std::string>{};
   }
   for (const std::string& framework : frameworks) {
     const std::string runs = base + "/" + framework + "/executors/" + task_id + "/runs";
     const auto names = disk.list(runs);
-    if (names.ok() && !names->empty()) {
+    if (names && !names->empty()) {
       return FoundSandbox{framework, task_id, names->back(), runs + "/" + names->back()};
     }
   }

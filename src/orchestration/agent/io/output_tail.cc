@@ -46,7 +46,7 @@ void OutputTail::look() {
           request.offset = static_cast<std::int64_t>(offsets[i]);
           request.length = begun ? tail_piece_bytes : 0;
           request.absent_is_empty = true;
-          if (auto piece = read_output(*disk, request); piece.ok()) {
+          if (auto piece = read_output(*disk, request); piece) {
             pieces[i] = std::move(*piece);
           }
         }

@@ -18,7 +18,7 @@ class OutputTest : public testing::Test {
   void open(const std::string& rotation) {
     file = std::make_unique<executor::OutputFile>(disk(), real.lane().log(), folder.path(),
                                                   "stdout", "", executor::rotation_from(rotation));
-    ASSERT_TRUE(file->open().ok());
+    ASSERT_TRUE(file->open());
   }
   ports::Disk& disk() { return real.machine().disk(); }
 
@@ -30,7 +30,7 @@ class OutputTest : public testing::Test {
   std::string read_on(std::uint64_t length = 1 << 20) {
     const auto piece = read_output(
         disk(), {folder.path(), "stdout", static_cast<std::int64_t>(offset), length, true, false});
-    EXPECT_TRUE(piece.ok());
+    EXPECT_TRUE(piece);
     EXPECT_GE(piece->offset, offset);
     offset = piece->next_offset;
     return piece->data;
@@ -82,8 +82,8 @@ TEST_F(OutputTest, without_a_size_there_is_one_file) {
 TEST_F(OutputTest, who_follows_and_lags_has_every_byte_once) {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
     Prng prng(seed);
-    ASSERT_TRUE(disk().remove_tree(folder.path()).ok());
-    ASSERT_TRUE(disk().make_directories(folder.path()).ok());
+    ASSERT_TRUE(disk().remove_tree(folder.path()));
+    ASSERT_TRUE(disk().make_directories(folder.path()));
     open("300 rotate " + std::to_string(prng.below(3) * 2));
     offset = 0;
     std::string written;
@@ -107,7 +107,7 @@ TEST_F(OutputTest, the_end_is_counted_over_all_files) {
   open("10 rotate 5");
   EXPECT_TRUE(file->write("0123456789\nabcdefghij\nxyz").empty());
   const auto last = read_output(disk(), {folder.path(), "stdout", -2, 100, true, false});
-  ASSERT_TRUE(last.ok());
+  ASSERT_TRUE(last);
   EXPECT_EQ(last->data, "yz");
   EXPECT_EQ(last->size, 25U);
   const auto more = read_output(disk(), {folder.path(), "stdout", -5, 100, true, false});
@@ -118,7 +118,7 @@ TEST_F(OutputTest, the_end_is_counted_over_all_files) {
 TEST_F(OutputTest, a_task_cannot_lead_its_executor_elsewhere) {
   test::TemporaryDirectory other;
   const std::string target = other.path() + "/precious";
-  ASSERT_TRUE(ports::write_file_atomically(disk(), target, "mine").ok());
+  ASSERT_TRUE(ports::write_file_atomically(disk(), target, "mine"));
   for (const char* name : {"/stdout", "/.stdout@4", "/.stdout", "/.stdout.new"}) {
     ASSERT_EQ(::symlink(target.c_str(), (folder.path() + name).c_str()), 0);
   }
@@ -133,7 +133,7 @@ TEST_F(OutputTest, a_program_moves_the_file_where_its_options_say_more) {
   const std::string text = "one\ntwo\n";
   EXPECT_EQ(file->write(text), "two\n");
   file->before_program();
-  ASSERT_TRUE(disk().rename(folder.path() + "/stdout", folder.path() + "/stdout.1").ok());
+  ASSERT_TRUE(disk().rename(folder.path() + "/stdout", folder.path() + "/stdout.1"));
   EXPECT_EQ(read_on(), "");  // just then nobody knows where it is
   file->after_program();
   EXPECT_TRUE(file->write("two\n").empty());
@@ -207,8 +207,7 @@ TEST_F(OutputTest, of_long_output_the_last_times_are_kept) {
 }
 
 TEST_F(OutputTest, what_a_task_wrote_into_the_times_is_no_order) {
-  ASSERT_TRUE(
-      ports::write_file_atomically(disk(), folder.path() + "/.times", "5 100 0\n6 0 0\nx").ok());
+  ASSERT_TRUE(ports::write_file_atomically(disk(), folder.path() + "/.times", "5 100 0\n6 0 0\nx"));
   EXPECT_EQ(told(times_of(disk(), folder.path(), "stdout", {"x\n", 200, 202, 202})), "");
 }
 

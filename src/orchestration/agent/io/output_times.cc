@@ -16,8 +16,8 @@ struct Noted {
 
 std::vector<Noted> noted_in(ports::Disk& disk, const std::string& sandbox, bool errors) {
   const auto file = disk.open_beneath(sandbox, ".times");
-  const auto text = file.ok() ? (*file)->read_at(0, times_read_max) : Result<Bytes>(Bytes());
-  std::istringstream words(text.ok() ? *text : "");
+  const auto text = file ? (*file)->read_at(0, times_read_max) : Result<Bytes>(Bytes());
+  std::istringstream words(text ? *text : "");
   std::vector<Noted> all;
   std::int64_t at_ms = 0;
   std::uint64_t output = 0;

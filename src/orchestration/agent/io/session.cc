@@ -19,7 +19,7 @@ void look_and_end(ports::Lane& lane, ports::Processes& processes, const std::str
                   const std::string& value, int round, const std::function<void()>& done) {
   const auto left = processes.find_by_environment(variable, value);
   for (const auto& process : left) {
-    (void)processes.signal(process.id, ports::signal_kill).ok();  // or it has gone by itself
+    (void)processes.signal(process.id, ports::signal_kill).has_value();  // or it has gone by itself
   }
   if (left.empty()) {
     return done();
@@ -84,7 +84,7 @@ void Session::start(const ports::ProcessSpec& spec, std::function<void(const Sta
   ports_.processes.start(
       ports_.lane, spec,
       [this, done = std::move(done)](Result<std::unique_ptr<ports::Child>> child) {
-        if (!child.ok()) {
+        if (!child) {
           return done(child.error());
         }
         started(std::move(*child));
@@ -178,7 +178,7 @@ void Session::signal(int number) {
   if (number == ports::signal_kill) {
     kill_all([] {});
   } else if (child_ != nullptr && !exited_) {
-    (void)ports_.processes.signal_group(child_->id(), number).ok();  // or it has just ended
+    (void)ports_.processes.signal_group(child_->id(), number).has_value();  // or it has just ended
   }
 }
 
@@ -202,7 +202,7 @@ void Session::on_exit(const ports::ExitStatus& status) {
 // The group holds those that have cleared their environment, the variable those that have left it.
 void Session::kill_all(std::function<void()> done) {
   if (first_ && !swept_) {
-    (void)ports_.processes.signal_group(*first_, ports::signal_kill).ok();  // or it is empty
+    (void)ports_.processes.signal_group(*first_, ports::signal_kill).has_value();  // or it is empty
   }
   end_by_variable(ports_, containerizer::session_variable, id_, std::move(done));
 }

@@ -35,7 +35,7 @@ void SessionInput::take(ByteView piece) {
       return;
     }
   }
-  if (!fed.ok()) {
+  if (!fed) {
     answer(400, fed.error().message);
   } else if (session_ != nullptr && session_->input_waiting() > input_waiting_max) {
     body_.pause();
@@ -44,7 +44,7 @@ void SessionInput::take(ByteView piece) {
 
 bool SessionInput::take_record(ByteView record) {
   OperatorCall call;
-  if (const Status read = mesos::decode(encoding_, record, call); !read.ok()) {
+  if (const Status read = mesos::decode(encoding_, record, call); !read) {
     return answer(400, "Failed to parse a record into Call: " + read.error().message);
   }
   const auto& input = call.attach_container_input();
@@ -85,7 +85,7 @@ void SessionInput::take_io(const ProcessIO& io) {
     (void)session_
         ->resize(
             {static_cast<std::uint16_t>(size.rows()), static_cast<std::uint16_t>(size.columns())})
-        .ok();
+        .has_value();
   }
 }
 

@@ -117,14 +117,14 @@ void VolumeApi::run(const Script& script, const std::vector<std::string>& argume
     to->respond(response);
   };
   auto program = start(script, arguments, PipedProgram::Direction::reads_output);
-  if (!program.ok()) {
+  if (!program) {
     respond(http::text_response(500, program.error().message));
     return;
   }
   const std::uint64_t number = ++scripts_started_;
   scripts_[number] = *std::move(program);
   scripts_[number]->read([this, number, respond, answer](const Result<Bytes>& output) {
-    if (!output.ok()) {
+    if (!output) {
       respond(http::text_response(500, output.error().message));
     } else if (output->size() >= PipedProgram::piece_size_bytes) {
       respond(http::text_response(500, "this agent has too many volumes to list"));
@@ -176,7 +176,7 @@ void VolumeApi::remove(const http::Request& request, http::Responder responder) 
   const std::string volume = query_value(request, "volume");
   if (!is_volume_path(volume)) {
     responder.respond(not_a_volume());
-  } else if (const auto removal = driver_of(volume).remove(volume, request); !removal.ok()) {
+  } else if (const auto removal = driver_of(volume).remove(volume, request); !removal) {
     responder.respond(http::text_response(409, removal.error().message));
   } else if (!refuse_if_mounted(volume, responder)) {
     run({removal->name, removal->text}, removal->arguments, std::move(responder), removal->answer);
@@ -216,7 +216,7 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
   auto program = start({script.name, script.text}, script.arguments,
                        transfer.is_upload ? PipedProgram::Direction::writes_input
                                           : PipedProgram::Direction::reads_output);
-  if (!program.ok()) {
+  if (!program) {
     responder.respond(http::text_response(500, program.error().message));
     return;
   }
@@ -273,7 +273,7 @@ void VolumeApi::exchange(const http::Request& request, http::Responder responder
   const auto to = std::make_shared<http::Responder>(std::move(responder));
   const auto done = [this, to, transfer, id = request.params.at("id"),
                      is_last = request.body.empty()](Result<Bytes> piece) {
-    if (!piece.ok()) {
+    if (!piece) {
       to->respond(http::text_response(500, piece.error().message));
       return;
     }

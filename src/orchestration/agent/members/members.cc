@@ -36,12 +36,12 @@ json::Value read_member_file(ports::Disk& disk, const std::string& path) {
 Status prepare_member_log(ports::Disk& disk, const std::string& path, const std::string& user,
                           bool is_private) {
   const auto file = disk.open(path, ports::OpenMode::read);
-  const bool is_large = file.ok() && (*file)->size().value_or(0) > member_log_max;
+  const bool is_large = file && (*file)->size().value_or(0) > member_log_max;
   if (is_large) {
     static_cast<void>(disk.rename(path, path + ".1"));  // else it grows on
   }
   // Without another user there is nobody to hide it from, and only root appends to such a file.
-  if (user.empty() || (is_private && file.ok() && !is_large)) {
+  if (user.empty() || (is_private && file && !is_large)) {
     return {};
   }
   return disk.write_private(path, &user, ports::read_file(disk, path, member_log_max).value_or(""));
@@ -157,9 +157,9 @@ void Members::obey(const std::string& framework, const mesos::MemberOrder& order
     const auto user = handler_.user_of(framework, order);
     member->directory = options_.directory + "/" + order.key;
     member->framework = framework;
-    member->user = user.ok() ? *user : "";
+    member->user = user ? *user : "";
     member->order = order;
-    if (const Status saved = user.ok() ? save(*member, order) : Status(user.error()); !saved.ok()) {
+    if (const Status saved = user ? save(*member, order) : Status(user.error()); !saved) {
       return handler_.answer(framework, {order.key, false, {}, saved.error().message});
     }
     return start(*(members_[order.key] = std::move(member)));
@@ -167,7 +167,7 @@ void Members::obey(const std::string& framework, const mesos::MemberOrder& order
   Member& member = *known->second;
   if (order != member.order && !member.order.removes) {
     // A removal is repeated until it is confirmed, and must work on a full disk.
-    if (const Status saved = order.removes ? Status() : save(member, order); !saved.ok()) {
+    if (const Status saved = order.removes ? Status() : save(member, order); !saved) {
       return handler_.answer(framework, {order.key, false, {}, saved.error().message});
     }
     member.order = order;
@@ -204,7 +204,7 @@ Status Members::save(const Member& member, const mesos::MemberOrder& order) {
 }
 
 void Members::start(Member& member) {
-  if (const Status spawned = spawn(member); spawned.ok()) {
+  if (const Status spawned = spawn(member); spawned) {
     member.error.clear();
     watch(member);
   } else {
@@ -312,15 +312,14 @@ void Members::probe(Member& member) {
   http::Request request;
   request.method = "GET";
   request.target = "/health";
-  member.probe =
-      client_.request({setting_of(member.order, "metricsProvider.httpHost"),
-                       port.ok() ? port->port : std::uint16_t{0}},
-                      std::move(request), {.timeout = member_probe_interval},
-                      member.scope.wrap([this, &member](const Result<http::Response>& response) {
-                        if (response.ok() && !member.is_ending) {
-                          member.killed_at = ports_.lane.now() + member_hangs_after;
-                        }
-                      }));
+  member.probe = client_.request(
+      {setting_of(member.order, "metricsProvider.httpHost"), port ? port->port : std::uint16_t{0}},
+      std::move(request), {.timeout = member_probe_interval},
+      member.scope.wrap([this, &member](const Result<http::Response>& response) {
+        if (response && !member.is_ending) {
+          member.killed_at = ports_.lane.now() + member_hangs_after;
+        }
+      }));
   ports_.lane.after(member_probe_interval, member.scope.wrap([this, &member] { probe(member); }));
 }
 
@@ -371,8 +370,8 @@ void Members::remove(const std::string& key) {
   const auto member = std::move(members_.extract(key).mapped());
   const std::string removed = member->directory + std::string(removed_suffix);
   Status moved = ports_.disk.rename(member->directory, removed);
-  moved = moved.ok() ? ports_.disk.sync_directory(options_.directory) : moved;
-  removal_.remove({moved.ok() ? removed : member->directory});
+  moved = moved ? ports_.disk.sync_directory(options_.directory) : moved;
+  removal_.remove({moved ? removed : member->directory});
   ports_.lane.log().info("agent", "the ensemble member {} was deleted, with its data", key);
   handler_.answer(member->framework, {.key = key, .removed = true, .was_here = true});
 }

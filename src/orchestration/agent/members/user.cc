@@ -17,7 +17,7 @@ Result<std::string> user_of_member(const core::Core& core, const containerizer::
     return Error{ErrorCode::not_found, "the task that holds its resources does not run"};
   }
   if (const auto walls = access::walls_from(executor->spec.walls);
-      !executor->spec.walls.empty() && (!walls.ok() || walls->framework_names_user)) {
+      !executor->spec.walls.empty() && (!walls || walls->framework_names_user)) {
     return Error{ErrorCode::permission_denied, "only the app scheduler may start a member"};
   }
   ::mesos::v1::FrameworkInfo framework_info;
@@ -30,7 +30,7 @@ Result<std::string> user_of_member(const core::Core& core, const containerizer::
       options, {sandbox_key(core.agent_id(), executor->spec, executor->container),
                 containerizer::RunKind::command, framework_info, executor_info, tasks,
                 executor->spec.walls});
-  if (!plan.ok()) {
+  if (!plan) {
     return Error{ErrorCode::permission_denied, plan.error().message};
   }
   if (!order.holds_cluster) {
@@ -39,7 +39,7 @@ Result<std::string> user_of_member(const core::Core& core, const containerizer::
   // Limits show that the order is the app scheduler's. Without them the task shows that its
   // framework may use this user.
   const bool switches = options.switch_user && options.is_root && order.user != options.own_user;
-  const std::string user = switches ? order.user : "";
+  std::string user = switches ? order.user : "";
   if (executor->spec.walls.empty() && plan->sandbox_owner != user) {
     return Error{ErrorCode::permission_denied, "its task does not run as " + order.user};
   }

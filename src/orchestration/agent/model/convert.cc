@@ -125,7 +125,7 @@ core::Command keep_from(const MasterEvent::Keep& message, const std::string& wor
   const auto kept = translate::resources_from(message.resources());
   return core::Keep{
       mesos::encode_protobuf(message),
-      kept.ok() ? containerizer::kept_directories(work_dir, *kept) : std::vector<std::string>()};
+      kept ? containerizer::kept_directories(work_dir, *kept) : std::vector<std::string>()};
 }
 
 std::string command_words(const v1::CommandInfo& command) {
@@ -342,7 +342,7 @@ core::WaitStatus wait_status(const ports::ExitStatus& status) {
 core::WaitStatus wait_status_from_end(ByteView json) {
   mesos::internal::TaskEnd end;
   core::WaitStatus status;
-  if (mesos::from_json(json, end).ok()) {
+  if (mesos::from_json(json, end)) {
     if (end.has_exit_code()) {
       status.code = end.exit_code();
     } else if (end.has_exit_signal()) {
@@ -354,7 +354,7 @@ core::WaitStatus wait_status_from_end(ByteView json) {
 
 std::optional<core::TaskExit> task_exit_from(ByteView json) {
   mesos::internal::TaskEnd end;
-  if (!mesos::from_json(json, end).ok() || !end.has_status() || end.status().uuid().size() != 16) {
+  if (!mesos::from_json(json, end) || !end.has_status() || end.status().uuid().size() != 16) {
     return std::nullopt;
   }
   return core::TaskExit{end.status().task_id().value(), update_from(end.status()),

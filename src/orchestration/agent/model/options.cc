@@ -49,7 +49,7 @@ Result<resources::Resources> total_resources(const Options& options, const ports
   }
   if (!is_named("disk")) {
     const auto space = host.disk_space(options.work_dir);
-    const std::uint64_t whole = space.ok() ? space->total_bytes / mib : 10'240;
+    const std::uint64_t whole = space ? space->total_bytes / mib : 10'240;
     total.add(resources::scalar_resource("disk", to_milli(less(whole, 5120, 10'240))));
   }
   if (!is_named("ports")) {

@@ -11,7 +11,7 @@ constexpr std::size_t output_size_max = 1 << 20;
 std::string take_text(ports::Disk& disk, const std::string& path) {
   auto text = ports::read_file(disk, path, output_size_max);
   const Status removed = disk.remove(path);  // the next program there writes its own
-  return text.ok() && removed.ok() ? std::move(*text) : std::string();
+  return text && removed ? std::move(*text) : std::string();
 }
 
 }  // namespace
@@ -35,14 +35,14 @@ Program::Program(const LauncherPorts& ports, ports::ProcessSpec spec, Ended ende
         }
         if (*wanted) {
           started(std::move(child));
-        } else if (child.ok()) {
+        } else if (child) {
           static_cast<void>(processes->signal_group((*child)->id(), ports::signal_kill));
         }
       });
 }
 
 void Program::started(Result<std::unique_ptr<ports::Child>> child) {
-  if (!child.ok()) {
+  if (!child) {
     over_ = true;
     const Ended last = std::move(ended_);  // which may destroy us
     last(ProgramEnd{{127, std::nullopt}, "", child.error().message});

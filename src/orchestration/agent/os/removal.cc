@@ -64,7 +64,7 @@ void Removal::run() {
 void Removal::remove_here(const std::vector<std::string>& paths) {
   waiting_.insert(waiting_.end(), paths.begin() + 1, paths.end());
   auto back = scope_.wrap([this](const Status& removed) {
-    if (!removed.ok()) {
+    if (!removed) {
       ports_.lane.log().warning("agent", "{}", to_string(removed.error()));
     }
     busy_ = false;

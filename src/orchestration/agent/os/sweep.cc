@@ -24,7 +24,7 @@ bool remove_all(ports::Disk& disk, const std::vector<std::string>& directories) 
   bool gone = true;
   for (const std::string& directory : directories) {
     const auto there = disk.exists(directory);
-    gone = (!there.ok() || !*there || disk.remove(directory).ok()) && gone;
+    gone = (!there || !*there || disk.remove(directory)) && gone;
   }
   return gone;
 }
@@ -38,11 +38,11 @@ Killed kill_listed(ports::Disk& disk, ports::Processes& processes,
                    const std::vector<std::string>& process_lists) {
   Killed killed;
   for (const std::string& path : process_lists) {
-    if (auto text = read_kernel_file(disk, path); text.ok()) {
+    if (auto text = read_kernel_file(disk, path); text) {
       killed.listed = true;
       for (const std::int64_t pid : containerizer::parse_process_list(*text)) {
         killed.any = true;
-        if (auto id = processes.find(pid); id.ok()) {
+        if (auto id = processes.find(pid); id) {
           ignore(processes.signal(*id, ports::signal_kill));
         }
       }
@@ -54,9 +54,9 @@ Killed kill_listed(ports::Disk& disk, ports::Processes& processes,
 // What the container itself made below its cgroup, deepest first.
 void find_nested(ports::Disk& disk, const std::string& cgroup, std::vector<std::string>& nested) {
   const auto names = disk.list(cgroup);
-  for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
+  for (const std::string& name : names ? *names : std::vector<std::string>()) {
     const std::string below = cgroup + "/" + name;
-    if (const auto there = disk.exists(below + "/cgroup.procs"); there.ok() && *there) {
+    if (const auto there = disk.exists(below + "/cgroup.procs"); there && *there) {
       find_nested(disk, below, nested);
       nested.push_back(below);
     }
@@ -70,14 +70,14 @@ std::vector<std::string> runtime_cgroups(ports::Disk& disk, const containerizer:
                                          const std::string& container_id) {
   const std::string below = "/" + cgroups.root + "/" + container_id;
   const std::string devices = cgroups.hierarchy + "/devices" + below;
-  if (const auto any = disk.exists(devices); !any.ok() || !*any) {
+  if (const auto any = disk.exists(devices); !any || !*any) {
     return {};
   }
   std::vector<std::string> found;
   const auto names = disk.list(cgroups.hierarchy);
-  for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
+  for (const std::string& name : names ? *names : std::vector<std::string>()) {
     const std::string cgroup = cgroups.hierarchy + "/" + name + below;
-    if (const auto there = disk.exists(cgroup); cgroup != devices && there.ok() && *there) {
+    if (const auto there = disk.exists(cgroup); cgroup != devices && there && *there) {
       found.push_back(cgroup);
     }
   }
@@ -108,7 +108,7 @@ std::vector<std::int64_t> pids_of(const Sweep& sweep) {
   std::vector<std::int64_t> pids;
   for (const std::string& path :
        containerizer::plan_destruction(sweep.cgroups, sweep.container_id).process_lists) {
-    if (const auto text = read_kernel_file(sweep.disk, path); text.ok()) {
+    if (const auto text = read_kernel_file(sweep.disk, path); text) {
       for (const std::int64_t pid : containerizer::parse_process_list(*text)) {
         pids.push_back(pid);
       }
@@ -159,7 +159,7 @@ std::string words_of_stuck(ports::Disk& disk, const std::vector<std::int64_t>& p
   for (std::size_t i = 0; i < std::min(pids.size(), named_max); ++i) {
     // "17 (cp) D 1 ...": the name may hold anything, and ends with the last parenthesis.
     const auto stat = read_kernel_file(disk, "/proc/" + std::to_string(pids[i]) + "/stat");
-    const std::size_t end = stat.ok() ? stat->rfind(')') : std::string::npos;
+    const std::size_t end = stat ? stat->rfind(')') : std::string::npos;
     names += (i == 0 ? "" : ", ") +
              (end == std::string::npos ? std::to_string(pids[i]) : stat->substr(0, end + 1));
   }
@@ -173,7 +173,7 @@ std::string words_of_stuck(ports::Disk& disk, const std::vector<std::int64_t>& p
 
 std::optional<Bytes> read_end(ports::Disk& disk, const std::string& sandbox) {
   auto bytes = ports::read_file(disk, containerizer::end_file(sandbox), end_size_max);
-  return bytes.ok() ? std::optional<Bytes>(std::move(*bytes)) : std::nullopt;
+  return bytes ? std::optional<Bytes>(std::move(*bytes)) : std::nullopt;
 }
 
 void sweep_and_read(const Sweep& sweep, std::function<void(std::optional<Bytes>)> done) {
@@ -186,7 +186,7 @@ std::string present_cgroup(ports::Disk& disk, const containerizer::Cgroups& cgro
   const bool is_there = std::any_of(plan.directories.begin(), plan.directories.end(),
                                     [&disk](const std::string& directory) {
                                       const auto there = disk.exists(directory);
-                                      return there.ok() && *there;
+                                      return there && *there;
                                     });
   return is_there || plan.directories.empty() ? container_id : last_part(container_id);
 }

@@ -85,7 +85,7 @@ void Replica::start_first(const replication::Steps& steps, std::unique_ptr<Piped
   }
   auto program = host_.start(step >= Step::inspect ? file_steps_sh : device_steps_sh,
                              to_string(step), variables());
-  if (!program.ok()) {
+  if (!program) {
     return finish(step, record_.epoch, program.error());
   }
   copy_.files.is_copying |= step == Step::import_volumes;
@@ -100,20 +100,20 @@ void Replica::start_first(const replication::Steps& steps, std::unique_ptr<Piped
 
 void Replica::finish(Step step, std::int64_t epoch, const Result<Bytes>& output) {
   const Instant now = host_.lane.now();
-  const Result<json::Value> state = output.ok() ? json::parse(*output) : output.error();
+  const Result<json::Value> state = output ? json::parse(*output) : output.error();
   if (epoch == record_.epoch) {
     Attempt& attempt = attempts_[step];
     attempt.next_at = now + Duration::millis(std::min<std::int64_t>(++attempt.count, 20) * 500);
-    attempt.error = state.ok() ? ""
-                               : fmt::format("the step {} failed: {:.300}", to_string(step),
-                                             text::trim(state.error().message));
+    attempt.error = state ? ""
+                          : fmt::format("the step {} failed: {:.300}", to_string(step),
+                                        text::trim(state.error().message));
   }
   const auto failed =
       std::ranges::find_if(attempts_, [](const auto& one) { return !one.second.error.empty(); });
   if (failed != attempts_.end() || !copy_.files.has_failed_copy) {
     copy_.error = failed == attempts_.end() ? "" : failed->second.error;
   }
-  if (!state.ok()) {
+  if (!state) {
     host_.lane.log().warning("replicas", "{}: {} failed: {}", record_.id, to_string(step),
                              state.error().message);
     if (step == Step::import_volumes) {

@@ -37,9 +37,8 @@ void ReplicaApi::serve(http::Router& router) {
                  return responder.respond(http::text_response(403, *why));
                }
                const Result<json::Value> body = json::parse(request.body);
-               responder.respond(body.ok()
-                                     ? http::json_response(200, json::to_string(exchange(*body)))
-                                     : http::text_response(400, body.error().message));
+               responder.respond(body ? http::json_response(200, json::to_string(exchange(*body)))
+                                      : http::text_response(400, body.error().message));
              });
 }
 
@@ -47,7 +46,7 @@ json::Value ReplicaApi::exchange(const json::Value& request) {
   load();
   std::set<std::string> followed;
   for (const json::Value& one : request["records"].items()) {
-    if (const auto record = replication::resource_from(one); record.ok()) {
+    if (const auto record = replication::resource_from(one); record) {
       const std::string self(request["self"].as_string());
       if (replicas_.contains(record->id) ||
           (record->stage != replication::Stage::deleting && record->has_member(self))) {
@@ -86,8 +85,8 @@ json::Value ReplicaApi::has_volumes(const std::set<std::string>& names) const {
   }
   const auto listed = disk_.list(host_.work_dir + "/volumes");
   for (const std::string& name : names) {
-    answers.set(name, listed.ok() ? std::ranges::count(*listed, name) != 0
-                                  : listed.error().code != ErrorCode::not_found);
+    answers.set(name, listed ? std::ranges::count(*listed, name) != 0
+                             : listed.error().code != ErrorCode::not_found);
   }
   return answers;
 }
@@ -111,8 +110,8 @@ json::Value ReplicaApi::probe(const std::set<std::string>& hosts) {
       probe.dial = network_.dial(
           lane_, {host, probed_port}, {.timeout = Duration::millis(1500)},
           [this, &probe](const Result<std::unique_ptr<ports::Stream>>& stream) {
-            probe.is_reached = stream.ok() || (stream.error().code != ErrorCode::timed_out &&
-                                               stream.error().code != ErrorCode::unreachable);
+            probe.is_reached = stream || (stream.error().code != ErrorCode::timed_out &&
+                                          stream.error().code != ErrorCode::unreachable);
             probe.ended_at = lane_.now();
             probe.dial.reset();
           });
@@ -130,7 +129,7 @@ void ReplicaApi::load() {
     const auto text =
         ports::read_file(disk_, folder + id + "/record.json", replica_file_size_max).value_or("");
     const auto line = json::parse(text.substr(0, text.find('\n'))).value_or({});
-    if (const auto record = replication::resource_from(line); record.ok()) {
+    if (const auto record = replication::resource_from(line); record) {
       replicas_.try_emplace(id, replica_host_, *record);
     }
   }
@@ -143,16 +142,16 @@ void ReplicaApi::check_abilities() {
   }
   check_at_ = lane_.now() + Duration::seconds(10);
   auto program = start(abilities_sh, "", {});
-  if (!program.ok()) {
+  if (!program) {
     inability_ = program.error().message;
     return;
   }
   checking_ = *std::move(program);
   checking_->read([this](const Result<Bytes>& output) {
-    const Result<json::Value> found = output.ok() ? json::parse(*output) : output.error();
-    inability_ = found.ok() ? std::string((*found)["lacks"].as_string()) : found.error().message;
-    group_free_mib_ = found.ok() ? (*found)["free_mib"].as_int() : 0;
-    has_drbd_ |= found.ok() && (*found)["drbd"].as_bool();
+    const Result<json::Value> found = output ? json::parse(*output) : output.error();
+    inability_ = found ? std::string((*found)["lacks"].as_string()) : found.error().message;
+    group_free_mib_ = found ? (*found)["free_mib"].as_int() : 0;
+    has_drbd_ |= found && (*found)["drbd"].as_bool();
     checking_.reset();
   });
 }
@@ -165,9 +164,8 @@ void ReplicaApi::advance() {
   }
   timer_ = lane_.after(Duration::millis(250), scope_.wrap([this] { advance(); }));
   const auto file = disk_.open("/proc/drbd", ports::OpenMode::read);
-  const Result<Bytes> status =
-      file.ok() ? (*file)->read_at(0, replica_file_size_max) : file.error();
-  knows_devices_ = status.ok() && has_drbd_;
+  const Result<Bytes> status = file ? (*file)->read_at(0, replica_file_size_max) : file.error();
+  knows_devices_ = status && has_drbd_;
   if (knows_devices_) {
     auto devices = replication::parse_drbd_status(*status);
     for (auto& [id, replica] : replicas_) {

@@ -14,7 +14,7 @@ TEST(CgroupDetection, agents_that_start_together_all_find_cgroups) {
   test::Real real;
   const test::TemporaryDirectory hierarchy;
   ports::Disk& disk = real.machine().disk();
-  ASSERT_TRUE(disk.make_directories(hierarchy.path() + "/memory").ok());
+  ASSERT_TRUE(disk.make_directories(hierarchy.path() + "/memory"));
   std::atomic<int> failures = 0;
   const auto detect = [&](std::uint64_t agent) {
     for (int i = 0; i < 500; ++i) {

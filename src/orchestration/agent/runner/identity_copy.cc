@@ -38,7 +38,7 @@ Result<std::vector<Bytes>> IdentityCopy::read() const {
 
 Status IdentityCopy::reconcile(storage::OpenedJournal& opened) {
   if (opened.records.empty()) {
-    if (auto kept = read(); kept.ok()) {
+    if (auto kept = read(); kept) {
       SYNOD_TRY(opened.journal->compact(*kept));
       opened.records = *std::move(kept);
       log_.warning("agent", "the journal is lost; its id and volumes are taken from {}", path_);
@@ -68,7 +68,7 @@ void IdentityCopy::write() {
   for (const auto& [kind, record] : records_) {
     content += identity_line(record) + "\n";
   }
-  is_dirty_ = !ports::write_file_atomically(disk_, path_, content).ok();
+  is_dirty_ = !ports::write_file_atomically(disk_, path_, content);
 }
 
 }  // namespace synod::agent

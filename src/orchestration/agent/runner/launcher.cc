@@ -42,7 +42,7 @@ Status show_volumes(ports::Disk& disk, const containerizer::Plan& plan) {
   }
   for (const containerizer::OutsideLink& link : plan.links) {
     const Status made = disk.make_link(link.target, link.path);
-    const bool is_there = !made.ok() && made.error().code == ErrorCode::already_exists;
+    const bool is_there = !made && made.error().code == ErrorCode::already_exists;
     SYNOD_TRY(is_there && link.may_be_there ? Status() : made);
   }
   return {};
@@ -198,7 +198,7 @@ void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id, con
     return failed(id, core::Reason::container_launch_failed, refusal);
   }
   auto plan = containerizer::plan(options_, launch->request());
-  if (!plan.ok()) {
+  if (!plan) {
     const containerizer::Refusal& why = plan.error();
     failed(id,
            why.is_beyond ? core::Reason::task_unauthorized
@@ -218,7 +218,7 @@ void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id, con
   container.progress = "waiting for its secrets";
   secrets_.provide(to_string(id), launch->plan,
                    scope_.wrap([this, id, launch](const Result<containerizer::Plan>& given) {
-                     if (!given.ok()) {
+                     if (!given) {
                        return failed(id, core::Reason::container_launch_failed,
                                      given.error().message);
                      }
@@ -262,7 +262,7 @@ void Launcher::begin(const core::ContainerId& id, const std::shared_ptr<Launch>&
 
 void Launcher::provided(const core::ContainerId& id, const std::shared_ptr<Launch>& launch,
                         const Result<Images::Provided>& image) {
-  if (!image.ok()) {
+  if (!image) {
     return failed(id, core::Reason::container_launch_failed, image.error().message);
   }
   launch->image = *image;
@@ -289,7 +289,7 @@ void Launcher::provide_volumes(const core::ContainerId& id, const std::shared_pt
   const auto which = static_cast<std::size_t>(next - mounts.begin());
   containers_.at(id)->progress = "waiting for the image " + next->image->image.name;
   const auto done = [this, id, launch, which](const Result<Images::Provided>& provided) {
-    if (!provided.ok()) {
+    if (!provided) {
       return failed(id, core::Reason::container_launch_failed, provided.error().message);
     }
     const std::vector<std::string> roots =
@@ -324,7 +324,7 @@ void Launcher::connect(const core::ContainerId& id, const std::shared_ptr<Launch
 void Launcher::join(const core::ContainerId& id, const std::shared_ptr<Launch>& launch) {
   networks_.provide(launch->plan.network->script,
                     scope_.wrap([this, id, launch](const Status& made) {
-                      if (made.ok()) {
+                      if (made) {
                         return complete(id, launch);
                       }
                       failed(id, core::Reason::container_launch_failed, made.error().message);
@@ -337,7 +337,7 @@ void Launcher::complete(const core::ContainerId& id, const std::shared_ptr<Launc
           ? containerizer::add_image(options_, launch->request(), launch->image.image,
                                      launch->image.host, launch->plan)
           : containerizer::add_plain_files(options_, launch->request(), launch->plan);
-  if (!added.ok()) {
+  if (!added) {
     return failed(id, core::Reason::container_launch_failed, added.error().message);
   }
   prepare(id, launch->plan);
@@ -364,9 +364,8 @@ void Launcher::make(const core::ContainerId& id, const containerizer::Plan& plan
       [disk = &ports_.disk, cgroups = options_.cgroups, group = containers_.at(id)->group_id(),
        limits = containers_.at(id)->group, plan] {
         const Status held = group.empty() ? Status() : hold_group(*disk, cgroups, group, limits);
-        const Status done = held.ok() ? make_files(*disk, plan) : held;
-        return done.ok() ? Result<containerizer::Plan>(plan)
-                         : Result<containerizer::Plan>(done.error());
+        const Status done = held ? make_files(*disk, plan) : held;
+        return done ? Result<containerizer::Plan>(plan) : Result<containerizer::Plan>(done.error());
       },
       back);
 }
@@ -378,7 +377,7 @@ void Launcher::prepared(const core::ContainerId& id, const Result<containerizer:
   }
   Container& container = *it->second;
   container.progress.clear();
-  if (!plan.ok()) {
+  if (!plan) {
     tidy(id);
     failed(id, core::Reason::container_launch_failed, "sandbox: " + plan.error().message);
     return;
@@ -399,7 +398,7 @@ void Launcher::started(const core::ContainerId& id, Result<std::unique_ptr<ports
   if (it == containers_.end()) {
     return;
   }
-  if (!child.ok()) {
+  if (!child) {
     tidy(id);
     return failed(id, core::Reason::container_launch_failed, child.error().message);
   }
@@ -426,7 +425,7 @@ void Launcher::fetch(const core::ContainerId& id, const containerizer::Plan& pla
   rest.artifacts.clear();
   artifacts_.fetch(to_string(id), ArtifactWish{plan.sandbox, plan.sandbox_owner, plan.artifacts},
                    scope_.wrap([this, id, rest](const Status& fetched) {
-                     if (fetched.ok()) {
+                     if (fetched) {
                        return prepare(id, rest);
                      }
                      failed(id, core::Reason::container_launch_failed, fetched.error().message);
@@ -494,7 +493,7 @@ void Launcher::released(const core::ContainerId& id, const Status& status) {
   }
   Container& container = *it->second;
   container.releasing = false;
-  if (!status.ok()) {
+  if (!status) {
     container.watch.reset();
     tidy(id);
     return failed(id, core::Reason::container_launch_failed, status.error().message);

@@ -20,7 +20,7 @@ constexpr double mebibyte = 1 << 20;
 std::uint64_t number_in(ports::Disk& disk, const std::string& path) {
   const auto text = read_kernel_file(disk, path);
   std::uint64_t number = 0;
-  if (text.ok()) {
+  if (text) {
     std::from_chars(text->data(), text->data() + text->size(), number);
   }
   return number;
@@ -105,7 +105,7 @@ std::vector<containerizer::VolumePath> group_volumes_of(const std::string& work_
     }
     const ExecutorMessages messages(core, executor);
     for (const v1::TaskInfo& task : messages.tasks) {
-      if (const auto bag = translate::resources_from(task.resources()); bag.ok()) {
+      if (const auto bag = translate::resources_from(task.resources()); bag) {
         all.add(bag->unallocated());
       }
     }
@@ -118,7 +118,7 @@ std::uint64_t disk_quota_of(const core::Core& core, const core::Executor& execut
   std::int64_t milli = 0;
   const auto add = [&milli](const translate::ResourceMessages& resources) {
     const auto bag = translate::resources_from(resources);
-    milli += bag.ok() ? bag->unallocated().scalar("disk") : 0;
+    milli += bag ? bag->unallocated().scalar("disk") : 0;
   };
   add(messages.executor.resources());
   for (const v1::TaskInfo& task : messages.tasks) {
@@ -155,7 +155,7 @@ std::optional<core::LimitReached> limit_reached(ports::Disk& disk,
                                                 const std::string& cgroup) {
   for (const auto& files : containerizer::memory_files(cgroups, cgroup)) {
     const auto kills = read_kernel_file(disk, files.kills);
-    if (!kills.ok() || containerizer::parse_oom_kills(*kills) == 0) {
+    if (!kills || containerizer::parse_oom_kills(*kills) == 0) {
       continue;
     }
     const auto files_of_limit = holding(disk, cgroups, cgroup, files);
@@ -176,7 +176,7 @@ std::string refused_processes(ports::Disk& disk, const containerizer::Cgroups& c
   const std::string path = containerizer::processes_file(cgroups, cgroup);
   const auto events = path.empty() ? Result<Bytes>(Bytes()) : read_kernel_file(disk, path);
   std::uint64_t times = 0;
-  if (events.ok() && events->starts_with(before)) {
+  if (events && events->starts_with(before)) {
     std::from_chars(events->data() + before.size(), events->data() + events->size(), times);
   }
   if (times == 0) {

@@ -36,7 +36,7 @@ void Networks::start(std::set<std::string> groups, std::set<std::string> running
   }
   auto back =
       scope_.wrap([this, running = std::move(running)](const Result<std::set<std::string>>& made) {
-        if (!made.ok()) {
+        if (!made) {
           return decide(made.error().message);
         }
         for (const std::string& group : *made) {

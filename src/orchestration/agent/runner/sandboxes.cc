@@ -43,7 +43,7 @@ int depth_of(const std::string& below) {
 std::int64_t end_of(const ports::Host& host, const std::string& sandbox) {
   const auto entries = host.list_beneath(sandbox, ".");
   std::int64_t at = 0;
-  for (const ports::FileFacts& entry : entries.ok() ? *entries : std::vector<ports::FileFacts>()) {
+  for (const ports::FileFacts& entry : entries ? *entries : std::vector<ports::FileFacts>()) {
     // One that tasks of a group share has theirs in place of it.
     const bool tells = sandbox + "/" + entry.name == containerizer::state_directory(sandbox) ||
                        entry.name == containerizer::shared_sandboxes;
@@ -57,8 +57,7 @@ Found look_into(const ports::Host& host, const std::string& slaves,
   Found found;
   for (const std::string& below : directories) {
     const auto entries = host.list_beneath(slaves, below.empty() ? "." : below);
-    for (const ports::FileFacts& entry :
-         entries.ok() ? *entries : std::vector<ports::FileFacts>()) {
+    for (const ports::FileFacts& entry : entries ? *entries : std::vector<ports::FileFacts>()) {
       const std::string path = below.empty() ? entry.name : below + "/" + entry.name;
       if (!entry.is_directory()) {
         continue;
@@ -85,7 +84,7 @@ Found look_into(const ports::Host& host, const std::string& slaves,
 std::size_t remove_empty_parents(ports::Disk& disk, const std::vector<std::string>& sandboxes) {
   std::size_t left = 0;
   for (const std::string& sandbox : sandboxes) {
-    if (const auto there = disk.exists(sandbox); !there.ok() || *there) {
+    if (const auto there = disk.exists(sandbox); !there || *there) {
       ++left;
       continue;
     }
@@ -93,7 +92,7 @@ std::size_t remove_empty_parents(ports::Disk& disk, const std::vector<std::strin
     for (int level = 1; level < sandbox_depth; ++level) {
       parent.erase(parent.rfind('/'));
       const auto names = disk.list(parent);
-      if (!names.ok() || !names->empty() || !disk.remove(parent).ok()) {
+      if (!names || !names->empty() || !disk.remove(parent)) {
         break;
       }
     }
@@ -105,7 +104,7 @@ std::size_t remove_empty_parents(ports::Disk& disk, const std::vector<std::strin
 void tidy_up(ports::Disk& disk, const std::string& sandbox) {
   const std::string log = containerizer::executor_log(sandbox);
   const auto text = ports::read_file(disk, log, plain_log_size_max);
-  if (text.ok() && text->find(" error ") == Bytes::npos && text->find(" warning ") == Bytes::npos) {
+  if (text && text->find(" error ") == Bytes::npos && text->find(" warning ") == Bytes::npos) {
     static_cast<void>(disk.remove(log));
   }
 }
@@ -205,7 +204,7 @@ void Sandboxes::ended(const std::string& sandbox) {
   untidy_.emplace_back(ports_.lane.now(), sandbox);
   // Where the executor could not write how it ended, something else has to tell when.
   ports_.journal_lane.post([disk = &ports_.disk, sandbox] {
-    if (const auto told = disk->exists(containerizer::end_file(sandbox)); told.ok() && !*told) {
+    if (const auto told = disk->exists(containerizer::end_file(sandbox)); told && !*told) {
       static_cast<void>(
           disk->open(containerizer::state_directory(sandbox) + "/ended", ports::OpenMode::create));
     }

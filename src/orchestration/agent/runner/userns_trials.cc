@@ -19,7 +19,7 @@ void UsernsTrials::ask(std::string script, Answer answer) {
 
 void UsernsTrials::run_first() {
   const auto run = [this](const Status& made) {
-    if (!made.ok()) {
+    if (!made) {
       finish_first(made.error().message);
       return;
     }

@@ -57,7 +57,7 @@ void recover_volumes(ports::Disk& disk, const std::string& work_dir, Log& log) {
   }
   for (const std::string& directory : directories) {
     for (const std::string& name : disk.list(directory).value_or({})) {
-      if (const Status done = recover_entry(disk, directory, name, trash, log); !done.ok()) {
+      if (const Status done = recover_entry(disk, directory, name, trash, log); !done) {
         log.error("agent", "volume {}/{}: {}", directory, name, to_string(done.error()));
       }
     }

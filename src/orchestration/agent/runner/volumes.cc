@@ -18,7 +18,7 @@ struct Arranged {
 };
 
 void note(Arranged& arranged, const std::string& path, const Status& status) {
-  if (!status.ok()) {
+  if (!status) {
     arranged.errors.push_back(path + ": " + to_string(status.error()));
   }
 }
@@ -98,7 +98,7 @@ void Volumes::start() {
       [disk = &ports_.disk,
        directory = containerizer::leaving_directory(work_dir_ + "/persistent/ROLE/ID")] {
         std::vector<std::string> paths;
-        if (const auto names = disk->list(directory); names.ok()) {
+        if (const auto names = disk->list(directory); names) {
           for (const std::string& name : *names) {
             paths.push_back(directory + "/" + name);
           }

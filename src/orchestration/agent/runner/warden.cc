@@ -115,7 +115,7 @@ void Warden::adjust(const core::Executor& executor) {
                             limits = limits_of(options_, core_, executor)] {
     // Gone meanwhile: that is told elsewhere.
     const Status adjusted = adjust_limits(*disk, cgroups, container, limits);
-    if (!adjusted.ok() && adjusted.error().code != ErrorCode::not_found) {
+    if (!adjusted && adjusted.error().code != ErrorCode::not_found) {
       log->warning("agent", "limits of {}: {}", container, to_string(adjusted.error()));
     }
   });

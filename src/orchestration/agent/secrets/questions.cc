@@ -50,7 +50,7 @@ void Questions::answered(std::uint64_t id, const Result<http::Response>& answer)
     in_flight_.erase(id);
     send_waiting();
   }));
-  if (!answer.ok() && in_flight_.contains(id) && asked_ == master_().at) {
+  if (!answer && in_flight_.contains(id) && asked_ == master_().at) {
     for (const Question& question : std::exchange(waiting_, {})) {
       question.done(answer.error());
     }

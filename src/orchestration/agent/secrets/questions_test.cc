@@ -23,7 +23,7 @@ class QuestionsTest : public testing::Test {
                       : responder.respond(http::text_response(200, "yes"));
             ++requests;
           });
-      SYNOD_CHECK(master->listen(ports::Address{"127.0.0.1", 0}).ok());
+      SYNOD_CHECK(master->listen(ports::Address{"127.0.0.1", 0}));
       questions =
           std::make_unique<Questions>(real.lane(), real.machine().network(), ports::Tls(), [this] {
             return Questions::Master{{host, master->address().port}, "stream"};
@@ -43,7 +43,7 @@ class QuestionsTest : public testing::Test {
       for (int i = 0; i < count; ++i) {
         questions->ask(
             "/", "{}",
-            [this](const Result<http::Response>& answer) { ++(answer.ok() ? answers : failures); },
+            [this](const Result<http::Response>& answer) { ++(answer ? answers : failures); },
             options);
       }
     });

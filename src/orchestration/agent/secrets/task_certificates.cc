@@ -45,7 +45,7 @@ void TaskCertificates::ask(const std::string& container, Instant until) {
   }
   const Questions::Master master = questions_.master();
   const auto key = make_key_();
-  if (master.stream_id.empty() || !key.ok()) {
+  if (master.stream_id.empty() || !key) {
     return answered(container, "", until, Error{ErrorCode::closed, "no master is the leader"});
   }
   const Value question = Value::object({{"stream_id", master.stream_id},
@@ -67,10 +67,10 @@ void TaskCertificates::answered(const std::string& container, const std::string&
     return;
   }
   // Some tasks belong to no app.
-  const bool is_refused = answer.ok() && answer->status / 100 == 4 && answer->status != 409;
+  const bool is_refused = answer && answer->status / 100 == 4 && answer->status != 409;
   const auto told =
-      answer.ok() && answer->status == 200 ? json::parse(answer->body) : Result<Value>(Value());
-  if (told.ok() && (*told)["certificate"].is_string()) {
+      answer && answer->status == 200 ? json::parse(answer->body) : Result<Value>(Value());
+  if (told && (*told)["certificate"].is_string()) {
     it->second.again_at = ports_.lane.now() + half_a_day;
     return write_files(
         container,
@@ -91,7 +91,7 @@ void TaskCertificates::write_files(const std::string& container, std::vector<Fil
   const Owner& owner = held_.at(container).owner;
   write(container, owner, Value::object(), std::move(files),
         [this, container](const Status& written) {
-          if (!written.ok()) {
+          if (!written) {
             ports_.lane.log().warning("agent", "cannot write the certificate of {}: {}", container,
                                       to_string(written.error()));
           }

@@ -18,7 +18,7 @@ std::map<std::string, Bytes> take_held(ports::Disk& disk, const std::string& dir
                                        const std::set<std::string>& running) {
   std::map<std::string, Bytes> found;
   if (!disk.exists(directory).value_or(false) ||
-      !disk.make_own_directory(directory, Passage::open).ok()) {
+      !disk.make_own_directory(directory, Passage::open)) {
     return found;
   }
   for (const std::string& name : disk.list(directory).value_or(std::vector<std::string>())) {
@@ -28,7 +28,7 @@ std::map<std::string, Bytes> take_held(ports::Disk& disk, const std::string& dir
     }
     if (!running.contains(name)) {
       (void)disk.remove_tree(own);
-    } else if (auto text = ports::read_file(disk, own + held_file, held_size_max); text.ok()) {
+    } else if (auto text = ports::read_file(disk, own + held_file, held_size_max); text) {
       found[name] = std::move(*text);
     }
   }
@@ -79,7 +79,7 @@ void TaskCredentials::write(const std::string& container, const Owner& owner, js
                 scope_.wrap([this, container, done = std::move(done)](const Status& written) {
                   if (done) {
                     done(written);
-                  } else if (!written.ok()) {
+                  } else if (!written) {
                     ports_.lane.log().warning("agent", "cannot write the credentials of {}: {}",
                                               container, written.error().message);
                   }
@@ -102,7 +102,7 @@ void TaskCredentials::start(std::set<std::string> running) {
   const auto found = [this](const std::map<std::string, Bytes>& held) {
     for (const auto& [container, text] : held) {
       const auto state = json::parse(text);
-      if (!state.ok()) {
+      if (!state) {
         continue;  // its files stay as they are
       }
       const auto member = [&state](const char* name) {

@@ -99,7 +99,7 @@ void TaskIdentities::record_executor(const std::string& container, ports::Proces
                             path = directory_of(container) + "/executor",
                             text = json::to_string(record)] {
     const std::string agent_user;
-    if (const Status written = disk.write_private(path, &agent_user, text); !written.ok()) {
+    if (const Status written = disk.write_private(path, &agent_user, text); !written) {
       log.warning("agent", "{}", written.error().message);
     }
   });
@@ -197,9 +197,8 @@ void TaskIdentities::ask() {
 }
 
 void TaskIdentities::heard(const std::set<std::string>& asked, const Result<http::Response>& told) {
-  const auto json =
-      told.ok() && told->status == 200 ? json::parse(told->body) : Result<Value>(Value());
-  for (const Value& one : json.ok() ? (*json)["identities"].items() : Value::Array()) {
+  const auto json = told && told->status == 200 ? json::parse(told->body) : Result<Value>(Value());
+  for (const Value& one : json ? (*json)["identities"].items() : Value::Array()) {
     const std::string container(one["container"].as_string());
     if (asked.contains(container) && held_.contains(container)) {
       keep(container, std::string(one["identity"].as_string()));
@@ -220,7 +219,7 @@ void TaskIdentities::heard(const std::set<std::string>& asked, const Result<http
     }
     if (has_none) {
       ports_.lane.log().warning("agent", "{} starts without an identity: {}", container,
-                                told.ok() ? "the master issued none" : told.error().message);
+                                told ? "the master issued none" : told.error().message);
     }
     std::exchange(it->second.ready, nullptr)();
   }

@@ -61,8 +61,8 @@ void TaskSecrets::ask(const std::string& framework, const std::string& task,
                                         {"task", task},
                                         {"name", source}});
   const auto heard = [source, again, answer](Result<http::Response> told) {
-    if (!told.ok() || told->status == 409 || told->status == 307 || told->status == 503) {
-      again(told.ok() ? told->body : told.error().message);
+    if (!told || told->status == 409 || told->status == 307 || told->status == 503) {
+      again(told ? told->body : told.error().message);
     } else if (told->status != 200) {
       answer(Error{ErrorCode::refused, told->body.empty()
                                            ? "the master answered " + std::to_string(told->status)
@@ -109,7 +109,7 @@ void TaskSecrets::next(const std::string& container) {
             if (it == works_.end()) {
               return;
             }
-            if (!told.ok()) {
+            if (!told) {
               finish(container, told.error());
               return;
             }
@@ -185,8 +185,8 @@ void TaskSecrets::write_files(const std::string& container) {
   auto back = [this, container](const Status& written) {
     const auto it = works_.find(container);
     if (it != works_.end()) {
-      finish(container, written.ok() ? Result<containerizer::Plan>(std::move(it->second->plan))
-                                     : Result<containerizer::Plan>(written.error()));
+      finish(container, written ? Result<containerizer::Plan>(std::move(it->second->plan))
+                                : Result<containerizer::Plan>(written.error()));
     }
   };
   write(container, work.files.owner, state_of(work.files), std::move(work.values), back);
@@ -194,7 +194,7 @@ void TaskSecrets::write_files(const std::string& container) {
 
 void TaskSecrets::finish(const std::string& container, Result<containerizer::Plan> plan) {
   const auto work = works_.extract(container);
-  if (plan.ok()) {
+  if (plan) {
     plan->secrets.wishes.clear();
   }
   // On a later turn, as everything that is asked for.
@@ -249,9 +249,9 @@ void TaskSecrets::renew_due() {
       Value::object({{"stream_id", master.stream_id}, {"secrets", std::move(secrets)}});
   const auto heard = [this](const Result<http::Response>& told) {
     const auto json =
-        told.ok() && told->status == 200 ? json::parse(told->body) : Result<Value>(Value());
+        told && told->status == 200 ? json::parse(told->body) : Result<Value>(Value());
     std::set<std::string> changed;
-    for (const Value& name : json.ok() ? (*json)["changed"].items() : Value::Array()) {
+    for (const Value& name : json ? (*json)["changed"].items() : Value::Array()) {
       changed.emplace(name.as_string());
     }
     for (const auto& [container, files] : held_) {
@@ -270,10 +270,10 @@ void TaskSecrets::renew(const std::string& container, std::size_t file) {
   const std::string source = files.files[file].source;
   const auto answer = [this, container, file, source](const Result<Told>& told) {
     const auto it = held_.find(container);
-    if (it == held_.end() || (told.ok() && told->at == it->second.files[file].at)) {
+    if (it == held_.end() || (told && told->at == it->second.files[file].at)) {
       return;
     }
-    if (!told.ok()) {
+    if (!told) {
       ports_.lane.log().warning("agent", "{} keeps its current value of {}: {}", container, source,
                                 told.error().message);
       return;

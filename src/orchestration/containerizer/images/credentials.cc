@@ -54,7 +54,7 @@ bool has_words(const Json& credentials) {
 
 Result<Credentials> credentials_for(const std::string& text, const std::string& registry) {
   const auto file = json::parse(text);
-  if (!file.ok() || !file->is_object()) {
+  if (!file || !file->is_object()) {
     return Error{ErrorCode::malformed, "the credentials are not a Docker config.json"};
   }
   SYNOD_TRY_ASSIGN(const Json registries, registries_in(*file));
@@ -83,8 +83,8 @@ Result<Credentials> credentials_for(const std::string& text, const std::string& 
 
 bool speaks_for(const std::string& text, const std::string& registry) {
   const auto made = credentials_for(text, registry);
-  if (!made.ok() || !made->helper.empty()) {
-    return made.ok();
+  if (!made || !made->helper.empty()) {
+    return made.has_value();
   }
   const auto file = json::parse(made->file);
   for (const auto& [name, credentials] : (*file)["auths"].members()) {
@@ -98,7 +98,7 @@ bool speaks_for(const std::string& text, const std::string& registry) {
 Result<std::string> with_answer(const Credentials& credentials, const std::string& answer) {
   const auto said = json::parse(answer);
   auto file = json::parse(credentials.file);
-  if (!said.ok() || !(*said)["Secret"].is_string() || !file.ok()) {
+  if (!said || !(*said)["Secret"].is_string() || !file) {
     return Error{ErrorCode::malformed,
                  "docker-credential-" + credentials.helper + " returned no credentials"};
   }
@@ -117,7 +117,7 @@ Result<std::string> with_answer(const Credentials& credentials, const std::strin
 
 std::string login_for(const std::string& file, const std::string& registry) {
   const auto parsed = json::parse(file);
-  if (!parsed.ok()) {
+  if (!parsed) {
     return "";
   }
   for (const auto& [name, credentials] : (*parsed)["auths"].members()) {

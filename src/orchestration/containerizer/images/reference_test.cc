@@ -21,8 +21,8 @@ class Reference : public testing::TestWithParam<Named> {};
 
 TEST_P(Reference, is_completed_as_docker_does_it) {
   const auto made = parse_reference(GetParam().text);
-  ASSERT_EQ(made.ok(), *GetParam().name != '\0') << GetParam().text;
-  if (made.ok()) {
+  ASSERT_EQ(made.has_value(), *GetParam().name != '\0') << GetParam().text;
+  if (made) {
     EXPECT_EQ(made->name, GetParam().name);
     EXPECT_EQ(made->host, GetParam().host);
     EXPECT_EQ(made->sources.front(), GetParam().source);
@@ -80,8 +80,8 @@ class CredentialFiles : public testing::TestWithParam<ConfigFile> {};
 
 TEST_P(CredentialFiles, speak_for_a_registry) {
   const auto made = credentials_for(GetParam().text, "r.example");
-  ASSERT_EQ(made.ok(), *GetParam().file != '\0') << GetParam().text;
-  if (made.ok()) {
+  ASSERT_EQ(made.has_value(), *GetParam().file != '\0') << GetParam().text;
+  if (made) {
     EXPECT_EQ(made->file, GetParam().file);
     EXPECT_EQ(made->helper, GetParam().helper);
   }
@@ -107,14 +107,14 @@ TEST(Credentials, of_a_helper_join_the_file) {
   const Credentials asked{R"({"auths":{"q.example":{"auth":"YTpi"}}})", "ecr-login", "r.example"};
   const auto file =
       with_answer(asked, R"({"ServerURL":"r.example","Username":"AWS","Secret":"a\"b"})");
-  ASSERT_TRUE(file.ok());
+  ASSERT_TRUE(file);
   EXPECT_EQ(*file,
             R"({"auths":{"q.example":{"auth":"YTpi"},"r.example":{"auth":"QVdTOmEiYg=="}}})");
   EXPECT_EQ(login_for(*file, "r.example"), "user = \"AWS:a\\\"b\"\n");
   EXPECT_EQ(login_for(*file, "none.example"), "");
   const auto token = with_answer(asked, R"({"Username":"<token>","Secret":"t"})");
   EXPECT_EQ(login_for(*token, "r.example"), "");  // skopeo exchanges it
-  EXPECT_FALSE(with_answer(asked, "{}").ok());
+  EXPECT_FALSE(with_answer(asked, "{}"));
 }
 
 TEST(Credentials, of_a_part_of_a_registry_are_not_those_of_all) {

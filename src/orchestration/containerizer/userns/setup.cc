@@ -234,12 +234,12 @@ std::optional<IdMap> wanted_id_map(const Plan& plan, const ImageFiles& image,
     const Json whole = json::parse(image.config).value_or({});
     const auto first =
         find_user(std::string(whole["config"]["User"].as_string()), image.passwd, image.group);
-    if (!first.ok() || first->uid != 0) {
+    if (!first || first->uid != 0) {
       return std::nullopt;
     }
   }
   const auto team = find_user(plan.sandbox_owner, host.passwd, host.group);
-  if (!team.ok() || team->uid == 0) {
+  if (!team || team->uid == 0) {
     return std::nullopt;
   }
   return IdMap{team->uid, team->gid == 0 ? team->uid : team->gid};

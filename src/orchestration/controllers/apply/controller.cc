@@ -85,7 +85,7 @@ void ApplyController::lead(operations::Store& store, const std::map<std::string,
     const std::string id = name.substr(1);
     const auto steps = znodes.find(steps_znode_of(id));
     auto record = decode(text, steps == znodes.end() ? ByteView() : ByteView(steps->second));
-    if (!record.ok()) {
+    if (!record) {
       lane_.log().error("services", "{} cannot be read and is ignored: {}", id,
                         record.error().message);
       continue;

@@ -92,7 +92,7 @@ class Routes {
   void create(const http::Request& request, http::Responder responder) const {
     http::Response refused;
     const auto body = services::body_of(request, &refused);
-    if (!body.ok()) {
+    if (!body) {
       return responder.respond(std::move(refused));
     }
     services::Faults faults;

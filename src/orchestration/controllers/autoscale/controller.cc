@@ -112,7 +112,7 @@ void Controller::ask(const ports::HostPort& master) {
       master, std::move(request), options, [this](const Result<http::Response>& response) {
         is_asking_ = false;
         take_usage(
-            response.ok() && response->status == 200
+            response && response->status == 200
                 ? json::parse(response->body, {.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX})
                       .value_or({})
                 : json::Value());

@@ -43,8 +43,7 @@ operations::Write write_of_suppliers(const std::map<std::string, std::string>& s
 }
 
 std::function<void(Status)> ending(const Action::Done& done) {
-  return
-      [done](const Status& status) { done(status.ok() ? Result<Bytes>(Bytes()) : status.error()); };
+  return [done](const Status& status) { done(status ? Result<Bytes>(Bytes()) : status.error()); };
 }
 
 }  // namespace
@@ -237,9 +236,9 @@ operations::Write Controller::write_of(const std::string& host) {
 void Controller::place_order(const std::string& host, ports::Scope& scope,
                              const Action::Done& done) {
   const auto finish = [done](const Status& status) {
-    done(status.ok() ? Bytes()
-                     : "the order failed: " +
-                           http::printable(status.error().message.substr(0, problem_size_max)));
+    done(status ? Bytes()
+                : "the order failed: " +
+                      http::printable(status.error().message.substr(0, problem_size_max)));
   };
   if (account() == nullptr) {
     return finish(Error{ErrorCode::not_found, "the ACME account was removed"});
@@ -247,9 +246,9 @@ void Controller::place_order(const std::string& host, ports::Scope& scope,
   auto running = tools_->order(
       *issuer_, account()->parsed.pem, host,
       scope.wrap([this, finish, secret = view_.issuer->folder + host](const Result<Bytes>& pem) {
-        pem.ok() ? vault_->put(secret, *pem, finish) : finish(pem.error());
+        pem ? vault_->put(secret, *pem, finish) : finish(pem.error());
       }));
-  if (!running.ok()) {
+  if (!running) {
     return finish(running.error());
   }
   running_[host] = *std::move(running);
@@ -260,8 +259,7 @@ void Controller::add_upkeep(const operations::Progress& progress, std::vector<Ac
   if (issuer_ && !items_.contains(account_secret)) {
     actions->push_back({account_secret, [this](ports::Scope&, const Action::Done& done) {
                           const auto key = tools_->make_account_key();
-                          key.ok() ? vault_->put(account_secret, *key, ending(done))
-                                   : done(key.error());
+                          key ? vault_->put(account_secret, *key, ending(done)) : done(key.error());
                         }});
   }
   if (!plan_.to_delete.empty()) {

@@ -12,10 +12,10 @@ http::Handler for_key_holders(rights::Secrets::Read read, http::Handler handler)
                                                                 http::Responder responder) {
     const auto to = std::make_shared<http::Responder>(std::move(responder));
     read("ingress", [handler, request, to](const Result<Bytes>& stored) {
-      if (!stored.ok() && stored.error().code != ErrorCode::not_found) {
+      if (!stored && stored.error().code != ErrorCode::not_found) {
         return to->respond(http::error_response(503, stored.error().message));
       }
-      const json::Value setting = json::parse(stored.ok() ? *stored : "").value_or({});
+      const json::Value setting = json::parse(stored ? *stored : "").value_or({});
       const json::Value name = rights::name_in_subject(request.peer.certificate_subject);
       if (const json::Value* holders = setting.find("key_holders");
           holders != nullptr && std::ranges::count(holders->items(), name) == 0) {

@@ -48,9 +48,9 @@ void Vault::read_next(std::shared_ptr<const access::Book> book, const std::strin
   const std::string secret = next->first;
   secrets_.give(secret, secret,
                 scope.wrap([=, this, &scope](const Result<rights::Secrets::Given>& given) {
-                  if (!given.ok()) {
+                  if (!given) {
                     const auto keys = tools_.secret_keys();
-                    return done(keys.ok() ? given.error() : keys.error());
+                    return done(keys ? given.error() : keys.error());
                   }
                   (items_[secret] = item_of(secret, given->value)).at_ms = given->at_ms;
                   ++version_;
@@ -65,9 +65,8 @@ Vault::Item Vault::item_of(const std::string& secret, const Bytes& value) const 
   } else if (secret == account_secret) {
     const auto thumbprint = tools_.thumbprint_of(value);
     item.parsed.pem = value;
-    (thumbprint.ok() ? item.id : item.problem) =
-        thumbprint.ok() ? *thumbprint : thumbprint.error().message;
-  } else if (auto parsed = tools_.parse(value); parsed.ok()) {
+    (thumbprint ? item.id : item.problem) = thumbprint ? *thumbprint : thumbprint.error().message;
+  } else if (auto parsed = tools_.parse(value); parsed) {
     item.parsed = *std::move(parsed);
     item.id = access::to_hex(access::sha256(item.parsed.pem)).substr(0, 32);
   } else {
@@ -82,7 +81,7 @@ rights::Asker Vault::as_cluster() const {
 
 void Vault::put(const std::string& secret, Bytes value, Done done) {
   const auto keys = tools_.secret_keys();
-  if (!keys.ok()) {
+  if (!keys) {
     return done(keys.error());
   }
   access::Nonce nonce{};

@@ -68,7 +68,7 @@ bool would_fit(const services::core::Core::Entry& entry, const std::string& agen
 }
 
 Result<Bytes> body_or_error(Result<http::Response> response) {
-  if (!response.ok()) {
+  if (!response) {
     return Error{ErrorCode::unreachable, response.error().message};
   }
   if (response->status == 200) {
@@ -204,9 +204,9 @@ void Keeper::list(const std::string& agent) {
     Listing& listing = listings_[agent];
     Node& node = nodes_[agent];
     listing.is_running = false;
-    listing.has_failed = !lines.ok();
-    node.answers = lines.ok();
-    if (!lines.ok()) {
+    listing.has_failed = !lines;
+    node.answers = lines.has_value();
+    if (!lines) {
       listing.due_at = lane_.now() + listing_retry;
       return;
     }
@@ -291,7 +291,7 @@ Result<bool> Keeper::deliver(const std::string& app, const Deliveries& all,
     const std::string beside = new_digests_on(core_, all, agent);
     for (const Reference& object : objects) {
       const auto arrived = deliver_to(agent, object, object.text() != image, beside);
-      if (!arrived.ok()) {
+      if (!arrived) {
         return Error{arrived.error().code,
                      fmt::format("{} runs on {}, which cannot store its new image or files: {}",
                                  app, nodes_[agent].machine, arrived.error().message)};
@@ -436,7 +436,7 @@ void Keeper::continue_copy(const std::shared_ptr<Transfer>& transfer) {
     wake();
   };
   const auto written = [this, transfer, chunk, end](const Result<Bytes>& answer) {
-    if (!answer.ok() || (chunk.empty() && answer->empty())) {
+    if (!answer || (chunk.empty() && answer->empty())) {
       return end();
     }
     if (chunk.empty()) {
@@ -448,7 +448,7 @@ void Keeper::continue_copy(const std::shared_ptr<Transfer>& transfer) {
   };
   ask(copy.from, "GET", query_for(copy.object, chunk), {},
       [this, transfer, copy, chunk, end, written](Result<Bytes> data) {
-        if (!data.ok()) {
+        if (!data) {
           note_failure(copy.from, copy.object, data.error());
           return end();
         }
@@ -482,7 +482,7 @@ void Keeper::put(const std::string& agent, const Reference& object, const std::s
                   beside),
       std::move(body),
       [this, agent, object, chunk, quota, answered, is_awaited](const Result<Bytes>& answer) {
-        if (answer.ok()) {
+        if (answer) {
           if (chunk.empty() && answer->empty() && nodes_.contains(agent)) {
             nodes_[agent].objects.insert(object);
             if (is_awaited) {

@@ -30,7 +30,7 @@ Keeper::Answered gather(std::size_t count, const std::function<void(const Answer
 http::Response upload_response(const Answers& answers) {
   std::set<std::string> missing;
   for (const Result<Bytes>& answer : answers) {
-    if (!answer.ok()) {
+    if (!answer) {
       return is_senders_fault(answer.error())
                  ? refusal(answer.error().code == ErrorCode::too_large ? 413 : 400,
                            answer.error().message)
@@ -50,7 +50,7 @@ http::Response seed_response(const Answers& answers, const json::Value::Array& a
   std::string sum;
   std::string files;
   for (const Result<Bytes>& answer : answers) {
-    const auto words = text::to_strings(text::fields(answer.ok() ? *answer : "unknown", "\n"));
+    const auto words = text::to_strings(text::fields(answer ? *answer : "unknown", "\n"));
     state = !words.empty() && (state == "unchanged" || words[0] == "unknown") ? words[0] : state;
     sum = words.size() > 1 ? words[1] : sum;
     files = words.size() > 2 ? words[2] : files;
@@ -133,14 +133,14 @@ class ContentRoutes {
     constexpr std::size_t body_size_max = 1 << 20;
     const Bytes body = std::move(request.body);
     const auto asked = json::parse(body, {.size_bytes_max = body_size_max});
-    if (!asked.ok() || !asked->is_object() || group == "/") {
+    if (!asked || !asked->is_object() || group == "/") {
       return responder.respond(refusal(400, "The group or the body is not valid"));
     }
     keeper_.refresh([this, group, asked = *asked, stops = query_of(request, "stops"),
                      suspends = query_of(request, "suspends"),
                      to = std::make_shared<http::Responder>(std::move(responder))] {
       const std::string prefix = group.substr(1) + "/";
-      if (const Status can = check_stops(prefix, stops, suspends); !can.ok()) {
+      if (const Status can = check_stops(prefix, stops, suspends); !can) {
         return to->respond(refusal(409, can.error().message));
       }
       Deliveries all;
@@ -150,7 +150,7 @@ class ContentRoutes {
       bool have_arrived = true;
       for (const auto& [app, objects] : all) {
         const auto arrived = keeper_.deliver(app, all);
-        if (!arrived.ok()) {
+        if (!arrived) {
           return to->respond(refusal(409, arrived.error().message));
         }
         have_arrived = have_arrived && *arrived;
@@ -209,9 +209,8 @@ class ContentRoutes {
     const std::string agent = std::move(agents.back());
     agents.pop_back();
     keeper_.ask(agent, "GET", query, {}, [this, agents, query, to](Result<Bytes> data) {
-      data.ok()
-          ? to->respond({200, {{"Content-Type", "application/octet-stream"}}, *std::move(data)})
-          : read_from(agents, query, to);
+      data ? to->respond({200, {{"Content-Type", "application/octet-stream"}}, *std::move(data)})
+           : read_from(agents, query, to);
     });
   }
 

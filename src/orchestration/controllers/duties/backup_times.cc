@@ -23,10 +23,10 @@ Result<std::int64_t> longest_gap_s(const json::Value& record, WallTime now) {
   constexpr int samples = 2000;
   SYNOD_TRY_ASSIGN(const jobs::Cron cron, jobs::Cron::parse(record["cron"].as_string()));
   const auto zone = backup_zone(record);
-  if (!zone.ok() || cron.has_ambiguous_days()) {
+  if (!zone || cron.has_ambiguous_days()) {
     return Error{ErrorCode::invalid_argument,
-                 zone.ok() ? "both day fields are set: write +MON if both must match, or |MON"
-                           : "time_zone must be a POSIX rule, such as CET-1CEST,M3.5.0,M10.5.0/3"};
+                 zone ? "both day fields are set: write +MON if both must match, or |MON"
+                      : "time_zone must be a POSIX rule, such as CET-1CEST,M3.5.0,M10.5.0/3"};
   }
   std::int64_t longest = 0;
   std::optional<WallTime> last = jobs::next_start(cron, *zone, now);
@@ -73,8 +73,7 @@ Status set_backup_times(json::Value& record, const json::Value& body, WallTime n
 
 std::optional<WallTime> next_cron_time(const json::Value& record, WallTime after) {
   const auto cron = jobs::Cron::parse(record["cron"].as_string());
-  return cron.ok() ? jobs::next_start(*cron, backup_zone(record).value_or({}), after)
-                   : std::nullopt;
+  return cron ? jobs::next_start(*cron, backup_zone(record).value_or({}), after) : std::nullopt;
 }
 
 }  // namespace synod::duties

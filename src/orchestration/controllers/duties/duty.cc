@@ -102,7 +102,7 @@ void Duty::observe(const std::string& /*subject*/, ports::Scope& scope,
                    const std::function<void(Status)>& done) {
   using Record = operations::VersionedStore::Record;
   store_.get(name_, scope.wrap([this, done](const Result<Record>& stored) {
-    if (!stored.ok()) {
+    if (!stored) {
       return done(stored.error());
     }
     json::Value record = json::parse(stored->data).value_or({});
@@ -132,8 +132,8 @@ operations::Decision Duty::decide(const std::string& /*subject*/,
   json::Value next = record_.is_null() ? record_ : advance(*round);
   for (Request& request : taken_) {
     const auto changed = request.change(next, request.body, *round);
-    request.outcome = changed.ok() ? Status() : changed.error();
-    next = changed.ok() ? *changed : next;
+    request.outcome = changed ? Status() : changed.error();
+    next = changed ? *changed : next;
   }
   if (next != record_) {
     decision.store = {name_, json::to_string(next), version_};
@@ -141,17 +141,16 @@ operations::Decision Duty::decide(const std::string& /*subject*/,
   decision.stored = [this, next] {
     record_ = next;
     for (const Request& one : std::exchange(taken_, {})) {
-      if (!one.outcome.ok() && one.outcome.error().code == ErrorCode::busy) {
+      if (!one.outcome && one.outcome.error().code == ErrorCode::busy) {
         taken_.push_back(one);
         continue;
       }
-      one.reply(one.outcome.ok()
-                    ? show(one.pass)
-                    : http::error_response(
-                          one.outcome.error().code == ErrorCode::invalid_argument    ? 400
-                          : one.outcome.error().code == ErrorCode::permission_denied ? 403
-                                                                                     : 409,
-                          one.outcome.error().message));
+      one.reply(one.outcome ? show(one.pass)
+                            : http::error_response(
+                                  one.outcome.error().code == ErrorCode::invalid_argument    ? 400
+                                  : one.outcome.error().code == ErrorCode::permission_denied ? 403
+                                                                                             : 409,
+                                  one.outcome.error().message));
     }
   };
   return decision;

@@ -72,7 +72,7 @@ ensembles::Adoption adoption_from(ensembles::Adoption adoption, const json::Valu
   for (const json::Value& one : body["coordinators"].items()) {
     const auto at = ports::parse_host_port(std::string(one["address"].as_string()), 0);
     const auto id = static_cast<ensembles::MemberId>(one["id"].as_int());
-    if (!at.ok() || at->port == 0) {
+    if (!at || at->port == 0) {
       faults->push_back({"/coordinators", "each needs an id and an address, HOST:PORT"});
     } else if (std::ranges::count(adoption.coordinators, id, &ensembles::Coordinator::id) == 0) {
       adoption.coordinators.push_back({.id = id, .host = at->host, .client_port = at->port});
@@ -267,7 +267,7 @@ void EnsembleApi::put(const std::string& name, const http::Request& request,
                       http::Responder responder) {
   http::Response refused;
   const auto body = body_of(request, &refused);
-  if (!body.ok()) {
+  if (!body) {
     return responder.respond(std::move(refused));
   }
   const bool is_partial = request.method == "PATCH";
@@ -306,7 +306,7 @@ void EnsembleApi::put(const std::string& name, const http::Request& request,
   if (is_new) {
     auto pem =
         make_peer_pem_ ? make_peer_pem_() : Error{ErrorCode::unsupported, "no way to make keys"};
-    if (!pem.ok()) {
+    if (!pem) {
       return responder.respond(refusal(500, pem.error().message));
     }
     ensemble.peer_pem = std::move(*pem);
@@ -334,7 +334,7 @@ void EnsembleApi::adopt(const std::string& name, const http::Request& request,
                         http::Responder responder) {
   http::Response refused;
   const auto body = body_of(request, &refused);
-  if (!body.ok()) {
+  if (!body) {
     return responder.respond(std::move(refused));
   }
   when_refreshed(name, std::move(responder), [this, name, json = *body](http::Responder to) {

@@ -45,7 +45,7 @@ void EnsembleController::lead(operations::Store& store, const std::vector<Bytes>
   std::vector<std::string> names;
   for (const Bytes& record : records) {
     auto ensemble = ensemble_from_record(record);
-    if (!ensemble.ok()) {
+    if (!ensemble) {
       lane_.log().error("services", "an ensemble's record cannot be read and is ignored: {}",
                         ensemble.error().message);
       continue;

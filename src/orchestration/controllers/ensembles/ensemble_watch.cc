@@ -119,7 +119,7 @@ void EnsembleWatch::ask(ensembles::MemberId id, const ports::HostPort& at, bool 
   questions_.push_back(std::make_unique<zkclient::FourLetterWord>(
       lane_, network_, at, ports::DialOptions{look_time_max, tls}, "mntr",
       look_scope_.wrap([this, id, is_awaited](const Result<std::string>& text) {
-        if (text.ok()) {
+        if (text) {
           take_report(id, *text);
         }
         if (is_awaited) {
@@ -159,17 +159,17 @@ void EnsembleWatch::connect(const ensembles::Ensemble& ensemble) {
 void EnsembleWatch::read_membership(zkclient::Client& client, bool by_tls) {
   client.sync(membership_path, look_scope_.wrap([this, &client,
                                                  by_tls](const zkclient::Answer<void>& synced) {
-    if (!synced.ok()) {
+    if (!synced) {
       return answered();
     }
     client.get_children("/", nullptr,
                         look_scope_.wrap([this](const zkclient::Answer<zkclient::Children>& top) {
-                          view_.is_empty = top.ok() && top->names.size() == 1;
+                          view_.is_empty = top && top->names.size() == 1;
                         }));
     client.get_data(
         membership_path, nullptr,
         look_scope_.wrap([this, by_tls](const zkclient::Answer<zkclient::Data>& config) {
-          if (config.ok()) {
+          if (config) {
             view_.membership = membership_from(config->data, by_tls);
           }
           answered();
@@ -261,8 +261,8 @@ void EnsembleWatch::reconfigure(const ensembles::Ensemble& ensemble,
   super_client_->reconfig(
       "", "", server_lines(ensemble, voters), from.version,
       scope_.wrap([this, ended = once](const zkclient::Answer<zkclient::Data>& answer) mutable {
-        reconfigure_timeouts_ = answer.ok() ? 0 : reconfigure_timeouts_;
-        ended(answer.ok() ? "" : zkclient::to_string(answer.error()));
+        reconfigure_timeouts_ = answer ? 0 : reconfigure_timeouts_;
+        ended(answer ? "" : zkclient::to_string(answer.error()));
       }));
 }
 

@@ -181,11 +181,11 @@ void serve_objects(const master::ExtensionHost& host, Sources& sources) {
     const Sources::Done answer = [&host, kind, selector, only, pass = request.pass,
                                   reply =
                                       nodes::reply_to(std::move(to))](const Result<Json>& listed) {
-      if (!listed.ok() && listed.error().code != ErrorCode::not_found) {
+      if (!listed && listed.error().code != ErrorCode::not_found) {
         return reply(http::error_response(503, listed.error().message));
       }
       host.assess([=](const master::Moment& moment) {
-        reply(listing(*kind, listed.ok() ? *listed : Json(), moment, pass, selector, only));
+        reply(listing(*kind, listed ? *listed : Json(), moment, pass, selector, only));
       });
     };
     const std::string query =

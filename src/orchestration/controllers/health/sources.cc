@@ -35,9 +35,9 @@ void Sources::of_master(const std::string& path, const Done& done) {
 
 void Sources::of_scheduler(const std::string& path, const Done& done) {
   host_.post_to_apps(path, {}, scope_.wrap([done](const Result<Bytes>& answer) {
-    done(answer.ok() ? parse_document(*answer)
-                     : Error{ErrorCode::unreachable,
-                             "the app scheduler does not answer: " + answer.error().message});
+    done(answer ? parse_document(*answer)
+                : Error{ErrorCode::unreachable,
+                        "the app scheduler does not answer: " + answer.error().message});
   }));
 }
 

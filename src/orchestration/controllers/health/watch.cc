@@ -25,7 +25,7 @@ void Watch::tick() {
     return;
   }
   sources_.of_master("/synod/v1/ingress", scope_.wrap([this](const Result<json::Value>& status) {
-    if (status.ok()) {
+    if (status) {
       check_ingress(*status);
     }
   }));
@@ -72,7 +72,7 @@ void Watch::check_volumes(const std::shared_ptr<const master::Picture>& picture)
   }
   sources_.of_scheduler(
       "/synod/v1/volumes", scope_.wrap([this, lost](const Result<json::Value>& listed) {
-        if (!listed.ok()) {
+        if (!listed) {
           return;
         }
         of_volumes_.clear();

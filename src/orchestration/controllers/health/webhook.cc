@@ -26,7 +26,7 @@ std::string why_invalid(const json::Value& body) {
   }
   const std::string url(body["url"].as_string());
   const auto parsed = http::parse_url(url);
-  const bool is_valid = parsed.ok() && url.starts_with("http") && url.size() <= 2000 &&
+  const bool is_valid = parsed && url.starts_with("http") && url.size() <= 2000 &&
                         url.find('@') >= url.find('/', url.find("//") + 2) &&
                         std::ranges::all_of(url, [](char c) { return c > ' ' && c <= '~'; });
   return is_valid ? "" : "the webhook needs an http or https URL without a user name";
@@ -89,7 +89,7 @@ void Webhook::observe(const std::string& /*subject*/, ports::Scope& scope,
   store_.get(
       alerts_node,
       scope.wrap([this, take, done](const Result<operations::VersionedStore::Record>& stored) {
-        if (!stored.ok()) {
+        if (!stored) {
           return done(stored.error());
         }
         const json::Value record = json::parse(stored->data).value_or({});
@@ -145,7 +145,7 @@ operations::Decision Webhook::decide(const std::string& /*subject*/,
 
 void Webhook::notify() {
   const auto url = http::parse_url(record_.url);
-  if (!observed_ || !url.ok()) {
+  if (!observed_ || !url) {
     return;
   }
   const conditions::Alerts told = accepted_.value_or(record_.told);
@@ -167,13 +167,13 @@ void Webhook::notify() {
   call_ = client_->request(
       url->endpoint, std::move(request), {}, [this, next](const Result<http::Response>& answer) {
         const auto ended = std::move(call_);
-        if (answer.ok() && answer->status / 100 == 2) {
+        if (answer && answer->status / 100 == 2) {
           failure_.clear();
           accepted_ = next;
           return runner_.wake(alerts_node);
         }
         failure_ =
-            answer.ok() ? "HTTP status " + std::to_string(answer->status) : answer.error().message;
+            answer ? "HTTP status " + std::to_string(answer->status) : answer.error().message;
         retry_at_ = host_.lane.now() + retry_interval;
       });
 }

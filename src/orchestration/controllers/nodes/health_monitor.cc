@@ -71,7 +71,7 @@ ProbePlan plan_of(const master::Picture& picture, const View& view) {
     plan.ports[{one.ip, Service::master}] = one.port;
   }
   for (const master::Server& one : picture.schedulers) {
-    if (const auto at = ports::parse_host_port(one.address, 0); at.ok()) {
+    if (const auto at = ports::parse_host_port(one.address, 0); at) {
       plan.ports[{at->host, Service::scheduler}] = at->port;
     }
   }
@@ -162,8 +162,8 @@ void HealthMonitor::ask(const std::string& host) {
   const auto take = [this, agent, targets](const Result<http::Response>& answer) {
     Source& source = sources_[agent.host];
     const auto call = std::move(source.call);
-    source.has_probed = answer.ok() && answer->status == 200;
-    if (!answer.ok()) {
+    source.has_probed = answer && answer->status == 200;
+    if (!answer) {
       return probe_agent(agent);
     }
     // An agent that refuses the request is no witness.

@@ -37,10 +37,10 @@ TEST_F(Machines, AnotherRangeGivesEachNodeASubnetOfIt) {
             {"10.2.0.1", {.agent = "b", .subnet = "100.64.14.0/24"}, true}};
   EXPECT_TRUE(track().empty());
   for (const char* wrong : {"10.0.0.0/12", "10.87.0.0/16", "172.20.0.0/24", "240.0.0.0/8", "x"}) {
-    EXPECT_FALSE(change_overlay(stored, wrong).ok()) << wrong;
+    EXPECT_FALSE(change_overlay(stored, wrong)) << wrong;
   }
   EXPECT_EQ(at("10.1.0.1").subnet, "100.64.1.0/24");
-  EXPECT_TRUE(change_overlay(stored, "172.20.0.0/20").ok());
+  EXPECT_TRUE(change_overlay(stored, "172.20.0.0/20"));
   track();
   EXPECT_EQ(at("10.1.0.1").subnet, "172.20.1.0/24");
   EXPECT_EQ(assigned_subnet(stored, "10.2.0.1"), "172.20.15.0/24");

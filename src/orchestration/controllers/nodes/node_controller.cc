@@ -158,10 +158,10 @@ void Controller::observe(const std::string& /*subject*/, ports::Scope& scope,
                          const Observed& done) {
   using Record = operations::VersionedStore::Record;
   store_.get(nodes_node, scope.wrap([this, &scope, done](const Result<Record>& record) {
-    auto stored = !record.ok()      ? record.error()
+    auto stored = !record           ? record.error()
                   : record->version ? decode_nodes(record->data)
                                     : StoredNodes();
-    if (!stored.ok()) {
+    if (!stored) {
       return done(stored.error());
     }
     round_ = {*std::move(stored), {}, {}, {}};
@@ -173,11 +173,11 @@ void Controller::observe(const std::string& /*subject*/, ports::Scope& scope,
 // After the records, so that it is at least as new as they are.
 void Controller::read_members(ports::Scope& scope, const Observed& done) {
   store_.get_members(scope.wrap([this, &scope, done](const zkclient::Answer<zkclient::Data>& data) {
-    if (!data.ok() && data.error().code != zkwire::Code::no_node &&
+    if (!data && data.error().code != zkwire::Code::no_node &&
         data.error().code != zkwire::Code::no_auth) {
       return done(Error{ErrorCode::io, zkclient::to_string(data.error())});
     }
-    round_.members = data.ok() ? data->data : "";
+    round_.members = data ? data->data : "";
     probe(scope, done);
   }));
 }
@@ -351,13 +351,13 @@ void Controller::add_reconfiguration(const Reconfiguration& change,
   const std::int64_t version = members_version_in(round_.members);
   const auto run = [=, this](ports::Scope&, const operations::Action::Done& done) {
     store_.reconfigure(joining, leaving, version, [=, this](const auto& answer) {
-      const zkwire::Code code = answer.ok() ? zkwire::Code::ok : answer.error().code;
+      const zkwire::Code code = answer ? zkwire::Code::ok : answer.error().code;
       reconfiguration_problem_ = code == zkwire::Code::no_auth
                                      ? "the masters may not change the ensemble's members"
                                  : code == zkwire::Code::reconfig_disabled
                                      ? "the coordinators' zoo.cfg does not set reconfigEnabled=true"
                                      : "";
-      if (!answer.ok()) {
+      if (!answer) {
         return done(Error{ErrorCode::refused, zkclient::to_string(answer.error())});
       }
       host_.lane.log().info("nodes", "reconfigured the ensemble: add [{}], remove [{}]", joining,

@@ -104,7 +104,7 @@ http::Response change_settings(NodeRound& round, const json::Value& body) {
       }
       records.replace_after = Duration::seconds(number);
     } else if (name == "overlay" && value.is_string()) {
-      if (const Status done = change_overlay(stored, std::string(value.as_string())); !done.ok()) {
+      if (const Status done = change_overlay(stored, std::string(value.as_string())); !done) {
         return http::error_response(400, done.error().message);
       }
     } else if (name == "first") {

@@ -117,7 +117,7 @@ class NodeRoutes final : public master::Extension {
 
   void serve(Work work, const http::Request& request, const Reply& reply) {
     const auto body = request.body.empty() ? json::Value::object() : json::parse(request.body);
-    if (!body.ok() || !body->is_object()) {
+    if (!body || !body->is_object()) {
       reply(http::error_response(400, "the body must be a JSON object"));
     } else {
       (this->*work)(request, *body, reply);
@@ -225,8 +225,8 @@ class NodeRoutes final : public master::Extension {
   void ask_for_data(const std::string& agent, Instant until,
                     const std::function<void(const std::string&)>& then) {
     check_data(host_, agent, scope_.wrap([=, this](const Result<Bytes>& answer) {
-      if (answer.ok() || host_.lane.now() >= until) {
-        return then(answer.ok() ? *answer : answer.error().message);
+      if (answer || host_.lane.now() >= until) {
+        return then(answer ? *answer : answer.error().message);
       }
       host_.lane.after(Duration::millis(250),
                        scope_.wrap([=, this] { ask_for_data(agent, until, then); }));

@@ -45,10 +45,10 @@ void ask_about_copies(const master::ExtensionHost& host, const std::string& agen
                       const std::function<void(const json::Value&)>& next) {
   const json::Value body = json::Value::object({{"agent_id", agent}, {"switch", awaits_switch}});
   host.post_to_apps(copies_route, json::to_string(body), [=](const Result<Bytes>& answer) {
-    if (!answer.ok() && answer.error().code != ErrorCode::not_found) {
+    if (!answer && answer.error().code != ErrorCode::not_found) {
       return done(unanswered(answer.error()));
     }
-    const json::Value told = json::parse(answer.ok() ? *answer : "").value_or({});
+    const json::Value told = json::parse(answer ? *answer : "").value_or({});
     if (told["refusal"].is_string()) {
       return done(Bytes(told["refusal"].as_string()));
     }
@@ -164,7 +164,7 @@ class Sequencer {
   std::function<void(const Done&)> post(const json::Value& body) const {
     return [&host = context_.host, text = json::to_string(body)](const Done& done) {
       host.post_to_apps(leave_route, text, [done](const Result<Bytes>& answer) {
-        done(answer.ok() ? answer
+        done(answer ? answer
              : answer.error().code == ErrorCode::not_found
                  ? Result<Bytes>(Bytes())
                  : Error{ErrorCode::unreachable, "the app scheduler: " + answer.error().message});
@@ -210,7 +210,7 @@ class Sequencer {
                                                {"await_runs", awaits_runs}}));
     const operations::Outcome outcome = then("evict", [ask](const Done& done) {
       ask([done](const Result<Bytes>& answer) {
-        const json::Value told = json::parse(answer.ok() ? *answer : "").value_or({});
+        const json::Value told = json::parse(answer ? *answer : "").value_or({});
         const auto& waiting = told["waiting"].items();
         done(waiting.empty()
                  ? answer
@@ -227,7 +227,7 @@ class Sequencer {
     const auto ask = [&host = context_.host, agent = operation_.agent](const Done& done) {
       const Bytes body = json::to_string(json::Value::object({{"agent_id", agent}}));
       host.post_to_apps(copies_route, body, [done](const Result<Bytes>& answer) {
-        const json::Value told = json::parse(answer.ok() ? *answer : "").value_or({});
+        const json::Value told = json::parse(answer ? *answer : "").value_or({});
         const std::string why(told["handover"].as_string());
         done(why.empty() ? Result<Bytes>(Bytes()) : Error{ErrorCode::busy, why});
       });
@@ -254,7 +254,7 @@ class Sequencer {
   bool revoke() {
     const auto run = [ca = context_.ca, name = operation_.certificate](const Done& done) {
       ca->revoke(name, [done](const Status& revoked) {
-        done(revoked.ok() ? Result<Bytes>(Bytes()) : revoked.error());
+        done(revoked ? Result<Bytes>(Bytes()) : revoked.error());
       });
     };
     return context_.ca == nullptr || operation_.certificate.empty() || then("revoke", run).result;
@@ -281,9 +281,8 @@ void check_data(const master::ExtensionHost& host, const std::string& agent,
   ask_about_copies(
       host, agent, awaits_switch, done, [&host, body, done](const json::Value& copies) {
         host.post_to_apps(leave_route, body, [copies, done](const Result<Bytes>& answer) {
-          done(answer.ok()
-                   ? Result<Bytes>(why_data_stays(json::parse(*answer).value_or({}), copies))
-                   : unanswered(answer.error()));
+          done(answer ? Result<Bytes>(why_data_stays(json::parse(*answer).value_or({}), copies))
+                      : unanswered(answer.error()));
         });
       });
 }

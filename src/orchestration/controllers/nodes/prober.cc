@@ -33,7 +33,7 @@ std::optional<std::vector<ports::Address>> targets_of(const http::Request& reque
   }
   for (const std::string_view one : text::split(list->second, ',')) {
     const auto at = ports::parse_host_port(std::string(one), 0);
-    if (!at.ok() || at->port == 0 || targets.size() == probe_targets_max) {
+    if (!at || at->port == 0 || targets.size() == probe_targets_max) {
       return std::nullopt;
     }
     targets.push_back({at->host, at->port});
@@ -60,7 +60,7 @@ void Prober::probe(const std::vector<ports::Address>& targets, Done done) {
     const auto take = [this, batch, i,
                        begun = lane_.now()](const Result<std::unique_ptr<ports::Stream>>& stream) {
       batch->results[i] =
-          stream.ok() ? Probed::connected : meaning_of(stream.error(), lane_.now() - begun);
+          stream ? Probed::connected : meaning_of(stream.error(), lane_.now() - begun);
       if (--batch->open == 0) {
         const Batch ended = std::move(*batch);
         batches_.erase(batch);

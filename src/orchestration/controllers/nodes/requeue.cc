@@ -35,7 +35,7 @@ void walk_queue(const std::shared_ptr<QueueWalk>& walk, std::vector<std::string>
     const std::string path = walk->order.path + "/" + name;
     walk->client.get_data(path, nullptr,
                           [walk, path](const zkclient::Answer<zkclient::Data>& read) {
-                            if (read.ok()) {
+                            if (read) {
                               walk->visit(path, read->data);
                             }
                           });
@@ -49,7 +49,7 @@ void requeue(const operations::LeaderSession& session, Log& log, const Requeue& 
     const auto walk = std::make_shared<QueueWalk>(QueueWalk{client, log, order, leader});
     client.get_children(order.path, nullptr,
                         [walk](const zkclient::Answer<zkclient::Children>& listed) {
-                          if (listed.ok()) {
+                          if (listed) {
                             walk_queue(walk, listed->names);
                           }
                         });

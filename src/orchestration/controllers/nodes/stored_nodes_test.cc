@@ -20,7 +20,7 @@ TEST(StoredNodes, Format1StaysReadable) {
   EXPECT_EQ(stored.records.nodes.at("10.0.0.1").number, 7U);
   EXPECT_EQ(stored.records.removal_of("10.0.0.1")->step, Operation::Step::stop_servers);
   EXPECT_EQ(encode_nodes(stored), text);
-  EXPECT_FALSE(decode_nodes(R"({"format":2})").ok());
+  EXPECT_FALSE(decode_nodes(R"({"format":2})"));
 }
 
 TEST(JoinToken, NoChangedTextPassesAsTheSameToken) {
@@ -32,7 +32,7 @@ TEST(JoinToken, NoChangedTextPassesAsTheSameToken) {
     std::string changed = text;
     changed.replace(prng.below(text.size()), prng.below(3), prng.below(3), "-0a7z"[prng.below(5)]);
     const auto parsed = parse_join_token(changed);
-    if (parsed.ok()) {
+    if (parsed) {
       EXPECT_EQ(hash_of(*parsed) == hash_of(token), *parsed == token);
       EXPECT_EQ(to_string(*parsed), changed);
     } else {

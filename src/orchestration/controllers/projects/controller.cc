@@ -142,7 +142,7 @@ Status ProjectController::load(const std::string& znode, const Bytes& text) {
 void ProjectController::lead(operations::Store& store, const std::map<std::string, Bytes>& znodes) {
   store_ = &store;
   for (const auto& [znode, text] : znodes) {
-    if (const Status loaded = load(znode, text); !loaded.ok()) {
+    if (const Status loaded = load(znode, text); !loaded) {
       lane_.log().error("services", "{} cannot be read and is ignored: {}", znode,
                         loaded.error().message);
     }

@@ -30,7 +30,7 @@ class PlacementRoute {
     auto asked = is_bounded && request.body.size() > body_size_max
                      ? Error{ErrorCode::too_large, "the project is too large to plan"}
                      : plan_request_from(json::parse(request.body).value_or({}), is_bounded);
-    if (!asked.ok()) {
+    if (!asked) {
       return responder.respond(services::refusal(
           asked.error().code == ErrorCode::too_large ? 413 : 422, asked.error().message));
     }
@@ -75,7 +75,7 @@ class PlacementRoute {
     job->second.master_call = client_.request(
         *master, std::move(request), {.body_size_bytes_max = 256 << 20},
         [this, job](const Result<http::Response>& answer) {
-          if (!answer.ok() || answer->status != 200) {
+          if (!answer || answer->status != 200) {
             return finish(job, services::refusal(503, "The master has not listed the agents"));
           }
           job->second.state.cluster = document_of(*answer);

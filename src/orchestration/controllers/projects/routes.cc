@@ -57,12 +57,11 @@ struct Routes {
   void create(const http::Request& request, http::Responder responder) const {
     http::Response refused;
     const auto body = services::body_of(request, &refused);
-    if (!body.ok()) {
+    if (!body) {
       return responder.respond(std::move(refused));
     }
     auto asked = request_from(*body);
-    if (auto no =
-            asked.ok() ? why_not_change(request, *asked) : refusal(422, asked.error().message)) {
+    if (auto no = asked ? why_not_change(request, *asked) : refusal(422, asked.error().message)) {
       return responder.respond(*std::move(no));
     }
     if (is_one_too_many(request.pass, asked->project)) {
@@ -83,7 +82,7 @@ struct Routes {
     const auto to = std::make_shared<http::Responder>(std::move(responder));
     const Status begun = controller.begin(id, *std::move(asked), request,
                                           [*this, id, to] { to->respond(view(201, id)); });
-    if (!begun.ok()) {
+    if (!begun) {
       to->respond(refusal(409, begun.error().message));
     }
   }

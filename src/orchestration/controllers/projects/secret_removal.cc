@@ -64,7 +64,7 @@ void serve_secret_removal(http::Router& router, const services::core::Core& apps
     keeper->change(
         rights::to_remove_secret(secret, {request.pass.who(), true}),
         [to = std::make_shared<http::Responder>(std::move(responder))](const Status& done) {
-          to->respond(done.ok()
+          to->respond(done
                           ? http::json_response(200, "{}")
                           : services::refusal(done.error().code == ErrorCode::not_found ? 404 : 503,
                                               done.error().message));

@@ -179,7 +179,7 @@ Next next_change(Controller& controller, const access::Pass& pass, const json::V
                 : agent.empty()
                     ? end_replication(controller, *one, loses_data, target == one->record.id)
                     : promote(controller, *one, agent, loses_data);
-    if (!next.ok() || next->has_value()) {
+    if (!next || next->has_value()) {
       return next;
     }
   }
@@ -218,7 +218,7 @@ bool change_superseded(Controller& controller, const access::Pass& pass, const j
   const auto done = [&controller, pass, target, respond] {
     respond(listing_of(controller, pass, target));
   };
-  if (const Status may = check_right(pass, found->second.begin()->second.name_space); !may.ok()) {
+  if (const Status may = check_right(pass, found->second.begin()->second.name_space); !may) {
     respond(failure_of(may.error()));
   } else if (asked["replicate"] != json::Value(false) || !asked["lose_data"].as_bool()) {
     respond(failure_of(
@@ -238,7 +238,7 @@ void change_resources(Controller& controller, const access::Pass& pass, const js
     return;
   }
   const Next next = next_change(controller, pass, asked);
-  if (!next.ok()) {
+  if (!next) {
     return respond(failure_of(next.error()));
   }
   if (const std::optional<Resource>& record = *next) {
@@ -280,7 +280,7 @@ void serve(http::Router& router, const operations::FindLeader& leader, Controlle
       {access::Right::change, access::Where::root},
       operations::leader_route(leader, [&controller](const http::Request&, http::Responder to) {
         const Status ended = controller.expect_no_more_nodes();
-        to.respond(ended.ok() ? http::json_response(200, "{}") : failure_of(ended.error()));
+        to.respond(ended ? http::json_response(200, "{}") : failure_of(ended.error()));
       }));
 }
 

@@ -109,7 +109,7 @@ void Controller::lead(operations::Store& store, const std::vector<Bytes>& record
   store_ = &store;
   for (const Bytes& text : records) {
     const json::Value stored = json::parse(text).value_or({});
-    if (const auto record = replication::resource_from(stored); record.ok()) {
+    if (const auto record = replication::resource_from(stored); record) {
       all_.emplace(record->id,
                    Tracked{*record, now(), {}, may_be_restored(*record, callbacks_.zxid_epoch())});
     } else if (!search_.load(stored)) {
@@ -253,7 +253,7 @@ void Controller::need_survey() {
 Result<Resource> Controller::plan(const core::App& app, bool may_start_empty) {
   scan_apps();
   Result<Resource> record = planner().resource_for(app);
-  if (!record.ok()) {
+  if (!record) {
     need_survey();
     return record;
   }
@@ -454,12 +454,12 @@ void Controller::enlist_apps() {
       continue;
     }
     const Result<Resource> record = plan(app);
-    if (!record.ok() && record.error().code != ErrorCode::busy) {
+    if (!record && record.error().code != ErrorCode::busy) {
       unreplicated_[name] = record.error().message;
-    } else if (record.ok() && (record->id.empty() || *record != all_.at(record->id).record)) {
+    } else if (record && (record->id.empty() || *record != all_.at(record->id).record)) {
       store(*record);
     }
-    if (!record.ok() && app.instances > 0 && !awaits_all_nodes()) {
+    if (!record && app.instances > 0 && !awaits_all_nodes()) {
       needed_nodes.emplace(planner().node_for_import(app));
     }
   }

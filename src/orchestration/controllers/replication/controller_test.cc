@@ -36,7 +36,7 @@ TEST_F(ReplicationController, ARestoreWaitsForAnAdministratorAndForEachKnownNode
   lead(restored_epoch + 1);
   EXPECT_TRUE(all().empty());
   cluster().agents["5"] = {.address = "10.0.0.5", .is_on = false};
-  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes()); });
   EXPECT_TRUE(all().empty());
   cluster().agents.erase("5");
   world_.run_for(Duration::seconds(30));
@@ -84,7 +84,7 @@ TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesCreatesNoVolumeUntilAllH
     lead_with_new_app(zxid_epoch);
     EXPECT_TRUE(new_app_waits());
   }
-  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes()); });
   EXPECT_FALSE(new_app_waits());
   lead_with_new_app(restored_epoch + 2);
   EXPECT_FALSE(new_app_waits());
@@ -96,7 +96,7 @@ TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesUsesNoCopyUntilAllHaveRe
     lead_with_known_volumes(zxid_epoch);
     EXPECT_EQ(known_volumes_waiting(), 2);
   }
-  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes()); });
   EXPECT_EQ(known_volumes_waiting(), 0);
   lead_with_known_volumes(restored_epoch + 2);
   EXPECT_EQ(known_volumes_waiting(), 0);
@@ -106,7 +106,7 @@ TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesOutlastsOneThatHasJoined
   cluster().stored = {{"@replicated:search", R"({"searched_epoch":0,"awaits_nodes":true})"}};
   cluster().agents.at("3").is_on = false;
   lead_with_new_app(restored_epoch);
-  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes()); });
   EXPECT_TRUE(new_app_waits());
   cluster().agents.erase("3");
   EXPECT_FALSE(new_app_waits());
@@ -181,7 +181,7 @@ TEST_F(ReplicationController, ARecoveryWithReplicatedVolumesAwaitsDeadNodesToo) 
   on_nodes(resource("1", "2", 1));
   cluster().agents.at("4").is_on = false;
   lead_with_new_app(restored_epoch);
-  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes()); });
   EXPECT_TRUE(new_app_waits(Duration::seconds(120)));
   cluster().agents.erase("4");
   EXPECT_FALSE(new_app_waits());
@@ -205,7 +205,7 @@ TEST_F(ReplicationController, APersistentVolumeThatWasSetAsideWaitsUntilAllNodes
   };
   run([&] { cluster().lead(restored_epoch, {record}); });
   EXPECT_TRUE(is_withheld());
-  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes().ok()); });
+  run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes()); });
   EXPECT_FALSE(is_withheld());
 }
 

@@ -49,7 +49,7 @@ class FakeCluster : public operations::Store {
         links_(lane_, process.network(), {}, [] {
           return ports::HostPort{"10.0.0.9", 5050};
         }) {
-    EXPECT_TRUE(master_.listen({"10.0.0.9", 5050}).ok());
+    EXPECT_TRUE(master_.listen({"10.0.0.9", 5050}));
   }
 
   void lead(std::int64_t zxid_epoch, const std::vector<core::Record>& apps) {
@@ -313,7 +313,7 @@ class ReplicationController : public testing::Test {
       process_->main_lane().deliver(world_.now(), [&] {
         Controller& controller = *cluster().controller;
         const auto record = controller.plan(controller.core().apps().at(app).app, true);
-        if (record.ok() && record->id.empty()) {
+        if (record && record->id.empty()) {
           controller.store(*record);
         }
       });
@@ -422,7 +422,7 @@ class ReplicationController : public testing::Test {
   }
 
   void confirm_all_returned() {
-    run([this] { static_cast<void>(cluster().controller->expect_no_more_nodes().ok()); });
+    run([this] { static_cast<void>(cluster().controller->expect_no_more_nodes().has_value()); });
   }
 
   // Nodes that the restored cluster has not known, and which now make an offer.

@@ -17,7 +17,7 @@ Status Controller::expect_no_more_nodes() {
   wake();
   Status ended = search_.expect_no_more_nodes();
   for (const auto& [id, one] : all_) {
-    if (!ended.ok() && one.is_in_doubt) {
+    if (!ended && one.is_in_doubt) {
       return Error{ErrorCode::busy,
                    fmt::format("the replicated volume {} is unavailable; see `synod status`",
                                fmt::join(one.record.names(), ", "))};

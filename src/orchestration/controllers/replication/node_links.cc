@@ -18,7 +18,7 @@ NodeReport report_from(const json::Value& json, Instant asked_at) {
   report.files_free_mib = std::clamp<std::int64_t>(json["files_free_mib"].as_int(), 0, INT32_MAX);
   for (const auto& [id, copy] : json["copies"].members()) {
     report.copies[id] = replication::copy_from(copy);
-    if (auto record = replication::resource_from(copy["record"]); record.ok() && record->id == id) {
+    if (auto record = replication::resource_from(copy["record"]); record && record->id == id) {
       report.records[id] = *std::move(record);
     }
   }
@@ -71,9 +71,8 @@ void NodeLinks::poll(const Polls& polls) {
         *master, std::move(request), {.timeout = poll_timeout},
         [this, &node, now](const Result<http::Response>& response) {
           const auto call = std::move(node.call);
-          const auto page =
-              json::parse(response.ok() && response->status == 200 ? response->body : "");
-          if (!page.ok()) {
+          const auto page = json::parse(response && response->status == 200 ? response->body : "");
+          if (!page) {
             return node.report.reset();
           }
           node.answers_since = node.report ? node.answers_since : lane_.now();
@@ -106,7 +105,7 @@ std::string NodeLinks::prefetch(const std::string& agent, const std::string& que
       *master, std::move(request), {.timeout = poll_timeout},
       [this, &pull](const Result<http::Response>& response) {
         const auto call = std::move(pull.call);
-        if (!response.ok() || response->status >= 429) {
+        if (!response || response->status >= 429) {
           return;
         }
         const json::Value answer = json::parse(response->body).value_or({});

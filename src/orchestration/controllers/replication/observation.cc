@@ -50,7 +50,7 @@ void Controller::observe(Tracked& one, const Planner& quotas) {
   }
   seen.unchanged = now() - one.changed_at;
   const bool needs_third_node = !one.needed_node.empty() && !record.has_member(one.needed_node) &&
-                                planner().choose_node(record, one.needed_node).ok();
+                                planner().choose_node(record, one.needed_node);
   if (is_standby_useful(record, seen) && !are_both_leaving(record) && !needs_third_node) {
     one.useful_at = now();
   }
@@ -69,8 +69,8 @@ void Controller::observe(Tracked& one, const Planner& quotas) {
       !has_just_returned) {
     need_survey();
     const auto spare = planner().choose_node(record, needs_third_node ? one.needed_node : "");
-    seen.spare = spare.ok() ? std::optional(*spare) : std::nullopt;
-    one.no_spare = spare.ok() ? "" : spare.error().message;
+    seen.spare = spare ? std::optional(*spare) : std::nullopt;
+    one.no_spare = spare ? "" : spare.error().message;
   }
   switch_if_shut_out(one);
   observe_users(one);

@@ -177,7 +177,7 @@ std::pair<std::string, std::string> Planner::node_for_import(const core::App& ap
     if (node != moved.primary.id) {
       moved.standby = std::exchange(moved.primary, {node});
     }
-    if (add_volumes(group, &moved).ok()) {
+    if (add_volumes(group, &moved)) {
       return {existing->id, node};
     }
   }
@@ -196,7 +196,7 @@ Result<Resource> Planner::resource_for(const core::App& app) const {
   }
   // A later service may mount the volumes of several others, so a project has one resource.
   if (const Resource* shared = of_project(app)) {
-    if (Resource joined = *shared; add_volumes(group, &joined).ok()) {
+    if (Resource joined = *shared; add_volumes(group, &joined)) {
       return joined;
     }
   }

@@ -88,7 +88,7 @@ class RouteApi {
 
   void apply(const http::Request& request, const Json& body, http::Responder responder) const {
     auto record = checked(request.pass, Right::change, body);
-    if (!record.ok()) {
+    if (!record) {
       return responder.respond(std::move(record).error());
     }
     if (services::flag(request, "allow_lists_only")) {
@@ -113,7 +113,7 @@ class RouteApi {
     for (const Json& object : body["routes"].items()) {
       const auto record = checked(
           request.pass, services::flag(request, "check") ? Right::change : Right::read, object);
-      if (!record.ok()) {
+      if (!record) {
         Json why = json::parse(record.error().body).value_or(Json::object());
         return responder.respond(
             answer(record.error().status, why.set("index", all.items().size())));
@@ -189,7 +189,7 @@ class RouteApi {
       return responder.respond({204, {}, ""});
     }
     auto record = checked(pass, Right::change, lists);
-    if (!record.ok()) {
+    if (!record) {
       return responder.respond(std::move(record).error());
     }
     record->set = coming.set;
@@ -267,8 +267,8 @@ void serve_routes(http::Router& router, const operations::FindLeader& leader, Re
                      http::Response refused;
                      const auto body =
                          request.body.empty() ? Json() : services::body_of(request, &refused);
-                     body.ok() ? (*api.*work)(request, *body, std::move(responder))
-                               : responder.respond(std::move(refused));
+                     body ? (*api.*work)(request, *body, std::move(responder))
+                          : responder.respond(std::move(refused));
                    }));
   };
   on("GET", "/synod/v1/routes", Right::see, &RouteApi::list);

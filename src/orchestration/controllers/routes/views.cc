@@ -200,7 +200,7 @@ http::Response explain_request(const Registry& registry, const http::Request& re
   }
   const auto asked =
       http::proxied_request(head, {.address = "", .by_tls = head.target.starts_with("https:")});
-  if (!asked.ok()) {
+  if (!asked) {
     return services::refusal(400, asked.error().message);
   }
   const routing::Request to_match{asked->target,

@@ -226,10 +226,10 @@ void Controller::observe(const std::string& /*subject*/, ports::Scope& scope,
   });
   using Record = operations::VersionedStore::Record;
   store_.get(upgrade_node, scope.wrap([this, take, done](const Result<Record>& record) {
-    auto stored = !record.ok()      ? record.error()
+    auto stored = !record           ? record.error()
                   : record->version ? decode_upgrade(record->data)
                                     : Upgrade();
-    if (!stored.ok()) {
+    if (!stored) {
       return done(stored.error());
     }
     stored_ = *std::move(stored);
@@ -303,8 +303,7 @@ operations::Decision Controller::decide(const std::string& /*subject*/,
     stored_ = next.upgrade;
     waits_for_ = stored_.is_running() ? next.waits_for : "";
     for (const Request& one : std::exchange(taken_, {})) {
-      one.reply(one.outcome.ok() ? document()
-                                 : http::error_response(409, one.outcome.error().message));
+      one.reply(one.outcome ? document() : http::error_response(409, one.outcome.error().message));
     }
   };
   return decision;

@@ -153,16 +153,15 @@ void Actions::check_agents(const Operation& operation, const Agents::Answered& d
     std::set<std::string> ids;
     for (const auto& [id, gets] : gets_instance) {
       ids.insert(id);
-      if (const Status fit = facts.ok() ? check_agent(*facts, id, gets) : facts.error();
-          !fit.ok()) {
+      if (const Status fit = facts ? check_agent(*facts, id, gets) : facts.error(); !fit) {
         return done(fit.error());
       }
     }
     // The master notices a silent agent only at its next ping.
-    agents_.list({facts.ok() ? facts->agents : std::vector<AgentFacts>(), false}, ids,
+    agents_.list({facts ? facts->agents : std::vector<AgentFacts>(), false}, ids,
                  [ids, done](const Facts& asked) {
                    for (const std::string& id : ids) {
-                     if (const AgentFacts& agent = *asked.find(id); !agent.volumes.ok()) {
+                     if (const AgentFacts& agent = *asked.find(id); !agent.volumes) {
                        return done(Error{ErrorCode::unreachable,
                                          "the agent " + agent.name + " does not answer"});
                      }
@@ -239,7 +238,7 @@ void Actions::compare(const Part& part, const Agents::Answered& done) {
     return done(changed);
   }
   agents_.compare_with_seed(part.to_agent, part.name, [changed, done](const Result<bool>& is_same) {
-    done(!is_same.ok() ? is_same.error() : *is_same ? Result<Bytes>(Bytes()) : changed);
+    done(!is_same ? is_same.error() : *is_same ? Result<Bytes>(Bytes()) : changed);
   });
 }
 
@@ -332,7 +331,7 @@ void Actions::clean(const Part& part, const Agents::Answered& done) {
   agents_.ask(part.from_agent, "DELETE",
               "?known=true&volume=" + http::percent_encode(part.left_path), {},
               [this, part, done](const Result<Bytes>& removed) {
-                if (removed.ok() && part.is_in_catalog()) {
+                if (removed && part.is_in_catalog()) {
                   change_catalog({volumes::Marked{{part.from_agent, part.name}, std::nullopt}});
                 }
                 done(removed);

@@ -171,7 +171,7 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
   inventory_.look([this, to, only, pass = request.pass, sizes = flag(request, "sizes", true),
                    targets = flag(request, "targets", false),
                    around = query_of(request, "around")](Result<Facts> facts) {
-    if (!facts.ok()) {
+    if (!facts) {
       return to->respond(refusal(503, facts.error().message));
     }
     facts->has_sizes = sizes;
@@ -224,8 +224,8 @@ void VolumeApi::remove_volume(const http::Request& request, const Reply& to) {
     remove_listed(request, facts, to);
   };
   inventory_.look([this, to, agent, remove](Result<Facts> facts) {
-    facts.ok() ? inventory_.list({facts->agents, false}, {agent}, remove)
-               : to->respond(refusal(503, facts.error().message));
+    facts ? inventory_.list({facts->agents, false}, {agent}, remove)
+          : to->respond(refusal(503, facts.error().message));
   });
 }
 
@@ -238,8 +238,7 @@ void VolumeApi::remove_listed(const http::Request& request, const Facts& facts, 
   const volumes::Key key{agent, is_directory ? path : path.substr(path.find('/') + 1)};
   const bool only_marks = core_.volumes().find(key) != nullptr && group.empty() &&
                           (is_directory || !facts.is_reachable(agent));
-  if (const AgentFacts* its = facts.find(agent);
-      its != nullptr && !its->volumes.ok() && !only_marks) {
+  if (const AgentFacts* its = facts.find(agent); its != nullptr && !its->volumes && !only_marks) {
     return to->respond(failure_response({ErrorCode::io, its->volumes.error().message}));
   }
   const json::Value row = row_at(
@@ -277,16 +276,15 @@ void VolumeApi::remove_listed(const http::Request& request, const Facts& facts, 
       to->respond(answer(200, json::Value::object({{"copy", deletes ? "deleting" : "set_aside"}})));
     });
   }
-  agents_.ask(
-      agent, "DELETE",
-      "?volume=" + http::percent_encode(path) + "&group=" + http::percent_encode(group), {},
-      [=, this](const Result<Bytes>& removed) {
-        if (removed.ok() && json::parse(*removed).value_or({})["kept_for"].as_string().empty()) {
-          inventory_.mark(key, std::nullopt);
-        }
-        to->respond(removed.ok() ? http::json_response(200, *removed)
-                                 : failure_response(removed.error()));
-      });
+  agents_.ask(agent, "DELETE",
+              "?volume=" + http::percent_encode(path) + "&group=" + http::percent_encode(group), {},
+              [=, this](const Result<Bytes>& removed) {
+                if (removed && json::parse(*removed).value_or({})["kept_for"].as_string().empty()) {
+                  inventory_.mark(key, std::nullopt);
+                }
+                to->respond(removed ? http::json_response(200, *removed)
+                                    : failure_response(removed.error()));
+              });
 }
 
 void VolumeApi::list_operations(const http::Request& request, const Reply& to) {
@@ -304,7 +302,7 @@ Result<Situation> VolumeApi::situation_of(const Planning& planning) const {
   situation.why_no_secrets = why_no_secrets_;
   SYNOD_TRY_ASSIGN(situation.target, find_target(situation));
   const std::string advice = "name the path that is to own the volume: --for /NAMESPACE";
-  if (const Status may = may_change(planning.pass, situation.target.place); !may.ok()) {
+  if (const Status may = may_change(planning.pass, situation.target.place); !may) {
     const bool lacks_owner = planning.request.kind == Kind::import && planning.request.path.empty();
     return lacks_owner ? Error{may.error().code, may.error().message + "; " + advice} : may.error();
   }
@@ -318,24 +316,24 @@ Result<Situation> VolumeApi::situation_of(const Planning& planning) const {
 void VolumeApi::begin(const http::Request& request, const Reply& to) {
   http::Response refused;
   const auto body = body_of(request, &refused);
-  if (!body.ok()) {
+  if (!body) {
     return to->respond(std::move(refused));
   }
   auto asked = request_of(*body);
-  if (!asked.ok()) {
+  if (!asked) {
     return to->respond(failure_response(asked.error()));
   }
   const auto planning = std::make_shared<Planning>(
       Planning{*std::move(asked), author_of(request), to, id_of_request(request), request.pass});
   const auto situation = situation_of(*planning);
-  if (!situation.ok()) {
+  if (!situation) {
     return to->respond(failure_response(situation.error()));
   }
   if (answer_repetition(*planning, situation->target.place)) {
     return;
   }
   inventory_.look([this, planning](Result<Facts> facts) {
-    if (!facts.ok()) {
+    if (!facts) {
       return planning->to->respond(refusal(503, facts.error().message));
     }
     planning->facts = *std::move(facts);
@@ -366,8 +364,8 @@ bool VolumeApi::answer_repetition(const Planning& planning, const std::string& p
 void VolumeApi::choose_agents(const std::shared_ptr<Planning>& planning,
                               const forecast::Snapshot* snapshot) {
   const auto situation = situation_of(*planning);
-  auto sites = situation.ok() ? choose_sites(*situation, snapshot) : situation.error();
-  if (!sites.ok()) {
+  auto sites = situation ? choose_sites(*situation, snapshot) : situation.error();
+  if (!sites) {
     return planning->to->respond(failure_response(sites.error()));
   }
   planning->sites = *std::move(sites);
@@ -386,7 +384,7 @@ void VolumeApi::choose_agents(const std::shared_ptr<Planning>& planning,
 
 void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning) {
   const auto situation = situation_of(*planning);
-  if (!situation.ok()) {
+  if (!situation) {
     return planning->to->respond(failure_response(situation.error()));
   }
   if (answer_repetition(*planning, situation->target.place)) {
@@ -397,17 +395,17 @@ void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning) {
                        ? plan(*situation, planning->sites)
                        : Error{ErrorCode::busy, situation->target.name +
                                                     " has just been changed; repeat the command"};
-  if (operation.ok()) {
+  if (operation) {
     operation->id = planning->id;
     operation->by = planning->by;
   }
   const Status begun =
-      operation.ok() ? controller_.begin(*std::move(operation), planning->request.queues,
-                                         [to = planning->to](const Operation& stored) {
-                                           to->respond(answer(200, operation_document(stored)));
-                                         })
-                     : operation.error();
-  if (!begun.ok()) {
+      operation ? controller_.begin(*std::move(operation), planning->request.queues,
+                                    [to = planning->to](const Operation& stored) {
+                                      to->respond(answer(200, operation_document(stored)));
+                                    })
+                : operation.error();
+  if (!begun) {
     planning->to->respond(failure_response(begun.error()));
   }
 }
@@ -436,10 +434,10 @@ void VolumeApi::exchange(const http::Request& request, const Reply& to) {
   std::from_chars(text.data(), text.data() + text.size(), number);
   if (const Operation* operation = find(request, to)) {
     controller_.exchange(operation->id, number, request.body, [to](Result<Bytes> piece) {
-      to->respond(piece.ok() ? http::Response{200,
-                                              {{"Content-Type", "application/octet-stream"}},
-                                              *std::move(piece)}
-                             : failure_response(piece.error()));
+      to->respond(piece ? http::Response{200,
+                                         {{"Content-Type", "application/octet-stream"}},
+                                         *std::move(piece)}
+                        : failure_response(piece.error()));
     });
   }
 }
@@ -447,8 +445,8 @@ void VolumeApi::exchange(const http::Request& request, const Reply& to) {
 void VolumeApi::cancel(const http::Request& request, const Reply& to) {
   if (const Operation* operation = find(request, to)) {
     const Status cancelled = controller_.cancel(operation->id);
-    to->respond(cancelled.ok() ? answer(200, operation_document(*operation))
-                               : failure_response(cancelled.error()));
+    to->respond(cancelled ? answer(200, operation_document(*operation))
+                          : failure_response(cancelled.error()));
   }
 }
 

@@ -51,7 +51,7 @@ bool shares_data(const Operation& a, const Operation& b) {
 
 void Controller::lead(operations::Store& store, const Bytes& stored) {
   auto records = stored.empty() ? Records() : decode_records(stored);
-  if (!records.ok()) {
+  if (!records) {
     unreadable_ = records.error();
     return;
   }
@@ -158,20 +158,20 @@ void Controller::exchange(const std::string& id, std::uint64_t number, Bytes pie
     run.is_exchanging = false;
     run.client_at = lane_.now();
     ++run.pieces;
-    const bool ends_part = result.ok() && result->empty() != is_upload;
+    const bool ends_part = result && result->empty() != is_upload;
     if (ends_part && is_upload) {
       operation.parts[run.next].upload = std::exchange(*result, {});
     }
     if (ends_part && ++run.next == operation.parts.size()) {
       const Status whole =
           is_upload ? Status() : check_stayed_stopped(operation, view_of(core_, operation));
-      if (whole.ok()) {
+      if (whole) {
         runner_.store(operation.id, change(advanced(operation)));
       } else {
         result = whole.error();
       }
     }
-    if (!result.ok()) {
+    if (!result) {
       fail(operation, result.error());
     }
     done(std::move(result));

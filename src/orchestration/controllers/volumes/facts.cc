@@ -18,10 +18,9 @@ constexpr std::size_t answer_size_max = 64 << 20;
 constexpr std::size_t listings_at_once = 16;
 
 json::Value parsed(const Result<Bytes>& answer) {
-  return answer.ok()
-             ? json::parse(*answer, {.size_bytes_max = answer->size(), .values_max = SIZE_MAX})
-                   .value_or({})
-             : json::Value();
+  return answer ? json::parse(*answer, {.size_bytes_max = answer->size(), .values_max = SIZE_MAX})
+                      .value_or({})
+                : json::Value();
 }
 
 // By the volume's path. The name tells an instance's volume from one that was set aside.
@@ -113,7 +112,7 @@ void Agents::ask_master(const char* method, const std::string& target, Bytes bod
        .body_size_bytes_max = answer_size_max},
       [this, number, answered = std::move(answered)](Result<http::Response> response) {
         const auto call = calls_.extract(number);
-        if (!response.ok()) {
+        if (!response) {
           return answered(Error{ErrorCode::unreachable, "the master: " + response.error().message});
         }
         const int status = response->status;
@@ -147,7 +146,7 @@ void Agents::end_lost_calls(const Result<Facts>& facts, Instant asked_at) {
   std::erase_if(calls_, [&](const auto& one) {
     const Call& call = one.second;
     const Duration age = asked_at - call.began_at;
-    if (call.agent.empty() || age < watch_interval || !facts.ok()) {
+    if (call.agent.empty() || age < watch_interval || !facts) {
       return false;
     }
     const AgentFacts* agent = facts->find(call.agent);
@@ -175,13 +174,13 @@ void Agents::compare_with_seed(const std::string& agent, const std::string& volu
       "GET",
       "/synod/v1/agents/" + agent + "/synod/v1/content?volume=" + http::percent_encode(volume), {},
       agent, [done](const Result<Bytes>& answer) {
-        done(answer.ok() ? Result<bool>(answer->starts_with("unchanged\n")) : answer.error());
+        done(answer ? Result<bool>(answer->starts_with("unchanged\n")) : answer.error());
       });
 }
 
 void Agents::look(const std::function<void(Result<Facts>)>& done) {
   ask_master("GET", "/synod/v1/cluster", {}, "", [done](const Result<Bytes>& answer) {
-    if (!answer.ok()) {
+    if (!answer) {
       return done(answer.error());
     }
     Facts facts;
@@ -236,7 +235,7 @@ void Agents::list_next(const std::shared_ptr<Listing>& listing) {
     // The listing itself has no short timeout: an agent may have many volumes.
     ask_master("GET", "/synod/v1/agents/" + agent.id + "/synod/v1/agent", {}, "",
                [this, listing, &agent](const Result<Bytes>& about) {
-                 if (about.ok()) {
+                 if (about) {
                    const json::Value page = parsed(about);
                    agent.has_overlay = page["overlay"].as_bool();
                    return list_one(listing, agent);
@@ -252,13 +251,13 @@ void Agents::list_one(const std::shared_ptr<Listing>& listing, AgentFacts& agent
       [this, listing, &agent](const Result<Bytes>& listed) {
         ask_master("GET", "/slaves?slave_id=" + http::percent_encode(agent.id), {}, "",
                    [this, listing, &agent, listed](const Result<Bytes>& page) {
-                     if (listed.ok() && page.ok()) {
+                     if (listed && page) {
                        const json::Value all = parsed(listed);
                        read_notes(all, &agent);
                        agent.volumes = volumes_in(all, reservations_in(parsed(page), agent.id));
                      } else {
                        agent.volumes = with_context("agent " + agent.name,
-                                                    listed.ok() ? page.error() : listed.error());
+                                                    listed ? page.error() : listed.error());
                      }
                      --listing->running;
                      list_next(listing);

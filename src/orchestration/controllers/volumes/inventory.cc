@@ -39,7 +39,7 @@ void Inventory::hear(const core::Event& event) {
 
 void Inventory::look(const std::function<void(Result<Facts>)>& done) {
   agents_.look([this, done](Result<Facts> facts) {
-    if (facts.ok() && !facts->agents.empty() && !core_.volumes().all().empty()) {
+    if (facts && !facts->agents.empty() && !core_.volumes().all().empty()) {
       volumes::NodesSeen seen{{}, lane_.wall().millis};
       for (const AgentFacts& agent : facts->agents) {
         if (agent.state != "gone") {
@@ -55,7 +55,7 @@ void Inventory::look(const std::function<void(Result<Facts>)>& done) {
 void Inventory::list_nodes(
     const std::function<void(const std::map<std::string, std::string>&)>& done) {
   agents_.look([this, done](const Result<Facts>& facts) {
-    if (!facts.ok()) {
+    if (!facts) {
       return;
     }
     std::map<std::string, std::string> names;
@@ -77,7 +77,7 @@ void Inventory::list(Facts facts, const std::set<std::string>& ids,
   agents_.list(std::move(facts), ids, [this, done, as_of = core_.volumes().revision()](Facts all) {
     core::ChangeVolumes event{lane_.now(), {}};
     for (const AgentFacts& agent : all.agents) {
-      if (!agent.volumes.ok()) {
+      if (!agent.volumes) {
         continue;
       }
       answered_.insert(agent.id);
@@ -132,7 +132,7 @@ std::set<std::string> Inventory::agents_in_doubt(const Facts& facts) const {
 void Inventory::round() {
   look([this](Result<Facts> facts) {
     is_scheduled_ = false;
-    if (!facts.ok()) {
+    if (!facts) {
       return schedule(inventory_retry);
     }
     next_round_at_ =
@@ -181,7 +181,7 @@ void Inventory::repeat_deletions(const Facts& facts) {
                 [this, which = key](const Result<Bytes>& removed) {
                   deleting_.erase(which);
                   const volumes::Volume* now = core_.volumes().find(which);
-                  if (removed.ok() && now != nullptr && now->state == volumes::State::deleting) {
+                  if (removed && now != nullptr && now->state == volumes::State::deleting) {
                     mark(which, std::nullopt);
                   }
                 });

@@ -29,7 +29,7 @@ class Listing {
         only_(situation.request.target) {
     for (const AgentFacts& agent : situation.facts.agents) {
       agents_[agent.id] = &agent;
-      for (std::size_t i = 0; agent.volumes.ok() && i < agent.volumes->size(); ++i) {
+      for (std::size_t i = 0; agent.volumes && i < agent.volumes->size(); ++i) {
         stored_[{agent.id, (*agent.volumes)[i].path}] = &(*agent.volumes)[i];
       }
     }
@@ -60,7 +60,7 @@ class Listing {
   }
   bool is_missing(const volumes::Key& key) const {
     return volumes::must_exist(catalog_, key) && is_reachable(key.node) &&
-           agents_.at(key.node)->volumes.ok() &&
+           agents_.at(key.node)->volumes &&
            !stored_.contains({key.node, std::string(named_directory) + key.name});
   }
 
@@ -242,7 +242,7 @@ json::Value volumes_document(const Situation& situation, const Records& records)
     if (agent.has_overlay && !situation.scope) {
       overlays.append_member(agent.id, *agent.has_overlay);
     }
-    if (!agent.volumes.ok() && !situation.scope) {
+    if (!agent.volumes && !situation.scope) {
       unlisted.push(unlisted_row(situation, agent));
     }
   }

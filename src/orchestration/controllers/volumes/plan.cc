@@ -411,7 +411,7 @@ class Planner {
   Result<std::optional<StoredVolume>> find(const std::string& agent_id,
                                            const AppVolume& volume) const {
     const AgentFacts& agent = *facts_.find(agent_id);
-    if (!agent.volumes.ok()) {
+    if (!agent.volumes) {
       return agent.volumes.error();
     }
     if (volume.is(directory)) {
@@ -572,7 +572,7 @@ class Planner {
     }
     const auto former = find(set_.agent_id, volume);
     const auto there = find(site_.agent_id, volume).value_or(std::nullopt);
-    return former.ok() && !*former && there && there->path == volume.path;
+    return former && !*former && there && there->path == volume.path;
   }
 
   // Read-only directories have no record, and have moved with the rest.

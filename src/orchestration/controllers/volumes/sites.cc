@@ -230,7 +230,7 @@ Status check_room_after_removal(const Situation& situation, const forecast::Snap
     cordoned = must_leave ? agent : cordoned;
     return !must_leave;
   });
-  return cordoned == nullptr || place_sites(situation, snapshot, &sites).ok()
+  return cordoned == nullptr || place_sites(situation, snapshot, &sites)
              ? Status()
              : not_suspended(situation.target.app,
                              "no other node can take it, and " + why_cordoned(*cordoned));

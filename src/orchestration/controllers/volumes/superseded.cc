@@ -97,7 +97,7 @@ void SupersededCopies::tell(const volumes::Key& key, const Untold& untold) {
                 if (found == untold_.end()) {
                   return;
                 }
-                if (noted.ok() || noted.error().code != ErrorCode::unreachable) {
+                if (noted || noted.error().code != ErrorCode::unreachable) {
                   on_told(key, untold_.extract(found).mapped());
                 } else if (!std::exchange(found->second.is_noted, true)) {
                   write_note(found->second.successor.id, found->second.path);

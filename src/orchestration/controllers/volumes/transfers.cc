@@ -28,7 +28,7 @@ void Transfers::open(const Part& part, bool is_upload, const Piece& failed,
   transfer.agent = is_upload ? part.to_agent : part.from_agent;
   agents_.ask(transfer.agent, "POST", query, {},
               scope_.wrap([=, &transfer](const Result<Bytes>& answer) {
-                if (!answer.ok()) {
+                if (!answer) {
                   return failed(answer.error());
                 }
                 const json::Value begun = json::parse(*answer).value_or({});
@@ -43,7 +43,7 @@ void Transfers::read(const Part& part, const Piece& done, ByteView index) {
       [this, done] {
         agents_.ask(download_.agent, "POST", "/transfers/" + download_.id, {},
                     scope_.wrap([this, done](Result<Bytes> piece) {
-                      if (piece.ok() && piece->empty()) {
+                      if (piece && piece->empty()) {
                         download_ = {};
                       }
                       done(std::move(piece));
@@ -56,18 +56,18 @@ void Transfers::write(const Part& part, Bytes piece, const Piece& done) {
   open(part, true, done, [this, done, piece = std::move(piece)] {
     agents_.ask(upload_.agent, "POST", "/transfers/" + upload_.id, piece,
                 scope_.wrap([this, done, is_last = piece.empty()](const Result<Bytes>& answer) {
-                  done(!answer.ok() ? answer : is_last ? std::exchange(upload_, {}).id : Bytes());
+                  done(!answer ? answer : is_last ? std::exchange(upload_, {}).id : Bytes());
                 }));
   });
 }
 
 void Transfers::copy(const Part& part, const Piece& done) {
   read(part, [=, this](Result<Bytes> piece) {
-    if (!piece.ok()) {
+    if (!piece) {
       return done(std::move(piece));
     }
     write(part, *std::move(piece), [=, this](Result<Bytes> upload) {
-      upload.ok() && upload->empty() ? copy(part, done) : done(std::move(upload));
+      upload && upload->empty() ? copy(part, done) : done(std::move(upload));
     });
   });
 }

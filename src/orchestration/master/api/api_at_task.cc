@@ -28,7 +28,7 @@ access::Right right_needed(const http::Request& request) {
   }
   const auto encoding = mesos::encoding_of(std::string(request.headers.get("Content-Type")));
   mesos::v1::agent::Call call;
-  if (request.method != "POST" || !encoding || !mesos::decode(*encoding, request.body, call).ok()) {
+  if (request.method != "POST" || !encoding || !mesos::decode(*encoding, request.body, call)) {
     return access::Right::read;
   }
   return access::right_at_task(mesos::v1::agent::Call::Type_Name(call.type()),

@@ -67,7 +67,7 @@ void ApiServer::certify(const core::AgentId& agent, const json::Value& asked, in
           http::text_response(404, "No instance of an app with this id is placed on this agent"));
     }
     const auto made = options_.certify_app(std::string(asked["key"].as_string()), places.of(*task));
-    if (!made.ok()) {
+    if (!made) {
       return to->respond(http::text_response(made.error().code == ErrorCode::not_found ? 404 : 400,
                                              made.error().message));
     }

@@ -146,8 +146,8 @@ void ApiServer::begin_round() {
   apps_rows_.look(*apps_leader_, apps_number_,
                   [this, ready, round = round_](Result<Bytes> changes) {
                     if (round == round_) {
-                      told_.apps = changes.ok() ? *std::move(changes) : Bytes();
-                      told_.apps_trouble = changes.ok() ? "" : changes.error().message;
+                      told_.apps = changes ? *std::move(changes) : Bytes();
+                      told_.apps_trouble = changes ? "" : changes.error().message;
                     }
                     ready();
                   });
@@ -285,12 +285,12 @@ void ApiServer::tell_history(const http::Request& request, http::Responder respo
   query.limit = std::min(number_asked_for(request, "limit", query.limit), limit_max);
   auto to = std::make_shared<http::Responder>(std::move(responder));
   auto answer = [this, query, to, pass = request.pass](const Result<Bytes>& others) {
-    with_picture([this, query, to, pass, known = others.ok() ? *others : Bytes("{}")] {
+    with_picture([this, query, to, pass, known = others ? *others : Bytes("{}")] {
       const auto make = [query, known, pass, moment = moment()] {
         const auto read = json::parse(known);
         const Moment seen = as_seen(pass, moment);
         return history_page(events_of(*seen.picture, seen.names), query,
-                            read.ok() ? events_seen(pass, *read) : json::Value());
+                            read ? events_seen(pass, *read) : json::Value());
       };
       render(make,
              [to](std::string text) { to->respond(http::json_response(200, std::move(text))); });

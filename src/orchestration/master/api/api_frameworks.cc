@@ -26,7 +26,7 @@ std::optional<std::string> ApiServer::why_not_stay(Subscriber& framework) {
       return std::nullopt;
     }
     auto pass = doors_.guard()(framework.head, {access::Right::take_part, access::Where::behind});
-    if (!pass.ok()) {
+    if (!pass) {
       return pass.error().body;
     }
     framework.pass = *std::move(pass);

@@ -48,7 +48,7 @@ void ApiServer::remember() {
   } else if (const auto& leader = leader_status_.leader) {
     apps_rows_.ask({leader->hostname, leader->port}, "/synod/v1/changes",
                    [this](Result<Bytes> rows) {
-                     if (rows.ok()) {
+                     if (rows) {
                        remember(*std::move(rows));
                      }
                    });

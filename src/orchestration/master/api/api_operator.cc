@@ -62,7 +62,7 @@ void ApiServer::obey_call(const mesos::v1::master::Call& call, const http::Reque
       return;
     }
     auto event = operator_event_of(call);
-    auto* quotas = event.ok() ? std::get_if<core::UpdateQuotas>(&*event) : nullptr;
+    auto* quotas = event ? std::get_if<core::UpdateQuotas>(&*event) : nullptr;
     if (quotas != nullptr && request.query.contains("only")) {
       for (const std::string_view name : text::fields(request.query.at("only"), ",")) {
         quotas->only.emplace(name);

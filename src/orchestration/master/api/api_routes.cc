@@ -53,7 +53,7 @@ bool read_body(const http::Request& request, http::Responder& responder,
   }
   encoding = *known;
   const auto read = mesos::decode(encoding, request.body, message);
-  if (!read.ok()) {
+  if (!read) {
     responder.respond(
         http::text_response(400, "Failed to parse body into a Call: " + read.error().message));
     return false;
@@ -263,7 +263,7 @@ void ApiServer::handle_agent(const http::Request& request, http::Responder respo
   }
   mesos::internal::AgentCall call;
   const auto read = mesos::decode_protobuf(request.body, call);
-  if (!read.ok()) {
+  if (!read) {
     responder.respond(http::text_response(400, read.error().message));
     return;
   }
@@ -291,7 +291,7 @@ void ApiServer::handle_agent(const http::Request& request, http::Responder respo
     return;
   }
   auto event = agent_event_of(call, *stream);
-  if (!event.ok()) {
+  if (!event) {
     responder.respond(http::text_response(400, event.error().message));
     return;
   }
@@ -343,7 +343,7 @@ void ApiServer::subscribe_agent(const mesos::internal::AgentCall& call,
     return;
   }
   auto event = agent_subscription_of(call, subscriber.stream, request.peer.address.host);
-  if (!event.ok()) {
+  if (!event) {
     refuse(Refused::INVALID, event.error().message);
     return;
   }
@@ -395,7 +395,7 @@ std::optional<json::Value> ApiServer::order_in(const http::Request& request,
     return std::nullopt;
   }
   auto body = json::parse(request.body);
-  if (!body.ok()) {
+  if (!body) {
     responder.respond(http::text_response(400, "Failed to parse body: " + body.error().message));
     return std::nullopt;
   }
@@ -469,7 +469,7 @@ void ApiServer::handle_operator(const http::Request& request, http::Responder re
 
 void ApiServer::obey_if_clear(Result<core::EventBody> event, const access::Pass& pass,
                               http::Responder responder) {
-  if (!event.ok()) {
+  if (!event) {
     const int status = event.error().code == ErrorCode::unsupported ? 501 : 400;
     responder.respond(http::text_response(status, event.error().message));
     return;
@@ -496,7 +496,7 @@ void ApiServer::handle_explain(const http::Request& request, http::Responder res
       message.role = text;
     } else {
       auto amount = resources::parse_milli(text);
-      if (!amount.ok()) {
+      if (!amount) {
         responder.respond(http::error_response(400, name + ": " + amount.error().message));
         return;
       }

@@ -86,7 +86,7 @@ void ApiServer::give_secret(const core::AgentId& agent, const json::Value& asked
     }
     secrets_.give(Places(view).of(*task), std::string(asked["name"].as_string()),
                   [to](Result<rights::Secrets::Given> given) {
-                    if (!given.ok()) {
+                    if (!given) {
                       const bool is_none = given.error().code == ErrorCode::not_found;
                       to->respond(http::text_response(is_none ? 404 : 503, given.error().message));
                       return;

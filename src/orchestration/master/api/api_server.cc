@@ -131,7 +131,7 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
 Status ApiServer::listen() {
   SYNOD_TRY(server_.listen(options_.listen));
   if (!options_.own_socket.empty()) {
-    if (const Status heard = server_.listen({options_.own_socket, 0}); !heard.ok()) {
+    if (const Status heard = server_.listen({options_.own_socket, 0}); !heard) {
       lane_.log().warning("master", "cannot listen on the break-glass socket: {}",
                           heard.error().message);
     }

@@ -41,7 +41,7 @@ class ApiServerTest : public testing::Test {
           real.lane(), [this](ToController message) { told.push_back(std::move(message)); });
       api_server = std::make_unique<ApiServer>(real.lane(), real.machine().network(), options, self,
                                                controller);
-      ASSERT_TRUE(api_server->listen().ok());
+      ASSERT_TRUE(api_server->listen());
     });
   }
   ~ApiServerTest() override {
@@ -223,7 +223,7 @@ TEST_F(ApiServerTest, one_record_is_one_chunk_and_a_heartbeat_follows_subscribed
   const auto chunks = chunks_of(raw.heard);
   mesos::RecordDecoder decoder;
   std::vector<Bytes> records;
-  ASSERT_TRUE(decoder.feed(chunks[0], records).ok());
+  ASSERT_TRUE(decoder.feed(chunks[0], records));
   ASSERT_EQ(records.size(), 1U);
   EXPECT_TRUE(decoder.at_boundary());
   EXPECT_THAT(records[0], StartsWith(R"({"type":"SUBSCRIBED","subscribed":{"framework_id":)"
@@ -404,9 +404,9 @@ TEST_F(AgentDoorTest, that_speaks_only_later_protocols_is_refused_in_words) {
   ASSERT_TRUE(real.eventually([&] { return raw.heard.find("0\r\n\r\n") != Bytes::npos; }));
   mesos::RecordDecoder decoder;
   std::vector<Bytes> records;
-  ASSERT_TRUE(decoder.feed(chunks_of(raw.heard)[0], records).ok());
+  ASSERT_TRUE(decoder.feed(chunks_of(raw.heard)[0], records));
   mesos::internal::MasterEvent event;
-  ASSERT_TRUE(mesos::decode_protobuf(records[0], event).ok());
+  ASSERT_TRUE(mesos::decode_protobuf(records[0], event));
   EXPECT_EQ(event.refused().reason(), mesos::internal::MasterEvent::Refused::VERSION);
   EXPECT_EQ(event.epoch().counter(), 3U);
 }
@@ -443,9 +443,9 @@ TEST_F(AgentDoorTest, is_registered_and_then_calls_on_its_stream) {
   ASSERT_TRUE(real.eventually([&] { return !chunks_of(raw.heard).empty(); }));
   mesos::RecordDecoder decoder;
   std::vector<Bytes> records;
-  ASSERT_TRUE(decoder.feed(chunks_of(raw.heard)[0], records).ok());
+  ASSERT_TRUE(decoder.feed(chunks_of(raw.heard)[0], records));
   mesos::internal::MasterEvent event;
-  ASSERT_TRUE(mesos::decode_protobuf(records[0], event).ok());
+  ASSERT_TRUE(mesos::decode_protobuf(records[0], event));
   EXPECT_EQ(event.registered().silence_limit_ms(), 75'000U);
   auto pong = subscription();
   pong.clear_subscribe();
@@ -480,7 +480,7 @@ TEST_F(ApiServerTest, an_agent_is_reached_through_its_master_which_shows_who_it_
               [&](ByteView piece) { typed.append(piece); },
               [shared] { shared->respond(http::text_response(201, "from the agent")); });
         });
-    ASSERT_TRUE(agent->listen({"127.0.0.1", 0}).ok());
+    ASSERT_TRUE(agent->listen({"127.0.0.1", 0}));
   });
   EXPECT_EQ(status_of("GET /synod/v1/agents/a-S0/x HTTP/1.1\r\nHost: localhost\r\n\r\n"), "404");
   mesos::internal::AgentCall call;
@@ -532,7 +532,7 @@ class HandedOnTest : public ApiServerTest {
             response.headers.set("Access-Control-Allow-Origin", "*");
             responder.respond(std::move(response));
           });
-      ASSERT_TRUE(knows->listen({"127.0.0.1", 0}).ok());
+      ASSERT_TRUE(knows->listen({"127.0.0.1", 0}));
     });
   }
   ~HandedOnTest() override {

@@ -258,7 +258,7 @@ void ApiServer::describe_routes() {
   router_.describe("*", "/synod/v1/kill", [](const http::Request& request) {
     http::Action action = http::by_method(request);
     const auto body = json::parse(request.body);
-    action.subject = body.ok() ? (*body)["task_id"].as_string() : "";
+    action.subject = body ? (*body)["task_id"].as_string() : "";
     return action;
   });
   rights::describe_for_audit(router_, doors_);

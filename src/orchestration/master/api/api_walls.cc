@@ -50,7 +50,7 @@ void ApiServer::tell_with_users(FrameworkCall message, const std::set<std::strin
                      go_on](const std::map<std::string, std::string>& before) {
     change_rights_(rights::to_users(folders, before, options_.task_users),
                    scope_.wrap([this, exchange, message, go_on](const Status& status) {
-                     if (status.ok()) {
+                     if (status) {
                        go_on(message);
                      } else {
                        on(Answer{exchange, 503, status.error().message});

@@ -34,7 +34,7 @@ void AppsRows::ask(const ports::HostPort& leader, const std::string& target, Ans
       leader, std::move(request), options,
       scope_.wrap([this, number, answered = std::move(answered)](Result<http::Response> response) {
         const auto call = calls_.extract(number);
-        if (!response.ok()) {
+        if (!response) {
           answered(response.error());
         } else if (response->status != 200) {
           answered(Error{response->status == 404 ? ErrorCode::not_found : ErrorCode::unreachable,
@@ -54,7 +54,7 @@ void AppsRows::look(const ports::HostPort& leader, const std::string& number, An
   ask(leader,
       "/synod/v1/changes?since=" + number + "&size_max=" + std::to_string(apps_piece_size_max),
       [leader, answered = std::move(answered)](Result<Bytes> changes) {
-        if (!changes.ok()) {
+        if (!changes) {
           changes = Error{changes.error().code, "the app scheduler at " + to_string(leader) +
                                                     " does not answer: " + changes.error().message};
         }

@@ -13,7 +13,7 @@ namespace {
 
 bool decodes_as(const http::Request& request, google::protobuf::Message& call) {
   const auto encoding = mesos::encoding_of(std::string(request.headers.get("Content-Type")));
-  return encoding && mesos::decode(*encoding, request.body, call).ok();
+  return encoding && mesos::decode(*encoding, request.body, call);
 }
 
 std::string subject_of(const mesos::v1::master::Call& call) {

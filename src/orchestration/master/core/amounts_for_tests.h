@@ -23,8 +23,8 @@ inline resources::Resources amount_of(const std::string& text) {
       plain.erase(mark, 1);
     }
     const auto parsed = resources::parse_resources(plain);
-    EXPECT_TRUE(parsed.ok()) << text;
-    for (resources::Resource item : parsed.ok() ? *parsed : resources::Resources()) {
+    EXPECT_TRUE(parsed) << text;
+    for (resources::Resource item : parsed ? *parsed : resources::Resources()) {
       if (mark != std::string::npos) {
         item.reservations.back().type = resources::Reservation::Type::dynamic;
       }

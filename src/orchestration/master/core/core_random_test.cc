@@ -461,8 +461,8 @@ class Model {
         }
       } else if (const auto* keep = std::get_if<Keep>(&effect.body)) {
         const auto total = resources::with_kept(whole_agent(), keep->resources);
-        broken_ = total.ok() ? broken_ : "more is kept than there is: " + total.error().message;
-        agent.total = total.ok() ? *total : agent.total;
+        broken_ = total ? broken_ : "more is kept than there is: " + total.error().message;
+        agent.total = total ? *total : agent.total;
         ++kept_;
       } else if (const auto* shutdown = std::get_if<Shutdown>(&effect.body)) {
         std::erase_if(agent.tasks, [&](const auto& task) {

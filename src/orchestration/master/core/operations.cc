@@ -63,7 +63,7 @@ Violation Core::operation_violation(const Agent& agent, const std::string& role,
   }
   const Resources named = operation.resources.unallocated();
   const auto conversion = resources::conversion_of(*change, named, operation.beside.unallocated());
-  if (!conversion.ok()) {
+  if (!conversion) {
     return conversion.error().message;
   }
   const Resources& from = conversion->from;
@@ -126,7 +126,7 @@ std::optional<Core::OperatorError> Core::change_refusal(const ChangeResources& e
     return OperatorError{400, "No agent found with specified ID " + event.agent.value};
   }
   const auto conversion = conversion_of(event);
-  if (!conversion.ok()) {
+  if (!conversion) {
     return OperatorError{400, conversion.error().message};
   }
   if (agent->state != AgentState::connected) {

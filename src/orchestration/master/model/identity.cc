@@ -76,7 +76,7 @@ std::string candidate_data(const Identity& identity) {
 std::optional<Identity> read_candidate_data(ByteView data) {
   const auto document = json::parse(data);
   mesos::v1::MasterInfo info;
-  if (!document.ok() || !mesos::from_value(*document, info).ok() || !info.IsInitialized()) {
+  if (!document || !mesos::from_value(*document, info) || !info.IsInitialized()) {
     return std::nullopt;
   }
   Identity out;

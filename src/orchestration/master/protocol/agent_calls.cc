@@ -33,12 +33,12 @@ Result<core::AgentInfo> info_of(const mesos::v1::AgentInfo& message) {
   out.hostname = message.hostname();
   out.port = message.port();
   auto total = translate::resources_from(message.resources());
-  if (!total.ok()) {
+  if (!total) {
     return total.error();
   }
   out.total = *std::move(total);
   auto attributes = translate::attributes_from(message.attributes());
-  if (!attributes.ok()) {
+  if (!attributes) {
     return attributes.error();
   }
   out.attributes = *std::move(attributes);
@@ -60,7 +60,7 @@ Result<core::ReportedTask> task_of(const mesos::v1::Task& message) {
   out.executor.value = message.executor_id().value();
   out.state = translate::task_state_from(message.state());
   auto resources = translate::resources_from(message.resources());
-  if (!resources.ok()) {
+  if (!resources) {
     return with_context("task " + out.id.value, resources.error());
   }
   out.resources = *std::move(resources);
@@ -82,7 +82,7 @@ Result<core::ReportedExecutor> executor_of(const mesos::internal::Executor& mess
   out.spec.framework = out.framework;
   out.spec.type = static_cast<core::ExecutorType>(message.info().type());
   auto resources = translate::resources_from(message.info().resources());
-  if (!resources.ok()) {
+  if (!resources) {
     return with_context("executor " + out.spec.id.value, resources.error());
   }
   out.spec.resources = *std::move(resources);
@@ -142,7 +142,7 @@ Result<core::AgentSubscribe> agent_subscription_of(const mesos::internal::AgentC
   out.stream = stream;
   out.id.value = from.agent_info().id().value();
   auto info = info_of(from.agent_info());
-  if (!info.ok()) {
+  if (!info) {
     return info.error();
   }
   out.info = *std::move(info);

@@ -19,7 +19,7 @@ using ::testing::HasSubstr;
 Call call_of(const std::string& json) {
   Call call;
   auto read = mesos::from_json(json, call);
-  EXPECT_TRUE(read.ok()) << read.error().message;
+  EXPECT_TRUE(read) << read.error().message;
   return call;
 }
 
@@ -166,8 +166,7 @@ TEST(FrameworkEvent, an_answer_repeats_what_the_agent_told_of_the_task) {
   mesos::v1::TaskStatus told;
   EXPECT_TRUE(mesos::from_json(R"({"task_id":{"value":"t"},"state":"TASK_RUNNING","healthy":true,
       "message":"old","container_status":{"executor_pid":7}})",
-                               told)
-                  .ok());
+                               told));
   core::TaskStatus status;
   status.task.value = "t";
   status.state = core::TaskState::running;
@@ -197,7 +196,7 @@ TEST(AgentEvent, a_launch_is_complete) {
   core::ToAgent effect{core::Stream(1), {"s"}, {}, launch};
   effect.leadership.epoch = MasterEpoch(7);
   mesos::internal::MasterEvent message;
-  ASSERT_TRUE(mesos::decode_protobuf(agent_event(effect, "id", {}), message).ok());
+  ASSERT_TRUE(mesos::decode_protobuf(agent_event(effect, "id", {}), message));
   EXPECT_EQ(message.epoch().counter(), 7U);
   const auto& task = message.launch().task();
   EXPECT_EQ(message.launch().framework().id().value(), "f");
@@ -225,7 +224,7 @@ TEST(AgentSubscription, carries_what_runs_there) {
     status.set_healthy(healthy);
   }
   auto event = agent_subscription_of(call, core::Stream(3), "127.0.0.9");
-  ASSERT_TRUE(event.ok());
+  ASSERT_TRUE(event);
   EXPECT_EQ(event->info.ip, "127.0.0.9");
   ASSERT_EQ(event->tasks.size(), 1U);
   EXPECT_EQ(event->tasks[0].state, core::TaskState::running);
@@ -234,7 +233,7 @@ TEST(AgentSubscription, carries_what_runs_there) {
   auto* bad = subscribe.mutable_agent_info()->add_resources();
   bad->set_name("cpus");
   bad->set_type(mesos::v1::Value::SCALAR);
-  EXPECT_FALSE(agent_subscription_of(call, core::Stream(3), "").ok());
+  EXPECT_FALSE(agent_subscription_of(call, core::Stream(3), ""));
 }
 
 TEST(Identity, is_read_as_it_was_written_and_as_others_write_it) {

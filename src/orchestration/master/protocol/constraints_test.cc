@@ -20,7 +20,7 @@ Result<std::shared_ptr<const allocator::Constraints>> read(const std::string& gr
 bool suits(const std::string& predicate, const std::string& rack) {
   const auto constraints =
       read(R"({"selector": {"attribute_name": "rack"}, "predicate": )" + predicate + "}");
-  EXPECT_TRUE(constraints.ok()) << constraints.error().message;
+  EXPECT_TRUE(constraints) << constraints.error().message;
   allocator::Place place;
   place.attributes = {{"rack", rack}};
   return allocator::suits((*constraints)->at("dev"), place);
@@ -36,12 +36,11 @@ TEST(Constraints, are_asked_as_they_were_written) {
 }
 
 TEST(Constraints, what_makes_no_sense_is_refused) {
-  EXPECT_FALSE(read("").ok()) << "an empty group";
-  EXPECT_FALSE(read(R"({"selector": {}, "predicate": {"exists": {}}})").ok());
-  EXPECT_FALSE(read(R"({"selector": {"attribute_name": "a"}, "predicate": {}})").ok());
+  EXPECT_FALSE(read("")) << "an empty group";
+  EXPECT_FALSE(read(R"({"selector": {}, "predicate": {"exists": {}}})"));
+  EXPECT_FALSE(read(R"({"selector": {"attribute_name": "a"}, "predicate": {}})"));
   EXPECT_FALSE(read(R"({"selector": {"attribute_name": "a"},
-                        "predicate": {"text_matches": {"regex": "("}}})")
-                   .ok());
+                        "predicate": {"text_matches": {"regex": "("}}})"));
   const mesos::v1::scheduler::OfferConstraints none;
   EXPECT_EQ(*constraints_of(none), nullptr);
 }

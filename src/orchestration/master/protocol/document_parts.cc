@@ -20,7 +20,7 @@ using JsonWriter = json::Writer;
 template <typename Message>
 Message parsed(const Bytes& bytes) {
   Message out;
-  SYNOD_CHECK(mesos::decode_protobuf(bytes, out).ok());
+  SYNOD_CHECK(mesos::decode_protobuf(bytes, out));
   return out;
 }
 

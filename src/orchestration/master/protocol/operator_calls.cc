@@ -97,10 +97,10 @@ Result<core::EventBody> change_event_of(const OperatorRequest& call) {
 
 Status read_resources(const std::string& text, const char* name, translate::ResourceMessages& out) {
   auto list = json::parse(text);
-  if (!list.ok() || !list->is_array()) {
+  if (!list || !list->is_array()) {
     return Error{ErrorCode::invalid_argument, std::string("Expecting '") + name +
                                                   "' as a JSON array of resources" +
-                                                  (list.ok() ? "" : ": " + list.error().message)};
+                                                  (list ? "" : ": " + list.error().message)};
   }
   for (const json::Value& item : list->items()) {
     mesos::v1::Resource& message = *out.Add();

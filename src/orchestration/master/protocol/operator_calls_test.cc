@@ -19,7 +19,7 @@ Result<core::EventBody> order_from(const std::string& text) {
 
 // What a call does, or why it does not.
 std::string done_by(const Result<core::EventBody>& event) {
-  if (!event.ok()) {
+  if (!event) {
     return to_string(event.error());
   }
   std::ostringstream out;

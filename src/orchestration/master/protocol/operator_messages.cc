@@ -19,7 +19,7 @@ void set_time(WallTime at, mesos::v1::TimeInfo& out) { out.set_nanoseconds(at.mi
 // What a TaskInfo says beside what the picture knows.
 void describe(const Bytes& spec, mesos::v1::Task& out) {
   mesos::v1::TaskInfo info;
-  SYNOD_CHECK(mesos::decode_protobuf(spec, info).ok());  // our own bytes
+  SYNOD_CHECK(mesos::decode_protobuf(spec, info));  // our own bytes
   if (info.has_labels()) {
     *out.mutable_labels() = info.labels();
   }
@@ -46,7 +46,7 @@ bool is_there(const core::AgentView& agent) {
 
 void fill(const core::AgentView& agent, AgentMessage& out) {
   auto& info = *out.mutable_agent_info();
-  SYNOD_CHECK(mesos::decode_protobuf(agent.info->bytes, info).ok());
+  SYNOD_CHECK(mesos::decode_protobuf(agent.info->bytes, info));
   info.mutable_id()->set_value(agent.id.value);
   translate::append_resources(agent.total.nonrevocable(), endpoint, *info.mutable_resources());
   out.set_active(agent.state == core::AgentView::State::connected && !agent.drain);
@@ -78,7 +78,7 @@ void fill(const core::AgentView& agent, AgentMessage& out) {
 
 void fill(const core::FrameworkView& framework, const core::View& view, FrameworkMessage& out) {
   using State = core::FrameworkView::State;
-  SYNOD_CHECK(mesos::decode_protobuf(framework.info.bytes, *out.mutable_framework_info()).ok());
+  SYNOD_CHECK(mesos::decode_protobuf(framework.info.bytes, *out.mutable_framework_info()));
   out.mutable_framework_info()->mutable_id()->set_value(framework.id.value);
   out.set_active(framework.state == State::connected);
   out.set_connected(framework.state == State::connected);
@@ -111,7 +111,7 @@ void fill(const core::FrameworkView& framework, const core::View& view, Framewor
 
 void fill(const core::TaskView& task, mesos::v1::Task& out) {
   if (!task.reported.empty()) {
-    SYNOD_CHECK(mesos::decode_protobuf(task.reported, out).ok());
+    SYNOD_CHECK(mesos::decode_protobuf(task.reported, out));
     out.clear_statuses();
     out.clear_resources();
   } else if (!task.spec.empty()) {

@@ -21,7 +21,7 @@ using mesos::v1::scheduler::Event;
 template <typename Message>
 Message parsed_own(const Bytes& bytes) {
   Message out;
-  SYNOD_CHECK(mesos::decode_protobuf(bytes, out).ok());
+  SYNOD_CHECK(mesos::decode_protobuf(bytes, out));
   return out;
 }
 

@@ -56,7 +56,7 @@ std::vector<std::string> roles_of(const google::protobuf::RepeatedPtrField<std::
 resources::Resources resources_of(const translate::ResourceMessages& messages,
                                   std::string& malformed) {
   auto parsed = translate::resources_from(messages);
-  if (!parsed.ok()) {
+  if (!parsed) {
     if (malformed.empty()) {
       malformed = parsed.error().message;
     }
@@ -131,8 +131,8 @@ void read_resized(const mesos::v1::Resource& volume, const mesos::v1::Resource* 
     return;
   }
   const auto less = translate::milli_from_double(subtract.value());
-  out.malformed = less.ok() ? out.malformed : less.error().message;
-  out.beside = resources::disk_beside(out.resources, less.ok() ? *less : 0);
+  out.malformed = less ? out.malformed : less.error().message;
+  out.beside = resources::disk_beside(out.resources, less ? *less : 0);
 }
 
 core::Operation operation_of(const mesos::v1::Offer::Operation& operation) {
@@ -295,7 +295,7 @@ core::FrameworkInfo framework_info_of(const mesos::v1::FrameworkInfo& info) {
   }
   out.multi_roles.assign(info.roles().begin(), info.roles().end());
   auto timeout = translate::failover_timeout_of(info);
-  out.failover_timeout = timeout.ok() ? std::optional(*timeout) : std::nullopt;
+  out.failover_timeout = timeout ? std::optional(*timeout) : std::nullopt;
   out.checkpoint = info.checkpoint();
   out.capabilities = capabilities_of(info);
   for (const mesos::v1::Label& label : info.labels().labels()) {
@@ -320,7 +320,7 @@ template <typename Message>
 core::FrameworkInfo info_in(const Message& message) {
   core::FrameworkInfo info = framework_info_of(message.framework_info());
   auto constraints = constraints_of(message.offer_constraints());
-  if (constraints.ok()) {
+  if (constraints) {
     info.constraints = *std::move(constraints);
   } else {
     info.malformed = constraints.error().message;

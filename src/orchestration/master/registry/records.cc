@@ -24,7 +24,7 @@ constexpr std::size_t happening_size_usual = 128;
 wire::Agent agent_from(ByteView bytes) {
   wire::Agent agent;
   const auto read = mesos::decode_protobuf(bytes, agent);
-  SYNOD_CHECK(read.ok());  // our own bytes
+  SYNOD_CHECK(read);  // our own bytes
   return agent;
 }
 
@@ -408,7 +408,7 @@ std::optional<Bytes> Records::node(const std::string& path) const {
     out.set_state(static_cast<wire::Framework::State>(framework->second.state));
     out.set_since_ms(framework->second.since.millis);
     const auto read = mesos::decode_protobuf(framework->second.info.bytes, *out.mutable_info());
-    SYNOD_CHECK(read.ok());  // our own bytes
+    SYNOD_CHECK(read);  // our own bytes
     return mesos::encode_protobuf(out);
   }
   if (path == weights_path) {

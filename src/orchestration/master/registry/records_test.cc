@@ -22,7 +22,7 @@ core::FrameworkInfo framework_info() {
 void copy(const Records& from, const std::set<std::string>& paths, Records& to) {
   for (const std::string& path : paths) {
     if (auto bytes = from.node(path)) {
-      ASSERT_TRUE(to.load(path, *bytes).ok());
+      ASSERT_TRUE(to.load(path, *bytes));
     }
   }
 }
@@ -70,7 +70,7 @@ TEST(Records, agents_without_a_node_credential_are_known_to_the_next_master) {
   apply(core::MarkUnreachable{{"node"}, {77}});
   Records again;
   for (const std::string& path : dirty) {
-    ASSERT_TRUE(again.load(path, records.node(path).value()).ok());
+    ASSERT_TRUE(again.load(path, records.node(path).value()));
   }
   const std::map<core::AgentId, std::string> expected{{{"earlier"}, ""},
                                                       {{"user"}, "certificate CN=ann"}};
@@ -107,7 +107,7 @@ TEST(Records, the_bytes_of_each_node) {
   for (; in.ok() && !in.at_end(); ++nodes) {
     const std::string path(in.sized());
     const ByteView bytes = in.sized();
-    ASSERT_TRUE(again.load(path, bytes).ok()) << path;
+    ASSERT_TRUE(again.load(path, bytes)) << path;
     EXPECT_EQ(again.node(path).value(), bytes) << path;
   }
   EXPECT_EQ(nodes, 6U);
@@ -151,7 +151,7 @@ TEST(Records, a_drain_stays_with_its_agent_until_it_is_removed) {
   EXPECT_EQ(records.snapshot().drains.at(agent.id), drain);
   apply(core::MarkReachable{agent});
   Records again;
-  ASSERT_TRUE(again.load(bucket_path(agent.id), *records.node(bucket_path(agent.id))).ok());
+  ASSERT_TRUE(again.load(bucket_path(agent.id), *records.node(bucket_path(agent.id))));
   EXPECT_EQ(again.snapshot().drains.at(agent.id), drain);
   apply(core::PutDrain{agent.id, std::nullopt});
   EXPECT_TRUE(records.snapshot().drains.empty());
@@ -174,7 +174,7 @@ TEST(Records, the_bucket_of_an_agent_never_moves) {
 
 TEST(Records, the_number_of_a_change_reads_the_same) {
   EXPECT_EQ(*read_change(encode(ChangeRecord{"m", 3})), (ChangeRecord{"m", 3}));
-  EXPECT_FALSE(read_change("").ok());
+  EXPECT_FALSE(read_change(""));
 }
 
 TEST(Coordinators, mntr_of_both_kinds_of_server_and_srvr) {

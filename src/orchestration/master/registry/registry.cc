@@ -84,7 +84,7 @@ void Registry::make_parents(std::size_t next) {
   store_.write({{StoreChange::Kind::create, parent, "", StoreChange::any_version}},
                scope_.wrap([this, next, parent](const Status& made) {
                  // busy: it is there already.
-                 if (made.ok() || made.error().code == ErrorCode::busy) {
+                 if (made || made.error().code == ErrorCode::busy) {
                    make_parents(next + 1);
                    return;
                  }
@@ -92,7 +92,7 @@ void Registry::make_parents(std::size_t next) {
                  const Error refusal = made.error();
                  store_.read(parent,
                              scope_.wrap([this, next, refusal](const Result<StoredNode>& there) {
-                               if (there.ok()) {
+                               if (there) {
                                  make_parents(next + 1);
                                } else {
                                  retry(refusal, [this, next] { make_parents(next); });
@@ -104,13 +104,13 @@ void Registry::make_parents(std::size_t next) {
 // That the node names our candidate proves its version to be ours: whoever leads next raises it.
 void Registry::confirm_epoch() {
   store_.read(at(epoch_path), scope_.wrap([this](Result<StoredNode> node) {
-    if (!node.ok() && node.error().code != ErrorCode::not_found) {
+    if (!node && node.error().code != ErrorCode::not_found) {
       retry(node.error(), [this] { confirm_epoch(); });
       return;
     }
-    const auto found = node.ok() ? election::decode_epoch_record(node->data)
-                                 : Result<election::EpochRecord>(node.error());
-    if (!found.ok() || found->candidate_path != candidate_) {
+    const auto found = node ? election::decode_epoch_record(node->data)
+                            : Result<election::EpochRecord>(node.error());
+    if (!found || found->candidate_path != candidate_) {
       fail("another master has been elected");
       return;
     }
@@ -140,11 +140,11 @@ void Registry::read_all() {
 
 void Registry::read_children(const std::string& parent) {
   store_.children(at(parent), scope_.wrap([this, parent](Result<std::vector<std::string>> names) {
-    if (!names.ok() && names.error().code == ErrorCode::not_found) {
+    if (!names && names.error().code == ErrorCode::not_found) {
       // Somebody deleted it since we made it: there is nothing to read, and look_below() heals it.
       names = std::vector<std::string>();
     }
-    if (!names.ok()) {
+    if (!names) {
       retry(names.error(), [this, parent] { read_children(parent); });
       return;
     }
@@ -158,10 +158,10 @@ void Registry::read_children(const std::string& parent) {
 
 void Registry::read_one(const std::string& path) {
   store_.read(at(path), scope_.wrap([this, path](Result<StoredNode> node) {
-    if (node.ok()) {
+    if (node) {
       last_change_exists_ = last_change_exists_ || path == last_change_path;
       auto loaded = records_.load(path, node->data);
-      if (!loaded.ok()) {
+      if (!loaded) {
         fail("the cluster state's znode " + path + " cannot be read: " + loaded.error().message);
         return;
       }

@@ -59,7 +59,7 @@ class RegistryTest : public ::testing::Test {
     epoch.lineage = uuid_from_words(1, 2);
     auto& node = service.nodes["/mesos.synod/epoch"];
     const auto before = election::decode_epoch_record(node.data);
-    epoch.epoch = before.ok() ? before->epoch.next() : MasterEpoch(1);
+    epoch.epoch = before ? before->epoch.next() : MasterEpoch(1);
     epoch.candidate_path = "/mesos/" + candidate;
     node = {election::encode(epoch), node.version + 1};
     service.nodes[epoch.candidate_path] = {};
@@ -258,7 +258,7 @@ TEST_F(RegistryTest, nodes_that_somebody_deleted_are_written_again) {
     EXPECT_EQ(a.done, (std::vector<std::uint64_t>{1, 2, 3})) << deleted;
     EXPECT_EQ(a.fatal, "") << deleted;
     const auto epoch = election::decode_epoch_record(service.nodes["/mesos.synod/epoch"].data);
-    ASSERT_TRUE(epoch.ok()) << deleted;
+    ASSERT_TRUE(epoch) << deleted;
     EXPECT_EQ(epoch->lineage, leadership.lineage) << "agents would refuse another";
     Master b(lane_, service, "b");
     b.registry->take_over(raise(service, "2"), "/mesos/2", {5});

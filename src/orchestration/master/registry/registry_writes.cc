@@ -110,9 +110,9 @@ void Registry::build_write() {
 
 void Registry::send() {
   store_.write(write_, scope_.wrap([this](const Status& made) {
-    const bool refused = !made.ok() && made.error().code == ErrorCode::internal;
+    const bool refused = !made && made.error().code == ErrorCode::internal;
     const bool planted = options_.planted_task_bug == PlantedTaskBug::refused_write_taken_for_done;
-    if (made.ok() || (refused && planted)) {
+    if (made || (refused && planted)) {
       finished();
     } else if (made.error().code == ErrorCode::closed) {
       settle();
@@ -126,18 +126,18 @@ void Registry::send() {
 
 void Registry::settle() {
   store_.sync(scope_.wrap([this](const Status& synced) {
-    if (!synced.ok()) {
+    if (!synced) {
       retry(synced.error(), [this] { settle(); });
       return;
     }
     store_.read(at(last_change_path), scope_.wrap([this](const Result<StoredNode>& node) {
-      if (!node.ok() && node.error().code != ErrorCode::not_found) {
+      if (!node && node.error().code != ErrorCode::not_found) {
         retry(node.error(), [this] { settle(); });
         return;
       }
-      if (node.ok()) {
+      if (node) {
         const auto found = read_change(node->data);
-        if (found.ok() && *found == ChangeRecord{options_.master_id, writes_made_}) {
+        if (found && *found == ChangeRecord{options_.master_id, writes_made_}) {
           finished();
           return;
         }
@@ -182,17 +182,16 @@ void Registry::look_later() {
 bool Registry::is_own_epoch(ByteView data) const {
   const auto found = election::decode_epoch_record(data);
   const auto ours = election::decode_epoch_record(epoch_);
-  return found.ok() && ours.ok() && found->epoch == ours->epoch &&
-         found->lineage == ours->lineage && found->session == ours->session &&
-         found->candidate_path == ours->candidate_path;
+  return found && ours && found->epoch == ours->epoch && found->lineage == ours->lineage &&
+         found->session == ours->session && found->candidate_path == ours->candidate_path;
 }
 
 void Registry::look_for_deleted(const std::string& why) {
   store_.sync([](const Status&) {});
   store_.read(at(epoch_path), scope_.wrap([this, why](const Result<StoredNode>& node) {
-    if (!node.ok() && node.error().code == ErrorCode::not_found) {
+    if (!node && node.error().code == ErrorCode::not_found) {
       restore_epoch(why);
-    } else if (!node.ok()) {
+    } else if (!node) {
       retry(node.error(), [this, why] { look_for_deleted(why); });
     } else if (!is_own_epoch(node->data)) {
       fail("another master has been elected: " + why);
@@ -200,7 +199,7 @@ void Registry::look_for_deleted(const std::string& why) {
       epoch_ = node->data;
       epoch_version_ = node->version;
       store_.read(candidate_, scope_.wrap([this, why](const Result<StoredNode>& candidate) {
-        if (candidate.ok()) {
+        if (candidate) {
           look_below(0);
         } else if (candidate.error().code == ErrorCode::not_found) {
           fail("another master has been elected: " + why);
@@ -220,7 +219,7 @@ void Registry::restore_epoch(const std::string& why) {
   store_.write({check_of(candidate_, StoreChange::any_version),
                 {Kind::create, at(epoch_path), epoch_, StoreChange::any_version}},
                scope_.wrap([this, why](const Status& made) {
-                 if (made.ok() || made.error().code == ErrorCode::busy) {
+                 if (made || made.error().code == ErrorCode::busy) {
                    look_for_deleted(why);
                  } else if (made.error().code == ErrorCode::not_found) {
                    fail("another master has been elected: " + why);
@@ -254,11 +253,11 @@ void Registry::look_below(std::size_t parent) {
   const std::string path = parents()[parent];
   store_.children(
       path, scope_.wrap([this, parent, path](const Result<std::vector<std::string>>& names) {
-        if (!names.ok() && names.error().code == ErrorCode::not_found) {
+        if (!names && names.error().code == ErrorCode::not_found) {
           make_parents(0);
           return;
         }
-        if (!names.ok()) {
+        if (!names) {
           retry(names.error(), [this, parent] { look_below(parent); });
           return;
         }

@@ -49,7 +49,7 @@ ZkStore::ZkStore(zkclient::Client& client, std::string root, zkwire::AclList acl
 void ZkStore::read(const std::string& path, std::function<void(Result<StoredNode>)> done) {
   client_.get_data(path, nullptr,
                    scope_.wrap([path, done](zkclient::Answer<zkclient::Data> answer) {
-                     if (answer.ok()) {
+                     if (answer) {
                        done(StoredNode{std::move(answer->data), answer->stat.version});
                      } else {
                        done(error_of(answer.error(), "read " + path));
@@ -61,7 +61,7 @@ void ZkStore::children(const std::string& path,
                        std::function<void(Result<std::vector<std::string>>)> done) {
   client_.get_children(path, nullptr,
                        scope_.wrap([path, done](zkclient::Answer<zkclient::Children> answer) {
-                         if (answer.ok()) {
+                         if (answer) {
                            done(std::move(answer->names));
                          } else {
                            done(error_of(answer.error(), "list " + path));
@@ -78,7 +78,7 @@ void ZkStore::write(std::vector<StoreChange> changes, std::function<void(Status)
   }
   client_.multi(std::move(parts),
                 scope_.wrap([paths, done](zkclient::Answer<std::vector<zkwire::MultiResult>> made) {
-                  if (made.ok()) {
+                  if (made) {
                     done({});
                     return;
                   }
@@ -92,7 +92,7 @@ void ZkStore::write(std::vector<StoreChange> changes, std::function<void(Status)
 
 void ZkStore::sync(std::function<void(Status)> done) {
   client_.sync(root_, scope_.wrap([done](zkclient::Answer<void> answer) {
-    done(answer.ok() ? Status{} : Status(error_of(answer.error(), "sync")));
+    done(answer ? Status{} : Status(error_of(answer.error(), "sync")));
   }));
 }
 

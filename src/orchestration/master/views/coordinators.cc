@@ -172,10 +172,10 @@ class Coordinators::Question {
   void ask(const char* word) {
     word_ = word;
     auto take = [this](const Result<std::string>& answer) {
-      if (!answer.ok() && answer.error().code != ErrorCode::closed) {
+      if (!answer && answer.error().code != ErrorCode::closed) {
         return end();
       }
-      answer_ = answer.ok() ? *answer : "";
+      answer_ = answer ? *answer : "";
       owner_.lane_.after(Duration(), scope_.wrap([this] { judge(); }));
     };
     if (client_ != nullptr) {

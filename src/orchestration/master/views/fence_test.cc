@@ -15,7 +15,7 @@ using testing::HasSubstr;
 
 access::Pass fenced(const std::string& principal, const std::string& acls) {
   auto read = access::Acls::from(acls);
-  EXPECT_TRUE(read.ok()) << (read.ok() ? "" : read.error().message);
+  EXPECT_TRUE(read) << (read ? "" : read.error().message);
   return access::Pass::to_all({.name = principal})
       .behind(std::make_shared<const access::Acls>(*std::move(read)));
 }

@@ -229,10 +229,10 @@ json::Value problems_in(const Conditions& all, const core::View& view) {
 AppHealth app_health_from(const Result<Bytes>& response) {
   AppHealth health;
   const auto page =
-      response.ok()
+      response
           ? json::parse(*response, {.size_bytes_max = response->size(), .values_max = SIZE_MAX})
           : Result<json::Value>(response.error());
-  if (!page.ok()) {
+  if (!page) {
     health.trouble =
         "the app scheduler does not report the health of apps: " + page.error().message;
     return health;

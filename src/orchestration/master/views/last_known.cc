@@ -22,7 +22,7 @@ std::string number_of_rows(const std::string& rows) {
 std::string as_it_was(const std::string& rows, const std::string& trouble,
                       const std::vector<CoordinatorView>& coordinators) {
   auto known = json::parse(rows, {.size_bytes_max = known_size_max, .values_max = SIZE_MAX});
-  if (!known.ok()) {
+  if (!known) {
     return "";
   }
   const WallTime at{(*known)["now_at_ms"].as_int()};

@@ -18,7 +18,7 @@ TEST(LastKnownTest, what_is_old_says_so_and_keeps_its_time) {
   now[1].endpoint = {"h", 2};
   now[1].state = "electing";
   const auto told = json::parse(as_it_was(rows, "no master leads", now));
-  ASSERT_TRUE(told.ok());
+  ASSERT_TRUE(told);
   EXPECT_EQ((*told)["number"].as_string(), "a-7");
   EXPECT_EQ((*told)["now_at_ms"].as_int(), 50'520'000);
   const json::Value& set = (*told)["set"];

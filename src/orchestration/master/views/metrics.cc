@@ -214,7 +214,7 @@ void put_statistics(const Statistics& statistics, Numbers& out) {
 void put_system(const ports::Host& host, Numbers& out) {
   out["system/cpus_total"] = static_cast<double>(host.cpus_milli()) / 1000;
   out["system/mem_total_bytes"] = static_cast<double>(host.memory_bytes());
-  if (const auto usage = host.usage(); usage.ok()) {
+  if (const auto usage = host.usage(); usage) {
     out["system/load_1min"] = usage->load_one_minute;
     out["system/load_5min"] = usage->load_five_minutes;
     out["system/load_15min"] = usage->load_fifteen_minutes;

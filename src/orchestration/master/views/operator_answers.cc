@@ -139,7 +139,7 @@ void add_machines(const core::MaintenanceView& view, mesos::v1::maintenance::Clu
 // As /roles has them.
 void add_roles(const Facts& facts, OperatorResponse::GetRoles& out) {
   const auto page = json::parse(roles_page(facts));
-  const json::Value roles = page.ok() ? (*page)["roles"] : json::Value();
+  const json::Value roles = page ? (*page)["roles"] : json::Value();
   for (const json::Value& role : roles.items()) {
     auto& told = *out.add_roles();
     told.set_name(std::string(role["name"].as_string()));
@@ -150,7 +150,7 @@ void add_roles(const Facts& facts, OperatorResponse::GetRoles& out) {
     resources::Resources sum;
     for (const char* name : {"cpus", "mem", "disk", "gpus"}) {
       const auto amount = translate::milli_from_double(role["resources"][name].as_double());
-      sum.add(resources::scalar_resource(name, amount.ok() ? *amount : 0));
+      sum.add(resources::scalar_resource(name, amount ? *amount : 0));
     }
     translate::append_resources(sum, translate::Format::endpoint, *told.mutable_resources());
   }
@@ -158,7 +158,7 @@ void add_roles(const Facts& facts, OperatorResponse::GetRoles& out) {
 
 void add_metrics(const Facts& facts, OperatorResponse::GetMetrics& out) {
   const auto page = json::parse(metrics_page(facts));
-  for (const auto& [name, value] : page.ok() ? page->members() : json::Value::Object()) {
+  for (const auto& [name, value] : page ? page->members() : json::Value::Object()) {
     auto& metric = *out.add_metrics();
     metric.set_name(name);
     metric.set_value(value.as_double());

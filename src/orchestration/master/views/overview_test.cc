@@ -29,7 +29,7 @@ class OverviewTest : public testing::Test {
         {std::make_shared<const Picture>(picture_), std::make_shared<const Reports>(reports_),
          servers_, self_, names_from(names), std::make_shared<const AppHealth>(apps_)},
         WallTime{60'000'000}));
-    EXPECT_TRUE(json.ok());
+    EXPECT_TRUE(json);
     return *json;
   }
 

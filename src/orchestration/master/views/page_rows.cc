@@ -135,7 +135,7 @@ void PageRows::take_apps(const Round& round, Result& result) {
     }
     const auto changes =
         json::parse(round.apps, {.size_bytes_max = apps_text_size_max, .values_max = SIZE_MAX});
-    if (changes.ok() && rows_.merge(*changes)) {
+    if (changes && rows_.merge(*changes)) {
       apps_number_ = (*changes)["number"].as_string();
       apps_more_ = (*changes)["more"].as_bool();
     } else {

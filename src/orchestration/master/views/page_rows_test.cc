@@ -126,7 +126,7 @@ void apply(const PageRows::Answer& answer, Shown& shown, std::string& number) {
     return;  // nothing has changed
   }
   const auto change = json::parse(told->second.piece.text);
-  ASSERT_TRUE(change.ok());
+  ASSERT_TRUE(change);
   if ((*change)["whole"].as_bool()) {
     shown.clear();
   }

@@ -24,7 +24,7 @@ Json without(const Json& object, std::initializer_list<std::string_view> names) 
 // What its tasks printed is not told: in words that name it, neither.
 std::string app_without_output(const std::string& row) {
   const auto read = json::parse(row);
-  if (!read.ok()) {
+  if (!read) {
     return "null";
   }
   Json app = *read;
@@ -45,7 +45,7 @@ std::string app_without_output(const std::string& row) {
 
 std::string job_without_definition(const std::string& row) {
   const auto read = json::parse(row);
-  if (!read.ok()) {
+  if (!read) {
     return "null";
   }
   Json job = (*read)["job"];
@@ -94,7 +94,7 @@ void AppsSeen::take(const access::Pass& pass, const json::Rows& all, json::Rows&
   json::Rows::Texts events;
   all.each("app_events", [&](const std::string& key, const std::string& text, std::uint64_t) {
     const auto event = json::parse(text);
-    if (event.ok() && sees_subject(sees, *event)) {
+    if (event && sees_subject(sees, *event)) {
       events.emplace(key, text);
     }
   });

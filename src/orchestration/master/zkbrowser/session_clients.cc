@@ -40,7 +40,7 @@ class SessionClients::Question : public ports::StreamHandler {
   Question(SessionClients& owner, const ports::HostPort& server) : owner_(owner) {
     owner_.network_.resolve(owner_.lane_, server,
                             scope_.wrap([this](Result<std::vector<ports::Address>> found) {
-                              if (!found.ok()) {
+                              if (!found) {
                                 owner_.answered("");
                                 return;
                               }
@@ -63,7 +63,7 @@ class SessionClients::Question : public ports::StreamHandler {
   void dial(const ports::Address& address) {
     dial_ = owner_.network_.dial(owner_.lane_, address, {cons_patience, {}},
                                  scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> made) {
-                                   if (!made.ok()) {
+                                   if (!made) {
                                      owner_.answered("");
                                      return;
                                    }

@@ -317,7 +317,7 @@ void Znodes::if_open(const std::string& path, std::int32_t perm, const Shared& l
   client().get_acl(path,
                    [path, perm, look, then = std::move(then)](
                        const zkclient::Answer<std::pair<zkwire::AclList, zkwire::Stat>>& got) {
-                     if (!got.ok()) {
+                     if (!got) {
                        look->answer(refused_by(got.error(), path));
                      } else if (!opens_to_everybody(got->first, perm)) {
                        look->answer(closed_to_callers(path));
@@ -332,7 +332,7 @@ void Znodes::read(const Shared& look) {
   if_open(look->path, zkwire::perm::read, look, scope_.wrap([this, look] {
     client().get_data(look->path, nullptr,
                       scope_.wrap([this, look](zkclient::Answer<zkclient::Data> got) {
-                        if (!got.ok()) {
+                        if (!got) {
                           look->answer(refused_by(got.error(), look->path));
                         } else if (look->is_as_judged(got->stat) && !look->answered) {
                           look->node = *std::move(got);
@@ -344,7 +344,7 @@ void Znodes::read(const Shared& look) {
 
 void Znodes::read_children(const Shared& look) {
   auto listed = [this, look](zkclient::Answer<zkclient::Children> got) {
-    if (!got.ok()) {
+    if (!got) {
       look->answer(refused_by(got.error(), look->path));
       return;
     }
@@ -375,7 +375,7 @@ void Znodes::read_children(const Shared& look) {
       client().exists(
           below(look->path, look->children[i].name), nullptr,
           [look, i, one_less](const zkclient::Answer<std::optional<zkwire::Stat>>& known) {
-            if (known.ok() && *known && !look->answered) {  // else it has just gone
+            if (known && *known && !look->answered) {  // else it has just gone
               look->children[i].stat = **known;
             }
             one_less();
@@ -401,8 +401,8 @@ void Znodes::change(const http::Request& request, const Shared& look) {
             scope_.wrap([this, look, changed, body = request.body] {
               client().create(look->path, body, zkclient::CreateMode::persistent,
                               [look, changed](const zkclient::Answer<zkclient::Created>& made) {
-                                made.ok() ? changed(0)
-                                          : look->answer(refused_by(made.error(), look->path));
+                                made ? changed(0)
+                                     : look->answer(refused_by(made.error(), look->path));
                               });
             }));
     return;
@@ -419,8 +419,8 @@ void Znodes::change(const http::Request& request, const Shared& look) {
             scope_.wrap([this, look, changed, version, body = request.body] {
               client().set_data(look->path, body, version,
                                 [look, changed](const zkclient::Answer<zkwire::Stat>& set) {
-                                  set.ok() ? changed(set->version)
-                                           : look->answer(refused_by(set.error(), look->path));
+                                  set ? changed(set->version)
+                                      : look->answer(refused_by(set.error(), look->path));
                                 });
             }));
   } else if (request.method == "DELETE") {
@@ -428,7 +428,7 @@ void Znodes::change(const http::Request& request, const Shared& look) {
         above(look->path), zkwire::perm::remove, look, scope_.wrap([this, look, changed, version] {
           client().remove(
               look->path, version, [look, changed, version](const zkclient::Answer<void>& gone) {
-                gone.ok() ? changed(version) : look->answer(refused_by(gone.error(), look->path));
+                gone ? changed(version) : look->answer(refused_by(gone.error(), look->path));
               });
         }));
   } else {

@@ -13,7 +13,7 @@ using testing::HasSubstr;
 // The definition as JSON text, or the error.
 std::string read_from_yaml(const std::string& text) {
   const auto read = in_other_form(json::Value::object({{"yaml", text}}));
-  return read.ok() ? json::to_string((*read)["json"]) : read.error().message;
+  return read ? json::to_string((*read)["json"]) : read.error().message;
 }
 
 TEST(YamlForm, a_definition_survives_both_conversions) {
@@ -22,7 +22,7 @@ TEST(YamlForm, a_definition_survives_both_conversions) {
       R"("labels":{},"portDefinitions":[],"instances":2,"requirePorts":true})";
   const json::Value app = *json::parse(text);
   const auto written = in_other_form(json::Value::object({{"json", app}}));
-  ASSERT_TRUE(written.ok());
+  ASSERT_TRUE(written);
   EXPECT_EQ(read_from_yaml(std::string((*written)["yaml"].as_string())), json::to_string(app));
 }
 
@@ -38,14 +38,14 @@ TEST(YamlForm, rejects_what_is_not_one_definition) {
     EXPECT_THAT(read_from_yaml(text), HasSubstr("must hold one app")) << text;
   }
   EXPECT_THAT(read_from_yaml("id: a\nid: b"), HasSubstr("line 2"));
-  EXPECT_FALSE(in_other_form(json::Value::object({{"json", "text"}})).ok());
+  EXPECT_FALSE(in_other_form(json::Value::object({{"json", "text"}})));
 }
 
 TEST(YamlForm, writes_no_more_values_than_an_app_may_have) {
   const json::Value app =
       json::Value::object({{"args", json::Value::Array(limits::app_values.value)}});
   const auto written = in_other_form(json::Value::object({{"json", app}}));
-  ASSERT_FALSE(written.ok());
+  ASSERT_FALSE(written);
   EXPECT_THAT(written.error().message, HasSubstr("app_values"));
 }
 

@@ -17,7 +17,7 @@ constexpr std::size_t needs_max = 50;
 
 std::optional<RoomFor> read_room(const std::string& text) {
   const auto json = json::parse(text);
-  if (!json.ok() || !(*json)["text"].is_string()) {
+  if (!json || !(*json)["text"].is_string()) {
     return std::nullopt;
   }
   return RoomFor{(*json)["fits"].as_int() > 0, std::string((*json)["text"].as_string()),
@@ -40,7 +40,7 @@ void Rooms::look(const std::string& master, const std::set<Need>& needs,
   for (const Need& need : needs) {
     const auto last = at_.find(need);
     const bool fresh = known_.contains(need) && now - last->second <= room_age_max;
-    if (at.ok() && !fresh && ++asked <= needs_max) {
+    if (at && !fresh && ++asked <= needs_max) {
       ++*left;
       ask(*at, need, one_less);
     }
@@ -68,8 +68,7 @@ void Rooms::ask(const ports::HostPort& master, const Need& need, std::function<v
 }
 
 void Rooms::answered(const Need& need, const Result<http::Response>& response) {
-  const auto room =
-      response.ok() && response->status == 200 ? read_room(response->body) : std::nullopt;
+  const auto room = response && response->status == 200 ? read_room(response->body) : std::nullopt;
   if (room) {
     known_[need] = *room;
     at_[need] = lane_.now();

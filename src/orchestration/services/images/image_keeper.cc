@@ -194,7 +194,7 @@ void ImageKeeper::tell_next() {
   calls_[agent] =
       client_.request(*master, std::move(request), {.timeout = keeper_retry},
                       scope_.wrap([this, agent](const Result<http::Response>& response) {
-                        if (!response.ok() || response->status != 200) {
+                        if (!response || response->status != 200) {
                           told_.erase(agent);
                         }
                         const auto ended = calls_.extract(agent);

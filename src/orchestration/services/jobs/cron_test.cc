@@ -65,7 +65,7 @@ TEST(Cron, next_times) {
   };
   for (const Case& c : cases) {
     const auto cron = Cron::parse(c.cron);
-    ASSERT_TRUE(cron.ok()) << c.cron << ": " << cron.error().message;
+    ASSERT_TRUE(cron) << c.cron << ": " << cron.error().message;
     EXPECT_EQ(text_of_time(cron->next(seconds_of(c.from))), c.next) << c.cron;
   }
 }
@@ -91,7 +91,7 @@ TEST(Cron, what_is_wrong_is_named) {
   };
   for (const auto& [text, message] : cases) {
     const auto cron = Cron::parse(text);
-    ASSERT_FALSE(cron.ok()) << text;
+    ASSERT_FALSE(cron) << text;
     EXPECT_NE(cron.error().message.find(message), std::string::npos) << cron.error().message;
   }
   EXPECT_EQ(Cron::parse("@every 1h30m")->every(), Duration::seconds(5400));
@@ -144,7 +144,7 @@ TEST(Cron, agrees_with_trying_every_minute) {
     text.insert(fields[0].text.size() + fields[1].text.size() + 2,
                 "L-" + std::to_string(before_last) + ",");
     const auto cron = Cron::parse(text);
-    if (!cron.ok()) {
+    if (!cron) {
       EXPECT_NE(cron.error().message.find("never occurs"), std::string::npos) << text;
       continue;
     }

@@ -60,7 +60,7 @@ TEST(Zone, every_zone_of_this_machine_is_read_as_glibc_reads_it) {
     }
     ++zones;
     const auto zone = Zone::parse(bytes);
-    ASSERT_TRUE(zone.ok()) << name << ": " << zone.error().message;
+    ASSERT_TRUE(zone) << name << ": " << zone.error().message;
     const Clocks clocks(":" + entry.path().string());
     std::int64_t at = 0;
     for (int i = 0; i < 40; ++i) {
@@ -94,10 +94,10 @@ TEST(Zone, rules) {
   for (const Case& c : cases) {
     const auto zone = Zone::from_rule(c.rule);
     if (std::string(c.rule) == "X3Y") {
-      EXPECT_FALSE(zone.ok());
+      EXPECT_FALSE(zone);
       continue;
     }
-    ASSERT_TRUE(zone.ok()) << c.rule;
+    ASSERT_TRUE(zone) << c.rule;
     EXPECT_EQ(zone->at(winter).offset, c.winter) << c.rule;
     EXPECT_EQ(zone->at(summer).offset, c.summer) << c.rule;
   }
@@ -106,7 +106,7 @@ TEST(Zone, rules) {
 TEST(Zone, damaged_files_are_read_or_refused) {
   std::ifstream file("/usr/share/zoneinfo/Europe/Berlin", std::ios::binary);
   const Bytes whole(std::istreambuf_iterator<char>(file), {});
-  ASSERT_TRUE(Zone::parse(whole).ok());
+  ASSERT_TRUE(Zone::parse(whole));
   Prng prng(1);
   int refused = 0;
   for (int i = 0; i < 5000; ++i) {
@@ -116,8 +116,8 @@ TEST(Zone, damaged_files_are_read_or_refused) {
                                          : bytes.size())] = static_cast<char>(prng.next());
     }
     const auto zone = Zone::parse(bytes);
-    refused += zone.ok() ? 0 : 1;
-    if (zone.ok()) {
+    refused += zone ? 0 : 1;
+    if (zone) {
       (void)zone->at(prng.between(0, 7'000'000'000));
     }
   }
@@ -202,7 +202,7 @@ TEST(Starts, agree_with_trying_every_minute_around_changes_of_the_clocks) {
                              hours[prng.below(std::size(hours))] + " * * *";
     const auto zone = Zone::from_rule(rule);
     const auto cron = Cron::parse(text);
-    ASSERT_TRUE(zone.ok() && cron.ok()) << rule << " " << text;
+    ASSERT_TRUE(zone && cron) << rule << " " << text;
     const std::int64_t change = zone->at(prng.between(1'700'000'000, 2'000'000'000)).end;
     const std::int64_t after = change + prng.between(-30'000, 10'000);
     const auto expected = start_by_trying(*cron, *zone, after, after + 2 * 86'400);

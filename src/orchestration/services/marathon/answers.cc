@@ -108,7 +108,7 @@ Result<Json> body_of(const http::Request& request, http::Response* refused) {
     return Error{ErrorCode::invalid_argument, "no JSON"};
   }
   auto json = json::parse(request.body);
-  if (!json.ok()) {
+  if (!json) {
     *refused =
         answer(400, Json::object({{"message", "Invalid JSON"}, {"details", json.error().message}}));
   }

@@ -28,12 +28,12 @@ using Json = json::Value;
 void convert_form(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto body = body_of(request, &refused);
-  if (!body.ok()) {
+  if (!body) {
     responder.respond(std::move(refused));
     return;
   }
   const auto other = in_other_form(*body);
-  responder.respond(other.ok() ? answer(200, *other) : refusal(422, other.error().message));
+  responder.respond(other ? answer(200, *other) : refusal(422, other.error().message));
 }
 
 Status read_overrides(const http::Request& request, core::Overrides* overrides) {
@@ -401,7 +401,7 @@ void Api::refuse_waiting() {
 void Api::deploy(const http::Request& request, http::Responder responder, core::Deploy change,
                  Success success, bool force_otherwise, int status) {
   change.force = flag(request, "force", force_otherwise);
-  if (const Status read = read_overrides(request, &change.overrides); !read.ok()) {
+  if (const Status read = read_overrides(request, &change.overrides); !read) {
     return responder.respond(refusal(422, read.error().message));
   }
   if (auto no = forbidden(request.pass, core_, change)) {

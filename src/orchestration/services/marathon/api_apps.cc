@@ -82,7 +82,7 @@ void Api::list_apps(const http::Request& request, http::Responder responder) {
   const std::string label = query_of(request, "label");
   auto selector =
       label.empty() ? Result<LabelSelector>(LabelSelector()) : LabelSelector::parse(label);
-  if (!selector.ok()) {
+  if (!selector) {
     responder.respond(refusal(422, selector.error().message));
     return;
   }
@@ -190,7 +190,7 @@ void Api::tell_post(const http::Request& request, const core::App& app) {
 void Api::create_app(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(std::move(refused));
     return;
   }
@@ -290,7 +290,7 @@ void Api::change_app(const http::Request& request, http::Responder responder) {
   const std::string name = asked_of(request).name;
   http::Response refused;
   const auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(std::move(refused));
     return;
   }
@@ -343,7 +343,7 @@ void Api::change_app(const http::Request& request, http::Responder responder) {
 void Api::change_apps(const http::Request& request, http::Responder responder) {
   http::Response refused;
   auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(std::move(refused));
     return;
   }
@@ -397,9 +397,9 @@ void Api::prune(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto json = body_of(request, &refused);
   Faults faults;
-  Pruning pruning(json.ok() ? *json : Json(), request.pass, flag(request, "dry_run"), &faults);
+  Pruning pruning(json ? *json : Json(), request.pass, flag(request, "dry_run"), &faults);
   if (!faults.empty()) {
-    responder.respond(json.ok() ? refusal(faults) : std::move(refused));
+    responder.respond(json ? refusal(faults) : std::move(refused));
     return;
   }
   core::Deploy change = pruning.prune_apps(core_, referrers_());

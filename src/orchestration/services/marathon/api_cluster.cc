@@ -146,7 +146,7 @@ void Api::delete_deployment(const http::Request& request, http::Responder respon
 void Api::hold_deployment(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(std::move(refused));
     return;
   }

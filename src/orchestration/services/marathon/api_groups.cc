@@ -96,7 +96,7 @@ std::optional<http::Response> Api::forbid_group(const http::Request& request,
 void Api::create_group(const http::Request& request, http::Responder responder) {
   http::Response refused;
   auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(std::move(refused));
     return;
   }
@@ -152,7 +152,7 @@ void Api::change_group(const http::Request& request, http::Responder responder) 
   } else {
     http::Response refused;
     auto json = body_of(request, &refused);
-    if (!json.ok()) {
+    if (!json) {
       responder.respond(std::move(refused));
       return;
     }

@@ -150,7 +150,7 @@ void Api::check_volumes(const http::Request& request, http::Responder responder)
   constexpr std::size_t relocations_max = 1000;
   http::Response refused;
   const auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(std::move(refused));
     return;
   }
@@ -199,7 +199,7 @@ void Api::list_volumes(const http::Request& request, http::Responder responder) 
 void Api::place_volumes(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(std::move(refused));
     return;
   }
@@ -235,7 +235,7 @@ void Api::place_volumes(const http::Request& request, http::Responder responder)
 void Api::leave(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(std::move(refused));
     return;
   }

@@ -162,7 +162,7 @@ Json planned_in_full(const core::Core::Entry* there, const core::App& app, const
 void Api::plan(const http::Request& request, http::Responder responder) {
   http::Response refused;
   auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(std::move(refused));
     return;
   }

@@ -111,7 +111,7 @@ void Api::put_pod(const http::Request& request, http::Responder responder) {
   const std::string wanted = pod_asked(request).name;
   http::Response refused;
   const auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     return responder.respond(std::move(refused));
   }
   Faults faults;
@@ -178,7 +178,7 @@ void Api::end_pod_instances(const http::Request& request, const Entry& entry,
   if (which.empty()) {
     http::Response refused;
     const auto json = body_of(request, &refused);
-    if (!json.ok()) {
+    if (!json) {
       return responder.respond(std::move(refused));
     }
     wanted.clear();

@@ -205,7 +205,7 @@ void Api::delete_app_tasks(const http::Request& request, const std::string& name
 void Api::end_tasks(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto json = body_of(request, &refused);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(std::move(refused));
     return;
   }

@@ -32,7 +32,7 @@ void Forward::point_to(const std::string& leader, const http::Request& request,
 void Forward::ask(const std::string& leader, const http::Request& request,
                   http::Responder responder, bool redirects) {
   const auto url = http::parse_url(scheme_ + leader);
-  if (!url.ok()) {
+  if (!url) {
     responder.respond(refusal(502, "the leader's address is not valid: " + leader));
     return;
   }

@@ -21,7 +21,7 @@ TEST(Forward, PointsToTheNextLeaderWhenItsOwnHasFallen) {
   const auto serve = [&](http::Handler handler) {
     auto server = std::make_unique<http::Server>(real.lane(), network, http::ServerOptions(),
                                                  std::move(handler));
-    EXPECT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+    EXPECT_TRUE(server->listen({"127.0.0.1", 0}));
     return server;
   };
   const auto name_of = [](const http::Server& server) {
@@ -57,7 +57,7 @@ TEST(Forward, PointsToTheNextLeaderWhenItsOwnHasFallen) {
     follower.reset();
     leader.reset();
   });
-  ASSERT_TRUE(answer && answer->ok());
+  ASSERT_TRUE(answer && answer->has_value());
   EXPECT_EQ((*answer)->headers.get("Location"), "http://" + living + "/v2/events");
 }
 
@@ -85,7 +85,7 @@ TEST(Forward, WaitsLongerForALeaderThatKeepsTimingOut) {
   int repeats = 0;
   real.on_lane([&] {
     server = std::make_unique<http::Server>(real.lane(), network, http::ServerOptions(), serve);
-    EXPECT_TRUE(server->listen({"127.0.0.1", 0}).ok());
+    EXPECT_TRUE(server->listen({"127.0.0.1", 0}));
     forward = std::make_unique<Forward>(real.lane(), network, ports::Tls());
     forward->ask_again_by([&](const http::Request& request, http::Responder to) {
       ++repeats;

@@ -86,7 +86,7 @@ TEST(LabelSelector, means_what_a_second_reading_finds) {
     }
     const auto selector = LabelSelector::parse(text);
     const auto known = expected(text, labels);
-    ASSERT_EQ(selector.ok(), known.has_value()) << "\"" << text << "\"";
+    ASSERT_EQ(selector.has_value(), known.has_value()) << "\"" << text << "\"";
     if (known) {
       ASSERT_EQ(selector->matches(labels), *known) << "\"" << text << "\"";
     }

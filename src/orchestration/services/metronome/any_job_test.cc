@@ -91,14 +91,14 @@ jobs::Job told_and_read(const jobs::Job& job, JobFaults* faults) {
     json.set("schedules", Json::array().push(schedule_to_json(*job.schedule, WallTime{1000})));
   }
   const auto sent = json::parse(json::to_string(json));
-  return job_of_user(sent.ok() ? *sent : Json(), check_zone, faults);
+  return job_of_user(sent ? *sent : Json(), check_zone, faults);
 }
 
 void expect_same(const jobs::Job& job, const std::string& of) {
   jobs::Record record;
   record.job = job;
   const auto stored = job_record_from_json(job_record_to_json(record));
-  ASSERT_TRUE(stored.ok()) << stored.error().message << "\n" << of;
+  ASSERT_TRUE(stored) << stored.error().message << "\n" << of;
   ASSERT_EQ(*stored, record) << of;
   JobFaults faults;
   const jobs::Job again = told_and_read(job, &faults);

@@ -39,7 +39,7 @@ std::optional<Json> json_in(const http::Request& request, http::Responder& respo
     return std::nullopt;
   }
   auto json = json::parse(request.body);
-  if (!json.ok()) {
+  if (!json) {
     responder.respond(refused(400, "Invalid JSON: " + json.error().message));
     return std::nullopt;
   }

@@ -250,7 +250,7 @@ jobs::Schedule schedule_from_json(const Json& json, const std::string& path,
   }
   if (schedule.cron.empty()) {
     reader.fault("cron", "is missing");
-  } else if (const auto cron = jobs::Cron::parse(schedule.cron); !cron.ok()) {
+  } else if (const auto cron = jobs::Cron::parse(schedule.cron); !cron) {
     reader.fault("cron", cron.error().message);
   }
   if (const std::string wrong = check_zone(schedule.timezone); !wrong.empty()) {
@@ -267,7 +267,7 @@ jobs::Job job_from_json(const Json& json, const CheckZone& check_zone, JobFaults
   reader.text("description", &job.description);
   reader.texts("labels", &job.labels);
   const auto output = job.labels.find(translate::output_label);
-  if (output != job.labels.end() && !translate::kept_output_from(output->second).ok()) {
+  if (output != job.labels.end() && !translate::kept_output_from(output->second)) {
     reader.fault("labels",
                  "output.rotate must be like 10x10MB (number of files and their size), or off");
   }

@@ -15,8 +15,8 @@ std::string check(const std::string& zone) {
 
 Json parsed(const std::string& text) {
   const auto json = json::parse(text);
-  EXPECT_TRUE(json.ok()) << text;
-  return json.ok() ? *json : Json();
+  EXPECT_TRUE(json) << text;
+  return json ? *json : Json();
 }
 
 // "path text; ..." of all faults.
@@ -109,9 +109,9 @@ TEST(JobJson, a_record_is_read_as_it_was_written) {
   run.tasks[0].state = jobs::TaskState::finished;
   record.history = {7, 8, WallTime{6000}, WallTime{1}, true, {run}, {run, run}};
   const auto again = job_record_from_json(job_record_to_json(record));
-  ASSERT_TRUE(again.ok()) << again.error().message;
+  ASSERT_TRUE(again) << again.error().message;
   EXPECT_EQ(*again, record);
-  EXPECT_FALSE(job_record_from_json(R"({"format":2})").ok());
+  EXPECT_FALSE(job_record_from_json(R"({"format":2})"));
 }
 
 // As a scheduler of format 1 has left it in the coordination service.
@@ -130,7 +130,7 @@ TEST(JobJson, records_of_format_1_are_read) {
       R"("leftovers":{"backup-20260430030000b8qq1":false},"successes":41,"failures":2,)"
       R"("last_success_ms":1777518060000,"last_failure_ms":5,"last_succeeded":true,"succeeded":[],)"
       R"("failed":[],"skipped_ms":7,"skipped_why":"late"})");
-  ASSERT_TRUE(record.ok()) << record.error().message;
+  ASSERT_TRUE(record) << record.error().message;
   EXPECT_EQ(record->job.schedule->cron, "0 3 * * *");
   EXPECT_TRUE(record->job.keeps_all_output);
   EXPECT_EQ(record->decided.millis, 1'777'604'400'000);

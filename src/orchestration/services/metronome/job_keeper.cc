@@ -43,7 +43,7 @@ JobKeeper::~JobKeeper() {
 
 void JobKeeper::learn(const std::string& id, const Bytes& record) {
   auto read = job_record_from_json(record);
-  if (read.ok()) {
+  if (read) {
     submit(jobs::Learn{lane_.wall(), {std::move(*read)}});
   } else {
     knows_all_ = false;

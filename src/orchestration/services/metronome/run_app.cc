@@ -155,7 +155,7 @@ core::App app_of_run(const Json& run, const std::string& name, JobFaults* faults
 core::App app_of_run(const jobs::Job& job, const std::string& name) {
   const auto run = json::parse(job.run);
   JobFaults faults;
-  core::App app = app_of_run(run.ok() ? *run : Json(), name, &faults);
+  core::App app = app_of_run(run ? *run : Json(), name, &faults);
   app.name = name;
   app.keeps_all_output = job.keeps_all_output;
   app.labels[core::job_label] = job.id;
@@ -174,7 +174,7 @@ void check_run_limits(const jobs::Job& job, JobFaults* faults) {
   Faults found;
   check_limits(app_of_run(job, "job"), &found);
   for (const Fault& fault : found) {
-    faults->push_back({path_in_run(fault.path, run.ok() ? *run : Json()), fault.text});
+    faults->push_back({path_in_run(fault.path, run ? *run : Json()), fault.text});
   }
 }
 

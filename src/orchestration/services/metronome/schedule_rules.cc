@@ -31,8 +31,7 @@ http::Headers schedule_warnings(const jobs::Record* before, const jobs::Job& job
   const auto warn = [&](std::string_view text) {
     fields.add("Warning", fmt::format("299 synod \"{}: {}\"", job.id, text));
   };
-  if (const auto cron = jobs::Cron::parse(job.schedule->cron);
-      cron.ok() && cron->has_ambiguous_days()) {
+  if (const auto cron = jobs::Cron::parse(job.schedule->cron); cron && cron->has_ambiguous_days()) {
     warn(
         "a day must match both day fields, unlike in a crontab. Put + before the day of the week "
         "for both, or | for either");

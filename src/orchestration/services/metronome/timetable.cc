@@ -58,16 +58,16 @@ std::string Timetable::wrong_with(const std::string& zone) {
     return "is not a time zone name such as Europe/Berlin: \"" + zone + "\"";
   }
   const auto& found = find(zone);
-  return found.ok() ? "" : found.error().message;
+  return found ? "" : found.error().message;
 }
 
 std::optional<WallTime> Timetable::next(const jobs::Schedule& schedule, WallTime after) {
   const auto cron = jobs::Cron::parse(schedule.cron);
   static const Result<jobs::Zone> none = Error{ErrorCode::not_found, "its time zone has no name"};
   const auto& zone = is_zone_name(schedule.timezone) ? find(schedule.timezone) : none;
-  if (!cron.ok() || !zone.ok()) {
+  if (!cron || !zone) {
     log_.error("services", "no run will start by \"{}\": {}", schedule.cron,
-               cron.ok() ? zone.error().message : cron.error().message);
+               cron ? zone.error().message : cron.error().message);
     return std::nullopt;
   }
   return jobs::next_start(*cron, *zone, after);

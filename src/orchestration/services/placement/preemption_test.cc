@@ -113,6 +113,7 @@ TEST_F(Preempting, held_capacity_is_for_its_owner_alone) {
 
 TEST_F(Preempting, capacity_is_not_held_against_a_higher_priority) {
   Node node;
+  node.attributes = std::make_shared<Attributes>();
   node.unreserved.scalars = {{"cpus", 1000}};
   request_.resources = {{"cpus", 1000}};
   for (const std::uint32_t priority : {30, 50}) {

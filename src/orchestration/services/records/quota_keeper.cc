@@ -20,7 +20,7 @@ QuotaKeeper::QuotaKeeper(ports::Lane& lane, zkclient::Client& client, const std:
 void QuotaKeeper::look() {
   client_.exists(path_, scope_.wrap([this](const zkwire::WatcherEvent&) { look(); }),
                  scope_.wrap([this](const zkclient::Answer<std::optional<zkwire::Stat>>& there) {
-                   if (!there.ok()) {
+                   if (!there) {
                      look_later();
                    } else if (there->has_value()) {
                      read();
@@ -34,7 +34,7 @@ void QuotaKeeper::read() {
   client_.get_data(path_, nullptr,
                    scope_.wrap([this](const zkclient::Answer<zkclient::Data>& data) {
                      mesos::registry::Quotas quotas;
-                     if (!data.ok() || !mesos::decode_protobuf(data->data, quotas).ok()) {
+                     if (!data || !mesos::decode_protobuf(data->data, quotas)) {
                        look_later();
                        return;
                      }

@@ -44,7 +44,7 @@ TEST(RecordJson, what_is_stored_is_read_back) {
   over.last = "exit status 0";
   record.instances = {instance, over};
   const auto read = record_from_json(record_to_json(record));
-  ASSERT_TRUE(read.ok()) << to_string(read.error());
+  ASSERT_TRUE(read) << to_string(read.error());
   EXPECT_EQ(read->app, record.app);
   EXPECT_TRUE(read->removed);
   EXPECT_EQ(read->instances, record.instances);
@@ -79,7 +79,7 @@ TEST(RecordJson, a_deployment_in_progress_is_read_back_with_its_status) {
   status.clock = {1, Duration::seconds(4), 5000, {}};
   const std::string text = record_to_json(record);
   const auto read = record_from_json(text);
-  ASSERT_TRUE(read.ok()) << to_string(read.error());
+  ASSERT_TRUE(read) << to_string(read.error());
   EXPECT_EQ(read->app, record.app);
   EXPECT_EQ(read->former, record.former);
   EXPECT_EQ(read->overtaken, record.overtaken);
@@ -93,13 +93,13 @@ TEST(RecordJson, a_deployment_in_progress_is_read_back_with_its_status) {
 
 Result<core::App> parse(const std::string& text) {
   const auto json = json::parse(text);
-  EXPECT_TRUE(json.ok());
+  EXPECT_TRUE(json);
   return app_from_json(*json);
 }
 
 TEST(RecordJson, marathon_defaults_hold) {
   const auto app = parse(R"({"id": "/web", "cmd": "x"})");
-  ASSERT_TRUE(app.ok());
+  ASSERT_TRUE(app);
   EXPECT_EQ(app->name, "web");
   EXPECT_EQ(app->cpus_milli, 1000);
   EXPECT_EQ(app->mem_milli, 128'000);
@@ -121,7 +121,7 @@ TEST(RecordJson, what_cannot_be_honoured_is_refused_in_words) {
   };
   for (const char* text : bad) {
     const auto app = parse(text);
-    EXPECT_FALSE(app.ok()) << text;
+    EXPECT_FALSE(app) << text;
   }
   EXPECT_EQ(parse(bad[5]).error().message, "container.docker.image is missing");
 }
@@ -130,9 +130,9 @@ TEST(RecordJson, an_image_may_have_the_command) {
   const auto app = parse(R"({"id": "/web", "container": {"type": "DOCKER", "docker": {"image": "a",
       "forcePullImage": true, "parameters": [{"key": "user", "value": "7"}]},
       "volumes": [{"hostPath": "/h", "containerPath": "/c", "mode": "RO"}]}})");
-  ASSERT_TRUE(app.ok()) << app.error().message;
+  ASSERT_TRUE(app) << app.error().message;
   const auto again = app_from_json(app_to_json(*app));
-  ASSERT_TRUE(again.ok());
+  ASSERT_TRUE(again);
   EXPECT_EQ(*again, *app);
   ::mesos::v1::ContainerInfo info;
   fill_container(app->container, &info);
@@ -147,7 +147,7 @@ TEST(RecordJson, an_image_may_have_the_command) {
 TEST(RecordJson, what_a_container_cannot_have_is_named) {
   const auto refusal = [](const std::string& container) {
     const auto app = parse(R"({"id": "/web", "container": )" + container + "}");
-    return app.ok() ? "" : app.error().message;
+    return app ? "" : app.error().message;
   };
   EXPECT_EQ(refusal(R"({"docker": {"image": "a", "network": "OVERLAY"}})"),
             "container.docker.network must be HOST, BRIDGE, USER or NONE");
@@ -171,7 +171,7 @@ TEST(RecordJson, records_of_the_first_format_are_read) {
       R"("portDefinitions":[{"port":0,"protocol":"tcp"}]},"version":3,"removed":false,)"
       R"("instances":[{"index":1,"task_id":"tasks.1.5f3a-1","agent_id":"S0",)"
       R"("agent_name":"127.0.0.1","ports":[31000],"version":3,"restarts":0}]})");
-  ASSERT_TRUE(record.ok()) << record.error().message;
+  ASSERT_TRUE(record) << record.error().message;
   EXPECT_EQ(record->app.name, "tasks");
   EXPECT_EQ(record->app.version, 3U);
   EXPECT_EQ(record->app.ports.size(), 1U);
@@ -184,11 +184,11 @@ TEST(RecordJson, deployments_and_what_was_are_read_back) {
   using Kind = core::Action::Kind;
   const core::Plan plan{"d-1", 7, {{{Kind::start, "a/b"}}, {{Kind::restart, "web"}}}, {}};
   const auto read = plan_from_json(plan_to_json(plan));
-  ASSERT_TRUE(read.ok());
+  ASSERT_TRUE(read);
   EXPECT_EQ(*read, plan);
   const core::GroupVersions group = {{3, {{"b", "c"}}}, {4, std::nullopt}};
   const auto then = group_from_json(group_to_json(group));
-  ASSERT_TRUE(then.ok());
+  ASSERT_TRUE(then);
   EXPECT_EQ(*then, group);
 }
 
@@ -220,12 +220,12 @@ TEST(RecordJson, what_an_app_was_is_kept_in_little_room) {
   }
   EXPECT_EQ(text, past_with("", all, 1'000'000)) << "one by one or all at once";
   const auto past = past_from_json(text);
-  ASSERT_TRUE(past.ok());
+  ASSERT_TRUE(past);
   EXPECT_EQ(*past, last);
   const std::size_t size = json::to_string(stored_app(an_app())).size();
   EXPECT_LT(text.size(), 12 * size);
   const auto newest = past_from_json(past_with("", all, 2 * size));
-  ASSERT_TRUE(newest.ok());
+  ASSERT_TRUE(newest);
   ASSERT_LT(newest->size(), last.size());
   EXPECT_EQ(*newest, core::Versions(all.end() - static_cast<long>(newest->size()), all.end()));
 }
@@ -241,7 +241,7 @@ TEST(RecordJson, what_an_app_was_is_read_as_earlier_releases_wrote_it) {
   }
   text = R"({"format":1,"versions":[)" + text + "]}";
   const auto past = past_from_json(text);
-  ASSERT_TRUE(past.ok());
+  ASSERT_TRUE(past);
   EXPECT_EQ(*past, all);
   EXPECT_EQ(past_with(text, {{99, std::nullopt}}, 1'000'000).substr(0, 40),
             R"({"format":2,"versions":[{"at":99},{"at":)");
@@ -251,7 +251,7 @@ TEST(RecordJson, groups_of_earlier_releases_are_read_one_by_one) {
   const auto groups = old_groups_from_json(
       R"({"format":1,"versions":[{"at":3,"groups":{"a":["b"],"c":[]}},)"
       R"({"at":4,"groups":{"a":["b"],"c":["b"]}},{"at":6,"groups":{"a":["b"]}}]})");
-  ASSERT_TRUE(groups.ok());
+  ASSERT_TRUE(groups);
   const std::map<std::string, core::GroupVersions> expected = {
       {"a", {{3, {{"b"}}}}}, {"c", {{3, core::Catalog::Names()}, {4, {{"b"}}}, {6, std::nullopt}}}};
   EXPECT_EQ(*groups, expected);
@@ -260,7 +260,7 @@ TEST(RecordJson, groups_of_earlier_releases_are_read_one_by_one) {
 TEST(RecordJson, any_bytes_give_a_record_or_an_error) {
   for (const char* text :
        {"", "{", "{}", "null", R"({"format": 3})", R"({"format": 1, "app": 3})"}) {
-    EXPECT_FALSE(record_from_json(text).ok()) << text;
+    EXPECT_FALSE(record_from_json(text)) << text;
   }
 }
 
@@ -273,13 +273,13 @@ TEST(RecordJson, instances_may_lie_beside_the_record) {
   instance.ports = {31000};
   instance.version = 1;
   const auto instances = instances_from_json(instances_to_json({instance}));
-  ASSERT_TRUE(instances.ok());
+  ASSERT_TRUE(instances);
   EXPECT_EQ(instances->at(0).task_id, instance.task_id);
   const std::string text = record_to_json(record, {"@part.1.0"});
   std::vector<std::string> blocks;
-  ASSERT_TRUE(record_from_json(text, &blocks).ok());
+  ASSERT_TRUE(record_from_json(text, &blocks));
   EXPECT_EQ(blocks, std::vector<std::string>{"@part.1.0"});
-  EXPECT_FALSE(record_from_json(text).ok()) << "who does not ask for them would lose them";
+  EXPECT_FALSE(record_from_json(text)) << "who does not ask for them would lose them";
 }
 
 }  // namespace

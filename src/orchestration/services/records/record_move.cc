@@ -55,17 +55,17 @@ void RecordMove::start() {
   client_.sync("/", [](const zkclient::Answer<void>&) {});
   client_.get_data(
       old_path, nullptr, scope_.wrap([this](const zkclient::Answer<zkclient::Data>& d) {
-        if (!d.ok() && (d.error().code == Code::no_node || d.error().code == Code::no_auth)) {
+        if (!d && (d.error().code == Code::no_node || d.error().code == Code::no_auth)) {
           done_();  // nothing there, or another cluster's alone
           return;
         }
-        if (!d.ok()) {
+        if (!d) {
           again(d.error());
           return;
         }
         const auto json = json::parse(d->data);
-        const std::string claimed_by(json.ok() ? (*json)["moved_to"].as_string() : "");
-        framework_id_ = json.ok() ? std::string((*json)["framework_id"].as_string()) : "";
+        const std::string claimed_by(json ? (*json)["moved_to"].as_string() : "");
+        framework_id_ = json ? std::string((*json)["framework_id"].as_string()) : "";
         version_ = d->stat.version;
         claimed_ = claimed_by == options_.to;
         if (claimed_) {
@@ -83,7 +83,7 @@ void RecordMove::look_at_target() {
       options_.to, [](const zkclient::Answer<void>&) {}, options_.acl);
   client_.get_data(
       options_.to, nullptr, scope_.wrap([this](const zkclient::Answer<zkclient::Data>& there) {
-        if (!there.ok()) {
+        if (!there) {
           again(there.error());
         } else if (!there->data.empty() || there->stat.num_children > 0) {
           lane_.log().info("services", "{} is in use: {} stays as it is", options_.to, old_path);
@@ -99,16 +99,16 @@ void RecordMove::look_at_target() {
 void RecordMove::judge() {
   client_.get_data(options_.registry + "/frameworks/" + framework_id_, nullptr,
                    scope_.wrap([this](const zkclient::Answer<zkclient::Data>& known) {
-                     if (!known.ok() && known.error().code == Code::no_node) {
+                     if (!known && known.error().code == Code::no_node) {
                        judge_unknown();
                        return;
                      }
-                     if (!known.ok()) {
+                     if (!known) {
                        again(known.error());
                        return;
                      }
                      Framework framework;
-                     const bool read = mesos::decode_protobuf(known->data, framework).ok();
+                     const bool read = mesos::decode_protobuf(known->data, framework).has_value();
                      const bool away = read && framework.state() != Framework::CONNECTED &&
                                        lane_.wall().millis - framework.since_ms() > away_ms;
                      if (away) {
@@ -123,7 +123,7 @@ void RecordMove::judge() {
 void RecordMove::judge_unknown() {
   client_.get_children(
       "/", nullptr, scope_.wrap([this](const zkclient::Answer<zkclient::Children>& top) {
-        if (!top.ok()) {
+        if (!top) {
           again(top.error());
           return;
         }
@@ -143,9 +143,9 @@ void RecordMove::look_for_leader(const char* why_wait) {
   client_.get_children(
       old_election, nullptr,
       scope_.wrap([this, why_wait](const zkclient::Answer<zkclient::Children>& candidates) {
-        if (!candidates.ok() && candidates.error().code != Code::no_node) {
+        if (!candidates && candidates.error().code != Code::no_node) {
           again(candidates.error());
-        } else if (candidates.ok() && !candidates->names.empty()) {
+        } else if (candidates && !candidates->names.empty()) {
           wait(why_wait);
         } else {
           read_epoch();
@@ -157,7 +157,7 @@ void RecordMove::look_for_leader(const char* why_wait) {
 void RecordMove::read_epoch() {
   client_.exists(old_epoch, nullptr,
                  scope_.wrap([this](const zkclient::Answer<std::optional<zkwire::Stat>>& epoch) {
-                   if (!epoch.ok()) {
+                   if (!epoch) {
                      again(epoch.error());
                      return;
                    }
@@ -169,7 +169,7 @@ void RecordMove::read_epoch() {
 void RecordMove::read_names() {
   client_.get_children(old_path, nullptr,
                        scope_.wrap([this](const zkclient::Answer<zkclient::Children>& found) {
-                         if (found.ok()) {
+                         if (found) {
                            read_next(found->names);
                          } else {
                            again(found.error());
@@ -186,7 +186,7 @@ void RecordMove::read_next(std::vector<std::string> names) {
   names.pop_back();
   client_.get_data(std::string(old_path) + "/" + name, nullptr,
                    scope_.wrap([this, name, names](const zkclient::Answer<zkclient::Data>& data) {
-                     if (!data.ok()) {
+                     if (!data) {
                        again(data.error());
                        return;
                      }
@@ -225,7 +225,7 @@ void RecordMove::move(bool all) {
   client_.multi(
       std::move(parts),
       scope_.wrap([this, all](const zkclient::Answer<std::vector<zkwire::MultiResult>>& moved) {
-        if (!moved.ok()) {
+        if (!moved) {
           again(moved.error());
           return;
         }

@@ -20,7 +20,7 @@ constexpr std::size_t reads_at_once = 256;
 std::vector<std::string> names_of_parts(const Bytes& head) {
   std::vector<std::string> names;
   const auto json = json::parse(head);
-  for (const json::Value& part : json.ok() ? (*json)["parts"].items() : json::Value::Array()) {
+  for (const json::Value& part : json ? (*json)["parts"].items() : json::Value::Array()) {
     names.emplace_back(part.as_string());
   }
   return names;
@@ -36,7 +36,7 @@ void RecordStore::load(std::function<void(StoreContent)> done) {
 void RecordStore::read_names() {
   content_ = {};
   const auto made = [this](const zkclient::Answer<void>& answer) {
-    if (!answer.ok()) {
+    if (!answer) {
       retry(&RecordStore::read_names, answer.error());
       return;
     }
@@ -53,12 +53,12 @@ void RecordStore::read_names() {
 void RecordStore::read_framework_id() {
   client_.get_data(options_.path, nullptr,
                    scope_.wrap([this](const zkclient::Answer<zkclient::Data>& data) {
-                     if (!data.ok()) {
+                     if (!data) {
                        retry(&RecordStore::read_names, data.error());
                        return;
                      }
                      const auto json = json::parse(data->data);
-                     if (json.ok()) {
+                     if (json) {
                        content_.framework_id = std::string((*json)["framework_id"].as_string());
                      }
                      there_[options_.path] = data->data;
@@ -69,7 +69,7 @@ void RecordStore::read_framework_id() {
 void RecordStore::list_names() {
   client_.get_children(options_.path, nullptr,
                        scope_.wrap([this](zkclient::Answer<zkclient::Children> children) {
-                         if (!children.ok()) {
+                         if (!children) {
                            retry(&RecordStore::read_names, children.error());
                            return;
                          }
@@ -93,7 +93,7 @@ void RecordStore::read_more() {
     client_.get_data(path_of(node), nullptr,
                      scope_.wrap([this, node](zkclient::Answer<zkclient::Data> data) {
                        --being_read_;
-                       if (data.ok()) {
+                       if (data) {
                          fetched_.emplace_back(node, std::move(*data));
                          take_fetched();
                        } else if (data.error().code != zkwire::Code::no_node) {
@@ -150,7 +150,7 @@ void RecordStore::take_whole() {
   std::set<std::string> used;
   for (auto& [node, there] : std::exchange(heads_, {})) {
     const auto data = joined(there.data, &used);
-    if (data.ok()) {
+    if (data) {
       take(node, {*data, there.stat});
     } else {
       take(node, {"", there.stat});  // says that it cannot be read
@@ -186,8 +186,8 @@ void RecordStore::take_blocks(std::set<std::string>* used) {
       const auto there = there_.find(path_of(node));
       const auto data = there == there_.end() ? Result<Bytes>(Error{ErrorCode::malformed, node})
                                               : joined(there->second, used);
-      auto instances = data.ok() ? instances_from_json(*data) : data.error();
-      if (!instances.ok()) {
+      auto instances = data ? instances_from_json(*data) : data.error();
+      if (!instances) {
         lane_.log().error("services", "app {} is not managed: {} cannot be read", record.app.name,
                           path_of(node));
         content_.unreadable.insert(record.app.name);
@@ -232,7 +232,7 @@ void RecordStore::take_old_groups() {
     return;
   }
   const auto groups = old_groups_from_json(std::exchange(old_groups_, {}));
-  if (!groups.ok()) {
+  if (!groups) {
     lane_.log().error("services", "{} cannot be read and is ignored: {}",
                       path_of(std::string(old_groups_node)), groups.error().message);
     return;
@@ -279,7 +279,7 @@ void RecordStore::take(const std::string& node, zkclient::Data there) {
   std::vector<std::string> blocks;
   if (node.starts_with('@')) {
     read = take_other(node, data);
-  } else if (auto record = record_from_json(data, &blocks); record.ok()) {
+  } else if (auto record = record_from_json(data, &blocks); record) {
     core::App& app = record->app;
     if (!blocks.empty()) {
       to_join_[app.name] = std::move(blocks);
@@ -293,7 +293,7 @@ void RecordStore::take(const std::string& node, zkclient::Data there) {
     read = record.error();
     content_.unreadable.insert(core::from_word(node));
   }
-  if (!read.ok()) {
+  if (!read) {
     lane_.log().error("services", "{} cannot be read and is ignored: {}", path_of(node),
                       read.error().message);
   }

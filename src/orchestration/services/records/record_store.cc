@@ -372,8 +372,8 @@ void RecordStore::write_next() {
 void RecordStore::written(std::size_t count,
                           const zkclient::Answer<std::vector<zkwire::MultiResult>>& answer) {
   const bool believed = options_.planted == PlantedTaskBug::refused_record_taken_for_done &&
-                        !answer.ok() && is_refusal(answer.error().code);
-  if (!answer.ok() && !believed) {
+                        !answer && is_refusal(answer.error().code);
+  if (!answer && !believed) {
     writing_ = false;
     const zkclient::Failure& failure = answer.error();
     if (failure.code == Code::no_node && failure.part == 0) {
@@ -467,7 +467,7 @@ void RecordStore::doubt_size(std::size_t count) {
 void RecordStore::look_again() {
   client_.get_children(options_.path, nullptr,
                        scope_.wrap([this](zkclient::Answer<zkclient::Children> children) {
-                         if (children.ok()) {
+                         if (children) {
                            compare(std::move(children->names));
                          } else if (children.error().code == Code::no_node) {
                            make_parent();
@@ -479,7 +479,7 @@ void RecordStore::look_again() {
 
 void RecordStore::make_parent() {
   const auto made = [this](const zkclient::Answer<void>& answer) {
-    if (!answer.ok()) {
+    if (!answer) {
       retry(&RecordStore::make_parent, answer.error());
       return;
     }

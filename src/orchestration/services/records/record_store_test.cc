@@ -123,7 +123,8 @@ TEST_F(RecordsTest, what_somebody_deleted_is_written_again) {
   ASSERT_TRUE(has_stored(2));
   for (const char* path : {"/mesos.services/a", "/mesos.services/b", "/mesos.services"}) {
     const auto gone = [&] {
-      return service.ask<void>([&](auto done) { stranger.remove(path, -1, std::move(done)); }).ok();
+      return service.ask<void>([&](auto done) { stranger.remove(path, -1, std::move(done)); })
+          .has_value();
     };
     ASSERT_TRUE(gone()) << path;
   }
@@ -162,7 +163,7 @@ TEST_F(RecordsTest, what_one_node_cannot_hold_lies_in_several) {
   const auto nodes = [&] {
     const auto found = service.ask<zkclient::Children>(
         [&](auto done) { stranger.get_children("/mesos.services", nullptr, std::move(done)); });
-    return found.ok() ? found->names.size() : 0;
+    return found ? found->names.size() : 0;
   };
   ASSERT_TRUE(put_job(1, 2'500'000));
   EXPECT_EQ(nodes(), 4U);
@@ -208,7 +209,7 @@ TEST_F(RecordsTest, of_many_instances_only_those_that_changed_are_written) {
   EXPECT_TRUE(service.eventually([&] {
     const auto left = service.ask<zkclient::Children>(
         [&](auto done) { stranger.get_children("/mesos.services", nullptr, std::move(done)); });
-    return left.ok() && left->names.empty();
+    return left && left->names.empty();
   }));
 }
 
@@ -248,7 +249,7 @@ TEST_F(RecordsTest, a_change_of_many_apps_is_kept_until_it_is_done) {
   const auto nodes = [&] {
     const auto left = service.ask<zkclient::Children>(
         [&](auto done) { stranger.get_children("/mesos.services", nullptr, std::move(done)); });
-    return left.ok() ? left->names.size() : 1000;
+    return left ? left->names.size() : 1000;
   };
   EXPECT_TRUE(service.eventually([&] { return nodes() == 4; })) << "its own, and three with apps";
   service.on_lane([&] { store->erase(core::EraseIntent{2, "5f3a"}); });
@@ -302,7 +303,7 @@ TEST_F(FullTest, a_refused_write_is_told_and_waited_out) {
   EXPECT_TRUE(stored.empty());
   EXPECT_EQ(lost, "");
   ASSERT_TRUE(
-      service.ask<void>([&](auto done) { stranger.remove("/ballast", -1, std::move(done)); }).ok());
+      service.ask<void>([&](auto done) { stranger.remove("/ballast", -1, std::move(done)); }));
   ASSERT_TRUE(has_stored(1));
   EXPECT_EQ(refused.back(), "");
 }
@@ -431,7 +432,7 @@ TEST_F(MoveTest, a_scheduler_of_the_older_release_is_waited_for) {
   const auto ended = service.ask<void>([&](auto answer) {
     stranger.remove("/synod.services.election/json.info_0000000001", -1, std::move(answer));
   });
-  ASSERT_TRUE(ended.ok());
+  ASSERT_TRUE(ended);
   ASSERT_TRUE(service.eventually([&] { return done; }));
   EXPECT_EQ(at("/mesos"), "F api db web");
 }

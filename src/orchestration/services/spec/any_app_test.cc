@@ -171,8 +171,8 @@ class AnyApp {
 // As text, which is how it travels.
 Json sent(const Json& json) {
   const auto read = json::parse(json::to_string(json));
-  EXPECT_TRUE(read.ok()) << json::to_string(json);
-  return read.ok() ? *read : Json();
+  EXPECT_TRUE(read) << json::to_string(json);
+  return read ? *read : Json();
 }
 
 // What was wished in one word or number is told so, if it is told.
@@ -192,11 +192,11 @@ TEST(AnyApp, is_told_as_it_was_taken) {
     Prng prng(seed);
     const Json wish = AnyApp(prng).draw();
     const auto app = app_from_json(sent(wish));
-    ASSERT_TRUE(app.ok()) << seed << ": " << app.error().message << "\n" << json::to_string(wish);
+    ASSERT_TRUE(app) << seed << ": " << app.error().message << "\n" << json::to_string(wish);
     const Json told = sent(app_to_json(*app));
     ASSERT_NO_FATAL_FAILURE(expect_honoured(wish, told)) << seed;
     const auto again = app_from_json(told);
-    ASSERT_TRUE(again.ok()) << seed << ": " << again.error().message;
+    ASSERT_TRUE(again) << seed << ": " << again.error().message;
     ASSERT_EQ(*again, *app) << seed << ": " << json::to_string(wish) << "\n"
                             << json::to_string(told);
   }
@@ -228,8 +228,7 @@ TEST(AnyApp, that_is_damaged_is_taken_or_refused_by_the_place) {
     (faults.empty() ? taken : refused) += 1;
     if (faults.empty()) {
       const auto again = app_from_json(sent(app_to_json(app)));
-      ASSERT_TRUE(again.ok()) << seed << ": " << again.error().message << "\n"
-                              << json::to_string(wish);
+      ASSERT_TRUE(again) << seed << ": " << again.error().message << "\n" << json::to_string(wish);
       ASSERT_EQ(*again, app) << seed << ": " << json::to_string(wish);
     }
   }

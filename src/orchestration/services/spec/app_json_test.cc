@@ -18,17 +18,17 @@ using Json = json::Value;
 
 core::App app_of(const std::string& fields) {
   const auto json = json::parse(R"({"id": "/prod/web", "cmd": "x")" + fields + "}");
-  EXPECT_TRUE(json.ok()) << fields;
+  EXPECT_TRUE(json) << fields;
   const auto app = app_from_json(*json);
-  EXPECT_TRUE(app.ok()) << app.error().message;
-  return app.ok() ? *app : core::App();
+  EXPECT_TRUE(app) << app.error().message;
+  return app ? *app : core::App();
 }
 
 std::string faults_of(const std::string& fields) {
   const auto json = json::parse(R"({"id": "/web", "cmd": "x")" + fields + "}");
-  EXPECT_TRUE(json.ok()) << fields;
+  EXPECT_TRUE(json) << fields;
   const auto app = app_from_json(*json);
-  return app.ok() ? "" : app.error().message;
+  return app ? "" : app.error().message;
 }
 
 TEST(AppJson, every_field_is_honoured_or_named) {
@@ -99,7 +99,7 @@ TEST(AppJson, what_is_told_is_taken_again) {
       "container": {"type": "DOCKER", "docker": {"network": "HOST", "image": "a"}})");
   EXPECT_EQ(app.dependencies, (std::vector<std::string>{"prod/db", "a/b", "prod/c"}));
   const auto again = app_from_json(app_to_json(app));
-  ASSERT_TRUE(again.ok()) << again.error().message;
+  ASSERT_TRUE(again) << again.error().message;
   EXPECT_EQ(*again, app);
 }
 
@@ -113,7 +113,7 @@ TEST(AppJson, secrets_are_named_and_never_more) {
   EXPECT_TRUE(unused_secret_warnings(app).empty());
   EXPECT_EQ(unused_secret_warnings(app_of(R"(, "secrets": {"p": {"source": "s"}})")).size(), 1U);
   const auto again = app_from_json(app_to_json(app));
-  ASSERT_TRUE(again.ok()) << again.error().message;
+  ASSERT_TRUE(again) << again.error().message;
   EXPECT_EQ(*again, app);
 
   ::mesos::v1::TaskInfo task;
@@ -214,7 +214,7 @@ TEST(AppJson, containers_listen_behind_ports_of_the_machine) {
   EXPECT_TRUE(std::isinf(task.limits().at("cpus").value()));
   EXPECT_EQ(task.limits().at("mem").value(), 256);
   const auto again = app_from_json(app_to_json(app));
-  ASSERT_TRUE(again.ok()) << again.error().message;
+  ASSERT_TRUE(again) << again.error().message;
   EXPECT_EQ(*again, app);
 }
 
@@ -271,11 +271,11 @@ TEST(LabelSelector, all_parts_must_hold_and_need_their_labels) {
   };
   for (const auto& [text, expected] : cases) {
     const auto selector = LabelSelector::parse(text);
-    ASSERT_TRUE(selector.ok()) << text;
+    ASSERT_TRUE(selector) << text;
     EXPECT_EQ(selector->matches(labels), expected) << text;
   }
   for (const char* text : {"", "a in b", "a in (b", "a==b c", "==b", "a,,b"}) {
-    EXPECT_FALSE(LabelSelector::parse(text).ok()) << text;
+    EXPECT_FALSE(LabelSelector::parse(text)) << text;
   }
 }
 

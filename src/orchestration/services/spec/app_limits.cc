@@ -103,11 +103,11 @@ void check_limits(const core::App& app, Faults* faults) {
   keep_to(limits::app_labels, app.labels.size(), "/labels", faults);
   if (!app.fetch.empty()) {
     const auto files = json::parse(app.fetch);
-    keep_to(limits::app_files, files.ok() ? files->items().size() : 0, "/fetch", faults);
+    keep_to(limits::app_files, files ? files->items().size() : 0, "/fetch", faults);
   }
   if (const Status given =
           app.container.empty() ? Status() : check_for_agents(app.container, app.bridged);
-      !given.ok()) {
+      !given) {
     faults->push_back({"/container", given.error().message});
   }
   keep_to(limits::app_dependencies, app.dependencies.size(), "/dependencies", faults);

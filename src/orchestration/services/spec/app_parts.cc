@@ -347,7 +347,7 @@ void fill_health_check(const Json& check, const std::vector<std::uint32_t>& port
 void fill_health_checks(const std::string& text, const std::vector<std::uint32_t>& ports,
                         v1::TaskInfo* task) {
   const auto parsed = json::parse(text);
-  Json::Array checks = parsed.ok() ? parsed->items() : Json::Array();
+  Json::Array checks = parsed ? parsed->items() : Json::Array();
   std::stable_partition(checks.begin(), checks.end(), is_command_check);
   for (const Json& check : checks) {
     v1::HealthCheck filled;
@@ -373,7 +373,7 @@ std::string primary_check_message(const std::string& text,
 Duration startup_probe_delay(const std::string& text) {
   const auto checks = json::parse(text);
   Duration longest;
-  for (const Json& check : checks.ok() ? checks->items() : Json::Array()) {
+  for (const Json& check : checks ? checks->items() : Json::Array()) {
     const std::int64_t delay = std::min<std::int64_t>(check["delaySeconds"].as_int(), UINT32_MAX);
     if (has_own_delay(check["protocol"].as_string()) && delay != default_delay_seconds) {
       longest = std::max(longest, Duration::seconds(delay));
@@ -384,7 +384,7 @@ Duration startup_probe_delay(const std::string& text) {
 
 void fill_fetch(const std::string& text, v1::CommandInfo* target) {
   const auto all = json::parse(text);
-  for (const Json& one : all.ok() ? all->items() : Json::Array()) {
+  for (const Json& one : all ? all->items() : Json::Array()) {
     v1::CommandInfo::URI* uri = target->add_uris();
     uri->set_value(std::string(one["uri"].as_string()));
     uri->set_extract(one["extract"].as_bool());

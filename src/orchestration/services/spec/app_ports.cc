@@ -303,7 +303,7 @@ void write_ports(const core::App& app, Json* json) {
   }
   const std::string_view mode = app.bridged ? bridge_mode : "host";
   const auto named = json::parse(app.named_network);
-  json->set("networks", Json::array().push(named.ok() ? *named : Json::object({{"mode", mode}})));
+  json->set("networks", Json::array().push(named ? *named : Json::object({{"mode", mode}})));
   if (!app.bridged) {
     json->set("portDefinitions", ports);
     return;

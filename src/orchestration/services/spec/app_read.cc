@@ -227,7 +227,7 @@ class AppReader {
     }
     auto text =
         has_no_image ? plain_container_from_json(sorted(rest)) : container_from_json(sorted(rest));
-    if (text.ok()) {
+    if (text) {
       (has_no_image ? app_.plain_container : app_.container) = std::move(*text);
     } else {
       const std::string& what = text.error().message;  // "container.docker.image is missing"
@@ -508,7 +508,7 @@ void check_rules(const core::App& app, Faults* faults) {
     faults->push_back({"/labels(discovery.wait)", "must be a duration of at most 1h, such as 20s"});
   }
   const auto output = app.labels.find(translate::output_label);
-  if (output != app.labels.end() && !translate::kept_output_from(output->second).ok()) {
+  if (output != app.labels.end() && !translate::kept_output_from(output->second)) {
     faults->push_back({"/labels(output.rotate)",
                        "must be like 10x10MB (number of files and their size), or off"});
   }

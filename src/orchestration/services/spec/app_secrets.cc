@@ -75,7 +75,7 @@ v1::Secret reference_to(const std::string& source) {
 AppSecrets secrets_of(const core::App& app) {
   AppSecrets secrets;
   const auto json = app.secrets.empty() ? Result<Json>(Json()) : json::parse(app.secrets);
-  if (json.ok()) {
+  if (json) {
     secrets.sources = texts_from((*json)["sources"]);
     secrets.variables = texts_from((*json)["env"]);
     secrets.pull_config = std::string((*json)["pull"].as_string());

@@ -161,7 +161,7 @@ void check_files(const core::App& app, const Json& setup, Faults* faults) {
     const bool is_secret = files[i].kind == mesos::TaskFile::Kind::secret;
     const std::string where = item_path("files", i) + (is_secret ? "/secret" : "/template");
     const auto names = placeholders_of(files[i]);
-    if (!names.ok()) {
+    if (!names) {
       faults->push_back({where, names.error().message});
       continue;
     }

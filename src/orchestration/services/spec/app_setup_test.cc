@@ -47,11 +47,11 @@ TEST(AppSetup, names_each_fault) {
   };
   for (const auto& [fields, start] : cases) {
     const auto app = app_with_setup(fields);
-    ASSERT_FALSE(app.ok()) << fields;
+    ASSERT_FALSE(app) << fields;
     EXPECT_TRUE(app.error().message.starts_with(start)) << app.error().message;
   }
   const std::string large((256 << 10) + 1, 'x');
-  EXPECT_FALSE(app_with_setup(R"("files": [{"path": "a", "content": ")" + large + "\"}]").ok());
+  EXPECT_FALSE(app_with_setup(R"("files": [{"path": "a", "content": ")" + large + "\"}]"));
 }
 
 TEST(AppSetup, is_written_as_read_and_changed_field_by_field) {

@@ -32,7 +32,7 @@ Json texts(const std::map<std::string, std::string>& map) {
 
 Json list_of(const std::string& text) {
   const auto json = json::parse(text);
-  return json.ok() ? *json : Json::array();
+  return json ? *json : Json::array();
 }
 
 Json limit_of(std::int64_t milli) {
@@ -123,10 +123,10 @@ Json app_without_canary(const core::App& app) {
   if (!app.user.empty()) {
     json.set("user", app.user);
   }
-  if (const auto container = json::parse(app.container + app.plain_container); container.ok()) {
+  if (const auto container = json::parse(app.container + app.plain_container); container) {
     json.set("container", *container);
   }
-  if (const auto pod = json::parse(app.pod); pod.ok()) {
+  if (const auto pod = json::parse(app.pod); pod) {
     json.set("pod", *pod);
   }
   write_volumes(app, &json);

@@ -215,8 +215,8 @@ Result<std::string> plain_container_from_json(const Json& json) {
 void fill_plain_container(const std::string& text, v1::ContainerInfo* target) {
   const auto read = json::parse(text);
   target->set_type(v1::ContainerInfo::MESOS);
-  fill_host_paths(read.ok() ? (*read)["volumes"] : Json(), target);
-  fill_seccomp_profile(read.ok() ? (*read)["linuxInfo"] : Json(), target);
+  fill_host_paths(read ? (*read)["volumes"] : Json(), target);
+  fill_seccomp_profile(read ? (*read)["linuxInfo"] : Json(), target);
 }
 
 Result<std::string> container_from_json(const Json& json) {
@@ -253,7 +253,7 @@ Status check_for_agents(const std::string& text, bool bridged) {
     fill_bridge({}, &info);
   }
   const auto given = containerizer::container_from(info, "docker.io");
-  if (given.ok()) {
+  if (given) {
     return {};
   }
   std::string why = given.error().message;
@@ -273,7 +273,7 @@ core::Image image_of(const core::App& app) {
   const Json docker = json::parse(app.container).value_or({})["docker"];
   const std::string name(docker["image"].as_string());
   const auto reference = containerizer::parse_reference(name);
-  if (!reference.ok() || !reference->file.empty() || reference->host == content::store_host) {
+  if (!reference || !reference->file.empty() || reference->host == content::store_host) {
     return {};
   }
   const bool is_pinned = name.find('@') == std::string::npos && !docker["forcePullImage"].as_bool();
@@ -284,7 +284,7 @@ core::Image image_of(const core::App& app) {
 bool has_image_file(const core::App& app) {
   const auto reference = containerizer::parse_reference(
       std::string(json::parse(app.container).value_or({})["docker"]["image"].as_string()));
-  return reference.ok() && !reference->file.empty();
+  return reference && !reference->file.empty();
 }
 
 std::string layer_key_of(const std::string& text) {
@@ -303,7 +303,7 @@ std::string layer_key_of(const std::string& text) {
 void fill_container(const std::string& text, v1::ContainerInfo* target, std::uint32_t instance,
                     const std::string& host) {
   const auto read = json::parse(text);
-  const Json json = read.ok() ? *read : Json();
+  const Json json = read ? *read : Json();
   const Json& docker = json["docker"];
   const std::string image(docker["image"].as_string());
   if (json["type"].as_string() == "MESOS") {

@@ -9,10 +9,10 @@ namespace {
 
 core::App read_app(const std::string& more) {
   const auto json = json::parse(R"({"id":"/db","cmd":"x")" + more + "}");
-  EXPECT_TRUE(json.ok());
+  EXPECT_TRUE(json);
   auto app = app_from_json(*json);
-  EXPECT_TRUE(app.ok()) << app.error().message;
-  return app.ok() ? *app : core::App();
+  EXPECT_TRUE(app) << app.error().message;
+  return app ? *app : core::App();
 }
 
 core::Keeps keeps(const std::string& container) {
@@ -61,7 +61,7 @@ TEST(Lingers, is_a_label_or_two_seconds_where_there_are_ports) {
   for (const char* wrong : {"", "soon", "5 s", "-1s", "61m", "5d"}) {
     const auto json = json::parse(R"({"id":"/db","cmd":"x","labels":{"discovery.drain":")" +
                                   std::string(wrong) + R"("}})");
-    EXPECT_FALSE(app_from_json(*json).ok()) << wrong;
+    EXPECT_FALSE(app_from_json(*json)) << wrong;
   }
 }
 
@@ -70,8 +70,8 @@ TEST(LabelledTime, is_read_or_refused_by_name) {
     return app_from_json(
         *json::parse(R"({"id":"/db","cmd":"x","labels":{"discovery.wait":")" + text + R"("}})"));
   };
-  EXPECT_TRUE(waits("20s").ok());
-  ASSERT_FALSE(waits("soon").ok());
+  EXPECT_TRUE(waits("20s"));
+  ASSERT_FALSE(waits("soon"));
   EXPECT_NE(waits("soon").error().message.find("discovery.wait"), std::string::npos);
 }
 
@@ -85,7 +85,7 @@ TEST(Keeps, a_record_tells_the_next_leader_where_the_volumes_are) {
   waiting.lost_task = "db.1.t-1";
   record.instances = {waiting};
   const auto read = record_from_json(record_to_json(record));
-  ASSERT_TRUE(read.ok()) << read.error().message;
+  ASSERT_TRUE(read) << read.error().message;
   ASSERT_EQ(read->instances.size(), 1U);
   EXPECT_EQ(read->instances[0].home, "S1");
   EXPECT_EQ(read->instances[0].home_name, "a1");

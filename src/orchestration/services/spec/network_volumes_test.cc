@@ -59,7 +59,7 @@ TEST(NetworkVolumes, what_is_not_supported_is_named) {
            {"cifs", "//nas/a", "credentials=/root/smb", "credentials"},
            {"cifs", "//nas/a", "password=swordfish", "passwordfile"}}) {
     const Status checked = check_for_agents(container_with_share(type, device, options), false);
-    ASSERT_FALSE(checked.ok()) << device << " " << options;
+    ASSERT_FALSE(checked) << device << " " << options;
     EXPECT_THAT(checked.error().message, testing::HasSubstr(named));
     EXPECT_THAT(checked.error().message, testing::Not(testing::HasSubstr("swordfish")));
   }

@@ -199,10 +199,10 @@ std::optional<std::string> Patterns::wrong_with(const std::string& pattern, std:
   const bool is_whole = work == nullptr || *work < instructions_checked_max;
   const auto program = is_whole ? compiled(pattern, re2_count_max) : compiled(pattern, 1, 1024);
   if (work != nullptr) {
-    *work += program.ok() ? static_cast<std::size_t>((*program)->ProgramSize())
-                          : instructions_checked_max;
+    *work +=
+        program ? static_cast<std::size_t>((*program)->ProgramSize()) : instructions_checked_max;
   }
-  return program.ok() || (!is_whole && program.error().code == ErrorCode::too_large)
+  return program || (!is_whole && program.error().code == ErrorCode::too_large)
              ? std::nullopt
              : std::optional(program.error().message);
 }
@@ -218,7 +218,7 @@ void Patterns::compile(const std::string& pattern, std::uint32_t count_max, Know
   }
   auto program = compiled(pattern, count_max);
   known->count_max = count_max;
-  known->program = program.ok() ? std::move(*program) : nullptr;
+  known->program = program ? std::move(*program) : nullptr;
   instructions_ += known->program ? static_cast<std::size_t>(known->program->ProgramSize()) : 0;
 }
 

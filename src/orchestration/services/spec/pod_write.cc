@@ -38,7 +38,7 @@ Json pod_to_json(const core::App& app) {
   const Json as_app = app_to_json(app);
   Json json = Json::object({{"id", "/" + app.name}, {"labels", as_app["labels"]}});
   const auto own = json::parse(app.pod);
-  for (const auto& [name, value] : own.ok() ? own->members() : Json::Object()) {
+  for (const auto& [name, value] : own ? own->members() : Json::Object()) {
     json.set(name, value);
   }
   if (!app.role.empty()) {

@@ -56,7 +56,7 @@ void read_own(const Json& resources, Pod* pod, Faults* faults) {
                            : name == "disk" ? &pod->disk_milli
                                             : nullptr;
     const auto milli = translate::milli_from_double(value.as_double(-1));
-    if (target != nullptr && milli.ok() && *milli > 0) {
+    if (target != nullptr && milli && *milli > 0) {
       *target = *milli;
     } else if (target != nullptr || !says_nothing(value)) {
       faults->push_back({"/executorResources/" + name,
@@ -158,7 +158,7 @@ void sum_up(const Pod& pod, core::App* app) {
 
 Json parsed(const std::string& text) {
   auto json = json::parse(text);
-  return json.ok() ? std::move(*json) : Json();
+  return json ? std::move(*json) : Json();
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ std::string text_or(const Json& json, const char* name, const char* otherwise) {
 // The check as it is kept; null if there is none.
 Json kept_check(const core::App& app) {
   const auto json = json::parse(app.readiness);
-  return json.ok() && !json->items().empty() ? json->items().front() : Json();
+  return json && !json->items().empty() ? json->items().front() : Json();
 }
 
 std::size_t port_index(const core::App& app, const Json& check) {

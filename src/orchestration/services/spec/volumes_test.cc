@@ -17,12 +17,12 @@ Result<core::App> read(const std::string& text) { return app_from_json(json::par
 
 TEST(Volumes, each_instance_has_its_own) {
   const auto app = read(postgres);
-  ASSERT_TRUE(app.ok()) << app.error().message;
+  ASSERT_TRUE(app) << app.error().message;
   EXPECT_EQ(app->volumes, (std::vector<core::Volume>{{"pgdata", 100'000}}));
   EXPECT_EQ(app->keeps, core::Keeps::volumes);
   EXPECT_EQ(app->container, "");
   const auto again = app_from_json(app_to_json(*app));
-  ASSERT_TRUE(again.ok()) << again.error().message;
+  ASSERT_TRUE(again) << again.error().message;
   EXPECT_EQ(*again, *app);
 }
 
@@ -30,7 +30,7 @@ TEST(Volumes, an_image_may_have_them_beside_others) {
   const auto app = read(R"({"id": "/db", "container": {"type": "MESOS", "docker": {"image": "db"},
     "volumes": [{"containerPath": "/etc/db", "hostPath": "/etc/db", "mode": "RO"},
                 {"containerPath": "data", "mode": "RW", "persistent": {"size": 1}}]}})");
-  ASSERT_TRUE(app.ok()) << app.error().message;
+  ASSERT_TRUE(app) << app.error().message;
   EXPECT_EQ(app->volumes.size(), 1u);
   EXPECT_NE(app->container.find("hostPath"), std::string::npos);
   EXPECT_EQ(app->container.find("persistent"), std::string::npos);
@@ -45,13 +45,13 @@ TEST(Volumes, names_that_a_master_rejects_are_rejected_but_stored_ones_are_read)
   };
   for (const std::string& name : std::vector<std::string>{R"(a\\b)", R"(data\n)", R"(a\u0000)",
                                                           R"(a\u007f)", std::string(230, 'x')}) {
-    EXPECT_FALSE(read(with(name)).ok()) << name;
+    EXPECT_FALSE(read(with(name))) << name;
     Faults faults;
     restored_from(new_app(), json::parse(with(name)).value(), &faults);
     EXPECT_EQ(in_words(faults), "");
   }
-  EXPECT_TRUE(read(with("my data.é")).ok());
-  EXPECT_TRUE(read(with(std::string(229, 'x'))).ok());
+  EXPECT_TRUE(read(with("my data.é")));
+  EXPECT_TRUE(read(with(std::string(229, 'x'))));
 }
 
 TEST(Volumes, what_is_not_supported_is_named) {
@@ -59,7 +59,7 @@ TEST(Volumes, what_is_not_supported_is_named) {
     const auto app =
         read(R"({"id": "/db", "cmd": "x", "container": {"type": "MESOS", "volumes": [)" + volume +
              "]}" + more + "}");
-    return app.ok() ? "" : app.error().message;
+    return app ? "" : app.error().message;
   };
   EXPECT_EQ(why(R"({"containerPath": "a/b", "persistent": {"size": 1}})"),
             "container.volumes(0).containerPath of a persistent volume must be a single directory "
@@ -83,7 +83,7 @@ Result<core::App> with_replicas(const std::string& count, const std::string& mou
 
 TEST(Volumes, one_with_two_replicas_is_a_replicated_named_volume) {
   const auto app = with_replicas("2");
-  ASSERT_TRUE(app.ok()) << app.error().message;
+  ASSERT_TRUE(app) << app.error().message;
   EXPECT_TRUE(app->volumes.empty());
   EXPECT_NE(app->container.find("source=shop_db__data,target=/var/db,volume-subpath=pg"),
             std::string::npos);
@@ -98,7 +98,7 @@ TEST(Volumes, replicas_that_cannot_be_honoured_are_rejected_by_name) {
   for (const auto& app :
        {with_replicas("3"), with_replicas("\"2\""), with_replicas("2", "database"),
         with_replicas("2", "data/a,type=bind"), with_replicas("2", "data", "MESOS")}) {
-    ASSERT_FALSE(app.ok());
+    ASSERT_FALSE(app);
     EXPECT_NE(app.error().message.find("replicas"), std::string::npos) << app.error().message;
   }
 }

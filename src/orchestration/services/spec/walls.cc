@@ -53,8 +53,8 @@ std::optional<std::string> why_beyond(const access::Walls& walls, const core::Ap
   fill_container(app.container, &info);
   const auto container = containerizer::container_from(info, "docker.io");
   // What no agent can give they say themselves.
-  return container.ok() ? containerizer::why_beyond(walls, app.user, &*container, hardening)
-                        : std::nullopt;
+  return container ? containerizer::why_beyond(walls, app.user, &*container, hardening)
+                   : std::nullopt;
 }
 
 std::optional<std::string> why_user_changes(const access::Walls& walls, const core::App& app) {
@@ -64,7 +64,7 @@ std::optional<std::string> why_user_changes(const access::Walls& walls, const co
   ::mesos::v1::ContainerInfo info;
   fill_container(app.container, &info);
   const auto container = containerizer::container_from(info, "docker.io");
-  if (!container.ok() || !container->is_docker || container->user == walls.user) {
+  if (!container || !container->is_docker || container->user == walls.user) {
     return std::nullopt;
   }
   const std::string top = access::top_of(walls.place);

@@ -43,7 +43,7 @@ TEST(Workload, what_is_written_is_read_back) {
               R"("type": "mount", "maxSize": 10, "constraints": [["path", "LIKE", "/m.*"]])"),
       }) {
     const auto app = workload_of(fields);
-    ASSERT_TRUE(app.ok()) << fields << ": " << app.error().message;
+    ASSERT_TRUE(app) << fields << ": " << app.error().message;
     Faults faults;
     const core::App again = restored_from(new_app(), app_to_json(*app), &faults);
     EXPECT_EQ(in_words(faults), "") << fields;
@@ -158,7 +158,7 @@ TEST(Workload, what_cannot_work_is_named) {
   };
   for (const auto& [fields, start] : cases) {
     const auto app = workload_of(fields);
-    EXPECT_THAT(app.ok() ? "accepted" : app.error().message, testing::StartsWith(start)) << fields;
+    EXPECT_THAT(app ? "accepted" : app.error().message, testing::StartsWith(start)) << fields;
   }
 }
 

@@ -100,13 +100,13 @@ TEST(Authority, OtherCurvesAreSignedAndPointsOffTheCurveAreNot) {
   std::string damaged = make_key()->public_key;
   char& in_the_point = damaged[damaged.find('\n') + 50];
   in_the_point = in_the_point == 'A' ? 'B' : 'A';
-  EXPECT_FALSE(sign_app(authority, damaged, "spiffe://a/b").ok());
+  EXPECT_FALSE(sign_app(authority, damaged, "spiffe://a/b"));
 }
 
 TEST(Authority, WhatIsNoKeyOrNoNameIsNotSigned) {
   const Identity authority = app_authority("secret").value();
-  EXPECT_FALSE(sign_app(authority, "no key", "spiffe://synod/app/web").ok());
-  EXPECT_FALSE(sign_app(authority, make_key()->public_key, "spiffe://a,DNS:b").ok());
+  EXPECT_FALSE(sign_app(authority, "no key", "spiffe://synod/app/web"));
+  EXPECT_FALSE(sign_app(authority, make_key()->public_key, "spiffe://a,DNS:b"));
 }
 
 }  // namespace

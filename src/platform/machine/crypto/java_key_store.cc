@@ -154,7 +154,7 @@ Result<KeyStore> read_java_key_store(std::string_view bytes, std::string_view pa
   ByteReader in(whole.substr(jks_magic.size()));
   const Status taken = take_entries(in, word, store);
   ERR_clear_error();
-  return taken.ok() ? Result<KeyStore>(std::move(store)) : Result<KeyStore>(taken.error());
+  return taken ? Result<KeyStore>(std::move(store)) : Result<KeyStore>(taken.error());
 }
 
 }  // namespace synod::machine

@@ -166,7 +166,7 @@ Result<KeyStore> read_key_store(const std::string& path, const ports::Password& 
   SYNOD_TRY_ASSIGN(const std::string bytes, read_whole(path));
   SYNOD_TRY_ASSIGN(std::string word, word_of(password));
   Result<KeyStore> store = read_any(path, bytes, std::move(word));
-  return store.ok() ? std::move(store) : with_context(path, std::move(store).error());
+  return store ? std::move(store) : with_context(path, std::move(store).error());
 }
 
 std::string stamp_of(const std::string& path) {

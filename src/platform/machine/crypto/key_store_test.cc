@@ -21,7 +21,7 @@ class KeyStoreTest : public testing::Test {
   }
   std::string why(const std::string& path, const ports::Password& password = {}) const {
     const auto store = read_key_store(path, password);
-    return store.ok() ? "" : store.error().message.substr(path.size() + 2);
+    return store ? "" : store.error().message.substr(path.size() + 2);
   }
 
   // As PKCS12, with the authority's certificate.
@@ -41,15 +41,15 @@ TEST_F(KeyStoreTest, pem_in_any_order_and_as_editors_save_it) {
     text.replace(at, 1, "\r\n");
   }
   auto store = read_key_store(write("all.pem", text), {});
-  ASSERT_TRUE(store.ok()) << store.error().message;
+  ASSERT_TRUE(store) << store.error().message;
   ASSERT_EQ(store->certificates.size(), 2U);
-  ASSERT_TRUE(order_chain(*store).ok());
+  ASSERT_TRUE(order_chain(*store));
   ASSERT_EQ(store->certificates.size(), 2U);
   EXPECT_EQ(subject_text(X509_get_subject_name(store->certificates[0].get())), "CN=one");
   EXPECT_EQ(subject_text(X509_get_subject_name(store->certificates[1].get())), "CN=authority");
 
   auto strange = read_key_store(write("strange.pem", authority.certificate + one.key), {});
-  ASSERT_TRUE(strange.ok());
+  ASSERT_TRUE(strange);
   EXPECT_EQ(order_chain(*strange).error().message, "no certificate matches the key");
 }
 
@@ -57,7 +57,7 @@ TEST_F(KeyStoreTest, a_certificate_is_for_the_hosts_that_it_names) {
   const Identity two =
       make_certificate(authority, {.name = "two", .hosts = {"zk2", "10.0.0.2"}}).value();
   const auto store = read_key_store(write("two.pem", two.certificate + two.key), {});
-  ASSERT_TRUE(store.ok());
+  ASSERT_TRUE(store);
   const auto names = [&](const char* host) {
     return is_for(store->certificates.front().get(), host);
   };
@@ -70,13 +70,13 @@ TEST_F(KeyStoreTest, a_certificate_is_for_the_hosts_that_it_names) {
 TEST_F(KeyStoreTest, pkcs12_by_content_with_its_password) {
   const std::string path = write("store.jks", pkcs12("geheim"));  // whatever its name says
   auto store = read_key_store(path, {.text = "geheim"});
-  ASSERT_TRUE(store.ok()) << store.error().message;
+  ASSERT_TRUE(store) << store.error().message;
   EXPECT_NE(store->key, nullptr);
   EXPECT_EQ(store->certificates.size(), 2U);
-  EXPECT_TRUE(read_key_store(path, {.path = write("word", "geheim\n")}).ok());
+  EXPECT_TRUE(read_key_store(path, {.path = write("word", "geheim\n")}));
   EXPECT_EQ(why(path, {.text = "other"}), "wrong password");
   EXPECT_EQ(why(path), "wrong password");
-  EXPECT_TRUE(read_key_store(write("open.p12", pkcs12("")), {}).ok());
+  EXPECT_TRUE(read_key_store(write("open.p12", pkcs12("")), {}));
 }
 
 // By keytool of OpenJDK 17, with the password changeit: a key "zk1", and its certificate alone.
@@ -115,9 +115,9 @@ std::string from_hex(std::string_view text) {
 TEST_F(KeyStoreTest, javas_own_kind) {
   const std::string path = write("own.jks", from_hex(jks_with_a_key));
   auto store = read_key_store(path, {.text = "changeit"});
-  ASSERT_TRUE(store.ok()) << store.error().message;
+  ASSERT_TRUE(store) << store.error().message;
   ASSERT_NE(store->key, nullptr);
-  ASSERT_TRUE(order_chain(*store).ok()) << "the certificate belongs to the key";
+  ASSERT_TRUE(order_chain(*store)) << "the certificate belongs to the key";
   EXPECT_EQ(subject_text(X509_get_subject_name(store->certificates[0].get())), "CN=zk1");
   EXPECT_EQ(why(path, {.text = "other"}), "wrong password, or the store is damaged");
   EXPECT_EQ(why(path), "the key's password differs from the store's");
@@ -125,7 +125,7 @@ TEST_F(KeyStoreTest, javas_own_kind) {
   const std::string trusted = write("trust.jks", from_hex(jks_of_certificates));
   for (const char* word : {"changeit", ""}) {
     store = read_key_store(trusted, {.text = word});
-    ASSERT_TRUE(store.ok()) << store.error().message;
+    ASSERT_TRUE(store) << store.error().message;
     EXPECT_EQ(store->key, nullptr);
     EXPECT_EQ(store->certificates.size(), 1U);
   }

@@ -33,7 +33,7 @@ class ResultCache {
       }
     }
     Result<Value> made = compute();
-    if (const std::size_t size = input.size() + entry_bytes; made.ok() && size <= bytes_max_) {
+    if (const std::size_t size = input.size() + entry_bytes; made && size <= bytes_max_) {
       const std::scoped_lock lock(mutex_);
       bytes_ += size;
       if (bytes_ > bytes_max_) {

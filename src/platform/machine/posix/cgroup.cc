@@ -18,7 +18,7 @@ namespace {
 
 std::optional<std::uint64_t> number_in(const std::string& path) {
   const auto text = read_kernel_file(path);
-  if (!text.ok()) {
+  if (!text) {
     return std::nullopt;
   }
   std::uint64_t value = 0;
@@ -78,7 +78,7 @@ struct Membership {
 
 std::vector<Membership> memberships(const std::string& process) {
   const auto text = read_kernel_file("/proc/" + process + "/cgroup");
-  std::istringstream lines(text.ok() ? *text : "");
+  std::istringstream lines(text ? *text : "");
   std::vector<Membership> found;
   std::string line;
   while (std::getline(lines, line)) {
@@ -146,7 +146,7 @@ Status add_processes_below(const std::string& path, int depth, ports::Usage& usa
   SYNOD_TRY_ASSIGN(const std::string listed, read_kernel_file(path + "/cgroup.procs"));
   for (const std::string_view pid : text::split_trimmed(listed, '\n')) {
     const auto line = read_kernel_file("/proc/" + std::string(pid) + "/stat");
-    if (const auto process = line.ok() && !pid.empty() ? parse_process_stat(*line) : std::nullopt) {
+    if (const auto process = line && !pid.empty() ? parse_process_stat(*line) : std::nullopt) {
       add_usage(*process, usage);
     }
   }
@@ -195,7 +195,7 @@ std::optional<std::int64_t> cgroup_cpus_milli() {
   std::optional<std::int64_t> least;
   for_each_level("", [&](const std::string& directory) {
     const auto text = read_kernel_file(directory + "/cpu.max");
-    if (text.ok()) {
+    if (text) {
       keep_least(least, parse_cpu_max(*text));
     }
   });
@@ -220,7 +220,7 @@ std::optional<CgroupMemory> cgroup_memory() {
     }
     const std::uint64_t usage = number_in(directory + "/" + usage_name).value_or(0);
     const auto stat = read_kernel_file(directory + "/memory.stat");
-    const std::uint64_t inactive = stat.ok() ? field_of(*stat, inactive_name).value_or(0) : 0;
+    const std::uint64_t inactive = stat ? field_of(*stat, inactive_name).value_or(0) : 0;
     const std::uint64_t held = usage > inactive ? usage - inactive : 0;
     if (!least || *limit < least->limit_bytes) {
       least = CgroupMemory{*limit, *limit > held ? *limit - held : 0};
@@ -240,7 +240,7 @@ Result<ports::Usage> cgroup_usage(const std::string& path) {
   SYNOD_TRY(add_processes_below(path, 0, usage));
   // Version 2 also counts processes that have ended.
   const auto stat = read_kernel_file(path + "/cpu.stat");
-  if (const auto user = stat.ok() ? field_of(*stat, "user_usec") : std::nullopt) {
+  if (const auto user = stat ? field_of(*stat, "user_usec") : std::nullopt) {
     const auto system = field_of(*stat, "system_usec").value_or(0);
     usage.cpu_user = Duration::micros(static_cast<std::int64_t>(*user));
     usage.cpu_system = Duration::micros(static_cast<std::int64_t>(system));

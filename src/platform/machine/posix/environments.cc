@@ -27,7 +27,7 @@ std::optional<ProcessEnvironment> environment_of(std::int64_t pid, int* pauses_l
   while (true) {
     const auto stat = stat_of(pid);
     const auto text = read_kernel_file("/proc/" + std::to_string(pid) + "/environ");
-    if (!stat || stat->state == 'Z' || stat->state == 'X' || !text.ok()) {
+    if (!stat || stat->state == 'Z' || stat->state == 'X' || !text) {
       return std::nullopt;
     }
     if (stat->is_in_exec && text->empty() && *pauses_left > 0) {

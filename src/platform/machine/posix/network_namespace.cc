@@ -63,7 +63,7 @@ bool NetworkNamespace::has_tcp_sockets() const {
     counts >> name >> count;
     return Status();
   });
-  return !read.ok() || count > 0;
+  return !read || count > 0;
 }
 
 }  // namespace synod::machine

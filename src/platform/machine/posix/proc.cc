@@ -71,7 +71,7 @@ std::optional<ProcessStat> parse_process_stat(const std::string& line) {
 
 std::optional<ProcessStat> stat_of(std::int64_t pid) {
   const auto text = read_kernel_file("/proc/" + std::to_string(pid) + "/stat");
-  return text.ok() ? parse_process_stat(*text) : std::nullopt;
+  return text ? parse_process_stat(*text) : std::nullopt;
 }
 
 void add_usage(const ProcessStat& process, ports::Usage& usage) {

@@ -295,7 +295,7 @@ bool advance_lifecycle(Operation* operation, int status, const json::Value& body
   const Result<bool> done = status / 100 == 2 || is_gone
                                 ? is_done(step, is_gone, body)
                                 : Error{ErrorCode::refused, words_of_refusal(body)};
-  if (done.ok() && !*done) {
+  if (done && !*done) {
     const json::Value status_of = step.kind == Step::Kind::await_instance
                                       ? json::Value(entry_in(body, app_of(step))["status"])
                                       : body;
@@ -305,7 +305,7 @@ bool advance_lifecycle(Operation* operation, int status, const json::Value& body
   }
   operation->wait = {};
   operation->steps.pop_front();
-  if (done.ok()) {
+  if (done) {
     conclude(step, is_gone, body, operation);
   } else {
     fail_step(step, done.error().message, operation);

@@ -165,11 +165,11 @@ TEST_F(ProjectLifecycle, the_later_of_opposite_commands_wins) {
 
 TEST_F(ProjectLifecycle, it_reaches_only_the_projects_own_apps) {
   Projects projects;
-  EXPECT_FALSE(begin({.project = key_, .stop = {"/p/other"}}, apps_, &projects).ok());
+  EXPECT_FALSE(begin({.project = key_, .stop = {"/p/other"}}, apps_, &projects));
   for (const char* field : {"stop", "start", "restart"}) {
-    EXPECT_FALSE(request_from(to_json(Request{key_}).set(field, list_of({"/q/db"}))).ok());
+    EXPECT_FALSE(request_from(to_json(Request{key_}).set(field, list_of({"/q/db"}))));
   }
-  EXPECT_FALSE(request_from(to_json(Request{key_}).set("changes", read(R"({"/p/db": {}})"))).ok());
+  EXPECT_FALSE(request_from(to_json(Request{key_}).set("changes", read(R"({"/p/db": {}})"))));
 }
 
 }  // namespace

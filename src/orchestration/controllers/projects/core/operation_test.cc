@@ -17,7 +17,7 @@ class ProjectOperations : public testing::Test {
   // What it deletes. A new leader takes over before each step.
   std::vector<std::string> play(const Request& request, int status_of_checks = 200) {
     std::vector<std::string> deleted;
-    for (auto one = begin(request, apps_, &projects_); one.ok() && !one->steps.empty();
+    for (auto one = begin(request, apps_, &projects_); one && !one->steps.empty();
          one = operation_from(to_json(*one))) {
       const Step step = one->steps.front();
       const bool checks = step.kind == Step::Kind::check_volume;
@@ -56,8 +56,8 @@ TEST_F(ProjectOperations, down_deletes_only_what_is_owned_and_unused) {
   EXPECT_EQ(projects_[key_], (Project{.volumes = {"former", "shared"}}));
   EXPECT_EQ(group_for(projects_, "a_b"), "/a-b");
   EXPECT_THAT(group_for(projects_, "a-b"), HasSubstr("/a-b/p"));
-  EXPECT_FALSE(begin({.project = {"/a-b", "a-b"}}, {}, &projects_).ok());
-  EXPECT_FALSE(begin({.project = key_, .remove = {"/a-b/other"}}, apps_, &projects_).ok());
+  EXPECT_FALSE(begin({.project = {"/a-b", "a-b"}}, {}, &projects_));
+  EXPECT_FALSE(begin({.project = key_, .remove = {"/a-b/other"}}, apps_, &projects_));
 }
 
 TEST_F(ProjectOperations, a_missing_permission_deletes_nothing) {
@@ -91,7 +91,7 @@ TEST_F(ProjectOperations, up_deploys_after_a_move_and_restarts_the_service_if_th
   EXPECT_EQ(step_after(200, R"({"step": "done", "failure": {"message": "full"}})"), restarts);
   EXPECT_EQ(step_after(404, "{}"), restarts);
   EXPECT_FALSE(
-      begin({.project = key_, .moves = parsed(R"({"/a-b/other":"S1"})")}, apps_, &projects_).ok());
+      begin({.project = key_, .moves = parsed(R"({"/a-b/other":"S1"})")}, apps_, &projects_));
 }
 
 TEST_F(ProjectOperations, the_later_of_up_and_down_wins) {
@@ -106,7 +106,7 @@ TEST_F(ProjectOperations, the_later_of_up_and_down_wins) {
 TEST_F(ProjectOperations, a_request_stays_in_its_group) {
   for (const char* field : {"remove", "secrets", "anonymous_of", "deploy", "unknown", "prune"}) {
     for (const char* path : {"/pay/db", "/a-b/../pay", "/a-b/x/db", "/a-b", "/a-b/.."}) {
-      EXPECT_FALSE(request_from(to_json(down_).set(field, list_of({path}))).ok()) << field << path;
+      EXPECT_FALSE(request_from(to_json(down_).set(field, list_of({path})))) << field << path;
     }
   }
 }

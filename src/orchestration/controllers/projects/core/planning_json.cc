@@ -167,7 +167,7 @@ Result<PlanRequest> plan_request_from(const Json& json, bool is_bounded) {
 }
 
 Json to_json(const Result<Plan>& plan) {
-  if (!plan.ok()) {
+  if (!plan) {
     return Json::object(
         {{"error", to_string(plan.error().code)}, {"message", plan.error().message}});
   }

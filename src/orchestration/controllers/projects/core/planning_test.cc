@@ -21,14 +21,14 @@ TEST(ProjectPlanning, the_server_gets_what_decides_the_plan_and_no_password) {
                              "}}\nvolumes: {v: , share: {driver_opts: "
                              "{type: cifs, device: //h/s, o: password=hidden}}}")
             .load();
-    ASSERT_TRUE(file.ok()) << file.error().message;
+    ASSERT_TRUE(file) << file.error().message;
     for (const bool is_stack : {false, true}) {
       const PlanRequest request{"/shop/p", *file, is_stack, false, false, {"10.0.0.2"}};
       const std::string sent = json::to_string(to_json(request));
       EXPECT_EQ(sent.find("hidden"), std::string::npos);
       const auto plan =
           plan_from(to_json(plan_placement(*plan_request_from(*json::parse(sent)), state)));
-      ASSERT_TRUE(plan.ok()) << plan.error().message;
+      ASSERT_TRUE(plan) << plan.error().message;
       EXPECT_EQ(json::to_string(to_json(plan)),
                 json::to_string(to_json(plan_placement(request, state))));
     }
@@ -46,7 +46,7 @@ TEST(ProjectPlanning, OnlyABoundedCallerIsLimitedTo200Services) {
                            {"directory", "/p"},
                            {"model", json::Value::object().set("services", services)}});
   EXPECT_EQ(plan_request_from(request).error().code, ErrorCode::too_large);
-  EXPECT_TRUE(plan_request_from(request, false).ok());
+  EXPECT_TRUE(plan_request_from(request, false));
 }
 
 TEST(ProjectPlanning, a_cycle_of_shared_networks_is_rejected) {

@@ -190,7 +190,7 @@ class Decider {
       return false;
     }
     const Status whole = check_stayed_stopped(operation_, view_);
-    return whole.ok() || fail(whole.error());
+    return whole || fail(whole.error());
   }
 
   bool commit() {
