@@ -88,11 +88,11 @@ class Candidates {
 
   // `type`: that of a flag's value, or the arguments of a command.
   void add_values(std::string type) {
-    if (type.find("FILE") != std::string::npos || type == "PATH") {
+    if (type.contains("FILE") || type == "PATH") {
       text_ = ":files\n";
     } else if (type == "DIR") {
       text_ = ":directories\n";
-    } else if (type.find('|') != std::string::npos) {
+    } else if (type.contains('|')) {
       std::replace(type.begin(), type.end(), '|', ' ');
       const std::vector<std::string> choices = split_words(type);
       const auto is_lower = [](const std::string& word) {
@@ -145,7 +145,7 @@ std::string candidates_for(const std::vector<std::string>& before, const std::st
     return candidates.text();
   }
   const CommandInfo* command = find_command(before[0]);
-  if (command == nullptr || std::find(before.begin(), before.end(), "--") != before.end()) {
+  if (command == nullptr || std::ranges::contains(before, "--")) {
     return ":files\n";
   }
   Usage usage = usage_of(find_main(before[0]));

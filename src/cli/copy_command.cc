@@ -10,7 +10,7 @@ namespace synod::cli {
 namespace {
 
 bool names_path_in_task(const std::string& word) {
-  return word.find(':') != std::string::npos && !word.starts_with('.');
+  return word.contains(':') && !word.starts_with('.');
 }
 
 // The copy opens sessions of its own.

@@ -33,7 +33,7 @@ std::string_view equivalent_of(std::string_view command) {
       {"var", "synod secret list"},
   };
   for (const auto& [names, ours] : equivalents) {
-    if (std::ranges::count(split_words(names), command) != 0) {
+    if (std::ranges::contains(split_words(names), command)) {
       return ours;
     }
   }

@@ -74,7 +74,7 @@ int unknown_command(const std::string& name) {
   for (const CommandGroup& group : command_groups()) {
     for (const CommandInfo& command : group.commands) {
       const std::vector<std::string> its = split_words(command.names);
-      names.insert(names.end(), its.begin(), its.end());
+      names.append_range(its);
     }
   }
   const std::string equivalent(equivalent_of(name));

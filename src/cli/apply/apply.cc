@@ -327,7 +327,7 @@ int apply_files(const std::vector<std::string>& arguments, OtherFormat& other) {
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
-  files.insert(files.end(), named.begin(), named.end());
+  files.append_range(named);
   if (!promoted.empty() && files.empty()) {
     return promote_apps(change, promoted);
   }

@@ -297,7 +297,7 @@ int plan_files(const std::vector<std::string>& arguments, OtherFormat& other) {
   if (const auto exit = flags.parse(arguments)) {
     return *exit == exit_success ? exit_success : exit_error;
   }
-  files.insert(files.end(), named.begin(), named.end());
+  files.append_range(named);
   if (flags.given().contains("lose")) {
     if (lost.empty() || !files.empty()) {
       return fail_to_plan(

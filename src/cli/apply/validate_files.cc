@@ -88,7 +88,7 @@ int validate_files(const std::vector<std::string>& arguments, OtherFormat& other
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
-  files.insert(files.end(), named.begin(), named.end());
+  files.append_range(named);
   if (files.empty() || (output != "text" && output != "json")) {
     return fail("validate",
                 Error{ErrorCode::invalid_argument,

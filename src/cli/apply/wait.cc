@@ -99,7 +99,7 @@ Awaited awaited_object(const Json& object) {
   if (state == "Failed" || state == "failed") {
     return {false, state, summary, object["conditions"].items()};
   }
-  const bool is_done = !state.empty() && std::ranges::count(unfinished, state) == 0;
+  const bool is_done = !state.empty() && !std::ranges::contains(unfinished, state);
   return awaited_condition(object).value_or(
       Awaited{is_done ? std::optional(true) : std::nullopt, state, summary});
 }

@@ -55,7 +55,7 @@ std::vector<std::string> group_fields() {
 // anchors of YAML.
 bool may_stand_in_group(const std::string& name, const Json& value) {
   const bool empty = value.is_null() || (value.is_array() && value.items().empty());
-  return std::ranges::count(group_fields(), name) != 0 || empty || name.starts_with("x-");
+  return std::ranges::contains(group_fields(), name) || empty || name.starts_with("x-");
 }
 
 Error unfit_at(const Spec& spec, const std::vector<std::string>& field, const std::string& what) {
@@ -285,7 +285,7 @@ std::string Spec::name() const { return plain_name(std::string(json["id"].as_str
 
 std::size_t Spec::line_of(const std::vector<std::string>& field) const {
   std::vector<std::string> all = steps;
-  all.insert(all.end(), field.begin(), field.end());
+  all.append_range(field);
   return yaml_line_of(file->text, document, all);
 }
 

@@ -201,7 +201,7 @@ int JobCommand::history() {
   std::vector<Json> runs;
   for (const char* list : {"runs", "succeeded", "failed"}) {
     const auto& some = (*job)[list].items();
-    runs.insert(runs.end(), some.begin(), some.end());
+    runs.append_range(some);
   }
   std::stable_sort(runs.begin(), runs.end(), [](const Json& a, const Json& b) {
     return a["created_ms"].as_int() > b["created_ms"].as_int();
@@ -550,7 +550,7 @@ int job_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   if (!job.files.empty() && !job.words.empty() && job.words.front() == "apply") {
-    job.words.insert(job.words.end(), job.files.begin(), job.files.end());
+    job.words.append_range(job.files);
   }
   for (const auto& [flag, value] : flags.given()) {
     job.given.insert(flag);

@@ -170,7 +170,7 @@ Result<std::string> role_of(const std::string& folder) {
   if (!role.empty() && role.back() == '/') {
     role.pop_back();
   }
-  if (role.empty() || role.find('/') != std::string::npos) {
+  if (role.empty() || role.contains('/')) {
     return Error{ErrorCode::invalid_argument,
                  "a quota applies to a namespace, such as /shop, and to everything in it"};
   }
@@ -355,7 +355,7 @@ Status send_quota(Session& session, const Target& target, const Json& quota,
 
 int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& target) {
   // "synod quota cpus=4" must not be read as a question about a folder of that name.
-  if (flags.words.front().find('=') != std::string::npos) {
+  if (flags.words.front().contains('=')) {
     return fail("quota", Error{ErrorCode::invalid_argument, "name the namespace first"}, form);
   }
   std::vector<Amount> amounts;

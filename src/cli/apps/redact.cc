@@ -18,9 +18,8 @@ bool is_secret(std::string_view field) {
   const std::string name = text::to_upper(field.substr(start));
   constexpr std::array<std::string_view, 7> marks = {"PASS",       "SECRET", "TOKEN", "KEY",
                                                      "CREDENTIAL", "AUTH",   "PWD"};
-  return std::any_of(marks.begin(), marks.end(), [&name](std::string_view mark) {
-    return name.find(mark) != std::string::npos;
-  });
+  return std::any_of(marks.begin(), marks.end(),
+                     [&name](std::string_view mark) { return name.contains(mark); });
 }
 
 std::string without_passwords(std::string text) {

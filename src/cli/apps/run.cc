@@ -529,7 +529,7 @@ Result<Target> resolve_names(Session& session, const TargetOptions& where, RunOp
 }
 
 std::string namespace_advice(const Error& error, const std::string& name) {
-  return error.code == ErrorCode::permission_denied && name.find('/') == std::string::npos
+  return error.code == ErrorCode::permission_denied && !name.contains('/')
              ? "synod run --name NAMESPACE/NAME ...   or: synod context namespace NAMESPACE"
              : "";
 }

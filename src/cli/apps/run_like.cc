@@ -33,7 +33,7 @@ json::Value kept_and_added(const json::Value& list, const Keeps& keeps, const js
 // The others decide what the container runs, or how it is found.
 bool is_inherited_parameter(const json::Value& parameter) {
   constexpr std::array<std::string_view, 5> own{"entrypoint", "hold", "tty", "label", "l"};
-  return std::ranges::find(own, parameter["key"].as_string()) == own.end();
+  return !std::ranges::contains(own, parameter["key"].as_string());
 }
 
 json::Value container_like(const json::Value& model, const json::Value& own) {

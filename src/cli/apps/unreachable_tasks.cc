@@ -18,7 +18,7 @@ bool is_of_app_scheduler(const json::Value& task) {
 }
 
 bool is_task_named(const json::Value& task, const std::vector<std::string>& names) {
-  const auto has = [&names](std::string_view name) { return std::ranges::count(names, name) != 0; };
+  const auto has = [&names](std::string_view name) { return std::ranges::contains(names, name); };
   const std::string_view id = task["id"].as_string();
   const std::string app = services::core::app_of_task(id);
   const bool is_run = app.starts_with(services::core::run_prefix);

@@ -112,7 +112,7 @@ int audit_main(const std::vector<std::string>& arguments) {
       code = fail("audit", with_context(server, of_one.error()));
       continue;
     }
-    lines.insert(lines.end(), of_one->begin(), of_one->end());
+    lines.append_range(*of_one);
   }
   std::stable_sort(lines.begin(), lines.end(), [](const Json& a, const Json& b) {
     return a["time"].as_string() < b["time"].as_string();

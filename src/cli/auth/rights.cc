@@ -51,7 +51,7 @@ std::string state_in_words(const std::string& state) {
 std::string grantee_of(const std::string& who) {
   constexpr std::string_view task = "a task of ";
   const std::string name = who.starts_with(task) ? who.substr(task.size()) : who;
-  return name.find(' ') == std::string::npos ? name : "";
+  return !name.contains(' ') ? name : "";
 }
 
 // "@shop change /shop"

@@ -47,7 +47,7 @@ std::string in_words(const Json& value) {
 }
 
 bool has_item(const Json& list, const Json& item) {
-  return std::ranges::count(list.items(), item) != 0;
+  return std::ranges::contains(list.items(), item);
 }
 
 Json limits_at(const Json& rights, const std::string& place) {

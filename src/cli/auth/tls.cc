@@ -62,8 +62,8 @@ void print_what_to_do(const Certificates& certificates, const std::vector<std::s
 }
 
 Status check_name(const std::string& name) {
-  const bool fits = !name.empty() && name.front() != '.' && name.find('/') == std::string::npos &&
-                    name != "authority";
+  const bool fits =
+      !name.empty() && name.front() != '.' && !name.contains('/') && name != "authority";
   return fits ? Status()
               : Status(Error{ErrorCode::invalid_argument,
                              "\"" + name + "\" is not a valid file name"});
@@ -98,7 +98,7 @@ Status make_all(const TlsFlags& flags) {
     }
     std::vector<std::string> hosts = hosts_of(flags.words[i + 1]);
     const std::vector<std::string> own = own_hosts();
-    hosts.insert(hosts.end(), own.begin(), own.end());
+    hosts.append_range(own);
     SYNOD_TRY_ASSIGN(const bool made, certificates.add(names[i], hosts));
     say(made, certificates.path(names[i] + ".pem"));
   }

@@ -405,7 +405,7 @@ Status ClusterCertificates::finish_rotation() {
     return Error{ErrorCode::invalid_argument, "the first step is not done: synod tls rotate"};
   }
   const auto own = machine::read_certificates(target_.tls).value_or({});
-  if (std::ranges::count(own, current.front().key_id, &machine::CertificateFacts::key_id) == 0 ||
+  if (!std::ranges::contains(own, current.front().key_id, &machine::CertificateFacts::key_id) ||
       (!own.front().is_authority && own.front().issuer == former.front().name)) {
     return Error{
         ErrorCode::busy,

@@ -70,7 +70,7 @@ Result<http::Response> ask_for_end(Session& session, const Target& target, const
 bool is_live(const Json& task) {
   constexpr std::array<std::string_view, 4> live = {"TASK_STAGING", "TASK_STARTING", "TASK_RUNNING",
                                                     "TASK_KILLING"};
-  return std::find(live.begin(), live.end(), task["state"].as_string()) != live.end();
+  return std::ranges::contains(live, task["state"].as_string());
 }
 
 int end_task(Session& session, const Target& target, const std::string& which) {

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <ranges>
 
 namespace synod::cli {
 namespace {
@@ -51,11 +52,7 @@ Status AgentBook::look() {
 
 Result<std::vector<std::string>> AgentBook::ids() {
   SYNOD_TRY(look());
-  std::vector<std::string> ids;
-  for (const auto& [id, address] : addresses_) {
-    ids.push_back(id);
-  }
-  return ids;
+  return std::vector<std::string>(std::from_range, std::views::keys(addresses_));
 }
 
 Result<http::Response> AgentBook::get(const std::string& agent_id, const std::string& path) {

@@ -234,7 +234,7 @@ Result<TaskAgent> TaskAgent::reach(Session& session, const Target& target, const
 }
 
 std::string TaskAgent::path_of(const std::string& target) const {
-  const bool has_query = target.find('?') != std::string::npos;
+  const bool has_query = target.contains('?');
   return prefix_ + target + (has_query ? "&" : "?") + "task=" + http::percent_encode(task_) +
          "&framework=" + http::percent_encode(framework_);
 }

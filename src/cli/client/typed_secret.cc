@@ -67,7 +67,7 @@ Result<std::string> typed_secret(Session& session, const std::string& what, std:
   console.read(
       [&](ByteView piece) {
         text += piece;
-        if (text.find('\n') != std::string::npos || text.size() > typed_size_max) {
+        if (text.contains('\n') || text.size() > typed_size_max) {
           stop();
         }
       },

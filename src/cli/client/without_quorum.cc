@@ -38,9 +38,8 @@ Standing standing_of(const WordQuestion* question) {
     return lines["zk_synod_serving"] == "1" ? Standing::serves : Standing::does_not_serve;
   }
   // A genuine ZooKeeper: it may not answer this word, and says so.
-  return question->answer()->value().find("not currently serving") == std::string::npos
-             ? Standing::serves
-             : Standing::does_not_serve;
+  return !question->answer()->value().contains("not currently serving") ? Standing::serves
+                                                                        : Standing::does_not_serve;
 }
 
 bool answers_without_vote(const std::unique_ptr<WordQuestion>& question) {

@@ -74,7 +74,7 @@ json::Value agents_beside_masters(Session& session, const Target& target) {
   };
   json::Value ids = json::Value::array();
   for (const json::Value& agent : view["agents"].items()) {
-    if (std::ranges::count(view["masters"].items(), host(agent), host) != 0) {
+    if (std::ranges::contains(view["masters"].items(), host(agent), host)) {
       ids.push(agent["id"]);
     }
   }

@@ -75,8 +75,7 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
   DoctorFacts facts;
   facts.view = view.json;
   facts.notices = gather_notices(session, target, view);
-  facts.is_local =
-      target.file && !target.joined && target.zk.find("//127.0.0.1:") != std::string::npos;
+  facts.is_local = target.file && !target.joined && target.zk.contains("//127.0.0.1:");
   facts.masters_use_tls = session.tls().enabled();
   const auto zk = zkclient::parse_connect_string(target.zk);
   // With --master alone, they are asked as the master is.

@@ -31,7 +31,7 @@ std::string first_few(const std::vector<std::string>& names) {
 class Checklist {
  public:
   explicit Checklist(const DoctorFacts& facts) : facts_(facts), servers_(facts.agents) {
-    servers_.insert(servers_.end(), facts.coordinators.begin(), facts.coordinators.end());
+    servers_.append_range(facts.coordinators);
   }
 
   std::vector<Finding> run() {

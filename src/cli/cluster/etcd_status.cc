@@ -28,7 +28,7 @@ class EtcdProbe {
 
   Result<json::Value> inspect(const std::string& url) {
     SYNOD_TRY_ASSIGN(const std::string metrics, ask(url, "/metrics"));
-    if (metrics.find("\netcd_server_has_leader ") == std::string::npos) {
+    if (!metrics.contains("\netcd_server_has_leader ")) {
       return Error{ErrorCode::unsupported, url + " does not serve etcd's API"};
     }
     const EtcdUsage usage{
@@ -122,9 +122,9 @@ std::string own_etcd_url(const std::string& config) {
   const std::string host = setting_in(config, "synod.etcd.address");
   return fmt::format("{}://{}:{}",
                      setting_in(config, "synod.etcd.certFile").empty() ? "http" : "https",
-                     host == "0.0.0.0" || host == "::"     ? "127.0.0.1"
-                     : host.find(':') == std::string::npos ? host
-                                                           : "[" + host + "]",
+                     host == "0.0.0.0" || host == "::" ? "127.0.0.1"
+                     : !host.contains(':')             ? host
+                                                       : "[" + host + "]",
                      setting_in(config, "synod.etcd.port"));
 }
 
@@ -143,9 +143,9 @@ std::optional<int> report_etcd(const std::string& command, const TargetOptions& 
     return std::nullopt;
   }
   const auto found = EtcdProbe(options, config)
-                         .inspect(url.empty()                            ? own_etcd_url(config)
-                                  : url.find("://") == std::string::npos ? "http://" + url
-                                                                         : url);
+                         .inspect(url.empty()            ? own_etcd_url(config)
+                                  : !url.contains("://") ? "http://" + url
+                                                         : url);
   if (!found) {
     return fail(command, found.error());
   }

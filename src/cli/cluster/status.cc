@@ -234,7 +234,7 @@ std::string coordinator_lines(Session& session, const Target& target) {
       etcd = etcd_usage_in(lines);
     }
     for (const char* key : {"zk_synod_reason", "zk_synod_rot"}) {
-      if (lines.count(key) != 0) {
+      if (lines.contains(key)) {
         text += fmt::format("          {}: {}\n", name_of(target, server), lines[key]);
       }
     }

@@ -234,8 +234,7 @@ bool has_own_addresses(const Result<ClusterFile>& earlier, std::int64_t base_por
     return base_port != 0;
   }
   const ClusterProcess* agent = earlier->find("a1");
-  return agent != nullptr && std::find(agent->command.begin(), agent->command.end(),
-                                       "--service_ports=own") != agent->command.end();
+  return agent != nullptr && std::ranges::contains(agent->command, "--service_ports=own");
 }
 
 std::vector<std::string> gone_agents(ports::Disk& disk, const UpOptions& options) {
@@ -343,7 +342,7 @@ std::string found_by_agents(Session& session, const Target& target) {
     const std::string runtime((*agent)["runtime"].as_string());
     const std::string found = std::string((*agent)["isolation"].as_string()) + ", " +
                               (runtime.empty() ? "no runc or crun" : runtime);
-    if (text.find(found) == std::string::npos) {  // agents of one machine find the same
+    if (!text.contains(found)) {  // agents of one machine find the same
       text += (text.empty() ? "" : " | ") + found;
     }
   }
@@ -361,17 +360,14 @@ std::string shares_of(const ClusterView& view) {
     const std::string size =
         fmt::format("{} {}, {:.1f} GiB", number_in_words(cpus), cpus == 1 ? "cpu" : "cpus",
                     total["mem"].as_double() / 1024);
-    if (std::find(sizes.begin(), sizes.end(), size) == sizes.end()) {
+    if (!std::ranges::contains(sizes, size)) {
       sizes.push_back(size);
     }
     std::string ports(total["ports"].as_string());
     std::erase_if(ports, [](char c) { return c == '[' || c == ']'; });
     ports_by_name[std::string(agent["name"].as_string())] = ports;
   }
-  std::string text;
-  for (const std::string& size : sizes) {
-    text += (text.empty() ? "" : " | ") + size;
-  }
+  std::string text = fmt::to_string(fmt::join(sizes, " | "));
   std::string ports;
   for (const auto& [name, of_one] : ports_by_name) {
     ports += (ports.empty() ? ", ports " : " | ") + of_one;
@@ -422,7 +418,7 @@ void print_ready(Session& session, const ClusterView& view, const Target& target
     stdio::println(" secured       browsers import {}, {}", p12, browser_password_in_words(p12));
   }
   // Started by ./dev, which can also break it on purpose.
-  const bool from_dev = own_environment().count("SYNOD_DEV") != 0;
+  const bool from_dev = own_environment().contains("SYNOD_DEV");
   const std::string last = from_dev ? "./dev chaos   (kills leaders; watch)" : "synod down";
   stdio::println(
       "{}", as_typed(" try:  synod run --name web --instances 2 --ports 1 -- 'exec python3 -m "
@@ -499,7 +495,7 @@ void tell_last_errors(const std::string& directory) {
     std::ifstream log(entry.path());
     std::string last;
     for (std::string line; std::getline(log, line);) {
-      if (line.find(" error ") != std::string::npos) {
+      if (line.contains(" error ")) {
         last = line;
       }
     }

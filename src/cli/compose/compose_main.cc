@@ -40,7 +40,7 @@ bool is_followed_by_value(const std::string& flag) {
       "--user",     "--workdir",      "--entrypoint",
       "--volume",   "--publish",      "--ansi",
       "--progress", "--overwrite",    "--move-port"};
-  return flag.starts_with("--") ? std::ranges::count(names, flag) != 0
+  return flag.starts_with("--") ? std::ranges::contains(names, flag)
                                 : flag.find_first_of("fpeuwv") == flag.size() - 1;
 }
 

@@ -157,8 +157,8 @@ class KillVerb final : public ComposeVerb {
                                       ? one.service
                                       : one.service.substr(0, one.service.rfind("-run-"));
       return named.empty() ? !enabled.is_null() && enabled.find(service) == nullptr
-                           : std::ranges::count(named, service) == 0 &&
-                                 std::ranges::count(named, one.service) == 0;
+                           : !std::ranges::contains(named, service) &&
+                                 !std::ranges::contains(named, one.service);
     });
     return found;
   }
@@ -176,7 +176,7 @@ class KillVerb final : public ComposeVerb {
         const Captured sent = capture_in(session, project.target, task, options);
         // The container may end before its agent has answered.
         if (sent.exit != 0 && number != ports::signal_kill &&
-            std::ranges::count(running(), task) != 0) {
+            std::ranges::contains(running(), task)) {
           return Error{ErrorCode::io, one.service + ": " + std::string(text::trim(sent.output))};
         }
       }

@@ -97,7 +97,7 @@ class BuildVerb final : public ComposeVerb {
     const std::vector<std::string>& named = call.project.services;
     for (const compose::Node& service : open.project.model["services"].children) {
       if (!service["build"].is_map() ||
-          (!named.empty() && std::ranges::count(named, service.key) == 0)) {
+          (!named.empty() && !std::ranges::contains(named, service.key))) {
         continue;
       }
       if (!compose::is_built(service, open.site().is_stack)) {

@@ -160,7 +160,7 @@ class PsVerb final : public ComposeVerb {
   }
 
   Result<int> run(const ComposeCall& call) override {
-    const bool is_template = format_.find("{{") != std::string::npos;
+    const bool is_template = format_.contains("{{");
     SYNOD_TRY(is_template ? Status() : check_listing_format(format_));
     SYNOD_TRY(render_row(format_, container_headings()));
     for (const std::string& state : states_) {
@@ -197,7 +197,7 @@ class PsVerb final : public ComposeVerb {
  private:
   bool is_shown(const std::string& state) const {
     return states_.empty() ? shows_all_ || state == "running" || state == "restarting"
-                           : std::ranges::count(states_, state) != 0;
+                           : std::ranges::contains(states_, state);
   }
 
   void print(const Json::Array& rows) const {

@@ -29,7 +29,7 @@ std::string source_of_config(const compose::Node& model, const std::string& serv
 }
 
 Json with_content(const Json& file, const std::string& content) {
-  const bool is_text = compose::is_utf8(content) && content.find('\0') == std::string::npos;
+  const bool is_text = compose::is_utf8(content) && !content.contains('\0');
   Json changed = Json::object();
   for (const auto& [name, value] : file.members()) {
     if (name.starts_with("content")) {

@@ -158,7 +158,7 @@ class UpVerb final : public ComposeVerb {
     logs.follow = true;
     logs.times.are_shown = timestamps_;
     for (const DeployedService& one : attached) {
-      if (std::ranges::count(muted_, one.service) != 0) {
+      if (std::ranges::contains(muted_, one.service)) {
         logs.muted.insert(one.app);
       }
     }
@@ -344,7 +344,7 @@ class UpVerb final : public ComposeVerb {
                                         : with_dependencies(open, named);
     for (const compose::Node& service : open.project.model["services"].children) {
       if ((recreates_ || renews_volumes_) &&
-          (named.empty() || std::ranges::count(named, service.key) != 0)) {
+          (named.empty() || std::ranges::contains(named, service.key))) {
         choices.recreated.insert(service.key);
       }
     }

@@ -91,7 +91,7 @@ std::vector<DeployedService> DeployedProject::chosen(const std::vector<std::stri
   std::vector<DeployedService> found = services;
   std::erase_if(found, [&](const DeployedService& one) {
     return names.empty() ? !enabled.is_null() && enabled.find(one.service) == nullptr
-                         : std::ranges::count(names, one.service) == 0;
+                         : !std::ranges::contains(names, one.service);
   });
   return found;
 }

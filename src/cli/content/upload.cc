@@ -194,8 +194,7 @@ Result<bool> is_outside_cluster(Session& session, const Target& target) {
   const auto is_here = [&own](const json::Value& agent) {
     const std::string host =
         ports::parse_host_port(std::string(agent["address"].as_string()), 0).value_or({}).host;
-    return ports::is_loopback({host, 0}) ||
-           std::ranges::count(own, host, &ports::Address::host) != 0;
+    return ports::is_loopback({host, 0}) || std::ranges::contains(own, host, &ports::Address::host);
   };
   const json::Value::Array& agents = view.json["agents"].items();
   return !agents.empty() && std::ranges::none_of(agents, is_here);

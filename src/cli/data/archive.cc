@@ -82,14 +82,14 @@ Result<std::vector<std::string>> names_in(ports::Disk& disk, const std::string& 
     SYNOD_TRY_ASSIGN(const auto names, disk.list(directory));
     std::copy_if(names.begin(), names.end(), std::back_inserter(chosen),
                  [&prefix](const std::string& name) {
-                   return name.starts_with(prefix) && name.find('.') == std::string::npos;
+                   return name.starts_with(prefix) && !name.contains('.');
                  });
   }
   return chosen;
 }
 
 bool holds(const std::vector<std::string>& names, const std::string& name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
+  return std::ranges::contains(names, name);
 }
 
 Result<Copied> copy_segments(ports::Disk& disk, const std::string& from, const std::string& to,
@@ -100,7 +100,7 @@ Result<Copied> copy_segments(ports::Disk& disk, const std::string& from, const s
   SYNOD_TRY_ASSIGN(auto names, names_in(disk, retired, "segment-"));
   std::erase_if(names, [&used](const std::string& name) { return holds(used, name); });
   const std::size_t retired_count = names.size();
-  names.insert(names.end(), used.begin(), used.end());
+  names.append_range(used);
   Copied copied;
   copied.open.assign(used.end() - static_cast<std::ptrdiff_t>(std::min(used.size(), segments_open)),
                      used.end());

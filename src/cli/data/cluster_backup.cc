@@ -491,7 +491,7 @@ std::string credentials_in(const std::string& text) {
   }
   constexpr std::string_view scheme = "digest:";
   given.remove_prefix(given.starts_with(scheme) ? scheme.size() : 0);
-  return (given.find(':') == std::string_view::npos ? "super:" : "") + std::string(given);
+  return (!given.contains(':') ? "super:" : "") + std::string(given);
 }
 
 std::vector<std::string> logins_of(const std::string& credentials) {

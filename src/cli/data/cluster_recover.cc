@@ -83,7 +83,7 @@ Target with_members(Target target, const coordinator::Replayed& replayed) {
       const auto client = line.secure_client ? line.secure_client : line.client;
       const std::string server = ports::to_string(
           ports::HostPort{line.peer.host, client ? client->port : usual_client_port});
-      if (std::ranges::count(target.coordinators, server) == 0) {
+      if (!std::ranges::contains(target.coordinators, server)) {
         target.coordinators.push_back(server);
       }
     }

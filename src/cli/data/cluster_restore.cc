@@ -260,8 +260,8 @@ class ClusterRestore {
     std::vector<std::string> found;
     for (const ports::Address& one : session_.machine().network().local_addresses()) {
       const bool fits = certificates.empty()
-                            ? one.host.find(':') == std::string::npos
-                            : std::ranges::count(certificates.front().hosts, one.host) != 0;
+                            ? !one.host.contains(':')
+                            : std::ranges::contains(certificates.front().hosts, one.host);
       if (fits && !ports::is_loopback(one)) {
         found.push_back(one.host);
       }

@@ -103,11 +103,11 @@ Modes ask_modes(Session& session, const std::vector<ports::HostPort>& clients) {
   for (const ports::HostPort& server : clients) {
     const auto answer = ask_word(session, server, "srvr", answer_timeout);
     const std::string text = answer ? *answer : answer.error().message;
-    if (text.find("Mode: leader") != std::string::npos) {
+    if (text.contains("Mode: leader")) {
       modes.leader = to_string(server);
-    } else if (text.find("Mode: follower") != std::string::npos) {
+    } else if (text.contains("Mode: follower")) {
       modes.followers.push_back(server);
-    } else if (text.find("Mode: observer") == std::string::npos) {
+    } else if (!text.contains("Mode: observer")) {
       modes.others += (modes.others.empty() ? "" : "; ") + to_string(server) + ": " +
                       text.substr(0, text.find('\n'));
     }

@@ -38,7 +38,7 @@ Result<std::vector<std::string>> waiting_members(ports::Disk& disk, const std::s
   SYNOD_TRY_ASSIGN(const std::vector<std::string> names, disk.list(parent_of(directory)));
   for (const std::string& name : names) {
     std::string path = parent_of(directory) + "/" + name;
-    if (directory.find('/') == std::string::npos) {
+    if (!directory.contains('/')) {
       path = name;
     }
     if (path.starts_with(begin) && path.ends_with(recovering)) {
@@ -169,7 +169,7 @@ Result<std::vector<NodeId>> parse_members(const std::string& text, NodeId self) 
   }
   std::sort(members.begin(), members.end());
   members.erase(std::unique(members.begin(), members.end()), members.end());
-  if (std::find(members.begin(), members.end(), self) == members.end()) {
+  if (!std::ranges::contains(members, self)) {
     return Error{ErrorCode::invalid_argument,
                  fmt::format("--members: server {} itself must be among them", self.value())};
   }

@@ -95,7 +95,7 @@ Result<std::vector<std::string>> markers_for(Session& session, const Target& tar
 }  // namespace
 
 Result<json::Value> app_definition(Session& session, const Target& target, const std::string& app) {
-  if (app.find('@') != std::string::npos) {
+  if (app.contains('@')) {
     return json::Value();
   }
   http::Request request;

@@ -169,7 +169,7 @@ class AppBackup {
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
       const std::string& with = found->second.saved_with;
       if (!is_saved_with_other(name, found->second, app) ||
-          (with != name_ && std::ranges::count(others, json::Value("/" + with)) == 0)) {
+          (with != name_ && !std::ranges::contains(others, json::Value("/" + with)))) {
         group_[name] = found->second;
       }
     }
@@ -302,7 +302,7 @@ class AppBackup {
     std::vector<std::string> apps = {app};
     for (std::size_t i = 0; i < apps.size(); ++i) {
       for (const auto& [other, volumes] : group_) {
-        if (std::ranges::count(apps, other) == 0 &&
+        if (!std::ranges::contains(apps, other) &&
             are_linked(part_on(group_.at(apps[i]), agent), volumes)) {
           apps.push_back(other);
         }
@@ -422,7 +422,7 @@ class AppBackup {
   Status check_started(const std::string& name, const std::vector<std::string>& numbers) {
     SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
     for (const json::Value& task : state["tasks"].items()) {
-      if (std::ranges::count(numbers, number_of(task)) != 0 &&
+      if (std::ranges::contains(numbers, number_of(task)) &&
           task["phase"].as_string() != "running") {
         return Error{ErrorCode::busy, "an instance is starting, and may be loading its dump"};
       }
@@ -728,7 +728,7 @@ class AppBackup {
     for (const json::Value& task : state["tasks"].items()) {
       if (task["primary"].as_bool() && replicas_.contains(name) &&
           number_of(task) == replicas_.at(name) &&
-          std::ranges::count(stopped, number_of(task)) != 0) {
+          std::ranges::contains(stopped, number_of(task))) {
         return Error{ErrorCode::busy, "the replica has become the primary during the copy"};
       }
     }

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "cli/zk/keys_gateway.h"
 #include "cli/zk/zk_ask.h"
 #include "cli/zk/zk_remove.h"
@@ -131,7 +133,7 @@ class Znodes {
                        client.get_children(path, nullptr, done);
                      }));
     // Otherwise the backup would succeed, and its restore fail.
-    if (std::ranges::count(acl.first, zkwire::open_acl().front()) == 0) {
+    if (!std::ranges::contains(acl.first, zkwire::open_acl().front())) {
       return Error{ErrorCode::permission_denied,
                    "the ACL of " + path + " would not allow a restore"};
     }

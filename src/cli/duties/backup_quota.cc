@@ -46,7 +46,7 @@ QuotaUse quota_use(const std::vector<Repository::Snapshot>& snapshots,
     sizes[copy] += std::strtoll(one.member_after(size_prefix_of(name_space)).c_str(), nullptr, 10);
     // "/NAME@ID" does not tell its namespace.
     const std::string top = access::top_of(one.app);
-    const bool may_be_own = top == name_space || top.find('@') != std::string::npos;
+    const bool may_be_own = top == name_space || top.contains('@');
     if (may_be_own && seen.emplace(one.app, one.instance).second) {
       is_replaced[copy] |= next.contains({one.app, one.instance});
     }

@@ -264,7 +264,7 @@ Status run_reading_verb(BackupsFlags given, const std::vector<std::string>& word
   const std::string& verb = words.front();
   const std::string first = words.size() > 1 ? words[1] : "";
   const bool is_direct = !given.password_file.empty() || !given.env_file.empty() ||
-                         first.find(':') != std::string::npos ||
+                         first.contains(':') ||
                          (verb != "list" && verb != "restore" && !first.empty());
   for (std::size_t i = is_direct ? 2 : 1; i < words.size(); ++i) {
     given.choice.apps.push_back(plain_name(words[i]));
@@ -280,7 +280,7 @@ Status run_reading_verb(BackupsFlags given, const std::vector<std::string>& word
                  "--timeout does not apply to " + verb + " REPOSITORY"};
   }
   SYNOD_TRY_ASSIGN(json::Value access, repository_access(given, first));
-  if (first.find(':') == std::string::npos) {
+  if (!first.contains(':')) {
     access.set("repository", absolute_path(first));
   }
   SYNOD_TRY_ASSIGN(const Target target,
@@ -381,7 +381,7 @@ int backups_main(const std::vector<std::string>& arguments) {
   }
   for (const auto& [flag, verbs] : verbs_of) {
     if (flags.given().contains(flag) &&
-        std::ranges::count(text::fields(verbs, ", "), words[0]) == 0) {
+        !std::ranges::contains(text::fields(verbs, ", "), words[0])) {
       return fail("backups", {ErrorCode::invalid_argument,
                               fmt::format("--{} does not apply to {}", flag, words[0])});
     }

@@ -158,8 +158,8 @@ Status restore_content(Session& session, const Target& target, const OpenReposit
   }
   Status outcome;
   for (const auto& [object, is_stored] : *objects) {
-    if (is_stored || (!choice.apps.empty() && std::ranges::count(choice.apps, object.name_space,
-                                                                 content::namespace_of) == 0)) {
+    if (is_stored || (!choice.apps.empty() && !std::ranges::contains(choice.apps, object.name_space,
+                                                                     content::namespace_of))) {
       continue;
     }
     const std::string marker = find_marker(source.snapshots, object);

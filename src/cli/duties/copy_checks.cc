@@ -186,7 +186,7 @@ Status CopyChecks::check_plan(const json::Value& operation) {
     const auto writers = text::fields(part["kept_for"].as_string(), ", ");
     for (const json::Value& other : operation["others"].items()) {
       const std::string name(other["app"].as_string());
-      if (!part["mounted_by"].as_string().empty() && std::ranges::count(writers, name) != 0 &&
+      if (!part["mounted_by"].as_string().empty() && std::ranges::contains(writers, name) &&
           !choice_.includes(name)) {
         return Error{
             ErrorCode::refused,

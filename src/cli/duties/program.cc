@@ -29,8 +29,8 @@ std::string cause_in(std::string_view errors) {
   std::vector<std::string> lines;
   for (std::size_t i = 0; i < all.size(); ++i) {
     const bool is_frame =
-        all[i].starts_with('\t') || (i + 1 < all.size() && all[i + 1].starts_with('\t') &&
-                                     all[i].find(' ') == std::string_view::npos);
+        all[i].starts_with('\t') ||
+        (i + 1 < all.size() && all[i + 1].starts_with('\t') && !all[i].contains(' '));
     if (!is_frame) {
       lines.push_back(shortened(text::trim(all[i])));
     }

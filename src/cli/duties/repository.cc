@@ -177,7 +177,7 @@ Status Repository::save_at(const std::string& time, const std::string& tags, con
     arguments.push_back("--time=" + time.substr(0, utc_time_size));
     std::ranges::replace(arguments.back(), 'T', ' ');
   }
-  arguments.insert(arguments.end(), members.begin(), members.end());
+  arguments.append_range(members);
   SYNOD_TRY(restic(std::move(arguments)));
   return {};
 }
@@ -234,7 +234,7 @@ Status Repository::unlock(const json::Value& abandoned_hosts, bool is_alone) {
   const auto is_abandoned = [&](const std::string& id) {
     const json::Value lock =
         parse_own_json(restic({"cat", "lock", id, "--no-lock"}, probe_time_max)).value_or({});
-    return std::ranges::count(abandoned_hosts.items(), lock["hostname"]) != 0 &&
+    return std::ranges::contains(abandoned_hosts.items(), lock["hostname"]) &&
            (is_alone || lock["exclusive"].as_bool());
   };
   if (!ids.empty() && std::ranges::all_of(ids, is_abandoned)) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -29,11 +30,7 @@ struct Restoration {
     }
   }
   std::set<std::string> apps_with_state() const {
-    std::set<std::string> names;
-    for (const auto& [name, state] : states) {
-      names.insert(name);
-    }
-    return names;
+    return std::set<std::string>(std::from_range, std::views::keys(states));
   }
 };
 

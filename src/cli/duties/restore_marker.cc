@@ -79,7 +79,7 @@ Status record_restore_event(int volume, const std::string& event, const std::str
 
 int restore_marker_main(const std::vector<std::string>& arguments) {
   if (arguments.size() < 3 || !arguments[1].starts_with(mesos::restore_marker_prefix) ||
-      arguments[1].find('/') != std::string::npos) {
+      arguments[1].contains('/')) {
     stdio::println(stderr, "synod restore-marker: internal; started by the executor");
     return exit_usage;
   }

@@ -190,7 +190,7 @@ Status CopyWriter::commit(const std::vector<std::pair<std::string, json::Value>>
       SYNOD_TRY(write_secret(repository_.path_of(name),
                              name == layout_2_member ? json::to_string(snapshot.second) : name));
     }
-    members.insert(members.end(), staged_.begin(), staged_.end());
+    members.append_range(staged_);
     const Status saved = repository_.save_at(time, snapshot.first, members);
     repository_.remove_files(!saved || &snapshot == &snapshots.back() ? members : own);
     SYNOD_TRY(saved);
@@ -200,7 +200,7 @@ Status CopyWriter::commit(const std::vector<std::pair<std::string, json::Value>>
 
 Result<SavedCopy> open_copy(Session& session, Repository& repository,
                             const Repository::Snapshot& snapshot) {
-  if (std::ranges::count(snapshot.members, layout_2_member) == 0) {
+  if (!std::ranges::contains(snapshot.members, layout_2_member)) {
     return snapshot.member_after("layout-").empty()
                ? open_layout_1(session, repository, snapshot)
                : Error{ErrorCode::unsupported, "a later release has made this backup"};

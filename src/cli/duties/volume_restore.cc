@@ -252,7 +252,7 @@ class VolumeRestore {
       return name == project;
     }
     SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
-    return app.is_null() ? name.find('@') == std::string::npos
+    return app.is_null() ? !name.contains('@')
                          : !app["labels"][services::core::project_label].is_null();
   }
 
@@ -297,7 +297,7 @@ class VolumeRestore {
     const auto name_of = &VolumesOnAgents::value_type::first;
     return data_.owners.contains(sharer) && data_.owners.contains(name) &&
            std::ranges::none_of(data_.owners.at(sharer).volumes, [&](const auto& one) {
-             return std::ranges::count(data_.owners.at(name).volumes, one.first, name_of) != 0;
+             return std::ranges::contains(data_.owners.at(name).volumes, one.first, name_of);
            });
   }
 
@@ -388,7 +388,7 @@ class VolumeRestore {
   void add_idle_volumes(const std::set<std::string>& names, json::Value* request) const {
     json::Value::Array ids;
     for (const std::string& name : names) {
-      ids.insert(ids.end(), chosen_.at(name).idle_ids.begin(), chosen_.at(name).idle_ids.end());
+      ids.append_range(chosen_.at(name).idle_ids);
     }
     if (!ids.empty()) {
       request->set("with_volumes", ids);
@@ -518,7 +518,7 @@ class VolumeRestore {
     std::ranges::stable_partition(steps, [this](const auto& step) {
       return std::ranges::includes(global_, step.second.apps);
     });
-    steps.insert(steps.end(), relocations.begin(), relocations.end());
+    steps.append_range(relocations);
     std::set<std::string> stopped = states.apps_with_state();
     if (steps.size() > 1) {
       stopped.insert(group.begin(), group.end());

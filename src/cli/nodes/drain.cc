@@ -290,7 +290,7 @@ bool let_apps_leave(Session& session, const Target& target, const Json& agent, W
                    name, leaving.error().message);
   }
   std::set<std::string> apps = std::move(leaving).value_or({});
-  std::erase_if(apps, [&](const std::string& app) { return bound_apps.count(app) > 0; });
+  std::erase_if(apps, [&](const std::string& app) { return bound_apps.contains(app); });
   MoveProgress progress(session, target, agent);
   Json::Array guarded = guarded_apps(session, target, agent).value_or(Json::Array());
   while (!apps.empty() || !guarded.empty()) {

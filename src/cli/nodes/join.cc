@@ -333,7 +333,7 @@ class Join {
   Status check_data(const JoinPlan& plan) {
     ports::Disk& disk = session_.machine().disk();
     const auto earlier = ports::read_file(disk, wishes_.zoo_config, limits::zoo_cfg_size);
-    if ((earlier && earlier->find(plan.server_line) != std::string::npos) ||
+    if ((earlier && earlier->contains(plan.server_line)) ||
         !disk.exists(wishes_.data_dir + "/log").value_or(false)) {
       return {};
     }

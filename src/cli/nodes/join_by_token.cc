@@ -287,7 +287,7 @@ class TokenJoin {
                            paths_.user()));
     session_.reach_members_by(paths_.certificate);
     const auto own = machine::certificates_in(own_certificates());
-    if (!own.empty() && std::ranges::count(own.front().hosts, names.front()) == 0) {
+    if (!own.empty() && !std::ranges::contains(own.front().hosts, names.front())) {
       stdio::println(
           " note     its certificate lacks the host name {}, which is taken or not valid",
           names.front());

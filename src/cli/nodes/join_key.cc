@@ -97,8 +97,8 @@ Result<bool> surrender_secrets_key(Session& session, const KeyRequest& request) 
     return own.error().code == ErrorCode::not_found;
   }
   SYNOD_TRY_ASSIGN(const access::SecretKeys theirs, keys_of_leader(session, request));
-  if (!std::ranges::all_of(
-          *own, [&](const Bytes& key) { return std::ranges::count(theirs, key) != 0; })) {
+  if (!std::ranges::all_of(*own,
+                           [&](const Bytes& key) { return std::ranges::contains(theirs, key); })) {
     return false;
   }
   SYNOD_TRY(session.machine().disk().remove(request.file));

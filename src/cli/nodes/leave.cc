@@ -190,7 +190,7 @@ class Leave {
     std::size_t answer = 0;
     for (const ports::HostPort& server : others_.servers) {
       const auto said = ask_word(session_, server, "srvr", srvr_patience);
-      answer += said && said->find("Mode:") != std::string::npos ? 1 : 0;
+      answer += said && said->contains("Mode:") ? 1 : 0;
     }
     const operations::VoterRisk risk = operations::risk_of_change({voters_left_, answer}, true);
     if (risk == operations::VoterRisk::another_is_down) {

@@ -24,7 +24,7 @@ Status check_not_joined(ports::Disk& disk, const NodePaths& paths) {
   const std::string settings =
       paths.has_units() ? joined_settings_path : cluster_file_path(paths.directory);
   if (disk.exists(settings).value_or(false) &&
-      read_content(settings).value_or("").find(paths.certificate) == std::string::npos) {
+      !read_content(settings).value_or("").contains(paths.certificate)) {
     return Error{ErrorCode::already_exists,
                  "this machine belongs to a cluster that was created without --secure (" +
                      settings + "): run `synod leave` first"};
@@ -35,7 +35,7 @@ Status check_not_joined(ports::Disk& disk, const NodePaths& paths) {
 Status check_own_address(Session& session, const std::string& host) {
   const auto own = session.machine().network().local_addresses();
   // All of 127.0.0.0/8 is this machine's, listed or not.
-  if (ports::is_loopback({host, 0}) || std::ranges::count(own, host, &ports::Address::host) != 0) {
+  if (ports::is_loopback({host, 0}) || std::ranges::contains(own, host, &ports::Address::host)) {
     return {};
   }
   return Error{ErrorCode::invalid_argument,

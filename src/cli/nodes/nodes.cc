@@ -127,7 +127,7 @@ std::string misplaced_flag(const Flags& flags, const std::string& verb) {
       {"for", {"token"}},   {"replace-after", {"set"}},     {"overlay", {"set"}},
       {"size", {"set"}},    {"off", {"promote", "demote"}}, {"all-returned", {"set"}}};
   for (const auto& [flag, its] : verbs) {
-    if (std::ranges::count(its, verb) == 0 && flags.given().contains(flag)) {
+    if (!std::ranges::contains(its, verb) && flags.given().contains(flag)) {
       return fmt::format("--{} applies only to {}", flag, fmt::join(its, ", "));
     }
   }

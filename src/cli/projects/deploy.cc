@@ -235,7 +235,7 @@ class Deployer {
     const std::vector<std::string> announced = files_.lines();
     SYNOD_TRY(files_.scan(survey_.apps, choices_.services));
     for (const std::string& line : files_.lines()) {
-      if (std::ranges::count(announced, line) == 0) {
+      if (!std::ranges::contains(announced, line)) {
         say("  " + line);
       }
     }
@@ -362,7 +362,7 @@ class Deployer {
     for (const compose::Node* part : {&open_.project.model, &open_.project.disabled}) {
       for (const compose::Node& service : (*part)["services"].children) {
         if (converts && !open_.directories[compose::id_of(service.key)].is_null() &&
-            open_.unconverted.count(open_.group + "/" + compose::id_of(service.key)) == 0 &&
+            !open_.unconverted.contains(open_.group + "/" + compose::id_of(service.key)) &&
             (part == &open_.project.disabled || !is_chosen(service.key))) {
           return Error{ErrorCode::busy, service.key +
                                             " has data in its bind mounts. Nothing was changed; "
@@ -574,7 +574,7 @@ class Deployer {
 
   void announce() const {
     std::vector<std::string> warnings = warnings_of(open_, translation_);
-    warnings.insert(warnings.end(), survey_.plan.warnings.begin(), survey_.plan.warnings.end());
+    warnings.append_range(survey_.plan.warnings);
     for (std::string& warning : projects::ambiguous_networks(request(), survey_.apps)) {
       warnings.push_back(std::move(warning));
     }

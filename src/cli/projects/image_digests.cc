@@ -174,9 +174,8 @@ Result<Digests> resolve_images(Session& session, const Target& target, const Ope
     const compose::Node& service = open.project.model["services"][app.service];
     ServiceImage one{app.service, service["image"].text, {}};
     one.is_deployed = unchanged.contains(app.service);
-    one.refreshes =
-        one.image.find('@') == std::string::npos &&
-        (pulls == Pulls::always || site.is_stack || service["pull_policy"].text == "always");
+    one.refreshes = !one.image.contains('@') && (pulls == Pulls::always || site.is_stack ||
+                                                 service["pull_policy"].text == "always");
     // Built images are files too.
     const auto reference = containerizer::parse_reference(
         std::string(app.app["container"]["docker"]["image"].as_string()));

@@ -51,8 +51,7 @@ struct MissingLimits {
   // Each begins with a space.
   std::string words() const {
     const auto is_plain = [](unsigned char c) {
-      return std::isalnum(c) != 0 ||
-             std::string_view("/._-:,@+").find(static_cast<char>(c)) != std::string_view::npos;
+      return std::isalnum(c) != 0 || std::string_view("/._-:,@+").contains(static_cast<char>(c));
     };
     std::string text;
     for (const std::string& name : switches) {
@@ -148,7 +147,7 @@ MissingLimits missing_limits(const access::Walls& limits, const compose::Privile
   std::vector<std::string> capabilities(needed.capabilities.begin(), needed.capabilities.end());
   std::erase_if(capabilities, [&](const std::string& name) {
     return limits.privileged || needed.is_privileged || containerizer::is_usual_capability(name) ||
-           std::ranges::count(limits.capabilities, name) != 0;
+           std::ranges::contains(limits.capabilities, name);
   });
   missing.needs_review = missing.gives_root || !capabilities.empty();
   missing.add("capabilities", std::move(capabilities));

@@ -45,7 +45,7 @@ Status ProjectOperation::run(const projects::Request& request,
   }
   Status outcome = follow(false);
   std::vector<std::string> names(request.remove.begin(), request.remove.end());
-  names.insert(names.end(), request.stop.begin(), request.stop.end());
+  names.append_range(request.stop);
   if (!names.empty()) {
     std::ranges::for_each(names, [](std::string& id) { id.erase(0, 1); });
     warn_of_unreachable_tasks(session_, target_, names);

@@ -26,7 +26,7 @@ using PathKind = compose::PortablePath::Kind;
 std::string as_glob(std::string_view literal) {
   std::string pattern;
   for (const char c : literal) {
-    pattern.append(std::string_view("\\*?[").find(c) == std::string_view::npos ? 0 : 1, '\\') += c;
+    pattern.append(!std::string_view("\\*?[").contains(c) ? 0 : 1, '\\') += c;
   }
   return pattern;
 }
@@ -53,7 +53,7 @@ containerizer::Container deployed_mounts(const OpenProject& open, const json::Va
 }
 
 bool mounts_volume(const json::Value& app, const std::string& volume) {
-  return std::ranges::count(compose::volumes_of_app(app), volume) != 0;
+  return std::ranges::contains(compose::volumes_of_app(app), volume);
 }
 
 // That of the type which the path was last deployed with.
@@ -279,7 +279,7 @@ Status check_not_renamed(Session& session, const Target& target, const json::Val
   }
   for (const json::Value& row : (*stored)["projects"].items()) {
     const auto [key, other] = projects::project_from(row);
-    if (key.group != open.group || std::ranges::count(apps, key, projects::key_of) != 0) {
+    if (key.group != open.group || std::ranges::contains(apps, key, projects::key_of)) {
       continue;
     }
     for (const auto& [path, is_file] : other.volume_paths) {
@@ -468,8 +468,8 @@ Status PortableFiles::add_upload(const std::string& path) {
 }
 
 bool PortableFiles::is_overwritten(const std::string& path) const {
-  return std::ranges::count(open_.flags.overwritten, local_path(path),
-                            [this](const std::string& given) { return local_path(given); }) != 0;
+  return std::ranges::contains(open_.flags.overwritten, local_path(path),
+                               [this](const std::string& given) { return local_path(given); });
 }
 
 // Empty if `up` may fill the volume from here by itself.

@@ -19,7 +19,7 @@ const json::Value* mapping_with(const json::Value& app, const compose::Published
     const std::int64_t number =
         mapping[mapping["hostPort"].as_int() != 0 ? "hostPort" : "servicePort"].as_int();
     if (mapping["publish"].as_bool() && number == port.port &&
-        mapping["protocol"].as_string().find(port.protocol) != std::string_view::npos) {
+        mapping["protocol"].as_string().contains(port.protocol)) {
       return &mapping;
     }
   }

@@ -184,7 +184,7 @@ Result<compose::Translation> translate_project(const OpenProject& open, const co
   std::vector<std::string> problems;
   for (const Spec& spec : specs_of(open, *translation)) {
     const std::vector<std::string> lines = problems_of_app(spec);
-    problems.insert(problems.end(), lines.begin(), lines.end());
+    problems.append_range(lines);
   }
   if (!problems.empty()) {
     return open.for_others(

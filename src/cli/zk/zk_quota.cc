@@ -81,9 +81,7 @@ Result<std::vector<ShownQuota>> Quotas::find(const std::string& path) {
     left.pop_back();
     const std::string folder = quotas_of + at + "/";
     SYNOD_TRY_ASSIGN(const std::vector<std::string> names, children_of(quotas_of + at));
-    const auto has = [&names](std::string_view name) {
-      return std::find(names.begin(), names.end(), name) != names.end();
-    };
+    const auto has = [&names](std::string_view name) { return std::ranges::contains(names, name); };
     if (has(znode::limits_name)) {
       SYNOD_TRY_ASSIGN(const Bytes limits, data_of(folder + std::string(znode::limits_name)));
       ShownQuota quota{at.empty() ? "/" : at, znode::parse_limits(limits), {}};
@@ -147,7 +145,7 @@ Result<void> Quotas::check_alone(const std::string& path) {
        end = path.rfind('/', end - 1)) {
     const std::string above = path.substr(0, end);
     SYNOD_TRY_ASSIGN(const std::vector<std::string> names, children_of(quotas_of + above));
-    if (std::find(names.begin(), names.end(), znode::limits_name) != names.end()) {
+    if (std::ranges::contains(names, znode::limits_name)) {
       return refused(above);
     }
   }

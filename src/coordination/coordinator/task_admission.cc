@@ -107,7 +107,7 @@ class TaskAdmission::Arrival final : public ports::Stream, private ports::Stream
     }
     held_ += bytes;
     has_begun_ = held_.starts_with(task_word)
-                     ? held_.find('\n') != Bytes::npos || held_.size() > task_line_size_max
+                     ? held_.contains('\n') || held_.size() > task_line_size_max
                      : held_.size() >= task_word.size();
     if (has_begun_ && handler_ == nullptr) {
       stream_->pause_reading();

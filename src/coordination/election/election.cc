@@ -278,7 +278,7 @@ void Election::Contest::list() {
 void Election::Contest::on_children(const std::vector<std::string>& names) {
   const auto keep = shared_from_this();
   const bool stands = !own_path_.empty();
-  if (stands && std::find(names.begin(), names.end(), name_of(own_path_)) == names.end()) {
+  if (stands && !std::ranges::contains(names, name_of(own_path_))) {
     lose("our candidate " + own_path_ + " is gone");
     return;
   }

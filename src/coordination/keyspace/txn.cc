@@ -73,7 +73,7 @@ struct Footprint {
   }
   void merge(Footprint& other) {
     puts.merge(other.puts);
-    removes.insert(removes.end(), other.removes.begin(), other.removes.end());
+    removes.append_range(other.removes);
   }
 };
 

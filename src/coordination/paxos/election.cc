@@ -48,9 +48,8 @@ void Election::postpone(const Step& step, std::uint64_t rank, Duration pause) {
 }
 
 bool Election::agreed(const Membership& membership, NodeId self) const {
-  return membership.quorum([&](const Member& member) {
-    return member.node == self || lost_too_.count(member.node) != 0;
-  });
+  return membership.quorum(
+      [&](const Member& member) { return member.node == self || lost_too_.contains(member.node); });
 }
 
 bool Election::tick(const Step& step, const Membership& membership,

@@ -172,7 +172,7 @@ bool Founding::on_who(const Step& step, NodeId from, const Who& m) {
 // Whether all voters have answered, or as many as must.
 bool Founding::may_found() const {
   const auto heard = [this](const Member& member) {
-    return member.observer || member.node == self_ || empty_peers_.count(member.node) != 0;
+    return member.observer || member.node == self_ || empty_peers_.contains(member.node);
   };
   return std::all_of(configured_.begin(), configured_.end(), heard) ||
          (with_majority_ && Membership(configured_).quorum_of_all(heard));
@@ -201,7 +201,7 @@ bool Founding::try_found(const Step& step) {
   const auto lowest = std::find_if(founders.begin(), founders.end(),
                                    [](const Member& member) { return !member.observer; });
   if (lowest == founders.end() || lowest->node != self_) {
-    if (lowest != founders.end() && empty_peers_.count(lowest->node) == 0) {
+    if (lowest != founders.end() && !empty_peers_.contains(lowest->node)) {
       say_who_is_missing(step);
     }
     return false;
@@ -217,7 +217,7 @@ bool Founding::try_found(const Step& step) {
 void Founding::say_who_is_missing(const Step& step) {
   std::string missing;
   for (const Member& member : configured_) {
-    if (!member.observer && member.node != self_ && empty_peers_.count(member.node) == 0) {
+    if (!member.observer && member.node != self_ && !empty_peers_.contains(member.node)) {
       missing += fmt::format(" {}", member.node.value());
     }
   }

@@ -41,7 +41,7 @@ void Leader::repeat_requests(const Step& step, Acceptor& acceptor, Slot log_firs
     return;  // the first ones may not have left yet
   }
   for (const auto& [peer, progress] : peers_) {
-    if (peer != self_ && promises_.count(peer) == 0) {
+    if (peer != self_ && !promises_.contains(peer)) {
       step.send(peer, Prepare{ballot_});
     }
   }
@@ -58,7 +58,7 @@ void Leader::repeat_requests(const Step& step, Acceptor& acceptor, Slot log_firs
 
 void Leader::on_promise(const Step& step, Acceptor& acceptor, NodeId from, const Promise& m,
                         Slot log_first) {
-  if (phase_ == Phase::none || m.ballot != ballot_ || peers_.count(from) == 0) {
+  if (phase_ == Phase::none || m.ballot != ballot_ || !peers_.contains(from)) {
     return;
   }
   ask_all_if_in_doubt(step, acceptor, from, m);
@@ -153,7 +153,7 @@ Slot Leader::known_chosen() const {
 // Which memberships must have promised is written in the history itself, so a history of somebody
 // else is fetched first, on the promises of a likely quorum, and judged afterwards.
 void Leader::try_elect(const Step& step, Acceptor& acceptor, Slot log_first) {
-  if (promises_.count(self_) == 0) {
+  if (!promises_.contains(self_)) {
     return;
   }
   const Position own = acceptor.position();
@@ -163,7 +163,7 @@ void Leader::try_elect(const Step& step, Acceptor& acceptor, Slot log_first) {
     const bool mixed_up = step.options.planted == PlantedBug::mix_histories;
     const bool better =
         mixed_up ? promise.position.last > best.last : newer(promise.position, best);
-    if (failed_donors_.count(node) == 0 && better) {
+    if (!failed_donors_.contains(node) && better) {
       best = promise.position;
       best_node = node;
     }

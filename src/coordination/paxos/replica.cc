@@ -109,7 +109,7 @@ std::vector<NodeId> Replica::peers() const {
 bool Replica::is_peer(NodeId node) const {
   const auto same = [&](const Member& member) { return member.node == node; };
   return std::any_of(options_.configured.begin(), options_.configured.end(), same) ||
-         is_member(node) || linked_.count(node) != 0;
+         is_member(node) || linked_.contains(node);
 }
 
 // Among the voters, without the one that was followed: the first one waits for nobody.
@@ -404,7 +404,7 @@ void Replica::on(Step& step, const LinkDown& e) {
   }
   linked_.erase(e.peer);
   const std::vector<NodeId> wanted = peers();
-  if (std::find(wanted.begin(), wanted.end(), e.peer) == wanted.end()) {
+  if (!std::ranges::contains(wanted, e.peer)) {
     leading_.forget(step, e.peer);
     support_early_commit_.erase(e.peer);
   }

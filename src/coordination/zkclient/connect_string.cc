@@ -20,11 +20,11 @@ Error bad(const std::string& text, const std::string& why) {
 }
 
 Status check_path(const std::string& whole, const std::string& path) {
-  if (path.find("//") != std::string::npos) {
+  if (path.contains("//")) {
     return bad(whole, "an empty name in the path");
   }
   for (const char* dots : {"/./", "/../"}) {
-    if ((path + "/").find(dots) != std::string::npos) {
+    if ((path + "/").contains(dots)) {
       return bad(whole, "a relative name in the path");
     }
   }
@@ -141,11 +141,11 @@ Result<ConnectString> parse_connect_string(const std::string& text) {
     if (const std::size_t at = end_of_credentials(rest); at != std::string::npos) {
       result.digest = rest.substr(0, at);
       rest.erase(0, at + 1);
-      if (result.digest.find(':') == std::string::npos) {
+      if (!result.digest.contains(':')) {
         return bad(text, "expected user:password before the @");
       }
     }
-  } else if (rest.find("://") != std::string::npos) {
+  } else if (rest.contains("://")) {
     return bad(text, "expected zk://host:port,.../path or host:port,...");
   }
   const std::size_t slash = std::min(rest.find('/'), rest.size());
@@ -187,7 +187,7 @@ std::vector<ports::HostPort> all_servers(const ConnectString& connect) {
   std::vector<ports::HostPort> all = connect.servers;
   if (connect.roster != nullptr) {
     for (const ports::HostPort& server : connect.roster->servers()) {
-      if (std::find(all.begin(), all.end(), server) == all.end()) {
+      if (!std::ranges::contains(all, server)) {
         all.push_back(server);
       }
     }
@@ -200,11 +200,11 @@ std::vector<ports::HostPort> member_servers(const ConnectString& connect) {
   const auto known = connect.roster ? connect.roster->servers() : std::vector<ports::HostPort>();
   // One in common tells: of the others some have left, and some are new.
   const bool same_names = std::any_of(known.begin(), known.end(), [&](const auto& server) {
-    return std::find(given.begin(), given.end(), server) != given.end();
+    return std::ranges::contains(given, server);
   });
   // Another name of a server has the same port. With none in common the given ones only observe.
   const bool same_ports = std::any_of(known.begin(), known.end(), [&](const auto& server) {
-    return std::ranges::count(given, server.port, &ports::HostPort::port) != 0;
+    return std::ranges::contains(given, server.port, &ports::HostPort::port);
   });
   const bool are_others = same_names || !same_ports || known.size() > given.size();
   return !known.empty() && are_others ? known : given;

@@ -103,7 +103,7 @@ void Dialler::fill_round() {
     std::swap(round_[i - 1], round_[lane_.entropy().next() % i]);
   }
   std::stable_partition(round_.begin(), round_.end(),
-                        [this](const auto& server) { return failed_.count(server) > 0; });
+                        [this](const auto& server) { return failed_.contains(server); });
   // In a hurry, the servers of the first round are asked together. If the first that connects is of
   // no use after all, the rest is tried in later rounds, one by one.
   const bool together = options_.dialling == Dialling::all_at_once && rounds_ % 2 == 1;

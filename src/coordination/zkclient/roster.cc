@@ -40,7 +40,7 @@ std::string host_of(std::string_view peer) {
 
 // "2181", "0.0.0.0:2181", "10.0.0.1:2181": nothing where it says nothing.
 std::optional<ports::HostPort> client_address(std::string_view text, const std::string& host) {
-  const bool port_alone = text.find(':') == std::string_view::npos;
+  const bool port_alone = !text.contains(':');
   const auto at = ports::parse_host_port((port_alone ? "0.0.0.0:" : "") + std::string(text), 0);
   if (text.empty() || !at || at->port == 0) {
     return std::nullopt;
@@ -88,7 +88,7 @@ std::vector<ports::HostPort> servers_of_config(ByteView text, const ports::Addre
                        }) == 1;
     const ports::HostPort at = line.client.value_or(ports::HostPort{line.host, present.port});
     if ((line.client || alone) && (ports::is_loopback(present) || !is_loopback(at.host)) &&
-        std::find(servers.begin(), servers.end(), at) == servers.end()) {
+        !std::ranges::contains(servers, at)) {
       servers.push_back(at);
     }
   }

@@ -306,7 +306,7 @@ void DataTree::complete() {
   std::vector<std::string> gone;
   for (const auto& [owner, paths] : ephemerals_) {
     if (!sessions_.contains(owner)) {
-      gone.insert(gone.end(), paths.begin(), paths.end());
+      gone.append_range(paths);
     }
   }
   for (const std::string& path : gone) {

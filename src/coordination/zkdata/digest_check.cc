@@ -31,7 +31,7 @@ bool DigestCheck::follows(std::uint64_t off, const std::vector<std::uint64_t>& m
     return false;
   }
   carried_.erase(carried_.begin(), first);
-  carried_.insert(carried_.end(), more.begin(), more.end());
+  carried_.append_range(more);
   return true;
 }
 

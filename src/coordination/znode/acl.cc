@@ -77,8 +77,7 @@ bool synod_id_valid(std::string_view id) {
   }
   if (!id.starts_with('/')) {  // "known" and "anyone" are words of grants, not somebody
     const std::string_view name = id.substr(id.starts_with('@') ? 1 : 0);
-    return !name.empty() && name.find('/') == std::string_view::npos && id != "known" &&
-           id != "anyone";
+    return !name.empty() && !name.contains('/') && id != "known" && id != "anyone";
   }
   while (!id.empty()) {
     id.remove_prefix(1);

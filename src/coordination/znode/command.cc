@@ -262,7 +262,7 @@ bool concerns_quotas(ByteView command) {
   const auto op = static_cast<zkwire::OpCode>(in.i32());
   const ByteView body = in.sized();
   if (op == zkwire::OpCode::multi) {
-    return body.find(quota_folder) != ByteView::npos;
+    return body.contains(quota_folder);
   }
   // The path comes first, behind its length.
   constexpr std::size_t length_size = 4;

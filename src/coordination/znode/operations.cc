@@ -19,7 +19,7 @@ bool is_special(std::string_view path) {
          path == "/zookeeper/config";
 }
 
-bool has_nul(std::string_view path) { return path.find('\0') != std::string_view::npos; }
+bool has_nul(std::string_view path) { return path.contains('\0'); }
 
 bool is_ttl_mode(std::int32_t flags) {
   return flags == create_flag::persistent_with_ttl ||
@@ -182,7 +182,7 @@ zkwire::Code Applier::create(zkwire::OpCode op, const zkwire::CreateRequest& req
   if (mode != Code::ok) {
     return mode;
   }
-  if (request.path.find('/') == std::string::npos || has_nul(request.path)) {
+  if (!request.path.contains('/') || has_nul(request.path)) {
     return Code::bad_arguments;
   }
   const auto acl = fix_acl(request.acl, command_.identities, header_.switches);
@@ -263,7 +263,7 @@ const Node& Applier::insert_node(const std::string& path, const Node& parent_nod
 
 zkwire::Code Applier::remove(const zkwire::PathVersionRequest& request) {
   const std::string& path = request.path;
-  if (path.find('/') == std::string::npos || has_nul(path) || is_special(path)) {
+  if (!path.contains('/') || has_nul(path) || is_special(path)) {
     return Code::bad_arguments;
   }
   const Node* parent = state_.tree_.find(parent_path(path));

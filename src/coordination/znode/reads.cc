@@ -59,7 +59,7 @@ std::vector<std::string> names_of(const Node& node) {
 }  // namespace
 
 ReadResult read_exists(const State& state, const std::string& path, const Reader& reader) {
-  if (path.find('\0') != std::string::npos) {
+  if (path.contains('\0')) {
     return failed(Code::bad_arguments);
   }
   const Found found = find_readable(state, path, reader);

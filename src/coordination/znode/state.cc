@@ -202,12 +202,12 @@ std::string State::check() const {
   while (const Node* node = walk.next()) {
     if (node->is_ephemeral()) {
       const Session* owner = find_session(SessionId(node->owner));
-      if (owner == nullptr || owner->ephemerals.count(walk.path()) == 0) {
+      if (owner == nullptr || !owner->ephemerals.contains(walk.path())) {
         return walk.path() + ": its session does not list it";
       }
       ++ephemerals;
     } else if (node->owner != 0) {
-      if (expiring_.count(walk.path()) == 0) {
+      if (!expiring_.contains(walk.path())) {
         return walk.path() + ": it is not listed among those that expire";
       }
       ++expiring;

@@ -167,8 +167,8 @@ void Dataplane::forward_by(std::string_view resolv_conf) {
   for (std::string& host : names::dns::name_servers_in(resolv_conf)) {
     const ports::Address server{std::move(host), dns_port};
     // The machine itself may use our resolver.
-    if (std::ranges::count(options_.resolvers_of_tasks, server) == 0 &&
-        std::ranges::count(options_.resolvers_of_containers, server) == 0) {
+    if (!std::ranges::contains(options_.resolvers_of_tasks, server) &&
+        !std::ranges::contains(options_.resolvers_of_containers, server)) {
       servers.push_back(server);
     }
   }
@@ -188,11 +188,11 @@ std::vector<names::PortFailure> Dataplane::failures(std::size_t count_max) const
   }
   if (overlay_probe_ != nullptr) {
     const auto more = overlay_probe_->failures(count_max - all.size());
-    all.insert(all.end(), more.begin(), more.end());
+    all.append_range(more);
   }
   if (firewall_probe_ != nullptr) {
     const auto more = firewall_probe_->failures(count_max - all.size());
-    all.insert(all.end(), more.begin(), more.end());
+    all.append_range(more);
   }
   return all;
 }

@@ -1,5 +1,6 @@
 #include "network/dataplane/group_names.h"
 
+#include <ranges>
 #include <set>
 
 #include "network/names/core/ip_range.h"
@@ -15,7 +16,7 @@ std::vector<std::string> fixed_addresses_of(const names::core::App& app) {
   constexpr std::size_t addresses_max = 8;
   std::vector<std::string> addresses;
   const auto label = app.labels.find("compose.addresses");
-  if (label == app.labels.end() || app.name.find('/') == std::string::npos) {
+  if (label == app.labels.end() || !app.name.contains('/')) {
     return addresses;
   }
   for (const std::string_view item : text::fields(label->second, ",")) {
@@ -37,10 +38,7 @@ GroupNames::GroupNames(names::Directory& directory, Steering* steering, Machine 
 
 void GroupNames::on_replaced() {
   networks_.reset();
-  std::set<std::string> groups;
-  for (const auto& [group, containers] : containers_) {
-    groups.insert(group);
-  }
+  std::set<std::string> groups(std::from_range, std::views::keys(containers_));
   for (const auto& [name, row] : directory_.table().rows()) {
     if (names::dns::has_local_names(row.app)) {
       groups.emplace(names::dns::group_of(name));
@@ -241,8 +239,7 @@ std::optional<names::dns::Answer> GroupNames::answer_as(
 std::optional<names::dns::Answer> GroupNames::answer(const std::string& source,
                                                      const names::dns::Question& question) const {
   names::dns::Answer not_yet{.code = names::dns::Code::failed};
-  const bool is_short =
-      question.name.find('.') == std::string::npos || question.name.starts_with("tasks.");
+  const bool is_short = !question.name.contains('.') || question.name.starts_with("tasks.");
   if (is_short && directory_.is_known() && !directory_.covers(names::all_names) &&
       !directory_.need(names::all_names)) {
     return not_yet;

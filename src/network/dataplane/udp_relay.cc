@@ -15,7 +15,7 @@ bool still_serves(const names::core::Row& row, const std::string& id) {
     return it != row.instances.end();
   }
   const auto serving = names::core::serving(row);  // discovery.panic
-  return std::ranges::find(serving, &it->second) != serving.end();
+  return std::ranges::contains(serving, &it->second);
 }
 
 }  // namespace
@@ -56,7 +56,7 @@ UdpRelay::Flows::iterator UdpRelay::open(const Key& key, const names::core::Inst
   }
   const ports::Address to{instance.address, static_cast<std::uint16_t>(instance.ports[port])};
   const auto flow = flows_.insert(flows_.end(), Flow{key, instance.id, to});
-  const bool is_ipv6 = to.host.find(':') != std::string::npos;
+  const bool is_ipv6 = to.host.contains(':');
   auto socket = datagrams_.open(lane_, {is_ipv6 ? "::" : "0.0.0.0", 0},
                                 [this, flow](const ports::Address& from, ByteView reply) {
                                   const auto listener = flow->listener.lock();

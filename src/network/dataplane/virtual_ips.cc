@@ -20,7 +20,7 @@ constexpr Duration between_steps = Duration::millis(1);
 constexpr std::size_t few_listeners = 64;
 
 bool carries(const names::core::Port& port, Protocol protocol) {
-  return port.number != 0 && port.protocol.find(to_string(protocol)) != std::string::npos;
+  return port.number != 0 && port.protocol.contains(to_string(protocol));
 }
 
 // The scheduler lists the indexes of these ports in a label that users cannot set.
@@ -295,7 +295,7 @@ void VirtualIps::reserve(const ServerAddresses& reserved) {
 }
 
 void VirtualIps::set_addresses(std::set<std::string> all) {
-  std::erase_if(all, [](const std::string& host) { return host.find(':') != std::string::npos; });
+  std::erase_if(all, [](const std::string& host) { return host.contains(':'); });
   if (all != options_.all_addresses) {
     options_.all_addresses = std::move(all);
     on_replaced();

@@ -77,7 +77,7 @@ std::set<std::string> exposed_ports(const Row& row, const Instance& instance) {
   std::set<std::string> ports;
   for (const std::string& list : {instance.exposed, label_or(row, "compose.expose", "")}) {
     for (const std::string_view port : text::fields(list, ",")) {
-      ports.insert(std::string(port) + (port.find('/') == std::string_view::npos ? "/tcp" : ""));
+      ports.insert(std::string(port) + (!port.contains('/') ? "/tcp" : ""));
     }
   }
   return ports;
@@ -92,8 +92,7 @@ bool has_label(const Labels& labels, const std::string& wanted) {
 
 // Docker takes a regular expression, of which clients use the anchors.
 bool has_name(const std::string& name, const std::string& wanted) {
-  return ("^" + name + "$").find(wanted) != std::string::npos ||
-         ("^/" + name + "$").find(wanted) != std::string::npos;
+  return ("^" + name + "$").contains(wanted) || ("^/" + name + "$").contains(wanted);
 }
 
 }  // namespace
@@ -124,7 +123,7 @@ Result<bool> matches(const Described& object, const Filters& filters) {
       return name == "label"     ? has_label(object.labels, wanted)
              : name == "id"      ? object.id.starts_with(wanted)
              : name == "name"    ? has_name(own->second, wanted)
-             : name == "network" ? own->second.find("," + wanted + ",") != std::string::npos
+             : name == "network" ? own->second.contains("," + wanted + ",")
                                  : own->second == wanted || own->second.starts_with(wanted + ":");
     };
     all = all && (name == "label" ? std::ranges::all_of(filter.second, fits)

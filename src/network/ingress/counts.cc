@@ -1,6 +1,7 @@
 #include "network/ingress/counts.h"
 
 #include <algorithm>
+#include <ranges>
 
 namespace synod::ingress {
 
@@ -17,12 +18,7 @@ void Counts::add(const proxy::FinishedRequest& finished) {
 }
 
 std::vector<std::string> Counts::apps() const {
-  std::vector<std::string> all;
-  all.reserve(by_app_.size());
-  for (const auto& [app, totals] : by_app_) {
-    all.push_back(app);
-  }
-  return all;
+  return std::vector<std::string>(std::from_range, std::views::keys(by_app_));
 }
 
 void Counts::write(http::MetricsWriter& out) const {

@@ -114,7 +114,7 @@ void Api::add(http::Router& router, const char* path, http::Handler handler) {
 
 void Api::serve(http::Router& router) {
   add(router, "/synod/v1/endpoints", [this](const http::Request& request, http::Responder to) {
-    if (request.headers.get("Accept").find("text/event-stream") != std::string_view::npos) {
+    if (request.headers.get("Accept").contains("text/event-stream")) {
       streams_.follow(request, std::move(to), false);
     } else {
       list(request, std::move(to));

@@ -110,8 +110,7 @@ void Departed::judge(const Look& look, const std::string& path, const zkclient::
   const std::int64_t port = (*json)["port"].as_int();
   const bool is_dead = std::any_of(look.ends.begin(), look.ends.end(), [&](const End& end) {
     return entry.stat.ctime <= end.at_ms && !host.empty() &&
-           std::find(end.hosts.begin(), end.hosts.end(), host) != end.hosts.end() &&
-           std::find(end.ports.begin(), end.ports.end(), port) != end.ports.end();
+           std::ranges::contains(end.hosts, host) && std::ranges::contains(end.ports, port);
   });
   if (is_dead) {
     client_.remove(path, entry.stat.version, scope_.wrap([this, path](const auto& removed) {

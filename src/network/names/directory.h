@@ -85,7 +85,7 @@ class Directory {
   void each(const Call& call) {
     const auto all = listeners_;  // some may go meanwhile
     for (DirectoryListener* listener : all) {
-      if (std::find(listeners_.begin(), listeners_.end(), listener) != listeners_.end()) {
+      if (std::ranges::contains(listeners_, listener)) {
         call(*listener);
       }
     }

@@ -89,7 +89,7 @@ class DnsForwarder::Query {
   }
 
   void ask_by_udp(Attempt& attempt) {
-    const bool is_ipv6 = attempt.server.host.find(':') != std::string::npos;
+    const bool is_ipv6 = attempt.server.host.contains(':');
     auto socket = owner_.datagrams_.open(
         owner_.lane_, {is_ipv6 ? "::" : "0.0.0.0", 0},
         [this, &attempt](const ports::Address& from, ByteView response) {

@@ -22,7 +22,7 @@ std::vector<std::string> hosts_of(const ports::Network& network, const std::stri
   }
   std::vector<std::string> hosts;
   for (const ports::Address& own : network.local_addresses()) {
-    if (own.host.find('%') == std::string::npos) {
+    if (!own.host.contains('%')) {
       hosts.push_back(own.host);
     }
   }

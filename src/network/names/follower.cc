@@ -37,7 +37,7 @@ std::string Follower::server() const { return is_answered_ ? ports::to_string(as
 
 void Follower::follow(std::vector<ports::HostPort> servers) {
   servers_ = std::move(servers);
-  if (call_ != nullptr && std::find(servers_.begin(), servers_.end(), asked_) != servers_.end()) {
+  if (call_ != nullptr && std::ranges::contains(servers_, asked_)) {
     return;
   }
   call_.reset();

@@ -28,7 +28,7 @@ std::string label_name(std::string_view text) {
 }
 
 std::string host_port(const std::string& address, std::uint32_t port) {
-  const bool is_long = address.find(':') != std::string::npos;
+  const bool is_long = address.contains(':');
   return (is_long ? "[" + address + "]" : address) + ":" + std::to_string(port);
 }
 

@@ -25,7 +25,7 @@ zkwire::AclList protected_acl(const std::string& app, bool names_namespace) {
 }
 
 bool is_protected_for(const zkwire::AclList& acl, const std::string& app) {
-  return std::ranges::count(acl, owner_mark(app), &zkwire::Acl::id) != 0;
+  return std::ranges::contains(acl, owner_mark(app), &zkwire::Acl::id);
 }
 
 bool everybody_may(const zkwire::AclList& acl, std::int32_t permission) {

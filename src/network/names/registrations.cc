@@ -101,7 +101,7 @@ bool is_root(const std::string& path) {
     return false;
   }
   for (const std::string_view name : text::split(std::string_view(path).substr(1), '/')) {
-    if (name.empty() || name == "." || name == ".." || name.find('\0') != std::string::npos) {
+    if (name.empty() || name == "." || name == ".." || name.contains('\0')) {
       return false;
     }
   }

@@ -96,7 +96,7 @@ void AppliedRule::stop() {
 }
 
 bool AppliedRule::retry(const std::string& app, int status, Callback again) {
-  if (!has_retries() || (status != 0 && std::ranges::count(rule_->retry.codes, status) == 0) ||
+  if (!has_retries() || (status != 0 && !std::ranges::contains(rule_->retry.codes, status)) ||
       !context_.retry_budget(app).take_retry(context_.lane().now())) {
     return false;
   }

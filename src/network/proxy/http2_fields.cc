@@ -11,7 +11,7 @@ namespace {
 bool is_http_token(std::string_view text) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("-!#$%&'*+.^_`|~").find(c) != std::string_view::npos;
+           std::string_view("-!#$%&'*+.^_`|~").contains(c);
   });
 }
 

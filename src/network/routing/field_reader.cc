@@ -10,7 +10,7 @@ namespace synod::routing {
 void FieldReader::check(bool holds, const std::string& otherwise) const {
   constexpr std::size_t problems_max = 20;
   if (!holds && problems_->size() < problems_max &&
-      std::ranges::count(*problems_, path_, &Problem::path) == 0) {
+      !std::ranges::contains(*problems_, path_, &Problem::path)) {
     problems_->push_back({path_, otherwise});
   }
 }
@@ -23,7 +23,7 @@ FieldReader FieldReader::required() const {
 void FieldReader::only(Names names) const {
   check(!is_set() || value_->is_object(), "must be an object");
   for (const auto& [name, value] : value_->members()) {
-    if (std::ranges::count(names, name) == 0) {
+    if (!std::ranges::contains(names, name)) {
       const auto meant = nearest(name, std::vector<std::string>(names.begin(), names.end()));
       return (*this)[name].check(
           false, "is not supported" + (meant ? "; did you mean \"" + *meant + "\"?" : ""));
@@ -62,7 +62,7 @@ std::string FieldReader::name(const std::string& otherwise) const {
 
 std::string FieldReader::one_of(Names names, const std::string& otherwise) const {
   std::string given = text(253, otherwise);
-  if (!is_set() || std::ranges::count(names, given) != 0) {
+  if (!is_set() || std::ranges::contains(names, given)) {
     return given;
   }
   std::string allowed;

@@ -34,7 +34,7 @@ std::string read_header_name(const FieldReader& field) {
       "host", "connection", "content-length",    "expect",  "keep-alive",     "proxy-connection",
       "te",   "trailer",    "transfer-encoding", "upgrade", "x-forwarded-for"};
   std::string name = read_token(field);
-  field.check(std::ranges::count(reserved, text::to_lower(name)) == 0,
+  field.check(!std::ranges::contains(reserved, text::to_lower(name)),
               "is " + name + ", which the proxy itself handles");
   return name;
 }
@@ -53,7 +53,7 @@ std::string read_path(const FieldReader& field, bool is_prefix) {
       whole.starts_with('/') && has_only(path, "-._~!$&'()*+,;=:@/%"),
       "must be a URL path: it begins with a slash, and has no query or unencoded character");
   for (const std::string part : {"//", "/./", "/../", "%2f"}) {
-    field.check(whole.find(part) == std::string::npos, "must not contain " + part);
+    field.check(!whole.contains(part), "must not contain " + part);
   }
   if (is_prefix && path.ends_with('/')) {
     path.pop_back();
@@ -69,7 +69,7 @@ std::vector<Field> read_conditions(const FieldReader& list, bool are_headers) {
     one["type"].one_of({"Exact"});
     const std::string name =
         are_headers ? text::to_lower(read_header_name(one["name"])) : read_token(one["name"]);
-    if (std::ranges::count(all, name, &Field::first) == 0) {
+    if (!std::ranges::contains(all, name, &Field::first)) {
       all.emplace_back(name, read_value(one["value"]));
     }
   }
@@ -146,7 +146,7 @@ void read_filters(const FieldReader& list, Rule* rule) {
     }
   }
   list.check(
-      !rule->url.replaces_prefix || std::ranges::count(rule->matches, true, &Match::is_exact) == 0,
+      !rule->url.replaces_prefix || !std::ranges::contains(rule->matches, true, &Match::is_exact),
       "have ReplacePrefixMatch, which needs matches by PathPrefix");
 }
 

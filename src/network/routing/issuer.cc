@@ -58,7 +58,7 @@ Issuer read_issuer(const json::Value& object, Problems* problems) {
                       "must be an email address");
   issuer.ca_bundle = text::from_base64(acme["caBundle"].text(ca_bundle_size_max)).value_or("");
   acme["caBundle"].check(
-      !acme["caBundle"].is_set() || issuer.ca_bundle.find("BEGIN CERTIFICATE") != std::string::npos,
+      !acme["caBundle"].is_set() || issuer.ca_bundle.contains("BEGIN CERTIFICATE"),
       "must be PEM certificates, encoded in base64");
   issuer.zones = read_zones(acme["solvers"]);
   return issuer;

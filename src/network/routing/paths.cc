@@ -39,8 +39,7 @@ std::string escape_non_ascii(std::string_view path) {
 std::string decode_unreserved(std::string_view path) {
   return replace_escapes(path, [](std::string_view escape, char c) {
     constexpr std::string_view unreserved = "abcdefghijklmnopqrstuvwxyz0123456789-._~";
-    return unreserved.find(text::to_lower(c)) == std::string_view::npos ? std::string(escape)
-                                                                        : std::string(1, c);
+    return !unreserved.contains(text::to_lower(c)) ? std::string(escape) : std::string(1, c);
   });
 }
 
@@ -52,7 +51,7 @@ std::string with_upper_case_escapes(std::string_view path) {
 std::string lenient_path(std::string_view path) {
   const std::string decoded = replace_escapes(path, [](std::string_view escape, char c) {
     constexpr std::string_view delimiters = "/\\;!$&'()*+,=:@";
-    return delimiters.find(c) == std::string_view::npos ? std::string(escape) : std::string(1, c);
+    return !delimiters.contains(c) ? std::string(escape) : std::string(1, c);
   });
   std::string result;
   for (const std::string_view segment : text::fields(decoded, "/\\")) {

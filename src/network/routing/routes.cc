@@ -61,7 +61,7 @@ std::vector<std::pair<std::size_t, std::size_t>> excess_matches(const core::Exce
 
 bool Routes::is_in_group(const std::vector<std::string>& groups) const {
   return groups.empty() || std::ranges::any_of(groups_, [&groups](const std::string& own) {
-           return own == "*" || std::ranges::count(groups, own) != 0;
+           return own == "*" || std::ranges::contains(groups, own);
          });
 }
 

@@ -63,7 +63,7 @@ bool evades_callers(const names::core::App* parent, const names::core::App& back
 
 bool may_retry(const Rule& rule, const Match& match, std::string_view method) {
   return rule.retry.attempts > 0 &&
-         (!match.method.empty() || std::ranges::count(idempotent_methods, method) != 0);
+         (!match.method.empty() || std::ranges::contains(idempotent_methods, method));
 }
 
 std::string changed_target(const UrlChange& change, const Match& match, std::string_view target) {

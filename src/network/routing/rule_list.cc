@@ -1,6 +1,7 @@
 #include "network/routing/rule_list.h"
 
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 
 #include "network/routing/paths.h"
@@ -53,8 +54,7 @@ bool is_matched(const Entry& entry, const Request& request, std::string_view pat
   const Match* match = entry.match;
   return match == nullptr ||
          ((!match->is_exact || match->path == path ||
-           (path.find('%') != std::string_view::npos &&
-            with_upper_case_escapes(match->path) == path)) &&
+           (path.contains('%') && with_upper_case_escapes(match->path) == path)) &&
           entry.listener != (request.is_https ? Listener::http : Listener::https) &&
           (match->method.empty() || match->method == request.method) &&
           std::ranges::all_of(match->headers,
@@ -79,11 +79,8 @@ const Entry* best_of(const RuleList::Entries& entries, const Request& request,
   try_key({});
   if (!key_of(*entries.rbegin()).empty()) {
     // Each value once: a client that repeats one must not multiply the work.
-    std::vector<std::string_view> values;
-    values.reserve(request.headers.size());
-    for (const Field& header : request.headers) {
-      values.emplace_back(header.second);
-    }
+    std::vector<std::string_view> values(std::from_range,
+                                         std::views::transform(request.headers, &Field::second));
     std::ranges::sort(values);
     std::for_each(values.begin(), std::ranges::unique(values).begin(), try_key);
   }
@@ -158,7 +155,7 @@ const Entry* RuleList::find(const Request& request,
                             const std::function<bool(const Entry&)>& counts) const {
   std::string_view path = request.target.substr(0, request.target.find('?'));
   std::string folded;
-  if (path.find('%') != std::string_view::npos) {
+  if (path.contains('%')) {
     path = folded = with_upper_case_escapes(path);
   }
   for (std::string_view prefix = path;;) {

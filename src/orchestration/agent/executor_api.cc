@@ -182,9 +182,8 @@ core::Update ExecutorApi::update_of(const core::ExecutorKey& key, v1::TaskStatus
     auto* network = has_none ? container.add_network_infos() : container.mutable_network_infos(0);
     v1::NetworkInfo::IPAddress& address = *network->add_ip_addresses();
     address.set_ip_address(handler_.address());
-    address.set_protocol(address.ip_address().find(':') == std::string::npos
-                             ? v1::NetworkInfo::IPv4
-                             : v1::NetworkInfo::IPv6);
+    address.set_protocol(!address.ip_address().contains(':') ? v1::NetworkInfo::IPv4
+                                                             : v1::NetworkInfo::IPv6);
   }
   return update_from(status);
 }

@@ -131,7 +131,7 @@ void Node::subscribe() {
   }
   for (const auto& [key, task] : core_->tasks()) {
     // The name of a command's executor is its task's.
-    const bool command = commands.count(core::ExecutorKey{key.framework, task.executor}) != 0 ||
+    const bool command = commands.contains(core::ExecutorKey{key.framework, task.executor}) ||
                          task.executor == key.task;
     if (!agent_id.empty()) {
       *message->add_tasks() = task_message(task, command, agent_id);
@@ -316,7 +316,7 @@ void Node::send_usage() {
     machine->set_disk_free_bytes(last_.disk->available_bytes);
   }
   for (const auto& [key, of] : last_.executors) {
-    if (core_->executors().count(key) == 0) {
+    if (!core_->executors().contains(key)) {
       continue;
     }
     auto* told = usage->add_executors();

@@ -30,7 +30,7 @@ std::string own_host(const Options& options, const ports::Network& network) {
   }
   // Loopback comes last: it is no address for others.
   const auto addresses = network.local_addresses();
-  if (std::ranges::count(addresses, options.advertise_ip, &ports::Address::host) != 0) {
+  if (std::ranges::contains(addresses, options.advertise_ip, &ports::Address::host)) {
     return options.advertise_ip;
   }
   return addresses.empty() ? "127.0.0.1" : addresses.front().host;

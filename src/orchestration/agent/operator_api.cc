@@ -36,7 +36,7 @@ access::Right right_of(v1::agent::Call::Type type) {
 // Of a whole answer or, for who wants a stream, of its records.
 std::optional<mesos::Encoding> wanted_encoding(const http::Request& request) {
   const std::string accept(request.headers.get("Accept"));
-  return mesos::acceptable_encoding(accept.find(recordio_type) == std::string::npos
+  return mesos::acceptable_encoding(!accept.contains(recordio_type)
                                         ? accept
                                         : std::string(request.headers.get("Message-Accept")));
 }

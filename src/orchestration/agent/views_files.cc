@@ -1,4 +1,6 @@
 // The part of Views that reads sandboxes, on the journal Lane.
+#include <fmt/format.h>
+
 #include <charconv>
 #include <iterator>
 #include <map>
@@ -129,12 +131,12 @@ http::Response output_as_it_is(Piece piece, bool running, std::optional<std::int
 void Views::logs(const http::Request& request, http::Responder responder) {
   const std::string task_id = text_of(request, "task");
   const std::string stream = text_of(request, "stream", "stdout");
-  if (task_id.empty() || task_id.find('/') != std::string::npos || task_id == "." ||
-      task_id == ".." || (stream != "stdout" && stream != "stderr")) {
+  if (task_id.empty() || task_id.contains('/') || task_id == "." || task_id == ".." ||
+      (stream != "stdout" && stream != "stderr")) {
     return responder.respond(http::error_response(400, "expected ?task=ID&stream=stdout|stderr"));
   }
   const std::string framework = text_of(request, "framework");
-  if (framework.find('/') != std::string::npos || framework == "." || framework == "..") {
+  if (framework.contains('/') || framework == "." || framework == "..") {
     return responder.respond(http::error_response(400, "framework is not a valid id"));
   }
   const core::Core& core = *node_.core_;
@@ -253,10 +255,7 @@ std::int64_t resident_bytes(ports::Disk& disk, std::int64_t pid) {
 // Of /proc/PID/stat, behind the name, which may hold anything: utime and stime, in hundredths of a
 // second.
 Json process_json(ports::Disk& disk, const ports::RunningProcess& process) {
-  std::string command;
-  for (const std::string& word : process.argv) {
-    command += (command.empty() ? "" : " ") + word;
-  }
+  std::string command = fmt::to_string(fmt::join(process.argv, " "));
   Json out = Json::object({{"pid", process.id.pid}, {"command", printable(command)}});
   const auto file =
       disk.open("/proc/" + std::to_string(process.id.pid) + "/stat", ports::OpenMode::read);

@@ -150,7 +150,7 @@ Json Views::state(const Fence& fence) const {
   out.set("frameworks", std::move(frameworks));
   Json ended = Json::array();
   for (const auto& [id, past] : node_.history_.frameworks()) {
-    if (core.frameworks().count(id) == 0 && fence.shows_framework(id)) {
+    if (!core.frameworks().contains(id) && fence.shows_framework(id)) {
       Json one = framework_json(id, past.framework);
       one.set("executors", Json::array());
       one.set("completed_executors", ended_executors(fence, id));

@@ -76,7 +76,7 @@ std::vector<Client*> Allocator::clients(Framework& framework,
                                         const std::vector<std::string>& roles) {
   std::vector<Client*> found;
   for (const auto& [role, client] : framework.roles) {
-    if (roles.empty() || std::find(roles.begin(), roles.end(), role) != roles.end()) {
+    if (roles.empty() || std::ranges::contains(roles, role)) {
       found.push_back(client);
     }
   }
@@ -121,8 +121,7 @@ void Allocator::on(const UpdateFramework& event) {
   }
   for (Client* member : clients(known, {})) {
     const auto& roles = event.framework.roles;
-    const bool subscribed =
-        std::find(roles.begin(), roles.end(), member->node->path) != roles.end();
+    const bool subscribed = std::ranges::contains(roles, member->node->path);
     const bool suppressed = event.framework.suppressed.contains(member->node->path);
     if (!subscribed || (member->suppressed && !suppressed) || !known.info.active) {
       drop_filters(*member);

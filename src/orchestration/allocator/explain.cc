@@ -90,7 +90,7 @@ std::string amount_text(const PerResource& row, Milli amount) {
 // Two amounts side by side read as one scale: "1.0" beside "0.9", "2" beside "1".
 std::string beside(Milli amount, Milli other) {
   const std::string text = resources::milli_to_string(amount);
-  const bool whole = text.find('.') == std::string::npos;
+  const bool whole = !text.contains('.');
   return text + (whole && other % 1000 != 0 ? ".0" : "");
 }
 
@@ -110,7 +110,7 @@ std::string shortage_text(const Explanation& explanation) {
   std::string text;
   for (const PerResource& row : explanation.resources) {
     const auto& names = explanation.short_of;
-    if (std::find(names.begin(), names.end(), row.name) == names.end()) {
+    if (!std::ranges::contains(names, row.name)) {
       continue;
     }
     text += text.empty() ? "no agent has " : ", none has ";

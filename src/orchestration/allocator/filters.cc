@@ -12,8 +12,7 @@ namespace {
 constexpr std::size_t filters_per_agent_max = 16;
 
 bool ends_within(const std::vector<Filter>& filters, Instant end) {
-  return std::any_of(filters.begin(), filters.end(),
-                     [&](const Filter& filter) { return filter.end == end; });
+  return std::ranges::contains(filters, end, &Filter::end);
 }
 
 }  // namespace

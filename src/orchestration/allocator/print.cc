@@ -1,4 +1,6 @@
 // One line for each event and effect.
+#include <fmt/format.h>
+
 #include "orchestration/allocator/events.h"
 #include "platform/base/check.h"
 
@@ -9,11 +11,7 @@ SYNOD_ONE_OF_MEMBERS(EventBody);
 namespace {
 
 std::string join(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) {
-    text += (text.empty() ? "" : ",") + name;
-  }
-  return text;
+  return fmt::to_string(fmt::join(names, ","));
 }
 
 struct PrintEvent {

@@ -51,8 +51,7 @@ class EnvFileReader {
     const bool is_name = std::ranges::all_of(name, [](char c) {
       const char small = text::to_lower(c);
       return (small >= 'a' && small <= 'z') || (c >= '0' && c <= '9') ||
-             static_cast<unsigned char>(c) > 127 ||
-             std::string_view("_.-[]").find(c) != std::string_view::npos;
+             static_cast<unsigned char>(c) > 127 || std::string_view("_.-[]").contains(c);
     });
     if (name.empty() || !is_name) {
       return Error{ErrorCode::invalid_argument, "expected NAME=VALUE"};

@@ -116,7 +116,7 @@ Result<std::string> Interpolator::expand(std::string_view text, const Lookup& lo
 }
 
 Status Interpolator::expand_tree(Node* node, const Lookup& lookup, const std::string& path) {
-  if (node->text.find('$') != std::string::npos) {
+  if (node->text.contains('$')) {
     auto expanded = expand(node->text, lookup);
     if (!expanded) {
       return fault(*node, path, expanded.error().message);

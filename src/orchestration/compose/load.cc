@@ -77,7 +77,7 @@ class Loader {
     }
     for (const std::string& name : options_.services) {
       const std::vector<std::string> own = texts_of(project_.model["services"][name]["profiles"]);
-      profiles.insert(profiles.end(), own.begin(), own.end());
+      profiles.append_range(own);
     }
     std::vector<Node> services = project_.model["services"].children;
     const std::set<std::string> disabled = remove_disabled(&project_.model, profiles);
@@ -427,7 +427,7 @@ bool is_compose_text(const std::string& saved) {
              (document.find("services") != nullptr || document.find("include") != nullptr);
     });
   }
-  return ("\n" + content).find("\nservices:") != std::string::npos;
+  return ("\n" + content).contains("\nservices:");
 }
 
 std::string without_values(const Project& project, std::string text,

@@ -64,7 +64,7 @@ void merge(Node* base, const Node& top, const std::string& pattern) {
             pattern_of_child(pattern, form, child));
     }
   } else if (!is_tagged && base->is_list() && top.is_list() && is_joined(pattern, form)) {
-    base->children.insert(base->children.end(), top.children.begin(), top.children.end());
+    base->children.append_range(top.children);
     remove_repeats(base, pattern);
   } else {
     const std::string key = base->key;

@@ -30,7 +30,7 @@ std::set<std::string> names_everywhere(const Draft& draft) {
   }
   if (hostname.empty() && has_replicas(service)) {
     names.insert(id_of(service.key) + "-#");
-  } else if (hostname.find("{{") == std::string::npos) {
+  } else if (!hostname.contains("{{")) {
     const std::string own = hostname.empty() ? id_of(service.key) : hostname;
     names.insert(own);
     if (!service["domainname"].text.empty()) {
@@ -85,7 +85,7 @@ bool add_networks(Draft* draft) {
   for (const Node& use : draft->service["networks"].children) {
     const Node& network = draft->project.model["networks"][use.key];
     const std::string& name = network["name"].text;
-    if (name.find(',') != std::string::npos) {
+    if (name.contains(',')) {
       draft->verdicts.reject(network, "networks." + use.key + ".name", "must have no comma");
     } else if (is_true(network["external"]) || name != draft->project.name + "_" + use.key) {
       named.push_back(text::to_lower(use.key) + "=" + name);
@@ -145,7 +145,7 @@ void add_hostname(const Node& service, Draft* draft) {
       hostname.replace(at, swarm.size(), ours);
     }
   }
-  if (hostname.find("{{.") != std::string::npos) {
+  if (hostname.contains("{{.")) {
     draft->reject(written, "hostname",
                   "only the templates .Task.Slot, .Node.Hostname and .Service.Name are expanded");
   }
@@ -302,7 +302,7 @@ void add_networking(Draft* draft) {
   for (const Node& port : service["ports"].children) {
     if (is_internal) {
       draft->ignore("ports (on internal networks only)");
-    } else if (port["host_ip"].text.find(':') != std::string::npos) {
+    } else if (port["host_ip"].text.contains(':')) {
       draft->ignore("ports at IPv6 addresses");
     } else {
       mappings.push(mapping_of(port, draft));

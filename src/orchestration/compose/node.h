@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <ranges>
 #include <string>
 #include <vector>
 
@@ -39,12 +40,8 @@ inline void append(Node* list, std::string text) {
 }
 
 inline std::vector<std::string> texts_of(const Node& list) {
-  std::vector<std::string> texts;
-  texts.reserve(list.children.size());
-  for (const Node& item : list.children) {
-    texts.push_back(item.text);
-  }
-  return texts;
+  return std::vector<std::string>(std::from_range,
+                                  std::views::transform(list.children, &Node::text));
 }
 
 // The position of each member, where a map is searched often.

@@ -48,9 +48,7 @@ class Normalizer {
       return child.key.starts_with("x-") && find_key(join_path(pattern, child.key)) == nullptr;
     });
     for (Node& child : node->children) {
-      const Key* key = child.key.find('.') == std::string::npos
-                           ? find_key(join_path(pattern, child.key))
-                           : nullptr;
+      const Key* key = !child.key.contains('.') ? find_key(join_path(pattern, child.key)) : nullptr;
       if (key == nullptr) {
         const auto meant = nearest(child.key.substr(0, 100), keys_below(pattern));
         return fault(
@@ -215,7 +213,7 @@ class Normalizer {
 }  // namespace
 
 bool is_remote_context(const std::string& context) {
-  return context.find("://") != std::string::npos || context.starts_with("git@") ||
+  return context.contains("://") || context.starts_with("git@") ||
          context.starts_with("github.com/");
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "orchestration/compose/deployed/added_volumes.h"
 #include "orchestration/compose/deployed/directories.h"
@@ -45,10 +46,8 @@ class Placer {
     if (is_portable_) {
       local_.clear();
     }
-    std::set<std::string> machines;
-    for (const Agent& agent : facts.agents) {
-      machines.insert(agent.machine);
-    }
+    std::set<std::string> machines(std::from_range,
+                                   std::views::transform(facts.agents, &Agent::machine));
     machines_ = machines.size();
   }
 
@@ -115,7 +114,7 @@ class Placer {
     for (const auto& [name, pin] : facts_.deployed) {
       const auto agent = std::ranges::find(facts_.agents, pin.value_or(Pin()), &Agent::pin);
       if ((service.empty() || name == service) && agent != facts_.agents.end() && fits(*agent) &&
-          (holding.empty() || std::ranges::count(holding, &*agent) != 0)) {
+          (holding.empty() || std::ranges::contains(holding, &*agent))) {
         return agent->pin;
       }
     }
@@ -157,7 +156,7 @@ class Placer {
     }
     for (const Node& port : service["ports"].children) {
       const std::string& address = port["host_ip"].text;
-      if (!address.empty() && address != "0.0.0.0" && address.find(':') == std::string::npos) {
+      if (!address.empty() && address != "0.0.0.0" && !address.contains(':')) {
         return address;
       }
     }
@@ -284,8 +283,7 @@ class Placer {
   // False where copies on several agents are intended, or the file chooses among them.
   bool needs_one_copy(const std::string& service) const {
     const auto names_nodes = [](const Node& rule) {
-      return rule.text.find("node.hostname") != std::string::npos ||
-             rule.text.find(".labels.") != std::string::npos;
+      return rule.text.contains("node.hostname") || rule.text.contains(".labels.");
     };
     bool is_written = false;
     for (const Node& other : services_) {
@@ -333,7 +331,7 @@ class Placer {
   }
 
   bool is_removed(const Pin& pin) const {
-    return std::ranges::count(facts_.agents, pin, &Agent::pin) == 0;
+    return !std::ranges::contains(facts_.agents, pin, &Agent::pin);
   }
 
   VolumeUsers users_of_one_copy() const {

@@ -115,7 +115,7 @@ std::string as_template(const Node& variable, Draft* draft) {
     text = replaced(text, swarm, ours);
     rest = replaced(rest, swarm, "");
   }
-  if (rest.find("{{") != std::string::npos || !is_utf8(text)) {
+  if (rest.contains("{{") || !is_utf8(text)) {
     draft->reject(variable, "environment." + variable.key,
                   "only the templates .Task.Slot, .Task.ID, .Task.Name, .Node.Hostname and "
                   ".Service.Name are expanded");
@@ -127,9 +127,7 @@ std::string as_template(const Node& variable, Draft* draft) {
 void add_environment(Draft* draft) {
   Json env = Json::object();
   for (const Node& variable : draft->service["environment"].children) {
-    const auto has = [&variable](const char* part) {
-      return variable.text.find(part) != std::string::npos;
-    };
+    const auto has = [&variable](const char* part) { return variable.text.contains(part); };
     if (draft->site.is_stack && (has("{{.Task.") || has("{{.Node.") || has("{{.Service."))) {
       env.append_member(variable.key, as_template(variable, draft));
     } else if (!is_utf8(variable.text)) {

@@ -152,7 +152,7 @@ std::string plain_as_text(const std::string& word) {
   if (word == "True" || word == "TRUE" || word == "False" || word == "FALSE") {
     return text::to_lower(word);
   }
-  if (word.empty() || std::string_view("0123456789+-.").find(word[0]) == std::string_view::npos) {
+  if (word.empty() || !std::string_view("0123456789+-.").contains(word[0])) {
     return word;
   }
   std::string number = word.substr(word[0] == '-' || word[0] == '+' ? 1 : 0);
@@ -173,11 +173,11 @@ Result<std::vector<std::string>> split_command(std::string_view text) {
   char quote = 0;
   for (std::size_t at = 0; at < text.size(); ++at) {
     const char c = text[at];
-    if (quote == 0 && std::string_view(" \t\r\n").find(c) != std::string_view::npos) {
+    if (quote == 0 && std::string_view(" \t\r\n").contains(c)) {
       in_word = false;
       continue;
     }
-    if (quote == 0 && std::string_view("|&;<>").find(c) != std::string_view::npos) {
+    if (quote == 0 && std::string_view("|&;<>").contains(c)) {
       return Error{ErrorCode::invalid_argument,
                    fmt::format("no shell runs this command, so Compose would drop all from the "
                                "unquoted {} on; write it as: sh -c '...'",

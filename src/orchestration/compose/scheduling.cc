@@ -54,7 +54,7 @@ Json constraint(const std::string& field, const std::string& operation, const st
 std::string as_pattern(std::string_view literal) {
   std::string pattern;
   for (const char c : literal) {
-    if (std::string_view("\\.+*?()|[]{}^$").find(c) != std::string_view::npos) {
+    if (std::string_view("\\.+*?()|[]{}^$").contains(c)) {
       pattern += '\\';
     }
     pattern += c;

@@ -24,8 +24,7 @@ std::string_view cut_last(std::string_view* text, char mark) {
 
 Status add_short_ports(const Node& item, Node* list) {
   std::string_view rest = item.text;
-  const std::string protocol =
-      rest.find('/') == std::string_view::npos ? "tcp" : text::to_lower(cut_last(&rest, '/'));
+  const std::string protocol = !rest.contains('/') ? "tcp" : text::to_lower(cut_last(&rest, '/'));
   SYNOD_TRY_ASSIGN(const PortRange inside, read_port_range(cut_last(&rest, ':')));
   const std::string published(cut_last(&rest, ':'));
   SYNOD_TRY_ASSIGN(const PortRange outside,
@@ -75,7 +74,7 @@ void add_mount_option(const std::string& option, Node* mount, std::string* warni
     mount->member("volume").set("nocopy", "true");
   } else if (option == "z" || option == "Z") {
     mount->member("bind").set("selinux", option);
-  } else if (std::ranges::count(propagations, option) != 0) {
+  } else if (std::ranges::contains(propagations, option)) {
     mount->member("bind").set("propagation", option);
   } else if (option == "cached" || option == "delegated" || option == "consistent") {
     mount->set("consistency", option);
@@ -88,7 +87,7 @@ void add_mount_option(const std::string& option, Node* mount, std::string* warni
 
 Status expand_mount(Node* node, std::string* warning) {
   const std::vector<std::string> parts = text::to_strings(text::split(node->text, ':'));
-  if (parts.size() > 3 || std::ranges::count(parts, "") != 0) {
+  if (parts.size() > 3 || std::ranges::contains(parts, "")) {
     return expected("[SOURCE:]TARGET[:OPTIONS]");
   }
   *node = node_at(*node, Node::Kind::map);

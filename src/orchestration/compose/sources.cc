@@ -25,7 +25,7 @@ Result<std::string> Sources::text_of(const std::string& path) {
                  shown(path) + ": " + limits::past(limits::document_size)};
   }
   std::string content = to_utf8(*saved);
-  if (content.find('\n') == std::string::npos) {
+  if (!content.contains('\n')) {
     std::ranges::replace(content, '\r', '\n');
   }
   return content;

@@ -67,7 +67,7 @@ void add_content(const Node& mount, Draft* draft) {
 
 void add_volume(const Node& mount, Draft* draft) {
   const std::string& source = mount["source"].text;
-  if (source.find("{{") != std::string::npos) {
+  if (source.contains("{{")) {
     draft->reject(
         mount, "volumes",
         "only the templates .Task.Slot and .Service.Name are expanded in a volume's name");
@@ -246,7 +246,7 @@ Json file_of(const Node& use, const std::string& kind, Draft* draft, Json* secre
   const bool is_external = is_true(resource["external"]);
   if (kind == "configs" && !is_external) {
     const std::string content = content_of(resource, kind, *draft);
-    return is_utf8(content) && content.find('\0') == std::string::npos
+    return is_utf8(content) && !content.contains('\0')
                ? file.set("content", content)
                : file.set("contentBase64", text::to_base64(content));
   }

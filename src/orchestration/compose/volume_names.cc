@@ -65,7 +65,7 @@ std::set<std::string> volumes_of_app(const json::Value& app) {
     }
   }
   // Host paths, and objects of the content store.
-  std::erase_if(names, [](const std::string& name) { return name.find('/') != std::string::npos; });
+  std::erase_if(names, [](const std::string& name) { return name.contains('/'); });
   return names;
 }
 
@@ -84,7 +84,7 @@ std::map<std::string, std::string> name_volumes(Project* project, const std::str
     const std::string scoped = name_in_group(group, plain);
     const bool is_free = unowned == Unowned::adopt && !apps.other_volumes.contains(plain);
     const bool has_scoped = apps.own_volumes.contains(scoped) ||
-                            std::ranges::count(facts.held, scoped, &HeldVolume::name) != 0;
+                            std::ranges::contains(facts.held, scoped, &HeldVolume::name);
     const bool has_plain = std::ranges::any_of(facts.held, [&](const HeldVolume& one) {
       return one.name == plain &&
              (one.owner.empty() ? is_free && is_in_namespace_of(one, group) : one.owner == group);

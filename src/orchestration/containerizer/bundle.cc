@@ -105,7 +105,7 @@ Result<std::vector<std::string>> arguments_of(const Container& container,
     if (command.has_value()) {
       arguments.push_back(command.value());
     }
-    arguments.insert(arguments.end(), command.arguments().begin(), command.arguments().end());
+    arguments.append_range(command.arguments());
   }
   if (arguments.size() == before && !container.entrypoint && !container.ignores_image_cmd) {
     append(image["Cmd"], arguments);
@@ -163,7 +163,7 @@ Result<std::vector<std::string>> capabilities_of(const Container& container,
     name == "ALL" ? wanted.clear() : static_cast<void>(wanted.erase(name));
   }
   const auto& added = container.capabilities_added;
-  const bool all = container.privileged || std::count(added.begin(), added.end(), "ALL") > 0;
+  const bool all = container.privileged || std::ranges::contains(added, "ALL");
   if (all) {
     wanted = known;
     for (const std::string& name : container.capabilities_dropped) {
@@ -177,7 +177,7 @@ Result<std::vector<std::string>> capabilities_of(const Container& container,
     const bool ours = ((around.capabilities >> i) & 1) != 0;
     if (wanted.erase(capability_names[i]) != 0 && ours) {
       names.push_back(std::string("CAP_") + capability_names[i]);
-    } else if (!ours && std::count(added.begin(), added.end(), capability_names[i]) > 0) {
+    } else if (!ours && std::ranges::contains(added, capability_names[i])) {
       return Error{ErrorCode::unsupported, std::string("the capability ") + capability_names[i] +
                                                " is not available to the agent"};
     }
@@ -194,7 +194,7 @@ Json capability_sets(const std::vector<std::string>& bounding, const Surrounding
   std::vector<std::string> permitted = bounding;
   if (const auto& usable = around.usable_capabilities) {
     std::erase_if(permitted, [&usable](const std::string& name) {
-      return std::find(usable->begin(), usable->end(), name.substr(4)) == usable->end();
+      return !std::ranges::contains(*usable, name.substr(4));
     });
   }
   const Json list = strings(permitted);
@@ -264,7 +264,7 @@ void add_wished(const Container& container, const Surroundings& around, Json& mo
   }
   for (const MemoryMount& wish : container.memory_mounts) {
     std::vector<std::string> options = {"nosuid", "nodev", "noexec"};
-    options.insert(options.end(), wish.options.begin(), wish.options.end());
+    options.append_range(wish.options);
     wished.push_back(mount(wish.target.c_str(), "tmpfs", "tmpfs", options));
   }
   for (const Device& device : container.devices) {

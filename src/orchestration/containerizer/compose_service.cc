@@ -94,8 +94,7 @@ Status add_service_network(const Options& options, const Request& request, Plan&
           ? ""
           : place_of_service(request, mesos::volume_labels_of(request.tasks.front()));
   const std::string group = place.substr(0, place.rfind('/'));
-  if (group.empty() || owner.find('/') != std::string::npos ||
-      container.network != Container::Network::none) {
+  if (group.empty() || owner.contains('/') || container.network != Container::Network::none) {
     return Error{ErrorCode::invalid_argument,
                  "only a Compose service can share the network of another, within its project"};
   }

@@ -122,7 +122,7 @@ std::vector<std::string> bind_arguments(const std::string& program, const Confin
                                  bind.root,
                                  relative,
                                  bind.target};
-  words.insert(words.end(), command.begin(), command.end());
+  words.append_range(command);
   return words;
 }
 

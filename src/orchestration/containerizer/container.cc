@@ -20,7 +20,7 @@ Error refused(const std::string& what) {
 // Below the sandbox and not out of it again.
 Status check_relative(const std::string& path) {
   const std::string whole = "/" + path + "/";
-  if (whole.find("/../") != std::string::npos) {
+  if (whole.contains("/../")) {
     return Error{ErrorCode::invalid_argument, "a volume's path must stay in the sandbox: " + path};
   }
   return {};

@@ -23,7 +23,7 @@ bool is_taken(const std::string& path) {
 
 Status check_inside(const std::string& path) {
   const std::string whole = "/" + path + "/";
-  return path.empty() || whole.find("/../") != std::string::npos
+  return path.empty() || whole.contains("/../")
              ? Status(Error{ErrorCode::invalid_argument,
                             "a persistent volume cannot be at \"" + path + "\" in the container"})
              : Status();
@@ -32,7 +32,7 @@ Status check_inside(const std::string& path) {
 }  // namespace
 
 Status check_plain(const std::string& path) {
-  if (path.find('/') != std::string::npos) {
+  if (path.contains('/')) {
     return Error{ErrorCode::invalid_argument,
                  "without an image the container_path of a persistent volume is one name, without "
                  "a slash, not " +

@@ -41,8 +41,7 @@ bool read_mode(const std::string& mode, Mount& mount) {
                                          "delegated", "consistent", "private", "rprivate"};
   mount.read_only = mount.read_only || mode == "ro";
   mount.is_filled = mount.is_filled && mode != "nocopy";
-  return mode == "ro" || mode == "nocopy" ||
-         std::find(without_effect.begin(), without_effect.end(), mode) != without_effect.end();
+  return mode == "ro" || mode == "nocopy" || std::ranges::contains(without_effect, mode);
 }
 
 // What runc makes flags of, and what tmpfs knows.
@@ -54,8 +53,8 @@ bool is_memory_option(const std::string& option) {
                                                "gid",  "nr_inodes", "nr_blocks"};
   const std::size_t equals = option.find('=');
   return equals == std::string::npos
-             ? flags.count(option) != 0
-             : values.count(option.substr(0, equals)) != 0 && equals + 1 < option.size();
+             ? flags.contains(option)
+             : values.contains(option.substr(0, equals)) && equals + 1 < option.size();
 }
 
 // As docker reads it. Anything else is an error: "readonly=yes" must not mean writable.

@@ -49,7 +49,7 @@ Status read_ulimit(const std::string& value, Container& container) {
   constexpr std::array known = {"as",      "core",     "cpu",        "data",   "fsize", "locks",
                                 "memlock", "msgqueue", "nice",       "nofile", "nproc", "rss",
                                 "rtprio",  "rttime",   "sigpending", "stack"};
-  if (equals == std::string::npos || std::find(known.begin(), known.end(), name) == known.end()) {
+  if (equals == std::string::npos || !std::ranges::contains(known, name)) {
     return wrong("ulimit", value, "NAME=SOFT[:HARD]");
   }
   const std::string amounts = value.substr(equals + 1);

@@ -1,5 +1,7 @@
 #include "orchestration/containerizer/paths.h"
 
+#include <fmt/format.h>
+
 namespace synod::containerizer {
 
 std::string journal_directory(const std::string& work_dir) { return work_dir + "/meta/journal"; }
@@ -72,11 +74,7 @@ std::string bundle_directory(const std::string& work_dir, const std::string& con
 
 std::string image_root_from_bundle(const std::string& image_id,
                                    const std::vector<std::string>& layers) {
-  std::string text;
-  for (const std::string& root : roots_below("../..", image_id, layers)) {
-    text += (text.empty() ? "" : ":") + root;
-  }
-  return text;
+  return fmt::to_string(fmt::join(roots_below("../..", image_id, layers), ":"));
 }
 
 std::string state_directory(const std::string& sandbox) { return sandbox + "/.synod"; }

@@ -304,7 +304,7 @@ Status add_sandbox_volumes(const Options& options, const Request& request, Plan&
   std::vector<VolumePath> shared =
       volume_paths(options.work_dir, held(request.executor.resources()));
   const auto& of_tasks = request.group_volumes.empty() ? own : request.group_volumes;
-  shared.insert(shared.end(), of_tasks.begin(), of_tasks.end());
+  shared.append_range(of_tasks);
   if (!plan.container) {
     return link_shared_folders(request, parent, shared, plan);
   }
@@ -399,7 +399,7 @@ CgroupLimits limits_of(const Options& options, const Request& request) {
     const resources::Resources asked = unallocated(task.resources());
     add(cpus_max, most_of(task, "cpus", asked));
     add(memory_max, most_of(task, "mem", asked));
-    limits_cpus = limits_cpus || task.limits().count("cpus") != 0;
+    limits_cpus = limits_cpus || task.limits().contains("cpus");
     total.add(asked);
   }
   CgroupLimits limits;

@@ -71,8 +71,8 @@ std::optional<std::string> unsupported_secrets(const v1::CommandInfo& command) {
 
 std::optional<std::string> unsupported_secret(const v1::Volume& volume, bool has_image) {
   const std::string& path = volume.container_path();
-  const bool leaves = path.empty() || (path.front() == '/' && !has_image) ||
-                      ("/" + path + "/").find("/../") != std::string::npos;
+  const bool leaves =
+      path.empty() || (path.front() == '/' && !has_image) || ("/" + path + "/").contains("/../");
   if (leaves) {
     return "a secret whose path is not below the sandbox is not supported by this agent, but for "
            "an absolute path in an image";

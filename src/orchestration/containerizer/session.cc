@@ -78,7 +78,7 @@ Status enter_container(const Options& options, const Request& task, const Sessio
   }
   if (spec.argv.front() == tar_command) {
     argv.insert(argv.begin(), {"/bin/sh", "-c", lend_tar_sh, bundle});
-    if (std::ranges::count(spec.argv, "-") != 0) {  // a held container lasts while data flows
+    if (std::ranges::contains(spec.argv, "-")) {  // a held container lasts while data flows
       argv.push_back("--pid-file=" + bundle + "/main.pid");
     }
   } else if (spec.argv.front() == held_command) {
@@ -107,7 +107,7 @@ Status enter_container(const Options& options, const Request& task, const Sessio
     argv.push_back("--env=" + variable.name() + "=" + variable.value());
   }
   argv.push_back(container);
-  argv.insert(argv.end(), spec.argv.begin(), spec.argv.end());
+  argv.append_range(spec.argv);
   spec.argv = std::move(argv);
   return {};
 }

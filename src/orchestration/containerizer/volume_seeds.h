@@ -23,8 +23,7 @@ inline std::string seed_path(const std::string& instance, const std::string& pat
 }
 
 inline bool is_seed(std::string_view volume) {
-  return volume.starts_with(app_volumes_directory) &&
-         volume.find(seed_mark) != std::string_view::npos;
+  return volume.starts_with(app_volumes_directory) && volume.contains(seed_mark);
 }
 
 // Whether `volume` is the one that `seed` is meant for, or that seed itself. Both are names, or

@@ -32,7 +32,7 @@ std::optional<std::string> user_beyond(const Walls& walls, const std::string& us
   }
   const std::string own = walls.user.empty() ? "a user of their own" : "the user " + walls.user;
   // run_as takes only a name.
-  const bool needs_root = access::is_root(user) || user.find(':') != std::string::npos ||
+  const bool needs_root = access::is_root(user) || user.contains(':') ||
                           user.find_first_not_of("0123456789") == std::string::npos;
   return beyond_walls(walls, "run as " + own + ", not as " + user,
                       userns_helps ? "userns=yes"
@@ -80,9 +80,7 @@ std::optional<std::string> image_beyond(const Walls& walls, const ImageReference
 }
 
 std::optional<std::string> capability_beyond(const Walls& walls, const std::string& name) {
-  return is_usual_capability(name) ||
-                 std::find(walls.capabilities.begin(), walls.capabilities.end(), name) !=
-                     walls.capabilities.end()
+  return is_usual_capability(name) || std::ranges::contains(walls.capabilities, name)
              ? std::nullopt
              : std::optional(beyond_walls(walls, "may not add the capability " + name,
                                           "capabilities+=" + name));

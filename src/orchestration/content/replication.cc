@@ -29,7 +29,7 @@ std::vector<std::string> homes_of(const Reference& object, const Nodes& nodes) {
                             weight_of(object.name_space, id));
       if (node.answers && !node.is_drained &&
           (holds || !node.full_for.contains(object.name_space)) &&
-          std::ranges::count(homes, id) == 0 && (best == nullptr || rank > best_rank)) {
+          !std::ranges::contains(homes, id) && (best == nullptr || rank > best_rank)) {
         best = &entry;
         best_rank = rank;
       }

@@ -18,7 +18,7 @@ std::vector<std::string> exec_arguments(const ImageCommandOptions& image, const 
     arguments.push_back("--env=" + name + "=" + value);
   }
   arguments.push_back(image.container);
-  arguments.insert(arguments.end(), exec.argv.begin(), exec.argv.end());
+  arguments.append_range(exec.argv);
   return arguments;
 }
 

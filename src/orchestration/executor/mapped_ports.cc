@@ -61,7 +61,7 @@ Status MappedPorts::open(const std::vector<ports::MappedPort>& all, const std::s
     SYNOD_TRY_ASSIGN(const auto listening, listen_where_free(wanted, container));
     for (ports::MappedPort port : listening) {
       port.at.host = port.at.host == "::" ? "0.0.0.0" : port.at.host;
-      if (!ports::is_loopback(port.at) && port.at.host.find(':') == std::string::npos) {
+      if (!ports::is_loopback(port.at) && !port.at.host.contains(':')) {
         by_rules.push_back(std::move(port));
       }
     }

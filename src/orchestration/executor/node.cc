@@ -685,7 +685,7 @@ Ask Node::ask_by(const v1::CommandInfo& command, const char* pid_file) {
   ports::ProcessSpec runtime;
   runtime.env = options_.environment;
   runtime.descriptors = descriptors;
-  if (std::ranges::count(task_->labels().labels(), "compose.project", &v1::Label::key) == 0) {
+  if (!std::ranges::contains(task_->labels().labels(), "compose.project", &v1::Label::key)) {
     return ask_in_image(lane_, disk_, processes_, options_.image, exec, runtime);
   }
   const std::string file = options_.sandbox + "/" + pid_file + ".stderr";

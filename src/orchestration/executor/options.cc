@@ -18,10 +18,8 @@ Result<std::vector<ports::MappedPort>> read_ports(const std::string& text) {
     const std::size_t equals = word.find('=');
     SYNOD_TRY_ASSIGN(const ports::HostPort at, ports::parse_host_port(word.substr(0, equals), 0));
     const std::string port = equals == std::string::npos ? "" : word.substr(equals + 1);
-    ports::MappedPort open{{at.host, at.port},
-                           0,
-                           port.ends_with("/udp"),
-                           port.find("/published") != std::string::npos};
+    ports::MappedPort open{
+        {at.host, at.port}, 0, port.ends_with("/udp"), port.contains("/published")};
     std::from_chars(port.data(), port.data() + port.size(), open.inside);
     ports.push_back(std::move(open));
   }

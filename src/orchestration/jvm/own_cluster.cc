@@ -79,13 +79,13 @@ std::optional<OwnCluster> own_cluster(const ports::HostPort& named,
   const fs::path settings = (xdg.starts_with('/') ? xdg : value_of("HOME") + "/.config") + "/synod";
   const json::Value context = json::parse(trimmed_content(settings / "context.json")).value_or({});
   const std::vector<ports::HostPort> masters = addresses_in(context["masters"]);
-  const bool is_named = names_any || std::ranges::count(masters, named) != 0 ||
-                        std::ranges::count(addresses_in(context["aliases"]), named) != 0;
+  const bool is_named = names_any || std::ranges::contains(masters, named) ||
+                        std::ranges::contains(addresses_in(context["aliases"]), named);
   const std::string file(context["tls"].as_string());
   if (!is_named || masters.empty() || file.empty()) {
     return std::nullopt;
   }
-  const bool has_key = trimmed_content(file).find("PRIVATE KEY") != std::string::npos;
+  const bool has_key = trimmed_content(file).contains("PRIVATE KEY");
   return OwnCluster{{.certificate_path = has_key ? file : "", .authority_path = file},
                     [masters] { return std::vector(masters); },
                     [settings, masters, given = value_of("SYNOD_TOKEN")] {

@@ -50,9 +50,8 @@ void Candidates::listed(std::vector<std::string> names) {
     return election::candidate_sequence(a) < election::candidate_sequence(b);
   });
   names_ = std::move(names);
-  std::erase_if(known_, [this](const auto& entry) {
-    return std::find(names_.begin(), names_.end(), entry.first) == names_.end();
-  });
+  std::erase_if(known_,
+                [this](const auto& entry) { return !std::ranges::contains(names_, entry.first); });
   for (const std::string& name : names_) {
     if (known_.contains(name)) {
       continue;

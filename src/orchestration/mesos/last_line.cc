@@ -1,5 +1,7 @@
 #include "orchestration/mesos/last_line.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "platform/json/utf8.h"
@@ -77,10 +79,7 @@ void set_last_lines(const std::vector<std::string>& lines, ::mesos::v1::TaskStat
   }
   set_label(last_line_label, lines.back(), status);
   if (lines.size() > 1) {
-    std::string all;
-    for (const std::string& line : lines) {
-      all += (all.empty() ? "" : "\n") + line;
-    }
+    std::string all = fmt::to_string(fmt::join(lines, "\n"));
     set_label(last_lines_label, all, status);
   }
 }

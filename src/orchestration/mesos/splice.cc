@@ -73,7 +73,7 @@ Bytes without_fields(ByteView message, std::initializer_list<int> numbers) {
   while (!message.empty()) {
     const ByteView before = message;
     const int number = skip_field(message);
-    if (std::find(numbers.begin(), numbers.end(), number) == numbers.end()) {
+    if (!std::ranges::contains(numbers, number)) {
       out.append(before.substr(0, before.size() - message.size()));
     }
   }

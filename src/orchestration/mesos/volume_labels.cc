@@ -59,7 +59,7 @@ std::string VolumeLabels::owner_of(const std::string& volume) const {
 }
 
 bool VolumeLabels::is_own_name(const std::string& volume) const {
-  return is_anonymous(volume) || ("." + volume).find("." + project + "_") != std::string::npos;
+  return is_anonymous(volume) || ("." + volume).contains("." + project + "_");
 }
 
 void add_volume_labels(const std::string& app, const std::string& instance, bool may_overlap,

@@ -35,7 +35,7 @@ struct Progress {
   std::vector<Claim> held;  // since before the observation, which so checks preconditions again
   Outcomes outcomes;
 
-  bool holds(const Claim& claim) const { return std::ranges::count(held, claim) != 0; }
+  bool holds(const Claim& claim) const { return std::ranges::contains(held, claim); }
 };
 
 struct Decision {

@@ -19,7 +19,7 @@ void check_candidates(zkclient::Client& client, std::vector<std::string> paths,
       return done(Error{ErrorCode::unreachable, zkclient::to_string(answer.error())});
     }
     const json::Value candidate = json::parse(answer ? answer->data : "").value_or({});
-    const bool knows = std::ranges::count(candidate["features"].items(), json::Value(feature)) != 0;
+    const bool knows = std::ranges::contains(candidate["features"].items(), json::Value(feature));
     knows || !answer ? check_candidates(client, paths, feature, done) : done(false);
   });
 }

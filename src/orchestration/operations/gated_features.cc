@@ -16,7 +16,7 @@ bool uses(const json::Value& value, const GatedFeature& gated) {
          std::ranges::any_of(value.items(), [&](const auto& one) { return uses(one, gated); }) ||
          std::ranges::any_of(value.members(), [&](const auto& one) {
            constexpr std::string_view of_users[] = {"env", "environment", "labels", "secrets"};
-           return std::ranges::count(of_users, one.first) == 0 && uses(one.second, gated);
+           return !std::ranges::contains(of_users, one.first) && uses(one.second, gated);
          });
 }
 
@@ -57,8 +57,7 @@ std::optional<UsedFeature> feature_missing_in(std::string_view release,
   for (const GatedFeature& gated : features) {
     const std::string_view key = gated.field.substr(gated.field.rfind('.') + 1);
     if (request.body.empty() || !(gated.path.empty() ? defines : request.path == gated.path) ||
-        !is_earlier_release(release, gated.feature.release) ||
-        request.body.find(key) == Bytes::npos) {
+        !is_earlier_release(release, gated.feature.release) || !request.body.contains(key)) {
       continue;
     }
     if (!body) {

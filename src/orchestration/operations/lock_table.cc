@@ -84,7 +84,7 @@ std::string LockTable::wait_of(const std::string& operation) const {
     return "waiting for " + found->second;
   }
   const auto has = [&operation](const std::vector<Claim>& claims) {
-    return std::ranges::count(claims, operation, &Claim::operation) != 0;
+    return std::ranges::contains(claims, operation, &Claim::operation);
   };
   const auto lacks = [&](const auto& one) { return has(one.second) && !has(held(one.first)); };
   return !problem_.empty() && std::ranges::any_of(demand_.claims, lacks)
@@ -122,7 +122,7 @@ void LockTable::finish(Result<Allocation> stored) {
     std::erase_if(stored->grants, [this](const Grant& one) { return !demand_.includes(one); });
     const Allocation before = std::exchange(own_, *stored);
     for (const Grant& grant : stored->grants) {
-      if (std::ranges::count(before.grants, grant) == 0) {
+      if (!std::ranges::contains(before.grants, grant)) {
         granted_(grant.subject);
       }
     }

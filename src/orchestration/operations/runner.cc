@@ -1,5 +1,6 @@
 #include "orchestration/operations/runner.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "platform/ports/entropy.h"
@@ -116,7 +117,7 @@ void Runner::decide(Subject& subject) {
   }
   Decision decision = controller_.decide(subject.name, subject.progress);
   std::erase_if(subject.attempts, [&decision](const auto& one) {
-    return std::ranges::count(decision.actions, one.first, &Action::name) == 0;
+    return !std::ranges::contains(decision.actions, one.first, &Action::name);
   });
   if (auto record = std::exchange(decision.store, std::nullopt)) {
     write(subject, *std::move(record),

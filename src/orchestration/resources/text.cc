@@ -215,7 +215,7 @@ Result<std::vector<std::string>> named_resources(std::string_view text) {
   SYNOD_TRY_ASSIGN(const std::vector<Entry> entries, parse_entries(text));
   std::vector<std::string> names;
   for (const Entry& entry : entries) {
-    if (std::find(names.begin(), names.end(), entry.name) == names.end()) {
+    if (!std::ranges::contains(names, entry.name)) {
       names.push_back(entry.name);
     }
   }

@@ -141,7 +141,7 @@ bool NameSet::contains(const NameSet& other) const {
 
 void NameSet::add(const NameSet& other) {
   std::vector<std::string> all = items_;
-  all.insert(all.end(), other.items_.begin(), other.items_.end());
+  all.append_range(other.items_);
   *this = NameSet(std::move(all));
 }
 

@@ -175,12 +175,11 @@ void Api::bind(const access::Person& person, std::function<void(Status)> bound) 
   }
   const auto known = rules->names.find(linked_name(*rules, person));
   const auto groups = person.groups.value_or(std::vector<std::string>());
-  const bool keeps_groups =
-      known != rules->names.end() &&
-      std::all_of(known->second.groups.begin(), known->second.groups.end(),
-                  [&groups](const std::string& group) {
-                    return std::find(groups.begin(), groups.end(), group) != groups.end();
-                  });
+  const bool keeps_groups = known != rules->names.end() &&
+                            std::all_of(known->second.groups.begin(), known->second.groups.end(),
+                                        [&groups](const std::string& group) {
+                                          return std::ranges::contains(groups, group);
+                                        });
   store(
       std::move(plan),
       [keeps_groups, bound = std::move(bound)](const Status& stored) {

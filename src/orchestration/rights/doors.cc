@@ -283,8 +283,7 @@ Who Doors::named(const std::string& name) const {
 }
 
 Result<Who, std::string> Doors::by_token(std::string_view token, std::string_view name) const {
-  if (name.empty() && !access::looks_like_token(token) &&
-      token.find('.') != std::string_view::npos) {
+  if (name.empty() && !access::looks_like_token(token) && token.contains('.')) {
     return by_login(token);  // a terminal's
   }
   if (access::looks_like_token(token) && !access::is_whole_token(token)) {

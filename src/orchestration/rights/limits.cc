@@ -69,7 +69,7 @@ Status check_lists(const Limits& limits) {
     return impossible(limits::past(limits::rights_paths));
   }
   for (const std::string& path : limits.host_paths.value_or(std::vector<std::string>())) {
-    if (!path.starts_with('/') || path.find("/../") != std::string::npos) {
+    if (!path.starts_with('/') || path.contains("/../")) {
       return impossible("a host path must begin with a slash, and may end with :ro; got " + path);
     }
   }
@@ -287,10 +287,10 @@ void Api::set_limits(const http::Request& request, http::Responder responder) {
                                        {"host_paths", now.host_paths},
                                        {"ports", now.ports},
                                        {"roles", now.roles}}) {
-      if (stored && sent[name].is_array() && adds.find(name) != std::string::npos) {
+      if (stored && sent[name].is_array() && adds.contains(name)) {
         json::Value list = sent[name];
         for (const std::string& item : *stored) {
-          if (std::ranges::count(list.items(), json::Value(item)) == 0) {
+          if (!std::ranges::contains(list.items(), json::Value(item))) {
             list.push(item);
           }
         }

@@ -192,8 +192,7 @@ Status check_new_password(const Asker& asker, const Book& book, const std::strin
 // Whoever got the name would get what it has.
 bool is_taken(const Book& book, const std::string& name) {
   const auto is_granted = [&name](const auto& place) {
-    return std::any_of(place.second.begin(), place.second.end(),
-                       [&name](const Grant& grant) { return grant.who == name; });
+    return std::ranges::contains(place.second, name, &Grant::who);
   };
   return book.names.contains(name) || name == access::own_principal ||
          std::any_of(book.places.begin(), book.places.end(), is_granted) ||
@@ -214,7 +213,7 @@ bool is_service_account_of(const Asker& asker, const Book& book, const std::stri
   }
   bool has_grant = false;
   for (const auto& [place, grants] : book.places) {
-    const bool is_here = std::ranges::any_of(grants, [&](const Grant& g) { return g.who == name; });
+    const bool is_here = std::ranges::contains(grants, name, &Grant::who);
     if (is_here && !owns(place)) {
       return false;
     }

@@ -105,7 +105,7 @@ void ProviderClient::find_page(const Way& way, std::function<void(Result<std::st
       return;
     }
     const std::string page(endpoints_["authorization_endpoint"].as_string());
-    done(page + (page.find('?') == std::string::npos ? "?" : "&") +
+    done(page + (!page.contains('?') ? "?" : "&") +
          form_of({{"response_type", "code"},
                   {"client_id", provider_.client_id},
                   {"redirect_uri", way_back()},

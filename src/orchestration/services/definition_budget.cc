@@ -81,7 +81,7 @@ std::string DefinitionBudget::admit(const access::Pass& pass, const jobs::Job& j
 std::string DefinitionBudget::admit_groups(const access::Pass& pass,
                                            const core::GroupChanges& groups) {
   for (const auto& [name, dependencies] : groups) {
-    if (dependencies && name.find('/') != std::string::npos) {
+    if (dependencies && name.contains('/')) {
       const std::uint64_t bytes = charge_of(*dependencies);
       if (auto why = charge(pass, "/" + name, "/" + name + "/", [bytes] { return bytes; });
           !why.empty()) {

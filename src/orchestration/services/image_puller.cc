@@ -78,7 +78,7 @@ void add_image_of(const core::App& container, const std::string& before,
   wanted.image.refreshes |= docker["forcePullImage"].as_bool();
   if (!name.empty() && !has_image_file(container) &&
       (!container.image.name.empty() || wanted.image.refreshes || !wanted.login.empty() ||
-       before.find('"' + name + '"') == std::string::npos)) {
+       !before.contains('"' + name + '"'))) {
     images->push_back(std::move(wanted));
   }
 }

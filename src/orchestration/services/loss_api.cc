@@ -1,6 +1,7 @@
 #include "orchestration/services/loss_api.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "orchestration/services/explain/protection.h"
@@ -209,11 +210,8 @@ void LossApi::make_survey(const forecast::SnapshotPtr& snapshot, const Servers& 
     return;
   }
   const auto topology = std::make_shared<forecast::Topology>(topology_of(servers, *snapshot));
-  std::vector<forecast::AgentIds> lost;
-  lost.reserve(topology->nodes.size());
-  for (const forecast::FailureDomain& node : topology->nodes) {
-    lost.push_back(node.agents);
-  }
+  std::vector<forecast::AgentIds> lost(
+      std::from_range, std::views::transform(topology->nodes, &forecast::FailureDomain::agents));
   const auto run = std::make_shared<forecast::LossForecast>(core_, snapshot, std::move(lost));
   turns_.run([this, topology, run, done] {
     lane_.working_on("the forecast of each node's loss");

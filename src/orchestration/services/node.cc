@@ -67,7 +67,7 @@ const char* event_in_words(const core::Event& event) {
 http::Handler with_current_secrets(const std::unique_ptr<rights::Keeper>& keeper,
                                    http::Handler next) {
   return [&keeper, next = std::move(next)](http::Request request, http::Responder responder) {
-    if (keeper == nullptr || request.body.find(R"("secrets")") == std::string::npos) {
+    if (keeper == nullptr || !request.body.contains(R"("secrets")")) {
       next(std::move(request), std::move(responder));
       return;
     }
@@ -452,7 +452,7 @@ std::string Node::why_not_yet(const http::Request& request) const {
       !why.empty()) {
     return why;
   }
-  if (!knows_quotas_ && request.body.find(R"("priority")") != std::string::npos) {
+  if (!knows_quotas_ && request.body.contains(R"("priority")")) {
     return "the new app scheduler leader has not read the quotas yet";
   }
   // Half of a change is never seen, and none is made of what another one is about to replace.

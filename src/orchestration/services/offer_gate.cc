@@ -15,7 +15,7 @@ void OfferGate::hear(const core::Event& event) {
   if (const auto* offers = std::get_if<core::Offers>(&event)) {
     held_.now = offers->now;
     held_.at_ms = offers->at_ms;
-    held_.offers.insert(held_.offers.end(), offers->offers.begin(), offers->offers.end());
+    held_.offers.append_range(offers->offers);
     return release();
   }
   if (const auto* update = std::get_if<core::Update>(&event);

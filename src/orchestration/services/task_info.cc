@@ -38,7 +38,7 @@ constexpr std::size_t label_in_environment_max = 512;
 void add_ports(const core::TaskLaunch& launch, v1::TaskInfo* task) {
   std::vector<std::uint32_t> ports;
   for (const std::uint32_t port : launch.ports) {
-    if (!launch.unoffered.contains(port) && std::ranges::count(ports, port) == 0) {
+    if (!launch.unoffered.contains(port) && !std::ranges::contains(ports, port)) {
       ports.push_back(port);
     }
   }
@@ -108,7 +108,7 @@ void fill_discovery(const core::App& app, const core::TaskLaunch& launch,
     const core::Port& defined = app.ports[i];
     // One for each protocol, as clients of Mesos know them.
     for (const char* protocol : {"tcp", "udp"}) {
-      if (defined.protocol.find(protocol) != std::string::npos) {
+      if (defined.protocol.contains(protocol)) {
         v1::Port* port = discovery->mutable_ports()->add_ports();
         port->set_number(launch.ports[i]);
         port->set_protocol(protocol);

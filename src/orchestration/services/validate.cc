@@ -94,7 +94,7 @@ void probe_empty_fields(const json::Value& value,
     const auto with = [&](const json::Value& other) {
       probe(json::Value(value).set(member.first, other));
     };
-    if (std::ranges::count(skipped, member.first) == 0) {
+    if (!std::ranges::contains(skipped, member.first)) {
       says_nothing(member.second) ? with(true) : probe_empty_fields(member.second, with);
     }
   }

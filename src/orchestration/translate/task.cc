@@ -19,8 +19,8 @@ Problem environment_error(const mesos::v1::Environment& environment) {
   using Variable = mesos::v1::Environment::Variable;
   for (const auto& variable : environment.variables()) {
     const std::string name = "environment variable '" + variable.name() + "'";
-    if (variable.name().empty() || variable.name().find('\0') != std::string::npos ||
-        variable.name().find('=') != std::string::npos) {
+    if (variable.name().empty() || variable.name().contains('\0') ||
+        variable.name().contains('=')) {
       return name + " has no usable name";
     }
     switch (variable.type()) {
@@ -33,7 +33,7 @@ Problem environment_error(const mesos::v1::Environment& environment) {
         if (!variable.has_value() || variable.has_secret()) {
           return name + " of type VALUE must have a value and no secret";
         }
-        if (variable.value().find('\0') != std::string::npos) {
+        if (variable.value().contains('\0')) {
           return name + " has a NUL in its value";
         }
         break;
@@ -199,7 +199,7 @@ Problem resources_error(const ResourceMessages& messages) {
     return "the resources are allocated to more than one role";
   }
   for (const std::string& name : revocable) {
-    if (firm.count(name) > 0) {
+    if (firm.contains(name)) {
       return "revocable and non-revocable '" + name + "' at once";
     }
   }
@@ -252,11 +252,11 @@ std::optional<std::string> command_error(const mesos::v1::CommandInfo& command) 
   if (command.shell() && !command.has_value()) {
     return "a shell command needs a value";
   }
-  if (command.value().find('\0') != std::string::npos) {
+  if (command.value().contains('\0')) {
     return "a command with a NUL in it";
   }
   for (const std::string& argument : command.arguments()) {
-    if (argument.find('\0') != std::string::npos) {
+    if (argument.contains('\0')) {
       return "an argument with a NUL in it";
     }
   }
@@ -264,7 +264,7 @@ std::optional<std::string> command_error(const mesos::v1::CommandInfo& command) 
     if (uri.value().empty()) {
       return "a URI without a value";
     }
-    if (uri.output_file().find("..") != std::string::npos ||
+    if (uri.output_file().contains("..") ||
         (!uri.output_file().empty() && uri.output_file()[0] == '/')) {
       return "the output file of a URI must lie in the sandbox";
     }

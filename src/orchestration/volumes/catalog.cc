@@ -192,7 +192,7 @@ void Catalog::take_over_former_ids(const Listed& listed) {
     for (const Volume* known : on_node(former)) {
       if (find({listed.node.id, known->name}) == nullptr && known->state != State::deleting &&
           (known->kind == Kind::directory ||
-           std::ranges::count(listed.found, known->name, &Volume::name) != 0)) {
+           std::ranges::contains(listed.found, known->name, &Volume::name))) {
         Volume volume = *known;
         erase(volume.key());
         volume.node = listed.node;

@@ -148,7 +148,7 @@ Result<Acls::Rule> Acls::rule_from(Action action, const json::Value& value) {
   }
   if (action == Action::get_endpoints) {
     for (const std::string& path : rule.objects.values) {
-      if (std::find(endpoints.begin(), endpoints.end(), path) == endpoints.end()) {
+      if (!std::ranges::contains(endpoints, path)) {
         return refused(
             "get_endpoints guards /containers, /containerizer/debug, /files/debug, "
             "/logging/toggle, /metrics/snapshot and /monitor/statistics, not " +

@@ -28,7 +28,7 @@ Result<json::Value> document_of(std::string_view text) {
 Result<Credential> credential_of(const json::Value& one) {
   Credential credential{std::string(one["principal"].as_string()),
                         std::string(one["secret"].as_string())};
-  if (credential.principal.empty() || credential.principal.find(':') != std::string::npos) {
+  if (credential.principal.empty() || credential.principal.contains(':')) {
     return wrong("each entry needs a \"principal\", a name without a colon");
   }
   if (credential.secret.empty()) {

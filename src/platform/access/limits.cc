@@ -82,8 +82,7 @@ void narrow(Walls* walls, const Limits& limits) {
   walls->userns = walls->userns && limits.userns.value_or(true);
   if (limits.capabilities) {
     std::erase_if(walls->capabilities, [&](const std::string& name) {
-      return std::find(limits.capabilities->begin(), limits.capabilities->end(), name) ==
-             limits.capabilities->end();
+      return !std::ranges::contains(*limits.capabilities, name);
     });
   }
   if (limits.host_paths) {
@@ -106,9 +105,8 @@ void narrow(Walls* walls, const Limits& limits) {
   }
   if (limits.roles) {
     std::vector<std::string> left = *limits.roles;
-    std::erase_if(left, [&](const std::string& role) {
-      return std::find(walls->roles.begin(), walls->roles.end(), role) == walls->roles.end();
-    });
+    std::erase_if(
+        left, [&](const std::string& role) { return !std::ranges::contains(walls->roles, role); });
     walls->roles = std::move(left);
   }
 }

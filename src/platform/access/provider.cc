@@ -98,7 +98,7 @@ Result<TokenHead> head_of_token(std::string_view token) {
   TokenHead head{std::string((*json)["alg"].as_string()), std::string((*json)["kid"].as_string())};
   // "none" is signed by nobody, and whoever has read the public key makes an HS256 with it.
   constexpr std::array<std::string_view, 3> good{"RS256", "ES256", "PS256"};
-  if (std::find(good.begin(), good.end(), head.algorithm) == good.end()) {
+  if (!std::ranges::contains(good, head.algorithm)) {
     return not_believed("the ID token is signed with \"" + head.algorithm +
                         "\"; RS256, ES256 and PS256 are supported");
   }

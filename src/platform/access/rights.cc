@@ -100,7 +100,7 @@ const char* to_string(State state) {
 bool fits(const std::string& whom, const Who& who) {
   if (whom.starts_with('@')) {
     const std::string_view group = std::string_view(whom).substr(1);
-    return std::find(who.groups.begin(), who.groups.end(), group) != who.groups.end();
+    return std::ranges::contains(who.groups, group);
   }
   if (whom == "anyone") {
     return true;
@@ -127,8 +127,7 @@ std::string place_of_role(std::string_view role) {
 
 std::optional<Who> outsider(const std::string& local, const std::optional<ports::UnixUser>& user) {
   if (!user || user->is_owner || local == for_everyone ||
-      (local != for_owner &&
-       std::find(user->groups.begin(), user->groups.end(), local) != user->groups.end())) {
+      (local != for_owner && std::ranges::contains(user->groups, local))) {
     return std::nullopt;
   }
   Who who;
@@ -232,7 +231,7 @@ std::vector<std::string> Book::who_may(Right right, std::string_view place,
     }
     for (const Grant& grant : grants->second) {
       if (grant.right >= right && !is_over(grant, now_ms) &&
-          std::find(found.begin(), found.end(), grant.who) == found.end()) {
+          !std::ranges::contains(found, grant.who)) {
         found.push_back(grant.who);
       }
     }

@@ -65,8 +65,7 @@ std::size_t predictable_at(std::string_view text, std::size_t at, std::string_vi
     const std::string_view part = rest.substr(0, size);
     const std::string backwards(part.rbegin(), part.rend());
     const auto holds = [&](std::string_view sequence) {
-      return sequence.find(part) != std::string_view::npos ||
-             sequence.find(backwards) != std::string_view::npos;
+      return sequence.contains(part) || sequence.contains(backwards);
     };
     if (text.find(part) == at && std::none_of(sequences.begin(), sequences.end(), holds)) {
       break;

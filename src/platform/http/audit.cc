@@ -85,7 +85,7 @@ std::vector<std::string> places_of(const access::Pass::Noted& noted, bool is_cha
   }
   std::vector<std::string> places = {noted.first.empty() ? "/" : noted.first};
   others.erase(places.front());
-  places.insert(places.end(), others.begin(), others.end());
+  places.append_range(others);
   return places;
 }
 

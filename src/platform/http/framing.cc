@@ -135,7 +135,7 @@ bool could_pass_as_request(ByteView body) {
       return true;
     }
   }
-  return body.find("GET") != ByteView::npos && body.find('\n') != ByteView::npos;
+  return body.contains("GET") && body.contains('\n');
 }
 
 ByteView body_end(Framing::Kind kind) { return kind == Framing::Kind::chunked ? "0\r\n\r\n" : ""; }

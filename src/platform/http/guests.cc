@@ -16,7 +16,7 @@ std::string Guests::name_in(const Request& request) const {
 }
 
 bool Guests::is_from_agent(const Request& request) const {
-  return !agents_path.empty() && request.path.find(agents_path) != std::string::npos;
+  return !agents_path.empty() && request.path.contains(agents_path);
 }
 
 std::string Guests::asks(const Request& request, const access::Need& need) const {
@@ -31,7 +31,7 @@ std::string Guests::asks(const Request& request, const access::Need& need) const
     return is_from_agent(request) ? "" : realm(frameworks, "scheduler");
   }
   const bool only_reads = caller_of(request).only_reads && need.right < Right::change &&
-                          request.path.find("/api/v1") == std::string::npos;
+                          !request.path.contains("/api/v1");
   return only_reads ? realm(readonly, "readonly") : realm(readwrite, "readwrite");
 }
 

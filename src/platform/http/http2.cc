@@ -26,7 +26,7 @@ std::string_view view(const std::uint8_t* data, std::size_t size) {
 }
 
 bool accepts_any_authority(const ServerOptions& options) {
-  return std::ranges::count(options.names, any_authority) != 0;
+  return std::ranges::contains(options.names, any_authority);
 }
 
 // libnghttp2 checks all fields of a request or none: without its checks, these remain.

@@ -153,7 +153,7 @@ std::string percent_encode(std::string_view text) {
   for (const char c : text) {
     const bool plain = (c >= '0' && c <= '9') ||
                        (text::to_lower(c) >= 'a' && text::to_lower(c) <= 'z') ||
-                       std::string_view("-._~").find(c) != std::string_view::npos;
+                       std::string_view("-._~").contains(c);
     if (plain) {
       result.push_back(c);
     } else {

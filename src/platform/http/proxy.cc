@@ -27,7 +27,7 @@ bool is_authority(std::string_view text) {
           ? consists_of(text.substr(1, end - 1), "0123456789abcdefABCDEF:.")
           : consists_of(text.substr(0, end),
                         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._") &&
-                text.find("..") == std::string_view::npos;
+                !text.contains("..");
   return is_host && (port.empty() || (port[0] == ':' && consists_of(port.substr(1), "0123456789")));
 }
 
@@ -90,8 +90,7 @@ void copy_request_fields(const Request& head, const Downstream& from, ProxiedReq
   const HopByHop hop_by_hop(head.headers);
   std::string earlier;  // addresses; a proxy may add a line of its own below the client's
   for (const auto& [name, value] : head.headers) {
-    const bool is_believed =
-        from.is_transparent || (from.is_trusted_proxy && name.find('_') == std::string::npos);
+    const bool is_believed = from.is_transparent || (from.is_trusted_proxy && !name.contains('_'));
     if (hop_by_hop.contains(name) || equals_ignoring_case(name, "Host") ||
         equals_ignoring_case(name, "Expect") || (!is_believed && is_forwarding_field(name))) {
       continue;

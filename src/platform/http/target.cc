@@ -8,8 +8,7 @@ namespace {
 // Most are.
 bool is_plain(std::string_view path) {
   return path.starts_with('/') && (path.size() == 1 || !path.ends_with('/')) &&
-         path.find('%') == std::string_view::npos && path.find("//") == std::string_view::npos &&
-         path.find("/.") == std::string_view::npos;
+         !path.contains('%') && !path.contains("//") && !path.contains("/.");
 }
 
 // Without scheme and host, if it has them.
@@ -72,13 +71,13 @@ bool hides_parent_segment(std::string_view segment) {
 }  // namespace
 
 std::optional<std::string> normalized_target(std::string_view target) {
-  const auto lacks = [target](auto part) { return target.find(part) == std::string_view::npos; };
+  const auto lacks = [target](auto part) { return !target.contains(part); };
   if (target.starts_with('/') && lacks('%') && lacks('#') && lacks('\\') && lacks("/.")) {
     return std::string(target);  // as most are
   }
   const std::size_t question = std::min(target.find('?'), target.size());
   const auto path = with_unreserved_decoded(target.substr(0, question));
-  if (!path || !path->starts_with('/') || target.find('#') != std::string_view::npos) {
+  if (!path || !path->starts_with('/') || target.contains('#')) {
     return std::nullopt;
   }
   std::string result;

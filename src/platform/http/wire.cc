@@ -112,7 +112,7 @@ void WirePool::wake_later(const ports::HostPort& endpoint) {
     const auto burst = bursts_.find(endpoint);
     if (burst != bursts_.end() && !burst->second.waiting.empty() &&
         (burst->second.dialling.empty() ||
-         std::ranges::count(idle_, endpoint, &Idle::endpoint) != 0)) {
+         std::ranges::contains(idle_, endpoint, &Idle::endpoint))) {
       burst->second.waiting.front()->on_turn();
     }
   }));

@@ -133,7 +133,7 @@ std::string place(std::string_view text, std::size_t at) {
   const std::string_view before = text.substr(0, at);
   const auto lines = std::count(before.begin(), before.end(), '\n');
   std::string out = "byte " + std::to_string(at);
-  if (text.find('\n') != std::string_view::npos) {
+  if (text.contains('\n')) {
     // npos + 1 is 0: the first line begins there.
     out += " (line " + std::to_string(lines + 1) + ", column " +
            std::to_string(at - (before.rfind('\n') + 1) + 1) + ")";

@@ -107,7 +107,7 @@ class ProcCallers final : public ports::Callers {
     std::set<std::string> networks{"", link_in_proc("/proc/self/ns/net")};
     return first([&](int pid) {
       return networks.insert(link_in_proc(folder_of(pid) + "/ns/net")).second &&
-             text_in_proc(folder_of(pid) + "/net/fib_trie").find(listed) != std::string::npos;
+             text_in_proc(folder_of(pid) + "/net/fib_trie").contains(listed);
     });
   }
 

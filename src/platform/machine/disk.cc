@@ -14,6 +14,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <ranges>
 
 #include "platform/machine/posix/descriptor.h"
 #include "platform/machine/posix/untrusted_paths.h"
@@ -350,10 +351,7 @@ class KernelDisk final : public ports::Disk {
   Result<std::vector<std::string>> list(const std::string& path) override {
     SYNOD_TRY_ASSIGN(const Descriptor directory, open_directory(path));
     SYNOD_TRY_ASSIGN(const std::vector<Entry> entries, entries_of(directory, path));
-    std::vector<std::string> names;
-    for (const Entry& entry : entries) {
-      names.push_back(entry.name);
-    }
+    std::vector<std::string> names(std::from_range, std::views::transform(entries, &Entry::name));
     std::sort(names.begin(), names.end());
     return names;
   }

@@ -64,8 +64,7 @@ Result<Addresses> look_up_by_system(const std::string& host) {
   Addresses addresses;
   for (const addrinfo* entry = list; entry != nullptr; entry = entry->ai_next) {
     const auto address = from_socket_address(entry->ai_addr);
-    if (!address.host.empty() &&
-        std::find(addresses.begin(), addresses.end(), address) == addresses.end()) {
+    if (!address.host.empty() && !std::ranges::contains(addresses, address)) {
       addresses.push_back(address);
     }
   }

@@ -270,7 +270,7 @@ void child_descriptor_limit(const Plan& plan) {
 
 std::vector<std::string> candidates(const ports::ProcessSpec& spec) {
   const std::string& name = spec.argv[0];
-  if (name.find('/') != std::string::npos) {
+  if (name.contains('/')) {
     return {name};
   }
   const auto found = spec.env.find("PATH");

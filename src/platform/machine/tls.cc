@@ -170,7 +170,7 @@ Status set_ciphers(SSL_CTX* context, const ports::Tls& tls) {
   std::string older;
   std::string newer;
   for (const std::string& name : tls.ciphers) {
-    const bool is_older = name.find("_WITH_") != std::string::npos;
+    const bool is_older = name.contains("_WITH_");
     const char* ours = OPENSSL_cipher_name(name.c_str());
     if (ours == nullptr || std::string_view(ours) == "(NONE)") {
       return Error{ErrorCode::invalid_argument, "TLS: unknown cipher suite " + name};

@@ -6,7 +6,7 @@ namespace synod::ports {
 namespace {
 
 std::string join(const std::string& host, std::uint16_t port) {
-  const bool v6 = host.find(':') != std::string::npos;
+  const bool v6 = host.contains(':');
   return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 

@@ -39,9 +39,8 @@ void resolve_own(Network& network, Lane& lane, const HostPort& endpoint, Duratio
 
 Address with_ipv6(const Network& network, const Address& at) {
   const std::vector<Address> own = network.local_addresses();
-  const bool any = std::any_of(own.begin(), own.end(), [](const Address& address) {
-    return address.host.find(':') != std::string::npos;
-  });
+  const bool any = std::any_of(own.begin(), own.end(),
+                               [](const Address& address) { return address.host.contains(':'); });
   return at.host == "0.0.0.0" && any ? Address{"::", at.port} : at;
 }
 

@@ -16,7 +16,7 @@ bool is_safe_as_plain(const std::string& word) {
                                                        "off", "true", "false", "null"};
   const std::string text = text::to_lower(word);
   return !text.empty() && ((text[0] >= 'a' && text[0] <= 'z') || text[0] == '/') &&
-         std::find(special.begin(), special.end(), text) == special.end();
+         !std::ranges::contains(special, text);
 }
 
 class Emitter {
@@ -60,9 +60,9 @@ class Emitter {
 
   // libyaml adds quotes where the style cannot hold the text.
   void string(const std::string& text) {
-    scalar(text, text.find('\n') != std::string::npos ? YAML_LITERAL_SCALAR_STYLE
-                 : is_safe_as_plain(text)             ? YAML_PLAIN_SCALAR_STYLE
-                                                      : YAML_DOUBLE_QUOTED_SCALAR_STYLE);
+    scalar(text, text.contains('\n')      ? YAML_LITERAL_SCALAR_STYLE
+                 : is_safe_as_plain(text) ? YAML_PLAIN_SCALAR_STYLE
+                                          : YAML_DOUBLE_QUOTED_SCALAR_STYLE);
   }
 
   void value(const json::Value& json) {

@@ -125,8 +125,8 @@ class Composer {
         return wrong_at({at, column}, "a no-break space (U+00A0); replace it by a normal space");
       }
     }
-    const bool may_be_text = problem.find("cannot start any token") != std::string::npos ||
-                             problem.find("values are not allowed") != std::string::npos;
+    const bool may_be_text =
+        problem.contains("cannot start any token") || problem.contains("values are not allowed");
     return wrong_at(mark,
                     problem + (may_be_text ? "; text with such characters needs quotes" : ""));
   }
@@ -252,8 +252,8 @@ std::string unclear(const std::string& text) {
       (digits.size() > 1 && digits[0] == '0' && consists_of(digits, "0123456789_")) ||
       (digits.starts_with("0o") && consists_of(digits.substr(2), "01234567"));
   const bool other = (digits.starts_with("0b") && consists_of(digits.substr(2), "01_")) ||
-                     (digits.find('_') != std::string_view::npos && digits[0] >= '0' &&
-                      digits[0] <= '9' && consists_of(digits, "0123456789_.")) ||
+                     (digits.contains('_') && digits[0] >= '0' && digits[0] <= '9' &&
+                      consists_of(digits, "0123456789_.")) ||
                      is_sexagesimal(digits);
   if (octal || other) {
     return text +
@@ -474,7 +474,7 @@ class TreeUnfolder {
       }
       if (key->plain && key->text == "<<") {
         const auto maps = value->kind == Node::Kind::list ? value->items : std::vector{value};
-        merged.insert(merged.end(), maps.begin(), maps.end());
+        merged.append_range(maps);
         continue;
       }
       if (!names.insert(key->text).second) {

@@ -148,7 +148,7 @@ Status Ensemble::allow_changes_by(const std::string& identity) {
       ask<AclAndStat>([&](auto done) { connection_.client().get_acl(path, std::move(done)); });
   SYNOD_TRY_ASSIGN(AclAndStat now, result_of(*read));
   const zkwire::Acl entry{zkwire::perm::write, {"digest", identity}};
-  if (std::ranges::count(now.first, entry) != 0) {
+  if (std::ranges::contains(now.first, entry)) {
     return {};
   }
   now.first.push_back(entry);

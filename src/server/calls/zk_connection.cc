@@ -37,10 +37,7 @@ bool ZkConnection::turn_until(const std::function<bool()>& done, Duration timeou
 
 std::optional<Error> ZkConnection::connect() {
   zkclient::ClientOptions options;
-  std::string servers;
-  for (const std::string& address : target_.coordinators) {
-    servers += (servers.empty() ? "" : ",") + address;
-  }
+  std::string servers = fmt::to_string(fmt::join(target_.coordinators, ","));
   const auto connect = zkclient::parse_connect_string(servers);
   if (!connect) {
     return Error{ErrorCode::invalid_argument,

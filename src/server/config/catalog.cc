@@ -459,7 +459,7 @@ template <typename Info>
 const Info* find_by_name(std::span<const Info> all, std::string_view name) {
   for (const Info& one : all) {
     const std::vector<std::string> names = split_words(one.names);
-    if (std::find(names.begin(), names.end(), name) != names.end()) {
+    if (std::ranges::contains(names, name)) {
       return &one;
     }
   }

@@ -113,7 +113,7 @@ Status write_context(ClusterContext context, const std::string& name) {
   }
   if (!context.tls.empty()) {
     SYNOD_TRY_ASSIGN(const std::string text, read_content(context.tls));
-    if (text.find("PRIVATE KEY") == std::string::npos) {
+    if (!text.contains("PRIVATE KEY")) {
       SYNOD_TRY(write_secret(context_ca_path(name), text));
       context.tls = context_ca_path(name);
     }

@@ -114,8 +114,7 @@ std::string with_kept_coordinators(const std::string& zk,
   const std::string given = zkclient::servers_text(*connect);
   for (const std::string& directory : work_directories) {
     for (const ports::HostPort& server : read_servers(coordinators_path(directory), given)) {
-      if (std::find(connect->servers.begin(), connect->servers.end(), server) ==
-          connect->servers.end()) {
+      if (!std::ranges::contains(connect->servers, server)) {
         connect->servers.push_back(server);
       }
     }

@@ -26,7 +26,7 @@ std::string escape_except(std::string_view text, std::string_view kept) {
     if (is_c1) {
       escaped.pop_back();
     }
-    if (is_c1 || ((byte < 0x20 || byte == 0x7f) && kept.find(c) == std::string_view::npos)) {
+    if (is_c1 || ((byte < 0x20 || byte == 0x7f) && !kept.contains(c))) {
       escaped += fmt::format("\\u{:04x}", byte);
     } else {
       escaped += c;
@@ -78,8 +78,8 @@ std::string escape_json_strings(std::string_view json) {
       break;
     }
     const std::string_view escape = json.substr(i);
-    if (std::string_view("bfnrt").find(escape.front()) != std::string_view::npos ||
-        escape.starts_with("u000") || escape.starts_with("u001")) {
+    if (std::string_view("bfnrt").contains(escape.front()) || escape.starts_with("u000") ||
+        escape.starts_with("u001")) {
       escaped += '\\';
     }
     escaped += escape.front();

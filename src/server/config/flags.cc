@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <functional>
+#include <ranges>
 
 #include "platform/base/check.h"
 #include "platform/base/nearest.h"
@@ -135,7 +136,7 @@ struct Flags::Impl {
     if (narrowed.verb != nullptr) {
       narrowed.summary = narrowed.verb->summary;
       std::erase_if(narrowed.flags, [name = first_name(narrowed.verb->names)](const FlagInfo& f) {
-        return !f.verbs.empty() && std::find(f.verbs.begin(), f.verbs.end(), name) == f.verbs.end();
+        return !f.verbs.empty() && !std::ranges::contains(f.verbs, name);
       });
     }
     return narrowed;
@@ -304,8 +305,7 @@ std::string unknown_flag(const std::vector<std::string>& arguments,
     if (argument == "--") {
       break;
     }
-    if (name.starts_with("--") && name != "--help" &&
-        std::find(known.begin(), known.end(), name) == known.end()) {
+    if (name.starts_with("--") && name != "--help" && !std::ranges::contains(known, name)) {
       return name;
     }
   }
@@ -328,11 +328,8 @@ std::optional<int> Flags::parse(const std::vector<std::string>& arguments) {
     }
     return exit_success;
   } catch (const CLI::ParseError& error) {
-    std::vector<std::string> names;
-    names.reserve(usage.flags.size());
-    for (const FlagInfo& flag : usage.flags) {
-      names.push_back(flag.name);
-    }
+    std::vector<std::string> names(std::from_range,
+                                   std::views::transform(usage.flags, &FlagInfo::name));
     // A value that a known flag cannot take is blamed on that flag, whatever else is there.
     const bool of_value = dynamic_cast<const CLI::ValidationError*>(&error) != nullptr ||
                           dynamic_cast<const CLI::ConversionError*>(&error) != nullptr;

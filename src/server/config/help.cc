@@ -1,5 +1,7 @@
 #include "server/config/help.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -50,11 +52,7 @@ std::string help_section(std::string_view title, const HelpRows& rows, std::size
 }
 
 std::string comma_separated(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) {
-    text += (text.empty() ? "" : ", ") + word;
-  }
-  return text;
+  return fmt::to_string(fmt::join(words, ", "));
 }
 
 template <typename Selects>

@@ -58,7 +58,7 @@ Status take_login(zkclient::ConnectString* connect) {
     return {};
   }
   connect->digest = read_secret(connect->login_path);
-  return connect->digest.find(':') != std::string::npos
+  return connect->digest.contains(':')
              ? Status()
              : Status(Error{ErrorCode::invalid_argument,
                             connect->login_path + " cannot be read, or holds no user:password"});

@@ -76,9 +76,8 @@ Status put_joined_secrets_key(const std::string& path, const std::string& super,
   const std::string key = access::to_hex(joined_secrets_key(super));
   const auto there = read_content(path);
   const std::string text = there ? *there : "";
-  return text.find(key) != std::string::npos
-             ? Status()  // perhaps another one was put before it since
-             : write_secret(path, key + (text.empty() ? "" : "\n" + text), user);
+  return text.contains(key) ? Status()  // perhaps another one was put before it since
+                            : write_secret(path, key + (text.empty() ? "" : "\n" + text), user);
 }
 
 Status add_secrets_key(const std::string& path, const std::string& when) {

@@ -40,7 +40,7 @@ bool within_word(char c) {
 // As one word of a shell: "zk://h/mesos?tls=..." would be a pattern.
 std::string as_word(const std::string& text) {
   const bool plain = std::all_of(text.begin(), text.end(), [](char c) {
-    return within_word(c) || std::string_view(".:=,@%+").find(c) != std::string_view::npos;
+    return within_word(c) || std::string_view(".:=,@%+").contains(c);
   });
   if (plain) {
     return text;
@@ -91,7 +91,7 @@ std::string as_typed(const std::string& text) {
         text.begin();
     const std::string subcommand = text.substr(at, end - at);
     out += typed().name + " " + subcommand;
-    if (!typed().flags.empty() && std::ranges::count(finders, canonical_command(subcommand)) != 0) {
+    if (!typed().flags.empty() && std::ranges::contains(finders, canonical_command(subcommand))) {
       out += " " + typed().flags;
     }
     at = end;

@@ -15,7 +15,7 @@ UsageError no_such_verb(const CommandInfo& command, const std::vector<std::strin
   std::string all;
   for (const VerbInfo& verb : command.verbs) {
     const std::vector<std::string> its = split_words(verb.names);
-    names.insert(names.end(), its.begin(), its.end());
+    names.append_range(its);
     all += (all.empty() ? "" : "|") + its.front();
   }
   const std::string advice = "synod " + first_name(command.names) + " " + all;
@@ -50,7 +50,7 @@ std::optional<UsageError> resolve_verb(const CommandInfo& command,
   // What follows `--` is a command line, which its command takes out first.
   const std::size_t most =
       split_words(verb->arguments.substr(0, verb->arguments.find(" [--"))).size();
-  const bool repeats = most > 0 && expected[most - 1].find("...") != std::string::npos;
+  const bool repeats = most > 0 && expected[most - 1].contains("...");
   if (given > most && !repeats) {
     return UsageError{"unexpected argument \"" + (*words)[most + 1] + "\"", form};
   }

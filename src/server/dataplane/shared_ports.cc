@@ -115,7 +115,7 @@ void SharedPorts::connect() {
       [this](const Status& linked) {
         const Status found = !linked ? linked : space_->visit([this] {
           for (const ports::Address& own : network_.local_addresses()) {
-            if (!ports::is_loopback(own) && own.host.find(':') == std::string::npos) {
+            if (!ports::is_loopback(own) && !own.host.contains(':')) {
               address_ = own.host;
             }
           }

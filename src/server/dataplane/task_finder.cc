@@ -105,8 +105,7 @@ std::string container_of_cgroup(const fs::path& identities, std::uint64_t id) {
           "\n" +
           machine::read_kernel_file(fmt::format("/proc/{}/cgroup", task->executor)).value_or("");
       const std::string line = "\n0::" + group.string();
-      if (lines.find(line + "\n") != std::string::npos ||
-          lines.find(line + "/") != std::string::npos) {
+      if (lines.contains(line + "\n") || lines.contains(line + "/")) {
         return task->container;
       }
     }

@@ -157,7 +157,7 @@ bool is_own_name_server(const std::string& address) {
   return std::ranges::any_of(
       std::array{"/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"}, [&](const char* path) {
         const std::string text = machine::read_kernel_file(path).value_or("");
-        return std::ranges::count(names::dns::name_servers_in(text), address) != 0;
+        return std::ranges::contains(names::dns::name_servers_in(text), address);
       });
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "platform/base/nearest.h"
 #include "platform/base/saved_text.h"
@@ -17,7 +18,7 @@ namespace {
 
 std::optional<bool> etcd_boolean(const std::string& value) {
   const auto is_among = [word = text::to_lower(value)](std::string_view words) {
-    return std::ranges::count(text::fields(words), word) != 0;
+    return std::ranges::contains(text::fields(words), word);
   };
   return is_among("true t 1 yes y on")    ? std::optional(true)
          : is_among("false f 0 no n off") ? std::optional(false)
@@ -32,10 +33,8 @@ bool is_neutral(const EtcdFlag& flag, const std::string& value) {
 }
 
 std::string unknown_etcd_flag(const std::string& name) {
-  std::vector<std::string> known;
-  for (const EtcdFlag& flag : listed_etcd_flags()) {
-    known.emplace_back(flag.name);
-  }
+  const auto known = std::ranges::to<std::vector<std::string>>(
+      std::views::transform(listed_etcd_flags(), &EtcdFlag::name));
   const auto meant = nearest(name, known);
   return "unknown flag --" + name + (meant ? "; did you mean --" + *meant + "?" : "");
 }
@@ -49,11 +48,8 @@ std::string transport_flag(const std::string& key, bool of_peers) {
 }
 
 std::string text_of_yaml(const YamlNode& node) {
-  std::vector<std::string> items;
-  items.reserve(node.children.size());
-  for (const YamlNode& item : node.children) {
-    items.push_back(item.text);
-  }
+  std::vector<std::string> items(std::from_range,
+                                 std::views::transform(node.children, &YamlNode::text));
   return node.is_scalar() ? node.text : fmt::format("{}", fmt::join(items, ","));
 }
 

@@ -113,7 +113,7 @@ std::string etcd_cipher_suites(const EtcdSettings& settings) {
   for (std::string& suite : suites) {
     suite += suite.ends_with("_CHACHA20_POLY1305") ? "_SHA256" : "";
   }
-  const auto is_older = [](const std::string& s) { return s.find("_WITH_") != std::string::npos; };
+  const auto is_older = [](const std::string& s) { return s.contains("_WITH_"); };
   if (!suites.empty() && std::ranges::all_of(suites, is_older)) {
     suites.insert(suites.end(), {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384",
                                  "TLS_CHACHA20_POLY1305_SHA256"});

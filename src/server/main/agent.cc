@@ -242,7 +242,7 @@ void add_flags_without_meaning(Flags& flags) {
 }
 
 bool lists(const std::string& list, const std::string& item) {
-  return ("," + list + ",").find("," + item + ",") != std::string::npos;
+  return ("," + list + ",").contains("," + item + ",");
 }
 
 std::string user_name() {
@@ -351,7 +351,7 @@ std::string complete_images(AgentFlags& given) {
   while (registry.ends_with('/')) {
     registry.pop_back();
   }
-  if (registry.find('/') != std::string::npos || given.docker_registry.starts_with('/')) {
+  if (registry.contains('/') || given.docker_registry.starts_with('/')) {
     return "--docker_registry is HOST[:PORT]; refer to an image archive by its path, /DIR/FILE.tar";
   }
   if (!registry.empty() && registry != "registry-1.docker.io") {

@@ -46,7 +46,7 @@ class MemberDirectory {
     SYNOD_TRY_ASSIGN(const std::string member_id, id_in_mark(disk_, directory_ + member_mark));
     SYNOD_TRY_ASSIGN(const Bytes config, text_or_nothing(disk_, directory_ + "/etcd.zoo.cfg"));
     SYNOD_TRY_ASSIGN(has_state_, has("/snapshots"));
-    was_followed_ = config.find(member_directory_line) != Bytes::npos;
+    was_followed_ = config.contains(member_directory_line);
     SYNOD_TRY_ASSIGN(const bool has_database, has(etcd_database));
     SYNOD_TRY_ASSIGN(const bool is_ignored, has(ignored_mark));
     if (has_database && !(is_ignored && has_state_)) {

@@ -165,8 +165,7 @@ std::vector<std::int64_t> others_in_cgroup(const std::string& sandbox) {
     const std::int64_t pid = std::strtoll(it->path().filename().c_str(), nullptr, 10);
     std::string groups;
     std::getline(std::ifstream(it->path() / "cgroup"), groups, '\0');
-    if (pid > 1 && pid != ::getpid() && pid != ::getppid() &&
-        groups.find(id) != std::string::npos) {
+    if (pid > 1 && pid != ::getpid() && pid != ::getppid() && groups.contains(id)) {
       pids.push_back(pid);
     }
   }

@@ -328,7 +328,7 @@ Status finish(const std::map<std::string, std::string>& given, MasterFlags& flag
 // service has to be here as well: others that use it would follow a leader whom they never find.
 Status check_reach(machine::Machine& machine, const std::map<std::string, std::string>& given,
                    const master::Options& options) {
-  if (given.count("ip") != 0 || !options.advertise_ip.empty()) {
+  if (given.contains("ip") || !options.advertise_ip.empty()) {
     return {};
   }
   std::set<std::string> here = {"localhost", machine.host().name()};
@@ -336,7 +336,7 @@ Status check_reach(machine::Machine& machine, const std::map<std::string, std::s
     here.insert(address.host);
   }
   for (const ports::HostPort& server : options.zk.servers) {
-    if (here.count(server.host) == 0 && !ports::is_loopback({server.host, 0})) {
+    if (!here.contains(server.host) && !ports::is_loopback({server.host, 0})) {
       return Error{ErrorCode::invalid_argument,
                    "it would listen on 127.0.0.1 and be unreachable for other machines, since " +
                        server.host +

@@ -72,7 +72,7 @@ std::string find_successor(Session& session, const Target& target, const std::st
     const std::string host = ports::parse_host_port(server, 0).value_or({}).host;
     const auto take = [&, host](const Result<http::Response>& answer) {
       const json::Value body = json::parse(answer ? answer->body : "").value_or({});
-      if (std::ranges::count(body["replaced"].items(), json::Value(id)) != 0) {
+      if (std::ranges::contains(body["replaced"].items(), json::Value(id))) {
         successor = host;
       }
       ++ended;
@@ -156,7 +156,7 @@ class SuccessorWatch {
     const auto& replaced = answer["replaced"].items();
     const std::string id =
         replaced.empty() ? "" : ensemble_id(machine_.disk(), paths_.data + "/snapshots");
-    if (id.empty() || std::ranges::count(replaced, json::Value(id)) == 0) {
+    if (id.empty() || !std::ranges::contains(replaced, json::Value(id))) {
       return;
     }
     machine_.log().error(
@@ -181,7 +181,7 @@ class SuccessorWatch {
 }  // namespace
 
 void add_recovery_route(ports::Disk& disk, const std::string& work_dir, master::Options* options) {
-  const NodePaths paths(std::ranges::count(installed_work_dirs(), work_dir) != 0
+  const NodePaths paths(std::ranges::contains(installed_work_dirs(), work_dir)
                             ? ""
                             : std::filesystem::path(work_dir).parent_path().string());
   options->extensions.emplace_back([&disk, data = paths.data](const master::ExtensionHost& host) {

@@ -96,7 +96,7 @@ Result<std::vector<std::vector<SeccompComparison>>> seccomp_conditions(const jso
       return bad_seccomp_profile("the unknown operator " + json::to_string(arg["op"]));
     }
     const auto index = static_cast<unsigned>(arg["index"].as_unsigned());
-    repeats = repeats || std::ranges::count(all, index, &SeccompComparison::index) > 0;
+    repeats = repeats || std::ranges::contains(all, index, &SeccompComparison::index);
     all.push_back({index, static_cast<int>(op - operators.begin()) + 1, arg["value"].as_unsigned(),
                    arg["valueTwo"].as_unsigned()});
   }

@@ -18,7 +18,7 @@ constexpr std::size_t host_name_size_max = 240;  // leaves room for .agent.synod
 
 // As it is read back from a certificate; empty if the text is no IP address.
 std::string canonical_address(const std::string& text) {
-  const int family = text.find(':') == std::string::npos ? AF_INET : AF_INET6;
+  const int family = !text.contains(':') ? AF_INET : AF_INET6;
   in6_addr bytes{};
   std::array<char, INET6_ADDRSTRLEN> address{};
   if (::inet_pton(family, text.c_str(), &bytes) == 1) {
@@ -75,7 +75,7 @@ bool CertifiedNames::claim(const std::string& address, const std::vector<std::st
 void CertifiedNames::transfer(const std::vector<std::string>& names, const std::string& from,
                               const std::string& to) {
   for (auto& [name, owner] : owners) {
-    if (owner == from && std::ranges::count(names, name) != 0) {
+    if (owner == from && std::ranges::contains(names, name)) {
       owner = to;
     }
   }
@@ -114,14 +114,14 @@ std::vector<std::string> CertifiedNames::hosts(const std::string& common_name,
   for (const std::string& name : of_node(address)) {
     all.insert(all.end(), {name, name + ".agent.synod"});
   }
-  if (address.find(':') == std::string::npos) {  // the target of SRV records
+  if (!address.contains(':')) {  // the target of SRV records
     all.push_back(address);
     std::ranges::replace(all.back(), '.', '-');
     all.back() += ".ip.synod";
   }
   if (common_name == nodes::node_certificate_name(true, address)) {
     all.insert(all.end(), {control_plane_name, "leader.services.synod", "coordinators.synod"});
-    all.insert(all.end(), cluster.begin(), cluster.end());
+    all.append_range(cluster);
   }
   return all;
 }

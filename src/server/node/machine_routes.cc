@@ -262,7 +262,7 @@ json::Value MachineRoutes::role_of(const nodes::NodeRound& round, const std::str
             ? role_poll_ms_min
             : std::max(role_poll_ms_min, role_poll_ms_each * std::ssize(controller_.reports))}});
   role.set("subnet", nodes::assigned_subnet(round.stored, host))
-      .set("subnet_conflict", std::ranges::count(round.subnet_conflicts, host) != 0);
+      .set("subnet_conflict", std::ranges::contains(round.subnet_conflicts, host));
   if (!with_details) {
     return role;
   }

@@ -112,7 +112,7 @@ void RoleFollower::run(const std::string& what, const std::vector<std::string>& 
   using Kind = ports::Descriptor::Kind;
   ports::ProcessSpec spec;
   spec.argv = {own_path()};
-  spec.argv.insert(spec.argv.end(), arguments.begin(), arguments.end());
+  spec.argv.append_range(arguments);
   spec.env = own_environment();
   spec.env.erase("SYNOD_CLUSTER");  // by which it would be ended with the servers
   spec.directory = "/";

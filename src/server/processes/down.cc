@@ -59,8 +59,7 @@ bool is_listed_server(const RunningProcess& process) {
 }
 
 bool is_listed(const ClusterFile& file, const RunningProcess& process) {
-  return std::any_of(file.processes.begin(), file.processes.end(),
-                     [&](const ClusterProcess& one) { return one.process == process.id; });
+  return std::ranges::contains(file.processes, process.id, &ClusterProcess::process);
 }
 
 std::vector<RunningProcess> leftovers(Session& session, const std::string& directory) {

@@ -14,7 +14,7 @@ bool is_host_name_taken(const json::Value& summary, const std::string& name,
                         const std::string& address) {
   return std::ranges::any_of(summary["slaves"].items(), [&](const json::Value& agent) {
     return text::to_lower(agent["hostname"].as_string()) == text::to_lower(name) &&
-           agent["pid"].as_string().find("@" + address + ":") == std::string_view::npos;
+           !agent["pid"].as_string().contains("@" + address + ":");
   });
 }
 

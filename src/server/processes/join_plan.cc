@@ -43,7 +43,7 @@ ports::HostPort client_address(const coordinator::ServerLine& server, const Join
 std::string coordinators_of(const JoinWishes& wishes, const coordinator::ZooConfig& members) {
   std::vector<ports::HostPort> all;
   const auto add = [&all](const ports::HostPort& at) {
-    if (std::find(all.begin(), all.end(), at) == all.end()) {
+    if (!std::ranges::contains(all, at)) {
       all.push_back(at);
     }
   };
@@ -170,7 +170,7 @@ class ProcessPlanner {
     process.log = plan_.directory + "/logs/" + id + ".log";
     process.work_directory = plan_.directory + "/" + id;
     process.command = {program_, role};
-    process.command.insert(process.command.end(), arguments.begin(), arguments.end());
+    process.command.append_range(arguments);
     plan_.processes.push_back(std::move(process));
   }
 
@@ -219,9 +219,8 @@ JoinPlan plan_join(JoinWishes wishes, coordinator::ZooConfig members, const std:
     const std::uint32_t number = own != nullptr          ? own->id.value()
                                  : wishes.server_id != 0 ? wishes.server_id
                                                          : free_number(members);
-    const std::string host = wishes.own_address.find(':') == std::string::npos
-                                 ? wishes.own_address
-                                 : "[" + wishes.own_address + "]";
+    const std::string host =
+        !wishes.own_address.contains(':') ? wishes.own_address : "[" + wishes.own_address + "]";
     const auto line = [&](std::uint16_t election, const char* role) {
       return fmt::format("server.{}={}:{}:{}:{}{}{}:{}", number, host, usual.peer, election, role,
                          wishes.closed ? ";;" : ";", host, usual.client);

@@ -94,7 +94,7 @@ Status start_units(Session& session, const JoinPlan& plan, bool starts_agent) {
   SYNOD_TRY(write_unit_settings(disk, joined_settings_path, with_node_name(disk, plan.settings)));
   const auto systemctl = [&](const char* verb, const std::vector<std::string>& units) {
     std::vector<std::string> argv = {"systemctl", "--quiet", verb};
-    argv.insert(argv.end(), units.begin(), units.end());
+    argv.append_range(units);
     return run_program(session, argv);
   };
   std::vector<std::string> told = {"synod-agent.service"};  // of other coordinators

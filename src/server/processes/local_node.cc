@@ -55,11 +55,11 @@ int end_installed_tasks(Session& session) {
         "SYNOD_DATAPLANE", installed_work_dirs().front() + "/dataplane");
     const auto members = session.machine().processes().find_by_environment(
         "SYNOD_MEMBERS", installed_work_dirs().front() + "/members");
-    all.insert(all.end(), members.begin(), members.end());
+    all.append_range(members);
     for (const std::string& agent : agents) {
       const auto found =
           session.machine().processes().find_by_environment("MESOS_AGENT_ENDPOINT", agent);
-      all.insert(all.end(), found.begin(), found.end());
+      all.append_range(found);
     }
     return all;
   };

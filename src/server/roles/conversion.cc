@@ -37,7 +37,7 @@ bool is_of_join(std::string_view line) {
                                        "enforce.auth.schemes",
                                        "DigestAuthenticationProvider.superDigest"};
   const std::string_view key = setting_key(line);
-  return std::ranges::count(keys, key) != 0 || key.starts_with("server.") ||
+  return std::ranges::contains(keys, key) || key.starts_with("server.") ||
          key.starts_with("group.") || key.starts_with("weight.") || line == "tickTime=1000" ||
          line == "minSessionTimeout=1200";
 }

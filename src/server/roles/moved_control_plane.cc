@@ -44,7 +44,7 @@ bool has_lost_control_plane(ports::Disk& disk, const NodePaths& paths, const jso
   const auto members = coordinator::parse_members(std::string(role["members"].as_string()));
   return known && members && !members->servers.empty() &&
          std::ranges::none_of(members->servers, [&known](const coordinator::ServerLine& server) {
-           return std::ranges::count(known->servers, server.peer.host, &ports::HostPort::host) != 0;
+           return std::ranges::contains(known->servers, server.peer.host, &ports::HostPort::host);
          });
 }
 

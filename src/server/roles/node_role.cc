@@ -32,8 +32,7 @@ Status retire_coordinator(Session& session, const NodePaths& paths, std::uint32_
   ports::Disk& disk = session.machine().disk();
   const std::string config = read_content(paths.zoo_config).value_or("");
   const bool has_data = disk.exists(paths.data + "/log").value_or(false);
-  if (config.find(fmt::format("\nmyid={}\n", number)) != std::string::npos ||
-      (config.empty() && !has_data)) {
+  if (config.contains(fmt::format("\nmyid={}\n", number)) || (config.empty() && !has_data)) {
     return {};
   }
   if (paths.has_units()) {
@@ -119,8 +118,8 @@ Status leave_cluster(Session& session, const NodePaths& paths, const json::Value
   }
   const access::SecretKeys keys = read_secrets_key(paths.secrets_key).value_or({});
   if (!keys.empty() && std::ranges::all_of(keys, [&role](const Bytes& key) {
-        return std::ranges::count(role["key_ids"].items(),
-                                  json::Value(access::id_of_secret_key(key))) != 0;
+        return std::ranges::contains(role["key_ids"].items(),
+                                     json::Value(access::id_of_secret_key(key)));
       })) {
     SYNOD_TRY(disk.remove(paths.secrets_key));
   }

@@ -144,8 +144,7 @@ class Turn {
   std::size_t serving(const std::vector<ports::HostPort>& servers) {
     return static_cast<std::size_t>(std::ranges::count_if(servers, [this](const auto& server) {
       const std::string fields = ask_word(session_, server, "srvr", request_time).value_or("");
-      return fields.find("\nMode: leader") != std::string::npos ||
-             fields.find("\nMode: follower") != std::string::npos;
+      return fields.contains("\nMode: leader") || fields.contains("\nMode: follower");
     }));
   }
 

@@ -143,7 +143,7 @@ class NodeConversion {
                            name);
       }
     }
-    if (std::ranges::count(get("plan")["nodes"].items(), json::Value(host_)) == 0) {
+    if (!std::ranges::contains(get("plan")["nodes"].items(), json::Value(host_))) {
       return "its agent listens at another address, " + host_;
     }
     if (!control_plane().contains(host_)) {

@@ -44,7 +44,7 @@ struct Login {
 
 bool is_of(const Login& login, const std::vector<std::string>& servers) {
   return std::any_of(servers.begin(), servers.end(), [&](const std::string& server) {
-    return std::find(login.servers.begin(), login.servers.end(), server) != login.servers.end();
+    return std::ranges::contains(login.servers, server);
   });
 }
 
@@ -129,8 +129,8 @@ Result<bool> forget_proof(const std::vector<std::string>& servers) {
 
 bool stays_here(const std::string& host) {
   // "127.example.org" is a name, and anybody's.
-  const bool is_name = host.find(':') == std::string::npos &&
-                       host.find_first_not_of("0123456789.") != std::string::npos;
+  const bool is_name =
+      !host.contains(':') && host.find_first_not_of("0123456789.") != std::string::npos;
   return is_name ? host == "localhost" : ports::is_loopback({host, 0});
 }
 
@@ -155,7 +155,7 @@ std::optional<Error> denial_of(const http::Response& response, const Proof& show
   }
   std::string text = sentence_of(response);
   if (response.status == status_unauthorized && shown.token.empty() &&
-      text.find("synod login") != std::string::npos) {
+      text.contains("synod login")) {
     return Error{ErrorCode::permission_denied, text};  // it says all
   }
   if (text.empty()) {

@@ -275,7 +275,7 @@ void Session::reach_members_by(const std::string& tls_file) {
   tls_ = tls_of_file(tls_file);
   // Who shows a token needs no certificate, and has the authority's alone.
   const auto text = tls_file.empty() ? std::string() : read_content(tls_file).value_or("");
-  if (!text.empty() && text.find("PRIVATE KEY") == std::string::npos) {
+  if (!text.empty() && !text.contains("PRIVATE KEY")) {
     tls_.certificate_path.clear();
   }
   proof_.by_certificate = !tls_.certificate_path.empty();
@@ -320,8 +320,7 @@ Status read_target(const ClusterFile& file, const std::string& directory, Target
   }
   SYNOD_TRY_ASSIGN(const std::vector<std::string> all, servers_of(target->zk));
   const bool has_others = std::any_of(all.begin(), all.end(), [&](const std::string& server) {
-    return std::find(target->coordinators.begin(), target->coordinators.end(), server) ==
-           target->coordinators.end();
+    return !std::ranges::contains(target->coordinators, server);
   });
   const bool has_address =
       std::any_of(file.processes.begin(), file.processes.end(), [](const ClusterProcess& process) {
@@ -592,7 +591,7 @@ std::string with_certificate(const std::string& zk, const std::string& tls) {
 
 std::vector<std::string> known_servers(const Target& target) {
   std::vector<std::string> servers = target.coordinators;
-  servers.insert(servers.end(), target.masters.begin(), target.masters.end());
+  servers.append_range(target.masters);
   return servers;
 }
 

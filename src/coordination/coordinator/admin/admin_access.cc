@@ -62,8 +62,7 @@ std::optional<AdminRefusal> refuse_admin(Edge& edge, const http::Request& reques
 
 std::optional<AdminRefusal> refuse_unless_super(Edge& edge, const http::Request& request) {
   const auto ids = identities_of(edge, request, request.headers.get("authorization"));
-  if (ids && std::any_of(ids->begin(), ids->end(),
-                         [](const zkwire::Id& id) { return id.scheme == "super"; })) {
+  if (ids && std::ranges::contains(*ids, "super", &zkwire::Id::scheme)) {
     return std::nullopt;
   }
   return AdminRefusal{forbidden,

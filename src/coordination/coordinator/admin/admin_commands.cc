@@ -328,7 +328,7 @@ const std::vector<AdminCommand>& admin_commands() {
 const AdminCommand* find_admin_command(std::string_view name) {
   for (const AdminCommand& command : admin_commands()) {
     const auto& aliases = command.aliases;
-    if (command.name == name || std::find(aliases.begin(), aliases.end(), name) != aliases.end()) {
+    if (command.name == name || std::ranges::contains(aliases, name)) {
       return &command;
     }
   }

@@ -68,7 +68,7 @@ Status take_digest_algorithm(const Property& p, ClientAuth& auth) {
 Status take_rights(const Property& p, ClientAuth& auth) {
   auth.rights = std::string(text::trim(p.value));
   const bool is_path = auth.rights.size() > 1 && auth.rights.starts_with('/') &&
-                       !auth.rights.ends_with('/') && auth.rights.find("//") == std::string::npos;
+                       !auth.rights.ends_with('/') && !auth.rights.contains("//");
   return is_path
              ? Status()
              : unexpected(p, "the path of the masters' access control data, such as /mesos.rights");

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "coordination/coordinator/config/keys.h"
 #include "coordination/coordinator/config/zoo_config.h"
 #include "platform/base/text/strings.h"
@@ -60,8 +62,8 @@ Status take_etcd_listeners(const Property& p, bool serves_calls, EtcdKeys& keys)
 
 Status take_etcd_tls_versions(const Property& p, ports::Tls& tls) {
   const std::vector<std::string_view> versions = text::fields(p.value, ", ");
-  tls.version_1_2 = std::ranges::count(versions, "TLSv1.2") != 0;
-  tls.version_1_3 = std::ranges::count(versions, "TLSv1.3") != 0;
+  tls.version_1_2 = std::ranges::contains(versions, "TLSv1.2");
+  tls.version_1_3 = std::ranges::contains(versions, "TLSv1.3");
   const int known = int{tls.version_1_2} + int{tls.version_1_3};
   return known != 0 && known == std::ssize(versions)
              ? Status()
@@ -162,7 +164,7 @@ std::vector<EtcdListener> EtcdKeys::listeners() const {
     return {};
   }
   std::vector<EtcdListener> all{{{address, *port}, tls.enabled(), true}};
-  all.insert(all.end(), more_listeners.begin(), more_listeners.end());
+  all.append_range(more_listeners);
   return all;
 }
 

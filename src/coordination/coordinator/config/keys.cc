@@ -219,10 +219,7 @@ std::string key_rows(KeyFate fate) {
     if (group.fate != fate) {
       continue;
     }
-    std::string names;
-    for (const std::string_view name : text::fields(group.names)) {
-      names += fmt::format("{}{}", names.empty() ? "" : ", ", name);
-    }
+    std::string names = fmt::to_string(fmt::join(text::fields(group.names), ", "));
     rows += fate == KeyFate::obeyed ? fmt::format("| {} | {} |\n", group.about, names)
                                     : fmt::format("| {} | {} |\n", names, group.about);
   }

@@ -33,12 +33,11 @@ class LoginReader {
     if (rest_.front() == '"') {
       return quoted();
     }
-    if (punctuation.find(rest_.front()) != std::string_view::npos) {
+    if (punctuation.contains(rest_.front())) {
       return Token{Token::Kind::mark, take(1)};
     }
     const auto ends = [](char c) {
-      return c == '"' || static_cast<unsigned char>(c) <= ' ' ||
-             punctuation.find(c) != std::string_view::npos;
+      return c == '"' || static_cast<unsigned char>(c) <= ' ' || punctuation.contains(c);
     };
     const auto end = std::find_if(rest_.begin(), rest_.end(), ends);
     return Token{Token::Kind::word, take(static_cast<std::size_t>(end - rest_.begin()))};
@@ -118,7 +117,7 @@ Result<LoginOptions> read_options(LoginReader& reader) {
     if (value.kind != Token::Kind::word && value.kind != Token::Kind::quoted) {
       return reader.error(name.text + " has no value");
     }
-    if (value.text.find("${") != std::string::npos) {
+    if (value.text.contains("${")) {
       return reader.error(name.text + ": Java system properties are not supported");
     }
     options[name.text] = value.text;

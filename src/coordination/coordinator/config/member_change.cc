@@ -76,7 +76,7 @@ std::optional<NodeId> next_member_id(const EnsembleSettings& settings) {
   const std::uint32_t highest = highest_member_id(settings);
   for (std::uint32_t i = 0; i < member_id_max; ++i) {
     const NodeId id((highest + i) % member_id_max + 1);
-    if (std::ranges::count(members, id, &EtcdMember::id) == 0) {
+    if (!std::ranges::contains(members, id, &EtcdMember::id)) {
       return id;
     }
   }

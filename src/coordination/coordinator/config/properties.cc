@@ -80,8 +80,8 @@ std::string without_passwords(std::string_view text) {
     const std::string_view line = text::trim(whole.substr(0, whole.find('\n')));
     text.remove_prefix(size);
     const std::string_view key = line.substr(0, line.find_first_of("=: \t"));
-    const bool secret = !line.starts_with('#') && key.find("assword") != std::string_view::npos &&
-                        key.find("asswordPath") == std::string_view::npos;
+    const bool secret =
+        !line.starts_with('#') && key.contains("assword") && !key.contains("asswordPath");
     if (!goes_on) {
       shown += secret ? std::string(key) + "=...\n" : std::string(whole);
     }
@@ -102,7 +102,7 @@ Result<std::uint64_t> size_of(const Property& p) {
   std::string_view text = p.value;
   std::uint64_t unit = 1;
   constexpr std::string_view units = "KMG";
-  if (!text.empty() && units.find(text.back()) != std::string_view::npos) {
+  if (!text.empty() && units.contains(text.back())) {
     unit = std::uint64_t{1} << (10 * (units.find(text.back()) + 1));
     text.remove_suffix(1);
   }

@@ -15,7 +15,7 @@ using Code = zkwire::Code;
 Reconfigured no(Code code, std::string why) { return {code, std::move(why), {}, {}}; }
 
 std::string host_text(const std::string& host) {
-  return host.find(':') == std::string::npos ? host : "[" + host + "]";
+  return !host.contains(':') ? host : "[" + host + "]";
 }
 
 // The next piece before a comma.

@@ -32,7 +32,7 @@ std::vector<std::string> split_server(std::string_view text) {
 
 Status parse_client_endpoint(const Property& p, std::string_view text,
                              std::optional<ports::HostPort>& into) {
-  Result<ports::HostPort> client = text.find(':') == std::string_view::npos
+  Result<ports::HostPort> client = !text.contains(':')
                                        ? ports::parse_host_port("0.0.0.0:" + std::string(text), 0)
                                        : ports::parse_host_port(std::string(text), 0);
   if (!client) {
@@ -106,7 +106,7 @@ Status parse_server(const Property& p, ZooConfig& config) {
     SYNOD_TRY(parse_client_part(p, text::trim(value.substr(semicolon + 1)), server));
     value = text::trim(value.substr(0, semicolon));
   }
-  if (value.find('|') != std::string_view::npos) {
+  if (value.contains('|')) {
     return mistake(p, "several addresses for one server are not supported");
   }
   const std::vector<std::string> parts = split_server(value);
@@ -269,7 +269,7 @@ std::string client_text(const ServerLine& line) {
 std::string config_node_text(const ZooConfig& config) {
   std::string text;
   for (const ServerLine& s : config.servers) {
-    const bool v6 = s.peer.host.find(':') != std::string::npos;
+    const bool v6 = s.peer.host.contains(':');
     text += fmt::format("server.{}={}:{}:{}:{}", number_of(s.id),
                         v6 ? "[" + s.peer.host + "]" : s.peer.host, s.peer.port, s.election_port,
                         s.observer ? "observer" : "participant");

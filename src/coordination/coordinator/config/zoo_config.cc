@@ -43,7 +43,7 @@ Status parse_words(const Property& p, ZooConfig& config) {
     if (word.empty()) {
       continue;
     }
-    if (word != "*" && std::find(known.begin(), known.end(), word) == known.end()) {
+    if (word != "*" && !std::ranges::contains(known, word)) {
       const std::optional<std::string> meant = nearest(word, known);
       unknown += (unknown.empty() ? "" : ", ") + word + (meant ? " (" + *meant + "?)" : "");
     }
@@ -375,7 +375,7 @@ Result<ZooConfig> parse_zoo_config(std::string_view saved) {
   for (const Property& p : parse_properties(text)) {
     constexpr std::string_view prefix = "zookeeper.";
     const bool quoted = p.value.size() > 1 && p.value.front() == '"' && p.value.back() == '"';
-    if (quoted || p.value.find(" #") != std::string::npos) {  // in Java's properties, too
+    if (quoted || p.value.contains(" #")) {  // in Java's properties, too
       config.warn(fmt::format("line {}: the value of {} is the whole rest of the line: {}", p.line,
                               p.key, p.value));
     }

@@ -176,7 +176,7 @@ SessionId Edge::mint_session() {
 
 std::uint64_t Edge::open_nonce(ConnectionId connection) {
   std::uint64_t nonce = lane_.entropy().next();
-  while (nonce == 0 || openings_.count(nonce) != 0) {
+  while (nonce == 0 || openings_.contains(nonce)) {
     nonce = lane_.entropy().next();
   }
   openings_.emplace(nonce, connection);

@@ -111,9 +111,9 @@ znode::Switches switches_of(const ZooConfig& config) {
   switches.extended_types = config.extended_types;
   switches.enforce_quota = config.enforce_quota;
   switches.scheme_digest = config.digest_enabled;
-  switches.scheme_sasl = config.auth.takes_logins() || config.auth.named.count("sasl") != 0;
+  switches.scheme_sasl = config.auth.takes_logins() || config.auth.named.contains("sasl");
   switches.scheme_x509 = config.secure_client_port.has_value() || config.client_port_takes_tls ||
-                         config.auth.named.count("x509") != 0;
+                         config.auth.named.contains("x509");
   switches.scheme_synod = !config.auth.rights.empty();
   return switches;
 }

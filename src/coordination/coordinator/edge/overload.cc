@@ -119,7 +119,7 @@ bool Edge::take_long_turn(ConnectionId connection) {
     long_turn_.reset();
     return true;
   }
-  if (std::ranges::find(long_readers_, connection) == long_readers_.end()) {
+  if (!std::ranges::contains(long_readers_, connection)) {
     long_readers_.push_back(connection);
     if (long_readers_.size() == 1) {
       lane_.after(Duration(), scope_.wrap([this] { give_long_turn(); }));

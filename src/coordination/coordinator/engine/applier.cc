@@ -389,7 +389,7 @@ void Applier::apply_command(const znode::BatchHeader& header, const znode::Comma
   }
   if (!effects.quota_exceeded.empty() && shared_.view.role == paxos::Role::leader &&
       (quota_exceeded_.size() < folders_counted_max ||
-       quota_exceeded_.count(effects.quota_exceeded) != 0)) {
+       quota_exceeded_.contains(effects.quota_exceeded))) {
     ++quota_exceeded_[effects.quota_exceeded];
   }
   fire(effects);

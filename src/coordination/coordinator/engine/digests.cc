@@ -76,7 +76,7 @@ std::optional<Digests::Finding> Digests::judge(const paxos::Membership& membersh
     said[self] = *mine;
     const bool all = std::all_of(
         membership.members().begin(), membership.members().end(),
-        [&said](const paxos::Member& m) { return m.observer || said.count(m.node) != 0; });
+        [&said](const paxos::Member& m) { return m.observer || said.contains(m.node); });
     std::optional<Finding> finding = judge_one(membership, self, slot, std::move(said));
     const bool told = finding.has_value() && (all || !finding->undecided);
     it = all || told ? heard_.erase(it) : std::next(it);

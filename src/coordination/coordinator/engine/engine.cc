@@ -71,7 +71,7 @@ Engine::Engine(EnginePorts ports, EngineOptions options)
                                    return links_ != nullptr && links_->send(to, message);
                                  },
                                  [this](NodeId last) { return peer_behind(last); },
-                                 [this](NodeId node) { return peers_.count(node) != 0; },
+                                 [this](NodeId node) { return peers_.contains(node); },
                                  [this] { return transfers_.receiving(); }}),
       queue_(options_.queue, options_.planted),
       barriers_(BarriersOwner{[this](std::uint64_t token) {

@@ -15,7 +15,7 @@ void LeaderQueue::push(Instant now, Bytes command) {
 }
 
 void LeaderQueue::note_origin(NodeId follower) {
-  if (std::find(origins_.begin(), origins_.end(), follower) == origins_.end()) {
+  if (!std::ranges::contains(origins_, follower)) {
     origins_.push_back(follower);
   }
 }

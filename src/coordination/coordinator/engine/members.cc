@@ -34,8 +34,8 @@ const char* words_of(paxos::ChangeVerdict verdict) {
 // A name, a wildcard or a loopback address may be another way to write any host.
 bool may_be_same(const ports::HostPort& a, const ports::HostPort& b) {
   const auto is_specific = [](const std::string& host) {
-    const bool numeric = host.find(':') != std::string::npos ||
-                         host.find_first_not_of("0123456789.") == std::string::npos;
+    const bool numeric =
+        host.contains(':') || host.find_first_not_of("0123456789.") == std::string::npos;
     return numeric && host != "0.0.0.0" && host != "::" && !ports::is_loopback({host, 0});
   };
   return a.port == b.port && (a.host == b.host || !is_specific(a.host) || !is_specific(b.host));
@@ -355,9 +355,9 @@ void Engine::connect_peers_soon() {
 }
 
 void Engine::hear_own(NodeId from, peer::Introduction&& m) {
-  if (options_.reconfig_enabled || options_.peers.count(from) != 0) {
+  if (options_.reconfig_enabled || options_.peers.contains(from)) {
     guests_[from] = std::move(m.address);
-    if (peers_.count(from) == 0) {
+    if (!peers_.contains(from)) {
       connect_peers_soon();
     }
   }

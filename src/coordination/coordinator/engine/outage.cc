@@ -91,9 +91,8 @@ std::string outage_reason(const OutageFacts& facts) {
         "and restart that server",
         names_of(away), first->node.value());
   }
-  const bool quorum = facts.core.membership().quorum([&](const paxos::Member& member) {
-    return std::find(away.begin(), away.end(), member.node) == away.end();
-  });
+  const bool quorum = facts.core.membership().quorum(
+      [&](const paxos::Member& member) { return !std::ranges::contains(away, member.node); });
   std::string text;
   if (!quorum) {
     text = fmt::format(

@@ -46,7 +46,7 @@ void Transfers::stop(NodeId to) { jobs_.erase(to); }
 void Transfers::read_on(NodeId to) {
   Job& job = jobs_.at(to);
   job.ticket = ++last_ticket_;
-  if (reading_.count(to) != 0 && planted_ != PlantedBug::lessons_pile_up) {
+  if (reading_.contains(to) && planted_ != PlantedBug::lessons_pile_up) {
     return;  // its answer goes on here
   }
   const bool full = owner_.buffered(to) > unsent_bytes_high;

@@ -40,8 +40,7 @@ bool equals_in_constant_time(ByteView a, ByteView b) {
 }  // namespace
 
 bool is_usable_password(std::string_view password) {
-  return password.size() <= bcrypt_password_size_max &&
-         password.find('\0') == std::string_view::npos;
+  return password.size() <= bcrypt_password_size_max && !password.contains('\0');
 }
 
 std::string hash_password(const std::string& password, ByteView salt) {

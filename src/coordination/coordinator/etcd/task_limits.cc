@@ -108,7 +108,7 @@ bool task_may_call(const etcdwire::Method* method, std::string_view path) {
                                             leader,
                                             observe,
                                             resign};
-  return std::ranges::count(allowed, method->id) != 0;
+  return std::ranges::contains(allowed, method->id);
 }
 
 bool task_may_request(const Bytes& prefix, etcdwire::MethodId method,

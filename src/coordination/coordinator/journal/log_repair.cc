@@ -97,7 +97,7 @@ Status LogRepair::walk() {
     if (!found.has_value()) {
       return {};
     }
-    const bool own = fetched_.count(slot) == 0;
+    const bool own = !fetched_.contains(slot);
     const auto chain = chain_of(verified_chain_, slot, found->bytes);
     if (!chain || *chain != found->chain) {
       // Either what was fetched is of another history, or this value was dropped within a gap.

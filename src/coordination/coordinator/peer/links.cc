@@ -138,7 +138,7 @@ void Links::connect(const std::map<NodeId, ports::HostPort>& others) {
   std::set<NodeId> wanted;
   for (const auto& [node, endpoint] : others_) {
     wanted.insert(node);
-    if (outgoing_.count(node) == 0) {
+    if (!outgoing_.contains(node)) {
       dial(node, endpoint);
     }
   }
@@ -256,7 +256,7 @@ Hello Links::hello_to(NodeId to) const {
 
 std::string Links::refusal(const Hello& hello) const {
   const ClusterId ours = events_.identity().first;
-  if (others_.count(hello.from) == 0 && !options_.strangers) {
+  if (!others_.contains(hello.from) && !options_.strangers) {
     return "this ensemble has no such server";
   }
   if (hello.to != options_.self) {

@@ -31,8 +31,8 @@ Relays::Relays(ports::Lane& lane, NodeId self, RelaysOwner owner)
 
 void Relays::want(std::set<NodeId> others) {
   wanted_ = std::move(others);
-  std::erase_if(paths_, [this](const auto& path) { return wanted_.count(path.first) == 0; });
-  std::erase_if(heard_, [this](const auto& path) { return wanted_.count(path.first) == 0; });
+  std::erase_if(paths_, [this](const auto& path) { return !wanted_.contains(path.first); });
+  std::erase_if(heard_, [this](const auto& path) { return !wanted_.contains(path.first); });
   changed();
 }
 
@@ -139,7 +139,7 @@ void Relays::take(NodeId from, const RelayOpen& m) {
 }
 
 void Relays::open_at_target(NodeId through, const RelayOpen& m) {
-  if (wanted_.count(m.from) == 0 || m.from == through) {
+  if (!wanted_.contains(m.from) || m.from == through) {
     owner_.send(through, RelayBroken{m.from, m.to, m.path});
     return;
   }
@@ -249,7 +249,7 @@ void Relays::look_soon() {
 
 void Relays::look() {
   for (const NodeId node : wanted_) {
-    if (owner_.reaches(node) || paths_.count(node) != 0) {
+    if (owner_.reaches(node) || paths_.contains(node)) {
       continue;
     }
     if (lane_.now() < not_before_[node]) {
@@ -271,7 +271,7 @@ std::optional<NodeId> Relays::way_to(NodeId node) const {
   for (const NodeId other : wanted_) {
     const auto reach = reach_.find(other);
     if (other != node && owner_.reaches(other) && reach != reach_.end() &&
-        reach->second.count(node) != 0) {
+        reach->second.contains(node)) {
       return other;
     }
   }

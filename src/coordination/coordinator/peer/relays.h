@@ -63,9 +63,9 @@ class Relays {
   // True if the message was for us and not for the owner of Links.
   bool take(NodeId from, const PeerMessage& message);
 
-  bool up(NodeId node) const { return paths_.count(node) != 0; }
+  bool up(NodeId node) const { return paths_.contains(node); }
   // What it says comes through another server.
-  bool heard(NodeId node) const { return heard_.count(node) != 0; }
+  bool heard(NodeId node) const { return heard_.contains(node); }
   // By whom; precondition: up().
   NodeId through(NodeId node) const { return paths_.at(node).through; }
   // False: it is lost, on_down will tell. Precondition: up().

@@ -120,8 +120,7 @@ bool took_effect(const znode::Outcome& outcome) {
   const auto* multi = std::get_if<zkwire::MultiReply>(&outcome.reply);
   return outcome.code == zkwire::Code::ok &&
          (multi == nullptr ||
-          std::none_of(multi->results.begin(), multi->results.end(),
-                       [](const zkwire::MultiResult& r) { return r.type == OpCode::error; }));
+          !std::ranges::contains(multi->results, OpCode::error, &zkwire::MultiResult::type));
 }
 
 std::string path_made(const zkwire::Reply& reply) {

@@ -36,7 +36,7 @@ std::string digest_identity(std::string_view user_and_password, const std::strin
 
 zkwire::Id address_identity(std::string_view host) {
   constexpr std::string_view mapped = "::ffff:";
-  if (host.substr(0, mapped.size()) == mapped && host.find('.') != std::string_view::npos) {
+  if (host.substr(0, mapped.size()) == mapped && host.contains('.')) {
     host.remove_prefix(mapped.size());
   }
   return {"ip", std::string(host)};
@@ -60,7 +60,7 @@ std::optional<std::string> kerberos_user(std::string_view principal, std::string
   // Names that hold one of these themselves, as the library writes them: no ACL could tell them.
   const bool plain = at != std::string_view::npos && at != 0 &&
                      principal.find_first_of("/@\\", at + 1) == std::string_view::npos &&
-                     principal.substr(0, at).find('\\') == std::string_view::npos &&
+                     !principal.substr(0, at).contains('\\') &&
                      principal.substr(0, at).find('/', slash + 1) == std::string_view::npos;
   if (!plain || realm.empty() || principal.substr(at + 1) != realm) {
     return std::nullopt;
@@ -71,7 +71,7 @@ std::optional<std::string> kerberos_user(std::string_view principal, std::string
 
 std::vector<zkwire::Id> login_identities(const std::string& user, const ClientAuth& auth) {
   std::vector<zkwire::Id> ids;
-  if (auth.sasl_supers.count(user) != 0) {
+  if (auth.sasl_supers.contains(user)) {
     ids.push_back({"super", ""});
   }
   ids.push_back({"sasl", user});
@@ -81,7 +81,7 @@ std::vector<zkwire::Id> login_identities(const std::string& user, const ClientAu
 bool is_proved(const std::vector<zkwire::Id>& identities, const ClientAuth& auth) {
   return auth.required.empty() ||
          std::any_of(identities.begin(), identities.end(),
-                     [&](const zkwire::Id& id) { return auth.required.count(id.scheme) != 0; }) ||
+                     [&](const zkwire::Id& id) { return auth.required.contains(id.scheme); }) ||
          (admits_workloads(auth) && is_task(identities));
 }
 

@@ -110,7 +110,7 @@ std::optional<DigestLogin> check_digest(ByteView response, std::string_view nonc
     return std::nullopt;
   }
   auto& s = *said;
-  const std::string qop = s.count("qop") == 0 ? "auth" : s["qop"];
+  const std::string qop = !s.contains("qop") ? "auth" : s["qop"];
   const std::string uri = s["digest-uri"];
   const std::string user = s["username"];
   const std::string authorized = s["authzid"];

@@ -357,7 +357,7 @@ bool is_four_letter_word(std::string_view word) {
 bool four_letter_allowed(std::string_view word, const EdgeOptions& options) {
   const std::set<std::string>& words = options.four_letter_words;
   const bool told = word == "srvr" || (word == "isro" && options.read_only_after > Duration());
-  return told || words.count("*") != 0 || words.count(std::string(word)) != 0;
+  return told || words.contains("*") || words.contains(std::string(word));
 }
 
 std::string answer_four_letter(std::string_view word, const EdgeFacts& facts,

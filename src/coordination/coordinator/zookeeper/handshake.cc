@@ -55,7 +55,7 @@ bool EdgeConnection::answer_four_letter_word() {
   }
   const bool is_kept = waiting == zkwire::kept_mntr_word;
   const ByteView word = is_kept ? "mntr" : waiting.substr(0, word_size);
-  if (std::find(http_methods.begin(), http_methods.end(), word) != http_methods.end()) {
+  if (std::ranges::contains(http_methods, word)) {
     out_ = word == "PRI " ? answer_to_http2() : answer_to_http();
     door_.warn_of_wrong_protocol(address(), "HTTP (which belongs at admin.serverPort)");
     close("HTTP on the client port");

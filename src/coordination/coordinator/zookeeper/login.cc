@@ -22,7 +22,7 @@ bool EdgeConnection::add_identities(std::vector<zkwire::Id> ids) {
     return false;
   }
   for (zkwire::Id& id : ids) {
-    if (std::find(identities_.begin(), identities_.end(), id) == identities_.end()) {
+    if (!std::ranges::contains(identities_, id)) {
       identities_.push_back(std::move(id));
     }
   }
@@ -47,13 +47,13 @@ void EdgeConnection::drop_revoked_identities() {
       const auto ids = rights_identities(state.tree(), edge().options().auth.rights, login,
                                          edge().lane().wall());
       if (ids) {
-        valid.insert(valid.end(), ids->begin(), ids->end());
+        valid.append_range(*ids);
       }
       return !ids;
     });
   });
   std::erase_if(identities_, [&valid](const zkwire::Id& id) {
-    return id.scheme == "synod" && std::find(valid.begin(), valid.end(), id) == valid.end();
+    return id.scheme == "synod" && !std::ranges::contains(valid, id);
   });
 }
 
@@ -153,7 +153,7 @@ void EdgeConnection::refuse_login(const zkwire::RequestHeader& header, const std
   ++edge().stats().auth_failed;
   edge().lane().log().warning("edge", "{} failed to log in by SASL{}", ports::to_string(address()),
                               why);
-  const bool required = auth.required.count("sasl") != 0;
+  const bool required = auth.required.contains("sasl");
   if (auth.keeps_failed_sasl && !required) {
     push_ready(header, 0, zkwire::Code::ok, zkwire::SaslReply{}, false);
     return;

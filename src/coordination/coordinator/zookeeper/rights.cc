@@ -88,7 +88,7 @@ std::vector<zkwire::Id> ids_of_task(std::string place) {
 
 RightsLogin rights_login(const znode::Tree& tree, const std::string& rights, std::string_view token,
                          WallTime now) {
-  if (token.find('.') == std::string_view::npos) {
+  if (!token.contains('.')) {
     return {.token_hash = access::hash_of_token(token)};
   }
   access::Book book;

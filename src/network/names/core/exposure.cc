@@ -21,14 +21,11 @@ std::vector<std::string> list_items(std::string_view text) {
   return text::to_strings(text::fields(text, ", "));
 }
 
-bool is_one_of(std::string_view word, Words words) {
-  return std::find(words.begin(), words.end(), word) != words.end();
-}
+bool is_one_of(std::string_view word, Words words) { return std::ranges::contains(words, word); }
 
 bool has_any_part(std::string_view text, Words parts) {
-  return std::any_of(parts.begin(), parts.end(), [text](std::string_view part) {
-    return text.find(part) != std::string_view::npos;
-  });
+  return std::any_of(parts.begin(), parts.end(),
+                     [text](std::string_view part) { return text.contains(part); });
 }
 
 // As marathon-lb reads a switch.
@@ -176,7 +173,7 @@ class LabelReader {
       if (is_done()) {
         return;
       }
-      if (item.find("://") != std::string::npos) {
+      if (item.contains("://")) {
         warn("label ingress is ignored for \"" + item + "\": write HOST or HOST/PATH, no scheme");
         continue;
       }
@@ -217,7 +214,7 @@ class LabelReader {
       if (route.groups.empty()) {
         return warn("the ingress does not serve " + hosts[0] + ": " + group_label + " is empty");
       }
-      if (std::count(route.groups.begin(), route.groups.end(), default_ingress_group) == 0) {
+      if (!std::ranges::contains(route.groups, default_ingress_group)) {
         warn("only an ingress with --group=" + route.groups[0] + " serves " + hosts[0] +
              ": see label " + group_label);
       }
@@ -307,8 +304,7 @@ class LabelReader {
       if (!is_one_of(value, {"true", "false"})) {
         warn("label " + name + " has no effect: its value must be true or false");
       } else if (name == "discovery.tls" && value == "true" &&
-                 std::ranges::any_of(result_.routes,
-                                     [](const Route& one) { return one.port == 0; })) {
+                 std::ranges::contains(result_.routes, 0, &Route::port)) {
         warn(
             "the ingress speaks plaintext to apps, but discovery.tls says that the first port "
             "needs "

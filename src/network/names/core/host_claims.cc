@@ -127,7 +127,7 @@ std::vector<const Route*> HostClaims::rivals_of(const Route& wanted) const {
       // One that is assigned by itself is safe from any wildcard.
       if (host.ends_with(std::string_view(wanted.host).substr(1)) && !owners_.contains(host)) {
         const auto below = claims_at(host, wanted);
-        rivals.insert(rivals.end(), below.begin(), below.end());
+        rivals.append_range(below);
       }
     }
   }

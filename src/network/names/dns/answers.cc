@@ -14,13 +14,11 @@ using core::Row;
 using core::State;
 
 bool has_type(const std::string& address, Type type) {
-  const bool is_long = address.find(':') != std::string::npos;
+  const bool is_long = address.contains(':');
   return !address.empty() && (type == Type::any || type == (is_long ? Type::aaaa : Type::a));
 }
 
-Type type_of(const std::string& address) {
-  return address.find(':') == std::string::npos ? Type::a : Type::aaaa;
-}
+Type type_of(const std::string& address) { return !address.contains(':') ? Type::a : Type::aaaa; }
 
 std::string instance_name(const Instance& instance) {
   return core::as_label(instance.id) + ".i." + zone;
@@ -30,7 +28,7 @@ std::string instance_name(const Instance& instance) {
 constexpr char address_zone[] = ".ip";
 std::string address_name(const std::string& address) {
   std::string name = address;
-  std::replace(name.begin(), name.end(), address.find(':') == std::string::npos ? '.' : ':', '-');
+  std::replace(name.begin(), name.end(), !address.contains(':') ? '.' : ':', '-');
   return name + address_zone + "." + zone;
 }
 
@@ -134,7 +132,7 @@ void add_ports(const Question& question, const Row& row, std::size_t port, Answe
 std::size_t find_port(const Row& row, std::string_view name, std::string_view protocol) {
   const auto& ports = row.app.ports;
   const auto it = std::find_if(ports.begin(), ports.end(), [&](const core::Port& port) {
-    return (name.empty() || port.name == name) && port.protocol.find(protocol) != std::string::npos;
+    return (name.empty() || port.name == name) && port.protocol.contains(protocol);
   });
   return it == ports.end() ? SIZE_MAX : static_cast<std::size_t>(it - ports.begin());
 }

@@ -133,8 +133,7 @@ std::optional<Answer> answer_address(const LocalView& view, const Question& ques
         continue;
       }
       // A label can hold anything; the app's own name is always fit for DNS.
-      const bool is_fit =
-          !names[0].empty() && names[0].size() < 64 && names[0].find('.') == std::string_view::npos;
+      const bool is_fit = !names[0].empty() && names[0].size() < 64 && !names[0].contains('.');
       const std::string name =
           is_fit ? text::to_lower(names[0]) : core::dotted_name(row->app.name) + ".synod";
       return Answer{.zone = "in-addr.arpa", .records = {{question.name, Type::ptr, name}}};

@@ -287,7 +287,7 @@ std::optional<Bytes> ip6_bytes(std::string_view text) {
 }  // namespace
 
 Bytes address_bytes(const std::string& text) {
-  const auto bytes = text.find(':') == std::string::npos ? ip4_bytes(text) : ip6_bytes(text);
+  const auto bytes = !text.contains(':') ? ip4_bytes(text) : ip6_bytes(text);
   return bytes.value_or("");
 }
 

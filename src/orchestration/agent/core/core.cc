@@ -273,7 +273,7 @@ std::string Core::check() const {
   std::size_t listed = 0;
   for (const auto& [key, executor] : executors_) {
     for (const TaskKey& task : executor.tasks) {
-      listed += tasks_.count(task) != 0 && tasks_.at(task).container == executor.container ? 1 : 0;
+      listed += tasks_.contains(task) && tasks_.at(task).container == executor.container ? 1 : 0;
     }
     if ((executor.deadline != Instant::max()) !=
         due_executors_.contains({executor.deadline, key})) {

@@ -104,7 +104,7 @@ void Core::on(const ExecutorSubscribed& event) {
       continue;
     }
     const bool has_it = task.state != TaskState::staging || !task.updates.empty() ||
-                        std::find(held.begin(), held.end(), key.task) != held.end();
+                        std::ranges::contains(held, key.task);
     if (has_it) {
       task.delivered = true;
     } else if (first || executor.spec.kind == ExecutorKind::command) {

@@ -96,7 +96,7 @@ void Core::end_doomed() {
     std::vector<TaskKey> tasks;
     for (const auto& [key, executor] : executors_) {
       if (executor.spec.group && executor.spec.group->launch == launch) {
-        tasks.insert(tasks.end(), executor.tasks.begin(), executor.tasks.end());
+        tasks.append_range(executor.tasks);
       }
     }
     for (const TaskKey& key : tasks) {

@@ -9,7 +9,7 @@ namespace synod::agent::core {
 namespace {
 
 bool has(const std::vector<std::string>& paths, const std::string& path) {
-  return std::find(paths.begin(), paths.end(), path) != paths.end();
+  return std::ranges::contains(paths, path);
 }
 
 // Those of `paths` that are not among `others`.
@@ -30,10 +30,10 @@ void Core::obey(const Keep& command) {
   const std::vector<std::string> removed = without(kept_.volumes, command.volumes);
   const std::vector<std::string> added = without(command.volumes, kept_.volumes);
   ResourcesKept record{command.resources, command.volumes, without(kept_.leaving, removed)};
-  record.leaving.insert(record.leaving.end(), removed.begin(), removed.end());
+  record.leaving.append_range(removed);
   // A new volume is empty, whatever an older one of its name has left.
   ArrangeVolumes order{removed, added};
-  order.remove.insert(order.remove.end(), added.begin(), added.end());
+  order.remove.append_range(added);
   after(persist(std::move(record)), ArrangeNow{std::move(order)});
 }
 

@@ -146,7 +146,7 @@ void Core::obey(const Registered& command) {
 
 bool Core::is_repeated(const Launch& command) {
   for (const TaskSpec& task : command.tasks) {
-    if (tasks_.count(task.key) != 0) {
+    if (tasks_.contains(task.key)) {
       note(NoteLevel::warning, "ignored a launch: task " + words(task.key) + " is known already");
       return true;
     }
@@ -159,7 +159,7 @@ bool Core::is_refused(const Launch& command) {
     refuse_launch(command, Reason::executor_terminated, "the agent is shutting down");
   } else if (pressure_.any()) {
     refuse_launch(command, Reason::container_launch_failed, pressure_.reason);
-  } else if (frameworks_ending_.count(command.framework.id) != 0) {
+  } else if (frameworks_ending_.contains(command.framework.id)) {
     refuse_launch(command, Reason::executor_terminated, "the framework is being shut down");
   } else {
     return false;
@@ -260,7 +260,7 @@ void Core::obey(const ShutdownExecutor& command) {
 }
 
 void Core::obey(const ShutdownFramework& command) {
-  const bool known = frameworks_.count(command.framework) != 0 ||
+  const bool known = frameworks_.contains(command.framework) ||
                      tasks_.lower_bound(TaskKey{command.framework, ""}) !=
                          tasks_.lower_bound(TaskKey{command.framework + '\0', ""});
   if (!known) {
@@ -276,7 +276,7 @@ void Core::obey(const ShutdownFramework& command) {
 
 void Core::obey(const Reconcile& command) {
   for (const TaskKey& key : command.tasks) {
-    if (tasks_.count(key) == 0) {
+    if (!tasks_.contains(key)) {
       answer_unknown(key, Reason::reconciliation, "the agent does not know the task");
     }
   }

@@ -1,5 +1,7 @@
 #include "orchestration/agent/core/record.h"
 
+#include <fmt/format.h>
+
 namespace synod::agent::core {
 
 SYNOD_ONE_OF_MEMBERS(Record);
@@ -313,11 +315,7 @@ std::string names_of(const std::vector<TaskSpec>& tasks) {
 }
 
 std::string names_of(const std::vector<std::string>& paths) {
-  std::string text;
-  for (const std::string& path : paths) {
-    text += (text.empty() ? "" : ",") + path;
-  }
-  return text;
+  return fmt::to_string(fmt::join(paths, ","));
 }
 
 void print(std::ostream& out, const AgentNamed& r) { out << "agent-named " << r.agent_id; }

@@ -18,7 +18,7 @@ Error misfit(const Record& record, const std::string& why) {
 }
 
 void remember(std::deque<Uuid>& recent, const Uuid& uuid) {
-  if (std::find(recent.begin(), recent.end(), uuid) == recent.end()) {
+  if (!std::ranges::contains(recent, uuid)) {
     recent.push_back(uuid);
   }
   if (recent.size() > recent_uuids_max) {
@@ -61,7 +61,7 @@ void Core::on(const RecoveryChecked& event) {
       executor.state = ExecutorState::recovering;
       set_deadline(executor, now_ + options_.executor_reregistration_timeout);
       emit(Watch{container, *process});
-      if (frameworks_ending_.count(executor.spec.key.framework) != 0) {
+      if (frameworks_ending_.contains(executor.spec.key.framework)) {
         destroy(executor, std::nullopt);
       }
       continue;
@@ -96,7 +96,7 @@ Status Core::apply_one(const MasterSeen& record, JournalSeq seq) {
 }
 
 Status Core::apply_one(const LaunchIntended& record, JournalSeq seq) {
-  if (executors_.count(record.executor.key) != 0 || containers_.count(record.container) != 0) {
+  if (executors_.contains(record.executor.key) || containers_.contains(record.container)) {
     return misfit(record, "that executor exists");
   }
   frameworks_[record.framework.id] = record.framework;
@@ -186,7 +186,7 @@ Status Core::apply_one(const ContainerEnded& record, JournalSeq) {
     return misfit(record, "no such container");
   }
   const ExecutorKey key = executor->spec.key;
-  const bool over = frameworks_ending_.count(key.framework) != 0;
+  const bool over = frameworks_ending_.contains(key.framework);
   set_deadline(*executor, Instant::max());
   for (const TaskKey& task : executor->tasks) {
     tasks_.at(task).container.reset();

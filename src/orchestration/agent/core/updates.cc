@@ -7,7 +7,7 @@
 namespace synod::agent::core {
 
 void Core::on(const ExecutorUpdated& event) {
-  if (executors_.count(event.executor) == 0) {
+  if (!executors_.contains(event.executor)) {
     note(NoteLevel::warning, "dropped an update of an unknown executor");
     return;
   }
@@ -48,7 +48,7 @@ void Core::take_update(const TaskKey& key, const std::string& executor, Update u
       after(durable_seq_, AcknowledgeNow{*from, key, update.uuid});
       return;
     }
-    if (std::find(task->recent.begin(), task->recent.end(), update.uuid) != task->recent.end()) {
+    if (std::ranges::contains(task->recent, update.uuid)) {
       JournalSeq seq = durable_seq_;
       for (const PendingUpdate& pending : task->updates) {
         if (pending.update.uuid == update.uuid) {
@@ -69,7 +69,7 @@ void Core::take_update(const TaskKey& key, const std::string& executor, Update u
       return;
     }
   }
-  if (task != nullptr && frameworks_ending_.count(key.framework) != 0) {
+  if (task != nullptr && frameworks_ending_.contains(key.framework)) {
     // Nobody wants to hear it; the container's end clears the books.
     task->state = update.state;
     if (from != nullptr) {

@@ -23,7 +23,7 @@ ArtifactCache::ArtifactCache(const LauncherPorts& ports, ArtifactOptions options
 void ArtifactCache::provide(const std::string& container, const containerizer::Artifact& artifact,
                             const std::string& user, Ready ready) {
   const Key key{user, artifact.uri.empty() ? artifact.path : artifact.uri};
-  const bool is_new = entries_.count(key) == 0;
+  const bool is_new = !entries_.contains(key);
   Entry& entry = entries_[key];
   held_[container] = key;
   entry.used = ++uses_;

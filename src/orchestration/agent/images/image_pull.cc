@@ -108,7 +108,7 @@ void ImagePull::ask_helper(const containerizer::Credentials& credentials) {
     }
     if (end.status.code == 127) {
       login_trouble_ = program + " is not installed on this agent";
-    } else if (end.output.find("credentials not found") == std::string::npos) {
+    } else if (!end.output.contains("credentials not found")) {
       login_trouble_ = program + " returned no credentials" +
                        (end.well() ? "" : ": " + last_words(end.output + end.errors));
     }

@@ -126,7 +126,7 @@ bool is_resolution(const std::string& indexed, const std::string& name) {
 // A task that names the digest of a pulled tag then needs no registry. `name`: as it is indexed.
 std::set<std::string> pinned_names(const containerizer::ImageReference& image,
                                    const std::string& name, const std::string& digest) {
-  if (!image.file.empty() || name.find('@') != std::string::npos) {
+  if (!image.file.empty() || name.contains('@')) {
     return {};
   }
   return {name + "@" + digest,
@@ -176,7 +176,7 @@ void Images::start(const std::set<std::string>& running) {
   auto back = scope_.wrap([this, running](const std::shared_ptr<Opened>& found) {
     std::vector<std::string> left = found->unfinished;
     for (const auto& [container, images] : found->containers) {
-      if (running.count(container) != 0) {
+      if (running.contains(container)) {
         std::istringstream lines(images);
         for (std::string id; std::getline(lines, id);) {
           containers_[container].insert(id);
@@ -398,7 +398,7 @@ void Images::set_key(const content::Reference& key, const std::string& id) {
 
 const std::string* Images::id_of(const std::string& name) const {
   for (const auto& [id, image] : index_) {
-    if (image.names.count(name) != 0) {
+    if (image.names.contains(name)) {
       return &id;
     }
   }
@@ -488,7 +488,7 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
     on_pulled_(ports_.lane.now() - over->started);
   }
   const std::string id = known == nullptr ? result->id : *known;
-  const bool is_new = index_.count(id) == 0;
+  const bool is_new = !index_.contains(id);
   for (auto& [other, image] : index_) {
     image.names.erase(name);  // a tag that has moved on
     std::erase_if(image.names, [&name](const auto& one) { return is_resolution(one, name); });
@@ -583,9 +583,7 @@ bool Images::cancel(const std::string& container) {
 
 std::string Images::progress(const std::string& container) const {
   for (const auto& [key, pull] : pulls_) {
-    const bool is_asked =
-        std::any_of(pull->asked.begin(), pull->asked.end(),
-                    [&container](const Asked& one) { return one.container == container; });
+    const bool is_asked = std::ranges::contains(pull->asked, container, &Asked::container);
     if (is_asked && pull->pull != nullptr) {
       return pull->pull->progress();
     }
@@ -613,7 +611,7 @@ void Images::release(const std::string& container) {
 bool Images::in_use(const std::string& id) const {
   return peers_.is_packing(id) ||
          std::any_of(containers_.begin(), containers_.end(),
-                     [&id](const auto& item) { return item.second.count(id) != 0; });
+                     [&id](const auto& item) { return item.second.contains(id); });
 }
 
 bool Images::is_needed(const Image& image) const {

@@ -22,7 +22,7 @@ void LayerRemover::set_deleted(std::set<std::string> deleted) {
 void LayerRemover::run(Duration pause) {
   ports::ProcessSpec spec;
   spec.argv = {"/bin/sh", "-c", remove_layers_sh, "remove_layers", store_ + "/kept"};
-  spec.argv.insert(spec.argv.end(), deleted_.begin(), deleted_.end());
+  spec.argv.append_range(deleted_);
   spec.env = environment_;
   spec.directory = store_ + "/layer-removal";
   program_ = std::make_unique<Program>(ports_, std::move(spec),

@@ -104,7 +104,7 @@ std::vector<std::string> unpack_program(const std::vector<std::string>& names, s
   std::vector<std::string> argv = {"unshare", "--mount",        "/bin/sh",
                                    "-c",      unpack_layers_sh, std::to_string(stored),
                                    native,    program};
-  argv.insert(argv.end(), names.begin(), names.end());
+  argv.append_range(names);
   return argv;
 }
 

@@ -223,11 +223,11 @@ std::optional<SandboxPath> split_path(const std::string& work_dir, const std::st
   // agent / frameworks / F / executors / E / runs / C / ...
   constexpr std::size_t depth = 7;
   if (parts.size() < depth || parts[1] != "frameworks" || parts[3] != "executors" ||
-      parts[5] != "runs" || std::find(parts.begin(), parts.end(), "..") != parts.end()) {
+      parts[5] != "runs" || std::ranges::contains(parts, "..")) {
     return std::nullopt;
   }
   const std::vector<std::string> head(parts.begin(), parts.begin() + depth);
-  if (std::find(head.begin(), head.end(), ".") != head.end()) {
+  if (std::ranges::contains(head, ".")) {
     return std::nullopt;  // the names would not be those of the sandbox that it leads to
   }
   return SandboxPath{slaves + join(head, 0), join(parts, depth), parts[2], parts[4]};

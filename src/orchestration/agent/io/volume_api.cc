@@ -67,7 +67,7 @@ bool is_volume_path(const std::string& path) {
   const auto parts = text::split(path, '/');
   const bool has_shape = (parts.size() == 2 && parts.front() == "volumes") ||
                          (parts.size() == 3 && parts.front() == "persistent");
-  return has_shape && path.find('\0') == std::string::npos &&
+  return has_shape && !path.contains('\0') &&
          std::ranges::none_of(
              parts, [](std::string_view part) { return part.empty() || part.front() == '.'; });
 }
@@ -99,7 +99,7 @@ Result<std::unique_ptr<PipedProgram>> VolumeApi::start(const Script& script,
   ports::ProcessSpec spec;
   spec.argv = {"/bin/sh", "-c", std::string(replicated_volume_sh) + script.text,
                std::string("volume-") + script.name};
-  spec.argv.insert(spec.argv.end(), arguments.begin(), arguments.end());
+  spec.argv.append_range(arguments);
   spec.env = host_.environment;
   spec.directory = host_.work_dir;
   return PipedProgram::start(lane_, processes_, std::move(spec), direction);

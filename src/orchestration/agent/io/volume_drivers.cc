@@ -121,8 +121,7 @@ class ReservedDriver : public VolumeDriver {
   }
   Result<VolumeScript> remove(const std::string& volume,
                               const http::Request& request) const override {
-    if (!containerizer::is_seed(volume) &&
-        volume.find(containerizer::set_aside_mark) == std::string::npos) {
+    if (!containerizer::is_seed(volume) && !volume.contains(containerizer::set_aside_mark)) {
       return Error{ErrorCode::busy, "a persistent volume is deleted with its reservation"};
     }
     return VolumeDriver::remove(volume, request);

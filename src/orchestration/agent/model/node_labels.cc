@@ -19,7 +19,7 @@ bool is_label_word(std::string_view word) {
 resources::Attributes with_labels(resources::Attributes of_flags,
                                   const resources::Attributes& labels) {
   for (const resources::Attribute& label : labels) {
-    if (std::ranges::count(of_flags, label.name, &resources::Attribute::name) == 0) {
+    if (!std::ranges::contains(of_flags, label.name, &resources::Attribute::name)) {
       of_flags.push_back(label);
     }
   }
@@ -39,7 +39,7 @@ Result<resources::Attributes> changed_labels(resources::Attributes labels, std::
                    "expected NAME=VALUE or NAME-, of letters, digits and _ . / -"};
     }
     if (name == "name" || name == "hostname" || name == "container_subnet" ||
-        std::ranges::count(of_flags, name, &resources::Attribute::name) != 0) {
+        std::ranges::contains(of_flags, name, &resources::Attribute::name)) {
       return Error{ErrorCode::invalid_argument, "only the agent's flags can change " + name};
     }
     std::erase_if(labels, [&name](const auto& one) { return one.name == name; });

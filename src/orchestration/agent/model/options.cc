@@ -37,9 +37,7 @@ Result<resources::Resources> total_resources(const Options& options, const ports
   SYNOD_TRY_ASSIGN(resources::Resources total,
                    translate::parse_resources_flag(options.resources, options.default_role));
   SYNOD_TRY_ASSIGN(const std::vector<std::string> names, named(options.resources, total));
-  const auto is_named = [&names](const char* name) {
-    return std::find(names.begin(), names.end(), name) != names.end();
-  };
+  const auto is_named = [&names](const char* name) { return std::ranges::contains(names, name); };
   if (!is_named("cpus")) {
     total.add(resources::scalar_resource("cpus", host.cpus_milli()));
   }

@@ -14,8 +14,7 @@ bool has_file_system(ports::Disk& disk, std::string_view name) {
     return disk.exists(fmt::format("/lib/modules/{}/kernel/fs/{}", text::trim(release), below))
         .value_or(false);
   };
-  return loaded.find(fmt::format("\t{}\n", name)) != Bytes::npos ||
-         (name == "nfs" && has_directory("nfs")) ||
+  return loaded.contains(fmt::format("\t{}\n", name)) || (name == "nfs" && has_directory("nfs")) ||
          (name == "cifs" && (has_directory("cifs") || has_directory("smb/client")));
 }
 

@@ -17,7 +17,7 @@ Removal::Removal(const LauncherPorts& ports, std::string directory,
     : ports_(ports), directory_(std::move(directory)), environment_(std::move(environment)) {}
 
 void Removal::remove(const std::vector<std::string>& paths) {
-  waiting_.insert(waiting_.end(), paths.begin(), paths.end());
+  waiting_.append_range(paths);
   if (!busy_ && !waiting_.empty()) {
     begin();
   }
@@ -42,7 +42,7 @@ void Removal::run() {
   waiting_.erase(waiting_.begin(), end);
   ports::ProcessSpec spec;
   spec.argv = {"rm", "-rf", "--"};
-  spec.argv.insert(spec.argv.end(), paths.begin(), paths.end());
+  spec.argv.append_range(paths);
   spec.env = environment_;
   spec.directory = directory_;
   program_ =

@@ -85,7 +85,7 @@ json::Value ReplicaApi::has_volumes(const std::set<std::string>& names) const {
   }
   const auto listed = disk_.list(host_.work_dir + "/volumes");
   for (const std::string& name : names) {
-    answers.set(name, listed ? std::ranges::count(*listed, name) != 0
+    answers.set(name, listed ? std::ranges::contains(*listed, name)
                              : listed.error().code != ErrorCode::not_found);
   }
   return answers;

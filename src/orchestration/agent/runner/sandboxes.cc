@@ -104,7 +104,7 @@ std::size_t remove_empty_parents(ports::Disk& disk, const std::vector<std::strin
 void tidy_up(ports::Disk& disk, const std::string& sandbox) {
   const std::string log = containerizer::executor_log(sandbox);
   const auto text = ports::read_file(disk, log, plain_log_size_max);
-  if (text && text->find(" error ") == Bytes::npos && text->find(" warning ") == Bytes::npos) {
+  if (text && !text->contains(" error ") && !text->contains(" warning ")) {
     static_cast<void>(disk.remove(log));
   }
 }
@@ -172,11 +172,11 @@ void Sandboxes::look(std::vector<std::string> directories) {
   auto back = scope_.wrap([this, rest = std::move(directories)](const Found& found) mutable {
     const std::set<std::string> running = running_();
     for (const auto& [at, sandbox] : found.sandboxes) {
-      if (running.count(container_of(sandbox)) == 0) {
+      if (!running.contains(container_of(sandbox))) {
         ended_.emplace(at, sandbox);
       }
     }
-    rest.insert(rest.end(), found.further.begin(), found.further.end());
+    rest.append_range(found.further);
     if (!rest.empty()) {
       look(std::move(rest));
     }

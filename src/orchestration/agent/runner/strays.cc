@@ -17,7 +17,7 @@ bool is_container_id(const std::string& text) {
 
 bool is_in_cgroup(ports::Disk& disk, ports::ProcessId process, const std::string& container) {
   const auto text = read_kernel_file(disk, "/proc/" + std::to_string(process.pid) + "/cgroup");
-  return text && text->find("/" + container) != std::string::npos;
+  return text && text->contains("/" + container);
 }
 
 }  // namespace

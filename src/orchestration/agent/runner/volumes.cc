@@ -69,7 +69,7 @@ Arranged arrange_files(ports::Disk& disk, const core::ArrangeVolumes& order,
   for (std::size_t i = 0; i < order.remove.size(); ++i) {
     const std::string& path = order.remove[i];
     note(arranged, path,
-         std::ranges::count(order.make, path) != 0
+         std::ranges::contains(order.make, path)
              ? set_aside(disk, path, name)
              : move_out(disk, path, name + "." + std::to_string(i), arranged));
   }

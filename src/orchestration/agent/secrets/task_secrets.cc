@@ -118,7 +118,7 @@ void TaskSecrets::next(const std::string& container) {
           });
       return;
     }
-    if (!wish.variable.empty() && known->second.value.find('\0') != std::string::npos) {
+    if (!wish.variable.empty() && known->second.value.contains('\0')) {
       finish(container, Error{ErrorCode::invalid_argument,
                               "the secret " + (wish.value ? wish.variable : wish.source) +
                                   " contains a NUL byte and cannot be an environment variable: "

@@ -31,7 +31,7 @@ Json own_definition(const Draft& draft) {
                                           "files",     "colocate",        "constraints"};
   Json app = Json::object();
   for (const auto& [name, value] : draft.app.members()) {
-    if (std::ranges::count(derived, name) == 0) {
+    if (!std::ranges::contains(derived, name)) {
       app.set(name, value);
     }
   }

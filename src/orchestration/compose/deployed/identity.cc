@@ -22,8 +22,7 @@ bool is_of_stack(const json::Value& app) {
   const std::string names(labels["discovery.names"].as_string());
   const std::string swarm_name = text::to_lower(
       fmt::format(":{}_{},", labels[project_label].as_string(), labels[service_label].as_string()));
-  return labels[created_label].is_null() &&
-         (names.empty() || (names + ",").find(swarm_name) != std::string::npos);
+  return labels[created_label].is_null() && (names.empty() || (names + ",").contains(swarm_name));
 }
 
 }  // namespace synod::compose

@@ -19,8 +19,7 @@ bool has_local_data(const Project& project, const Node& service) {
 
 bool names_its_host(const Node& service) {
   const auto names_it = [](const Node& rule) {
-    return rule.text.find("node.hostname") != std::string::npos &&
-           rule.text.find("==") != std::string::npos;
+    return rule.text.contains("node.hostname") && rule.text.contains("==");
   };
   return std::ranges::any_of(service["deploy"]["placement"]["constraints"].children, names_it);
 }
@@ -48,7 +47,7 @@ void resolve_roles(const Project& project, const ClusterFacts& facts, Placement*
   }
   const auto can_hold = [&facts](const Node& rule) {
     const std::optional<bool> wanted = wants_manager(rule.text);
-    return wanted && std::ranges::count(facts.agents, *wanted, &Agent::is_manager) != 0;
+    return wanted && std::ranges::contains(facts.agents, *wanted, &Agent::is_manager);
   };
   for (const Node& service : project.model["services"].children) {
     const std::string& name = service.key;

@@ -73,7 +73,7 @@ Result<Credentials> credentials_for(const std::string& text, const std::string& 
   if (made.helper.empty()) {
     made.helper = (*file)["credsStore"].as_string();
   }
-  if (made.helper.find('/') != std::string::npos) {
+  if (made.helper.contains('/')) {
     return Error{ErrorCode::invalid_argument,
                  "\"" + made.helper + "\" is not a valid credential helper name"};
   }

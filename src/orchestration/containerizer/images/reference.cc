@@ -133,7 +133,7 @@ Result<ImageReference> parse_reference(const std::string& text,
     }
     begin = end + 1;
   }
-  if (made.host == "docker.io" && path.find('/') == std::string::npos) {
+  if (made.host == "docker.io" && !path.contains('/')) {
     path.insert(0, "library/");
   }
   made.name = made.host + "/" + path + version;

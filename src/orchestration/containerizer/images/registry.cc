@@ -148,7 +148,7 @@ std::vector<std::string> digest_program(const ImageReference& image,
       image.name.substr((at == std::string::npos ? image.name.rfind(':') : at) + 1);
   std::vector<std::string> argv =
       curl_program(digest_script, image, "/manifests/" + version, Duration::seconds(5));
-  argv.insert(argv.end(), print_manifest.begin(), print_manifest.end());
+  argv.append_range(print_manifest);
   return argv;
 }
 
@@ -156,12 +156,12 @@ bool passes(int curl_code) {
   // No connection, a part of the file, no answer in time, and what ends a connection. Not a name
   // that does not resolve: skopeo may know a mirror.
   constexpr std::array codes = {7, 16, 18, 28, 35, 52, 55, 56, 92};
-  return std::find(codes.begin(), codes.end(), curl_code) != codes.end();
+  return std::ranges::contains(codes, curl_code);
 }
 
 PullFailure pull_failure(const std::string& said) {
   for (const KnownFailure& known : known_failures) {
-    if (said.find(known.said) != std::string::npos) {
+    if (said.contains(known.said)) {
       return {known.why == nullptr ? without_secrets(said) : known.why, known.passes,
               known.needs_login};
     }

@@ -155,10 +155,10 @@ std::pair<int, int> kernel_version(std::string_view release) {
 bool entry_applies(const Json& entry, const std::vector<std::string>& capabilities,
                    const std::string& kernel) {
   const auto has = [&capabilities](const Json& name) {
-    return std::ranges::count(capabilities, name.as_string()) > 0;
+    return std::ranges::contains(capabilities, name.as_string());
   };
   const auto is_own = [](const Json& name) {
-    return std::ranges::count(own_architectures, name.as_string()) > 0;
+    return std::ranges::contains(own_architectures, name.as_string());
   };
   const auto is_reached = [&kernel](const Json& least) {
     return kernel.empty() || kernel_version(kernel) >= kernel_version(least.as_string());
@@ -208,7 +208,7 @@ Result<Json> named_seccomp_profile(const std::string& profile,
 
 Json seccomp_profile(const std::vector<std::string>& capabilities) {
   const auto has = [&capabilities](std::string_view name) {
-    return std::find(capabilities.begin(), capabilities.end(), name) != capabilities.end();
+    return std::ranges::contains(capabilities, name);
   };
   Json rules = Json::array();
   for (const std::string_view calls : calls_of_everybody) {

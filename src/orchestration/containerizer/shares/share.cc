@@ -62,7 +62,7 @@ Status read_share_device(const std::string& device, Share& share) {
   share.prefix = device.substr(0, slash);
   const auto path = path_below("/", device.substr(slash));
   // The kernel takes a backslash for a slash.
-  if (slash == device.size() || !path || device.find('\\') != std::string::npos ||
+  if (slash == device.size() || !path || device.contains('\\') ||
       !(is_cifs ? device.starts_with("//") && !path->empty() : share.prefix.ends_with(':'))) {
     return wrong_share(std::string("needs a device of the form ") +
                        (is_cifs ? "//SERVER/SHARE" : "[SERVER]:/PATH") + ", without ..");

@@ -249,12 +249,12 @@ Result<Record> decode(ByteView text, ByteView steps) {
 std::vector<std::string> paths_of(const Apply& apply) {
   std::vector<std::string> paths;
   for (const Step& step : apply.steps) {
-    paths.insert(paths.end(), step.paths.begin(), step.paths.end());
+    paths.append_range(step.paths);
   }
   if (apply.prune) {
-    paths.insert(paths.end(), apply.prune->apps.begin(), apply.prune->apps.end());
-    paths.insert(paths.end(), apply.prune->jobs.begin(), apply.prune->jobs.end());
-    paths.insert(paths.end(), apply.prune->routes.begin(), apply.prune->routes.end());
+    paths.append_range(apply.prune->apps);
+    paths.append_range(apply.prune->jobs);
+    paths.append_range(apply.prune->routes);
   }
   return paths;
 }

@@ -129,9 +129,8 @@ class Routes {
     Json applies = Json::array();
     for (const auto& [number, entry] : visible) {
       const Apply& apply = entry->record.apply;
-      const auto step = std::ranges::find_if(apply.steps, [&path](const Step& one) {
-        return std::ranges::count(one.paths, path) != 0;
-      });
+      const auto step = std::ranges::find_if(
+          apply.steps, [&path](const Step& one) { return std::ranges::contains(one.paths, path); });
       const auto index = static_cast<std::size_t>(step - apply.steps.begin());
       if (path.empty()) {
         applies.push(apply_view(*entry));

@@ -152,8 +152,7 @@ std::vector<std::size_t> steps_to_restrict(const Apply& apply) {
   for (std::size_t i = first_app; first_app == apply.status.current && i < apply.steps.size();
        ++i) {
     // A false match costs only a request that changes nothing.
-    if (is_due(i, Kind::route) &&
-        apply.steps[i].definition.find("\"allowFrom\"") != std::string::npos) {
+    if (is_due(i, Kind::route) && apply.steps[i].definition.contains("\"allowFrom\"")) {
       steps.push_back(i);
     }
   }

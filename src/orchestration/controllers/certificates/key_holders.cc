@@ -18,7 +18,7 @@ http::Handler for_key_holders(rights::Secrets::Read read, http::Handler handler)
       const json::Value setting = json::parse(stored ? *stored : "").value_or({});
       const json::Value name = rights::name_in_subject(request.peer.certificate_subject);
       if (const json::Value* holders = setting.find("key_holders");
-          holders != nullptr && std::ranges::count(holders->items(), name) == 0) {
+          holders != nullptr && !std::ranges::contains(holders->items(), name)) {
         return to->respond(http::error_response(
             403, "keys are given only to the nodes of `synod ingress enable --keys=chosen`"));
       }

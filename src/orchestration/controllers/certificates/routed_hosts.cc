@@ -34,7 +34,7 @@ void RoutedHosts::read_row(const std::string& name) {
   if (row != nullptr && name.starts_with(routing::route_row_prefix)) {
     for (const routing::HttpRoute& route : routing::routes_in(row->app)) {
       const bool has_root =
-          std::ranges::count(routing::entries_of(route), "/", &routing::Entry::path) != 0;
+          std::ranges::contains(routing::entries_of(route), "/", &routing::Entry::path);
       for (const std::string& host : route.hosts) {
         hosts[host] |= has_root;
       }

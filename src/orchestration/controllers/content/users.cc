@@ -28,8 +28,8 @@ std::string standby_of(const Core& core, const std::string& app) {
 
 std::set<Reference> named_by(const App& app) {
   const std::string& text = app.pod.empty() ? app.container : app.pod;
-  return text.find(store_host) == std::string::npos ? std::set<Reference>()
-                                                    : references_in(text, namespace_of_app(app));
+  return !text.contains(store_host) ? std::set<Reference>()
+                                    : references_in(text, namespace_of_app(app));
 }
 
 bool Users::note_change(const std::string& app) {

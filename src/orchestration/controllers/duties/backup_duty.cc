@@ -129,7 +129,7 @@ Status BackupDuty::set_repository(json::Value& stored, const json::Value& body) 
   if (repository.empty() || body["password"].as_string().empty()) {
     return Error{ErrorCode::invalid_argument, "this needs a repository and its password"};
   }
-  if (!repository.starts_with('/') && repository.find(':') == std::string::npos) {
+  if (!repository.starts_with('/') && !repository.contains(':')) {
     return Error{
         ErrorCode::invalid_argument,
         "the repository is an absolute path, or begins with s3:, sftp:, rest: or the like"};

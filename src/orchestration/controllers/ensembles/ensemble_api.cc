@@ -1,5 +1,6 @@
 #include "orchestration/controllers/ensembles/ensemble_api.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orchestration/controllers/ensembles/ensemble_json.h"
@@ -60,8 +61,7 @@ ensembles::Adoption adoption_from(ensembles::Adoption adoption, const json::Valu
   for (const auto& [name, field] :
        {std::pair("login", &adoption.login), {"super_digest", &adoption.super_digest}}) {
     *field = std::string(body[name].as_string());
-    if (field->find(':') == std::string::npos ||
-        field->find_first_of("\r\n") != std::string::npos) {
+    if (!field->contains(':') || field->find_first_of("\r\n") != std::string::npos) {
       faults->push_back({std::string("/") + name, "must be one line, USER:TEXT"});
     }
   }
@@ -74,7 +74,7 @@ ensembles::Adoption adoption_from(ensembles::Adoption adoption, const json::Valu
     const auto id = static_cast<ensembles::MemberId>(one["id"].as_int());
     if (!at || at->port == 0) {
       faults->push_back({"/coordinators", "each needs an id and an address, HOST:PORT"});
-    } else if (std::ranges::count(adoption.coordinators, id, &ensembles::Coordinator::id) == 0) {
+    } else if (!std::ranges::contains(adoption.coordinators, id, &ensembles::Coordinator::id)) {
       adoption.coordinators.push_back({.id = id, .host = at->host, .client_port = at->port});
     }
   }

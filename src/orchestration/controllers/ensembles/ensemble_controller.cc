@@ -370,7 +370,7 @@ void EnsembleController::send_orders(Kept& kept) {
   }
   std::erase_if(kept.news, [&ensemble](const auto& one) {
     return ensemble.find(one.first) == nullptr &&
-           std::ranges::count(ensemble.retired, one.first, &ensembles::Member::id) == 0;
+           !std::ranges::contains(ensemble.retired, one.first, &ensembles::Member::id);
   });
 }
 

@@ -16,7 +16,7 @@ namespace {
 std::string quoted_for_pattern(const std::string& text) {
   std::string quoted;
   for (const char c : text) {
-    const bool is_special = std::string_view(R"(\.^$|?*+()[]{})").find(c) != std::string_view::npos;
+    const bool is_special = std::string_view(R"(\.^$|?*+()[]{})").contains(c);
     quoted += is_special ? std::string{'\\', c} : std::string{c};
   }
   return quoted;

@@ -94,7 +94,7 @@ void HealthMonitor::update(const master::Picture& picture, View& view) {
     ProbePlan plan = plan_of(picture, view);
     // A machine that has lost its address looks dead even to itself, and still leads.
     if (plan.ports.contains({own_host_, Service::master}) &&
-        std::ranges::count(view.servers, own_host_, &Server::host) != 0) {
+        std::ranges::contains(view.servers, own_host_, &Server::host)) {
       plan.sources.insert(own_host_);
       plan.control_plane.insert(own_host_);
     }
@@ -174,7 +174,7 @@ void HealthMonitor::ask(const std::string& host) {
     }
     source.stale.clear();
     for (const char* server : {"data plane", "ingress"}) {
-      if (std::ranges::count(body["stale"].items(), json::Value(server)) != 0) {
+      if (std::ranges::contains(body["stale"].items(), json::Value(server))) {
         source.stale.emplace_back(server);
       }
     }

@@ -326,7 +326,7 @@ void Controller::add_steps(const Decision& next, const operations::Progress& pro
     }
     std::ranges::copy(checks_.at(key).actions, std::back_inserter(decision->actions));
     // What has begun continues while the core waits, or stores the step of another operation.
-    const bool is_due = std::ranges::count(next.steps, key) != 0;
+    const bool is_due = std::ranges::contains(next.steps, key);
     std::ranges::copy_if(steps_.at(key).actions, std::back_inserter(decision->actions),
                          [&](const operations::Action& one) {
                            return is_due || progress.outcomes.contains(one.name);
@@ -338,7 +338,7 @@ void Controller::add_steps(const Decision& next, const operations::Progress& pro
 void Controller::add_reconfiguration(const Reconfiguration& change,
                                      operations::Decision* decision) {
   if (std::ranges::any_of(round_.view.servers, [&change](const Server& one) {
-        return one.votes && one.serves && std::ranges::count(change.leaving, one.number) != 0;
+        return one.votes && one.serves && std::ranges::contains(change.leaving, one.number);
       })) {
     decision->claims.push_back({control_plane_operation,
                                 "the change of the control plane",

@@ -62,14 +62,13 @@ void ask_about_copies(const master::ExtensionHost& host, const std::string& agen
 Bytes why_data_stays(const json::Value& told, const json::Value& copies) {
   std::vector<std::string_view> apps;
   for (const json::Value& app : told["apps"].items()) {
-    if (std::ranges::count(copies["apps"].items(), app) == 0) {
+    if (!std::ranges::contains(copies["apps"].items(), app)) {
       apps.push_back(app.as_string());
     }
   }
   std::vector<std::string> volumes;
   for (const json::Value& one : told["volumes"].items()) {
-    if (one["in_use"].as_bool() &&
-        std::ranges::count(copies["volumes"].items(), one["name"]) == 0) {
+    if (one["in_use"].as_bool() && !std::ranges::contains(copies["volumes"].items(), one["name"])) {
       volumes.push_back(
           fmt::format("{} (of {})", one["name"].as_string(), one["owner"].as_string()));
     }

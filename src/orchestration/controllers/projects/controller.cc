@@ -1,6 +1,7 @@
 #include "orchestration/controllers/projects/controller.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "orchestration/compose/translate.h"
 #include "orchestration/controllers/projects/core/lifecycle.h"
@@ -147,11 +148,7 @@ void ProjectController::lead(operations::Store& store, const std::map<std::strin
                         loaded.error().message);
     }
   }
-  std::vector<std::string> ids;
-  ids.reserve(operations_.size());
-  for (const auto& [id, entry] : operations_) {
-    ids.push_back(id);
-  }
+  std::vector<std::string> ids(std::from_range, std::views::keys(operations_));
   runner_.lead(store, ids);
   for (const auto& [id, entry] : operations_) {
     // A new leader ends all suspensions that no volume operation has.
@@ -177,7 +174,7 @@ Json::Array ProjectController::apps_for(const Request& request, const access::Pa
         !name.starts_with(services::core::run_prefix) &&
         std::ranges::any_of(request.volumes,
                             [&container = entry.app.container](const std::string& volume) {
-                              return container.find(volume) != std::string::npos;
+                              return container.contains(volume);
                             });
     // One that an earlier `down` has deleted may still be stopping.
     if ((!entry.removed || request.remove.contains("/" + name)) &&
@@ -324,8 +321,8 @@ void ProjectController::on_change(const services::core::Deploy& change) {
   notice_starts(change);
   const auto is_changed = [&change](const Json& app) {
     const std::string_view name = app["id"].as_string().substr(1);
-    return std::ranges::count(change.removed, name) != 0 ||
-           std::ranges::count(change.apps, name, &services::core::App::name) != 0;
+    return std::ranges::contains(change.removed, name) ||
+           std::ranges::contains(change.apps, name, &services::core::App::name);
   };
   for (const auto& [id, entry] : operations_) {
     const Operation& own = entry.operation;

@@ -71,8 +71,8 @@ void SharedNetworks::check_later(const std::string& app) {
     }
     // A deployment or a command may be about to restart it.
     if (!found->second.former &&
-        std::ranges::count(projects_.summaries(), "/" + services::core::group_of(app),
-                           &operations::Summary::path) == 0) {
+        !std::ranges::contains(projects_.summaries(), "/" + services::core::group_of(app),
+                               &operations::Summary::path)) {
       http::Request request =
           http_request_of({"POST", "/v2/apps/" + app + "/restart", {{"force", "true"}}});
       request.headers.set(services::author_header, "synod");

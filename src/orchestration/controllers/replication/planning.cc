@@ -315,7 +315,7 @@ std::int64_t Planner::free_number(std::uint64_t offset) const {
     const auto has_it = [&](const placement::Node& node) {
       return has_number(links.report(node.id), number);
     };
-    if (std::ranges::count(records, number, &Resource::number) == 0 &&
+    if (!std::ranges::contains(records, number, &Resource::number) &&
         (nodes == nullptr || std::ranges::none_of(nodes->nodes, has_it))) {
       return number;
     }

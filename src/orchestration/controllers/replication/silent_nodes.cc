@@ -1,5 +1,7 @@
 #include "orchestration/controllers/replication/silent_nodes.h"
 
+#include <ranges>
+
 namespace synod::services::replicas {
 namespace {
 
@@ -13,10 +15,7 @@ void SilentNodes::review(const Users& apps, const forecast::Snapshot* nodes, Ins
   std::erase_if(lost_until_, [&](const auto& one) {
     return one.second < now || links_.report(one.first) != nullptr;
   });
-  std::set<std::string> watched;
-  for (const auto& [agent, until] : lost_until_) {
-    watched.insert(agent);
-  }
+  std::set<std::string> watched(std::from_range, std::views::keys(lost_until_));
   for (const core::Core::Entry* entry : apps) {
     for (const auto& [agent, count] : entry->tasks_on) {
       watched.insert(agent);

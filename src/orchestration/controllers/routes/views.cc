@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "network/routing/routes.h"
 #include "orchestration/services/marathon/answers.h"
@@ -137,10 +138,8 @@ std::vector<std::string> warnings_of(const routing::HttpRoute& route, const Tabl
 }
 
 std::set<std::string> apps_of(const routing::HttpRoute& route) {
-  std::set<std::string> apps;
-  for (const routing::ServiceParent& parent : route.services) {
-    apps.insert(parent.app);
-  }
+  std::set<std::string> apps(std::from_range,
+                             std::views::transform(route.services, &routing::ServiceParent::app));
   for (const auto& rule : route.rules) {
     for (const routing::Backend& backend : rule->backends) {
       if (backend.is_used()) {

@@ -186,8 +186,7 @@ void Actions::note_images(const std::string& app, const Instances& instances) {
   std::erase_if(kept_images_,
                 [this](const auto& one) { return !core_.apps().contains(std::get<0>(one.first)); });
   const auto entry = core_.apps().find(app);
-  if (entry == core_.apps().end() ||
-      entry->second.app.container.find(forced_pull) == std::string::npos) {
+  if (entry == core_.apps().end() || !entry->second.app.container.contains(forced_pull)) {
     return;
   }
   for (const auto& [index, one] : entry->second.instances) {

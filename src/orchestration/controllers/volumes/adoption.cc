@@ -34,14 +34,13 @@ bool is_anonymous_name(const std::string& name, const std::string& app, std::uin
   const std::string own = core::as_word(app) + "." + std::to_string(instance);
   const std::size_t mark = name.find(".anonymous.", own.size());
   return mark != std::string::npos && name.starts_with(mark == own.size() ? own : own + "-r") &&
-         name.find(containerizer::set_aside_mark) == std::string::npos;
+         !name.contains(containerizer::set_aside_mark);
 }
 
 }  // namespace
 
 std::optional<AppVolume> adopted_anonymous(const std::string& name, const Mounter& mounter) {
-  if (!is_anonymous_name(name, mounter.app, mounter.instance) ||
-      name.find('/') != std::string::npos) {
+  if (!is_anonymous_name(name, mounter.app, mounter.instance) || name.contains('/')) {
     return std::nullopt;
   }
   return app_volume_of({.kind = volumes::Kind::anonymous, .name = name, .users = {mounter.name()}});
@@ -80,7 +79,7 @@ volumes::Volume adopted(const StoredVolume& stored) {
   volumes::Volume volume{.name = stored.path.substr(named_directory.size()),
                          .name_space = stored.name_space,
                          .state = volumes::State::current};
-  if (volume.name.find(containerizer::set_aside_mark) != std::string::npos) {
+  if (volume.name.contains(containerizer::set_aside_mark)) {
     volume.state = volumes::State::set_aside;
   }
   if (!stored.owner.starts_with('/')) {

@@ -47,8 +47,8 @@ void drop_foreign_volumes(const core::Core& core, Mounter* mounter) {
   const auto runs_with = [&](const std::string& name) {
     const auto one = entry.instances.find(mounter->instance);
     return one != entry.instances.end() && one->second.phase == core::Phase::running &&
-           std::ranges::count(core::Core::ran(entry, one->second).claims, name,
-                              &volumes::Claim::name) != 0;
+           std::ranges::contains(core::Core::ran(entry, one->second).claims, name,
+                                 &volumes::Claim::name);
   };
   std::erase_if(mounter->volumes, [&](const AppVolume& volume) {
     const volumes::Volume* known = core.volumes().find({mounter->agent_id, volume.name});

@@ -85,7 +85,7 @@ std::vector<bool> linked_with_names(Links open, const std::vector<Links>& items)
     for (auto it = first; it != end; it = holders.erase(it)) {
       if (!is_linked[it->second]) {
         is_linked[it->second] = true;
-        open.insert(open.end(), items[it->second].begin(), items[it->second].end());
+        open.append_range(items[it->second]);
       }
     }
   }

@@ -34,7 +34,7 @@ bool share_an_agent(const Part& a, const Part& b) {
 // On other agents, another namespace means its own volume by the same name.
 bool shares_data(const Operation& a, const Operation& b) {
   const auto affects_b = [&b](const std::string& app) {
-    return !app.empty() && (app == b.app || std::ranges::count(b.others, app, &Site::app) != 0);
+    return !app.empty() && (app == b.app || std::ranges::contains(b.others, app, &Site::app));
   };
   const auto is_in_b = [&](const Part& one) {
     return one.is_in_catalog() && std::ranges::any_of(b.parts, [&](const Part& other) {

@@ -21,7 +21,7 @@ DirectoryRule rule_for(const core::Core& core, const access::Pass& pass, bool is
   if (const auto entry = core.apps().find(app);
       entry != core.apps().end() && entry->second.app.labels.contains(backup_paths_label)) {
     const auto asked = text::split_trimmed(entry->second.app.labels.at(backup_paths_label), ',');
-    rule.is_default |= std::ranges::count(asked, path, access::place_of_app) != 0;
+    rule.is_default |= std::ranges::contains(asked, path, access::place_of_app);
   }
   if (const auto limits = pass.walls_at("/" + app)) {
     const std::vector<std::string> paths = is_administrator || limits->root

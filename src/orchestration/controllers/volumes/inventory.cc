@@ -157,7 +157,7 @@ void Inventory::round() {
 
 // Of services that were stopped before there was a catalog, only the pin tells the agent.
 void Inventory::adopt_pinned_directories(const Facts& facts) {
-  if (std::ranges::count(facts.agents, "recovering", &AgentFacts::state) != 0 ||
+  if (std::ranges::contains(facts.agents, "recovering", &AgentFacts::state) ||
       std::exchange(has_adopted_, true)) {
     return;
   }

@@ -152,9 +152,9 @@ class Listing {
     const auto entry = situation_.core.apps().find(only_);
     const volumes::Owner project{volumes::Owner::Kind::project, only_};
     return only_.empty() ||
-           std::ranges::count(catalog_.named(name), project, &volumes::Volume::owner) != 0 ||
+           std::ranges::contains(catalog_.named(name), project, &volumes::Volume::owner) ||
            (entry != situation_.core.apps().end() &&
-            std::ranges::count(entry->second.app.claims, name, &volumes::Claim::name) != 0);
+            std::ranges::contains(entry->second.app.claims, name, &volumes::Claim::name));
   }
 
   void add_of_no_instance(const AgentFacts& agent, const StoredVolume& stored) {

@@ -79,7 +79,7 @@ void add_saved_anonymous(const Situation& situation, std::uint32_t number, Volum
          is_member ? situation.request.manifest["instances"].items() : json::Value::Array()) {
       for (const json::Value& one : saved["volumes"].items()) {
         const auto own = adopted_anonymous(std::string(one["name"].as_string()), mounter);
-        if (own && std::ranges::count(set->volumes, own->name, &AppVolume::name) == 0) {
+        if (own && !std::ranges::contains(set->volumes, own->name, &AppVolume::name)) {
           set->volumes.push_back(*own);
         }
       }

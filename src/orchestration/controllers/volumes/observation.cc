@@ -85,7 +85,7 @@ void find_unplanned_users(const core::Core& core, Operation operation, View* vie
   }
   const auto is_affected = [&operation](const volumes::Claim& claim) {
     return (claim.writes || claim.kind == volumes::Kind::named) &&
-           std::ranges::count(operation.parts, claim.name, &Part::name) != 0;
+           std::ranges::contains(operation.parts, claim.name, &Part::name);
   };
   for (const auto& [name, entry] : core.apps()) {
     if (name == operation.app || std::ranges::none_of(entry.app.claims, is_affected)) {
@@ -106,7 +106,7 @@ void find_unplanned_users(const core::Core& core, Operation operation, View* vie
 
 void find_started_users(const core::Core& core, const Operation& operation, View* view) {
   const auto is_affected = [&operation](const volumes::Claim& claim) {
-    return std::ranges::count(operation.parts, claim.name, &Part::name) != 0;
+    return std::ranges::contains(operation.parts, claim.name, &Part::name);
   };
   for (const auto& [name, entry] : core.apps()) {
     const bool is_paused = std::ranges::any_of(entry.suspensions, [](const auto& one) {

@@ -34,7 +34,7 @@ std::string names_of_writers(const Situation& situation, const std::string& agen
   }
   std::set<std::string> shown;
   for (const std::string& app : apps) {
-    if (app == situation.target.app || std::ranges::count(set.others, app, &Mounter::app) != 0) {
+    if (app == situation.target.app || std::ranges::contains(set.others, app, &Mounter::app)) {
       continue;
     }
     const std::string name = app.substr(app.find(':') + 1);
@@ -57,11 +57,11 @@ const Mounter* global_keeper(const Situation& situation, const VolumeSet& set,
   bool is_read = false;
   for (const Mounter& one : situation.mounters) {
     if (one.agent_id != set.agent_id ||
-        std::ranges::count(one.volumes, volume.path, &AppVolume::path) == 0) {
+        !std::ranges::contains(one.volumes, volume.path, &AppVolume::path)) {
       continue;
     }
     const bool leaves = one.app == situation.target.app ||
-                        std::ranges::count(set.others, one.name(), &Mounter::name) != 0;
+                        std::ranges::contains(set.others, one.name(), &Mounter::name);
     if (leaves && one.writes_to(volume)) {
       return nullptr;
     }
@@ -84,7 +84,7 @@ bool is_only_of_global(const Situation& situation, const std::string& agent_id,
   bool is_mounted = false;
   for (const Mounter& one : situation.mounters) {
     if (one.agent_id == agent_id &&
-        std::ranges::count(one.volumes, volume.path, &AppVolume::path) != 0) {
+        std::ranges::contains(one.volumes, volume.path, &AppVolume::path)) {
       if (!one.is_global) {
         return false;
       }

@@ -49,7 +49,7 @@ class Planner {
       SYNOD_TRY(add_set());
     }
     for (const volumes::Volume* one : idle_) {
-      if (std::ranges::count(operation_.parts, one->node.id, &Part::former_agent) == 0) {
+      if (!std::ranges::contains(operation_.parts, one->node.id, &Part::former_agent)) {
         return Error{ErrorCode::busy, name() + " and " + one->name + " are not on one node"};
       }
     }
@@ -77,7 +77,7 @@ class Planner {
   }
 
   void warn(const std::string& text) {
-    if (std::ranges::count(operation_.notes, "warning: " + text) == 0) {
+    if (!std::ranges::contains(operation_.notes, "warning: " + text)) {
       operation_.notes.push_back("warning: " + text);
     }
   }
@@ -169,7 +169,7 @@ class Planner {
   void add_former_volumes() {
     const volumes::Catalog& catalog = situation_.core.volumes();
     const auto moves = [this](const std::string& user) {
-      return user == name() || std::ranges::count(set_.others, user, &Mounter::name) != 0;
+      return user == name() || std::ranges::contains(set_.others, user, &Mounter::name);
     };
     for (const volumes::Volume* one : catalog.on_node(set_.agent_id)) {
       const auto mounts_it = [&](const Mounter& other) {
@@ -178,8 +178,8 @@ class Planner {
       };
       if (one->kind == volumes::Kind::named && one->is_live() && !one->users.empty() &&
           std::ranges::all_of(one->users, moves) &&
-          std::ranges::count(set_.volumes, one->name, &AppVolume::name) == 0 &&
-          std::ranges::count(operation_.parts, one->name, &Part::name) == 0 &&
+          !std::ranges::contains(set_.volumes, one->name, &AppVolume::name) &&
+          !std::ranges::contains(operation_.parts, one->name, &Part::name) &&
           catalog.find({site_.agent_id, one->name}) == nullptr &&
           std::ranges::none_of(situation_.mounters, mounts_it) &&
           find(set_.agent_id, app_volume_of(*one)).value_or(std::nullopt)) {
@@ -376,12 +376,12 @@ class Planner {
     for (const Mounter& other : situation_.mounters) {
       if (request_.is_live || other.agent_id != agent || other.ends_by_itself ||
           !uses(other, volume, target_.place) ||
-          std::ranges::count(set_.others, other.name(), &Mounter::name) != 0) {
+          std::ranges::contains(set_.others, other.name(), &Mounter::name)) {
         continue;
       }
       const bool is_sibling = other.app == target_.app;
       const bool is_chosen =
-          is_sibling && std::ranges::count(sites_, other.instance, &Site::instance) != 0;
+          is_sibling && std::ranges::contains(sites_, other.instance, &Site::instance);
       if (is_chosen || (is_sibling && !takes_away) || only_reads_directory(other, volume)) {
         continue;
       }
@@ -683,7 +683,7 @@ class Planner {
       for (const json::Value& one : saved["volumes"].items()) {
         const std::string volume(one["name"].as_string());
         if (!request_.instance && request_.only.empty() && !considered_.contains(volume) &&
-            std::ranges::count(operation_.parts, one["file"].as_string(), &Part::file) == 0) {
+            !std::ranges::contains(operation_.parts, one["file"].as_string(), &Part::file)) {
           warn(fmt::format("{} is not restored, because {} has no such volume", volume,
                            target_.name));
         }

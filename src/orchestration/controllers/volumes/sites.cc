@@ -164,7 +164,7 @@ std::vector<forecast::RelocationForecast> place_groups(
     choosy[group].excluded.insert(agents.begin(), agents.end());
   }
   auto placed = forecast::forecast_group_relocations(situation.core, snapshot, choosy);
-  return std::ranges::count(placed, "", &forecast::RelocationForecast::agent_id) == 0
+  return !std::ranges::contains(placed, "", &forecast::RelocationForecast::agent_id)
              ? placed
              : forecast::forecast_group_relocations(situation.core, snapshot, groups);
 }
@@ -185,7 +185,7 @@ Status place_sites(const Situation& situation, const forecast::Snapshot* snapsho
     const bool is_joint =
         !set.agent_id.empty() &&
         (!set.pins.empty() || situation.request.is_joint() ||
-         std::ranges::count(set.volumes, volumes::Kind::named, &AppVolume::kind) != 0);
+         std::ranges::contains(set.volumes, volumes::Kind::named, &AppVolume::kind));
     const auto [at, is_new] = by_origin.try_emplace(
         is_joint ? set.agent_id : target.name_of(site.instance) + set.agent_id, groups.size());
     if (is_new) {

@@ -116,8 +116,8 @@ void SupersededCopies::on_told(const volumes::Key& key, const Untold& untold) {
   std::vector<std::string> tasks;
   for (const auto& [task, ports] : core_.occupancy().tasks_on(key.node)) {
     const auto [entry, instance] = core_.look_up(task);
-    if (instance != nullptr && std::ranges::count(core::Core::ran(*entry, *instance).claims,
-                                                  key.name, &volumes::Claim::name) != 0) {
+    if (instance != nullptr && std::ranges::contains(core::Core::ran(*entry, *instance).claims,
+                                                     key.name, &volumes::Claim::name)) {
       tasks.emplace_back(task);
     }
   }

@@ -278,7 +278,7 @@ VolumeSet Situation::moving_with(std::uint32_t number) const {
   // The backup of one app has no data for the other volumes of its neighbours.
   const bool takes_all = request.kind == Kind::move || target.app.empty() || !set.pins.empty();
   const auto is_covered = [&set](const AppVolume& one) {
-    return std::ranges::count(set.volumes, one.path, &AppVolume::path) != 0;
+    return std::ranges::contains(set.volumes, one.path, &AppVolume::path);
   };
   // A writer that still has its data does not follow a reader onto the data of a backup.
   const auto keeps_its_data = [&](const Mounter& one) {

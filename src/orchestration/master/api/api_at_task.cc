@@ -38,7 +38,7 @@ access::Right right_needed(const http::Request& request) {
 // Of a request that names no task. What is not listed here needs at least `read` everywhere.
 access::Right right_at_agent(const http::Request& request) {
   if ((request.method != "GET" && request.method != "HEAD") ||
-      request.params.at("rest").find("v1/content") != std::string::npos) {
+      request.params.at("rest").contains("v1/content")) {
     return access::Right::own;
   }
   const std::string& path = request.params.at("rest");

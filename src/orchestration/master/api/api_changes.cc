@@ -208,7 +208,7 @@ void ApiServer::follow_changes(const http::Request& request, http::Responder res
   if (const std::string* last = request.headers.find("Last-Event-ID")) {
     since = *last;
   }
-  if (request.headers.get("Accept").find("text/event-stream") != std::string_view::npos) {
+  if (request.headers.get("Accept").contains("text/event-stream")) {
     streams_for(request.pass).add(request, std::move(since), std::move(responder));
     return;
   }

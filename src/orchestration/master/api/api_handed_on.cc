@@ -86,8 +86,7 @@ struct TaskOwner {
 std::string app_of_task_id(const std::string& id) {
   std::string name = id.substr(0, id.rfind('.'));
   const std::size_t dot = name.find_last_not_of("0123456789");
-  if (id.starts_with("job.") || id.find('/') != std::string::npos || dot == std::string::npos ||
-      name[dot] != '.') {
+  if (id.starts_with("job.") || id.contains('/') || dot == std::string::npos || name[dot] != '.') {
     return "";
   }
   name.erase(dot);

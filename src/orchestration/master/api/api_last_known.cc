@@ -85,8 +85,7 @@ bool ApiServer::tell_last_known(const http::Request& request, http::Responder& r
       since_of(request) == number_of_rows(*last_known_)) {
     return false;
   }
-  const bool as_event =
-      request.headers.get("Accept").find("text/event-stream") != std::string_view::npos;
+  const bool as_event = request.headers.get("Accept").contains("text/event-stream");
   const bool packed = http::takes_packed(request);
   auto to = std::make_shared<http::Responder>(std::move(responder));
   coordinators_.look(servers_age, scope_.wrap([this, why, as_event, packed, to] {

@@ -49,7 +49,7 @@ void ApiServer::tell_notices(const http::Request& request, http::Responder respo
     std::vector<Notice> notices;
     for (const auto& source : notice_sources_) {
       const std::vector<Notice> some = source(facts);
-      notices.insert(notices.end(), some.begin(), some.end());
+      notices.append_range(some);
     }
     to->respond(http::json_response(200, notices_page(notices)));
   };

@@ -32,15 +32,14 @@ bool needs_leader_for_identity(const http::Request& request) {
   const auto paths = {"/synod/v1/rights", "/synod/v1/secrets", "/synod/v1/tokens",
                       "/synod/v1/names",  "/synod/v1/znodes",  "/synod/v1/audit"};
   return access::looks_like_identity(shown.substr(shown.find(' ') + 1)) &&
-         std::any_of(paths.begin(), paths.end(), [&request](const char* path) {
-           return request.path.find(path) != std::string::npos;
-         });
+         std::any_of(paths.begin(), paths.end(),
+                     [&request](const char* path) { return request.path.contains(path); });
 }
 
 // A standby with the wrong key would store a secret that no other master can decrypt.
 bool needs_leader(const http::Request& request, const NoticeFacts& facts) {
   return needs_leader_for_identity(request) ||
-         (request.method != "GET" && request.path.find("/synod/v1/secrets") != std::string::npos &&
+         (request.method != "GET" && request.path.contains("/synod/v1/secrets") &&
           !secrets_key_notices(facts).empty());
 }
 

@@ -73,7 +73,7 @@ http::Action relayed_action(const http::Request& request) {
   // The scheduler records an upload once, and then sends each node hundreds of its chunks.
   action.changes = action.changes && !(path == "synod/v1/content" && request.pass.who().owns_all);
   // An executor's call is no operator's, whatever it decodes as.
-  const bool is_call = path.find("api/v1") != std::string::npos && !path.ends_with("/executor");
+  const bool is_call = path.contains("api/v1") && !path.ends_with("/executor");
   if (mesos::v1::agent::Call call; action.changes && is_call && decodes_as(request, call)) {
     const std::string& type = mesos::v1::agent::Call::Type_Name(call.type());
     const auto task = request.query.find("task");

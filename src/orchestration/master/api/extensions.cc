@@ -65,7 +65,7 @@ std::vector<Problem> Extensions::problems() const {
   std::vector<Problem> problems;
   for (const auto& extension : all_) {
     const std::vector<Problem> some = extension->problems();
-    problems.insert(problems.end(), some.begin(), some.end());
+    problems.append_range(some);
   }
   return problems;
 }

@@ -8,7 +8,7 @@ namespace synod::master {
 
 std::string release_of(const mesos::internal::Versions& versions) {
   for (const char* release : gated_releases) {
-    if (std::ranges::count(versions.features(), release) != 0) {
+    if (std::ranges::contains(versions.features(), release)) {
       return release;
     }
   }

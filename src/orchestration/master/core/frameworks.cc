@@ -1,5 +1,6 @@
 // Frameworks: subscription, failover, disconnection, end.
 #include <algorithm>
+#include <ranges>
 
 #include "orchestration/master/core/core.h"
 #include "orchestration/master/core/validate.h"
@@ -277,7 +278,7 @@ void Core::on(const ChangeFramework& event) {
   const std::vector<std::string> roles = event.info.roles();
   const std::set<OfferKey> offers = framework.offers;
   for (const OfferKey offer : offers) {
-    if (std::find(roles.begin(), roles.end(), offers_.at(offer).role) == roles.end()) {
+    if (!std::ranges::contains(roles, offers_.at(offer).role)) {
       rescind(offer);
     }
   }
@@ -376,10 +377,7 @@ void Core::remove_framework(FrameworkKey key, const std::string& why) {
   for (const OfferKey offer : old) {
     give_back(offer, std::nullopt);
   }
-  std::set<AgentKey> agents;
-  for (const auto& [agent, count] : framework.executors) {
-    agents.insert(agent);
-  }
+  std::set<AgentKey> agents(std::from_range, std::views::keys(framework.executors));
   const std::map<TaskId, AgentKey> tasks = framework.tasks;
   for (const auto& [id, agent_key] : tasks) {
     agents.insert(agent_key);
@@ -432,9 +430,8 @@ void Core::remember_completed(std::shared_ptr<const FrameworkView> view) {
 
 bool Core::roles_are_its(const Framework& framework, const std::vector<std::string>& roles) const {
   const std::vector<std::string> its = framework.info.roles();
-  return std::all_of(roles.begin(), roles.end(), [&](const std::string& role) {
-    return std::find(its.begin(), its.end(), role) != its.end();
-  });
+  return std::all_of(roles.begin(), roles.end(),
+                     [&](const std::string& role) { return std::ranges::contains(its, role); });
 }
 
 void Core::on(const Revive& event) {

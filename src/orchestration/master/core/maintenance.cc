@@ -42,8 +42,7 @@ Violation windows_error(const std::vector<Window>& windows) {
 const Window* Core::window_of(const AgentInfo& info) const {
   const Machine machine{info.hostname, info.ip};
   for (const Window& window : maintenance_.windows) {
-    if (std::find(window.machines.begin(), window.machines.end(), machine) !=
-        window.machines.end()) {
+    if (std::ranges::contains(window.machines, machine)) {
       return &window;
     }
   }
@@ -58,7 +57,7 @@ std::optional<Core::OperatorError> Core::maintenance_refusal(const UpdateMainten
   Violation broken = windows_error(event.windows);
   for (const Machine& machine : maintenance_.down) {
     const bool stays = std::any_of(event.windows.begin(), event.windows.end(), [&](const auto& w) {
-      return std::find(w.machines.begin(), w.machines.end(), machine) != w.machines.end();
+      return std::ranges::contains(w.machines, machine);
     });
     if (!broken && !stays) {
       broken = "the machine " + words(machine) + " is down, and must stay in the schedule";
@@ -71,9 +70,8 @@ std::optional<Core::OperatorError> Core::maintenance_refusal(const SetMachines& 
   std::set<Machine> seen;
   for (const Machine& machine : event.machines) {
     const bool scheduled =
-        std::any_of(maintenance_.windows.begin(), maintenance_.windows.end(), [&](const Window& w) {
-          return std::find(w.machines.begin(), w.machines.end(), machine) != w.machines.end();
-        });
+        std::any_of(maintenance_.windows.begin(), maintenance_.windows.end(),
+                    [&](const Window& w) { return std::ranges::contains(w.machines, machine); });
     if (!seen.insert(machine).second) {
       return OperatorError{400, "the machine " + words(machine) + " is named twice"};
     }
@@ -205,8 +203,7 @@ void Core::on(const AnswerInverse& event) {
     return;
   }
   for (auto& [holder, inverse] : inverse_) {
-    const bool meant =
-        std::find(event.offers.begin(), event.offers.end(), inverse.id) != event.offers.end();
+    const bool meant = std::ranges::contains(event.offers, inverse.id);
     if (holder.first == framework->key && inverse.is_open && meant) {
       inverse.is_open = false;
       inverse.status = event.accepted ? InverseStatus::accepted : InverseStatus::declined;

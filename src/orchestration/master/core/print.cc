@@ -1,4 +1,6 @@
 // One line for each event and effect.
+#include <fmt/format.h>
+
 #include "orchestration/master/core/effects.h"
 #include "orchestration/master/core/events.h"
 #include "platform/base/check.h"
@@ -14,11 +16,7 @@ SYNOD_ONE_OF_MEMBERS(Effect);
 namespace {
 
 std::string join(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) {
-    text += (text.empty() ? "" : ",") + word;
-  }
-  return text;
+  return fmt::to_string(fmt::join(words, ","));
 }
 
 template <typename Tag>

@@ -1,5 +1,6 @@
 // Quotas and weights of roles, by the operator's wish: the registry first, then the allocator.
 #include <algorithm>
+#include <ranges>
 
 #include "orchestration/master/core/core.h"
 #include "orchestration/master/core/validate.h"
@@ -93,7 +94,7 @@ std::optional<Core::OperatorError> Core::quota_refusal(const UpdateQuotas& event
     if (Violation broken = resources::role_error(record.role)) {
       return OperatorError{400, *broken};
     }
-    if (record.role.find('/') != std::string::npos) {
+    if (record.role.contains('/')) {
       return OperatorError{
           400, "role '" + record.role + "' is nested: quotas of such roles are not supported"};
     }
@@ -208,10 +209,7 @@ void Core::take_back_for_quotas() {
     }
     return !use.free.contains(missing);
   };
-  std::vector<OfferKey> all;
-  for (const auto& [key, offer] : offers_) {
-    all.push_back(key);
-  }
+  std::vector<OfferKey> all(std::from_range, std::views::keys(offers_));
   for (const OfferKey key : all) {
     const OutstandingOffer& offer = offers_.at(key);
     const std::string role = top(offer.role);
@@ -279,7 +277,7 @@ void Core::weights_changed(const std::vector<WeightRecord>& weights) {
     allocate(allocator::SetWeight{record.role, record.weight});
     concerns = concerns || std::any_of(frameworks_.begin(), frameworks_.end(), [&](const auto& f) {
                  const std::vector<std::string> roles = f.second.info.roles();
-                 return std::find(roles.begin(), roles.end(), record.role) != roles.end();
+                 return std::ranges::contains(roles, record.role);
                });
   }
   const std::map<OfferKey, OutstandingOffer> offers = concerns ? offers_ : decltype(offers_)();

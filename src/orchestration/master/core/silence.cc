@@ -5,6 +5,7 @@
 // enough. One agent is then lost for sure; most of them at once are cut off rather, run on, and are
 // waited for.
 #include <algorithm>
+#include <ranges>
 
 #include "orchestration/master/core/core.h"
 #include "platform/base/check.h"
@@ -168,10 +169,7 @@ void Core::judge_missing() {
               TimerKind::reregister, 0);
     return;
   }
-  std::vector<AgentId> missing;
-  for (const auto& [id, agent] : recovered_agents_) {
-    missing.push_back(id);
-  }
+  std::vector<AgentId> missing(std::from_range, std::views::keys(recovered_agents_));
   for (const AgentId& id : missing) {
     note(NoteLevel::warning, "agent " + id.value + " did not come back after the failover");
     remove_later(id, Pending::Kind::unreachable);

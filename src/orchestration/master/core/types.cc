@@ -45,7 +45,7 @@ bool starts_apps(const FrameworkInfo& info) {
     return false;
   }
   const std::vector<std::string> roles = info.roles();
-  return std::find(roles.begin(), roles.end(), "*") != roles.end();
+  return std::ranges::contains(roles, "*");
 }
 
 }  // namespace synod::master::core

@@ -35,7 +35,7 @@ std::uint32_t packed(const std::string& ip) {
 
 std::string address_of(const Identity& identity) {
   const std::string& host = identity.hostname.empty() ? identity.ip : identity.hostname;
-  const bool v6 = host.find(':') != std::string::npos;
+  const bool v6 = host.contains(':');
   return (v6 ? "[" + host + "]" : host) + ':' + std::to_string(identity.port);
 }
 

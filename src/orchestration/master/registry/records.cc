@@ -461,7 +461,7 @@ std::size_t Records::size_of(const std::string& path) const {
 
 void Records::written(const std::set<std::string>& paths) {
   for (const std::string& path : paths) {
-    if (lies_below(path, frameworks_path) && frameworks_.count(path) == 0) {
+    if (lies_below(path, frameworks_path) && !frameworks_.contains(path)) {
       existing_.erase(path);
     } else {
       existing_.insert(path);

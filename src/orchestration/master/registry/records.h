@@ -88,7 +88,7 @@ class Records {
   // How large that is, about.
   std::size_t size_of(const std::string& path) const;
   // True if the node exists in the coordination service as far as was loaded or written.
-  bool exists(const std::string& path) const { return existing_.count(path) > 0; }
+  bool exists(const std::string& path) const { return existing_.contains(path); }
   const std::set<std::string>& existing() const { return existing_; }
   // Somebody deleted it.
   void lost(const std::string& path) { existing_.erase(path); }

@@ -269,7 +269,7 @@ void Registry::look_below(std::size_t parent) {
         for (const std::string& known : std::set<std::string>(records_.existing())) {
           const bool child = known.compare(0, below.size(), below) == 0 &&
                              known.find('/', below.size()) == std::string::npos;
-          if (child && known != last_change_path && there.count(known) == 0) {
+          if (child && known != last_change_path && !there.contains(known)) {
             records_.lost(known);
             if (options_.planted_task_bug != PlantedTaskBug::emptied_registry_stays_so) {
               lost_paths_.insert(known);
@@ -277,7 +277,7 @@ void Registry::look_below(std::size_t parent) {
           }
         }
         if (parent == 0) {
-          last_change_exists_ = there.count(last_change_path) != 0;
+          last_change_exists_ = there.contains(last_change_path);
         }
         look_below(parent + 1);
       }));

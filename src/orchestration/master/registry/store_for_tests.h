@@ -79,7 +79,7 @@ struct Service {
           return Error{ErrorCode::busy, "node exists"};
         }
         const std::string parent = change.path.substr(0, change.path.rfind('/'));
-        if (parent.find('/', 1) != std::string::npos && copy.count(parent) == 0) {
+        if (parent.find('/', 1) != std::string::npos && !copy.contains(parent)) {
           return Error{ErrorCode::not_found, parent};
         }
         copy[change.path] = {change.data, 0};
@@ -129,7 +129,7 @@ class TestStore : public Store {
   void children(const std::string& path,
                 std::function<void(Result<std::vector<std::string>>)> done) override {
     lane_.after(Duration::millis(1), [this, path, done] {
-      if (service_.nodes.count(path) == 0) {
+      if (!service_.nodes.contains(path)) {
         done(Error{ErrorCode::not_found, path});
         return;
       }

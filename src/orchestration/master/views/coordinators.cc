@@ -62,7 +62,7 @@ bool read_mntr(const std::string& answer, CoordinatorView& out) {
   out.mntr = std::make_shared<const std::string>(answer);
   out.znodes = number(lines["zk_znode_count"]);
   out.connections = number(lines["zk_num_alive_connections"]);
-  const bool counts = lines.count("zk_global_sessions") > 0;
+  const bool counts = lines.contains("zk_global_sessions");
   out.sessions = number(lines[counts ? "zk_global_sessions" : "zk_local_sessions"]);
   out.zxid = number(lines["zk_last_zxid"].substr(0, 2) == "0x" ? lines["zk_last_zxid"].substr(2)
                                                                : lines["zk_last_zxid"],
@@ -89,7 +89,7 @@ bool read_mntr(const std::string& answer, CoordinatorView& out) {
 
 bool read_srvr(const std::string& answer, CoordinatorView& out) {
   auto lines = lines_of(answer, ": ");
-  if (lines.count("Mode") == 0) {
+  if (!lines.contains("Mode")) {
     return false;
   }
   out.state = lines["Mode"];
@@ -256,9 +256,7 @@ void Coordinators::settle_servers() {
   const auto members = zkclient::member_servers(zk_);
   // Observers say nothing about the quorum, so the members are tried again.
   const bool asks_observers =
-      servers_ != members && std::ranges::any_of(last_, [](const CoordinatorView& one) {
-        return one.state == "observer";
-      });
+      servers_ != members && std::ranges::contains(last_, "observer", &CoordinatorView::state);
   if (members != members_ || asks_observers) {
     members_ = members;
     members_answered_ = false;

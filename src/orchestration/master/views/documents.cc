@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <vector>
 
@@ -278,10 +279,8 @@ std::string state_summary_page(const Facts& facts, bool names_only) {
     out.field("cluster", facts.options.cluster);
   }
   if (names_only && !facts.picture.is_part) {
-    std::set<std::string> credentials;
-    for (const auto& [agent, credential] : facts.picture.unverified_agents) {
-      credentials.insert(credential);
-    }
+    std::set<std::string> credentials(std::from_range,
+                                      std::views::values(facts.picture.unverified_agents));
     credentials.erase("");
     out.key("agent_user_credentials").begin_array();
     for (const std::string& credential : credentials) {

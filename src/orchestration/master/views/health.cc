@@ -161,7 +161,7 @@ void check_apps(const AppHealth& health, Problems& problems) {
                    access::place_of_app(app.id));
     }
   }
-  problems.list.insert(problems.list.end(), health.others.begin(), health.others.end());
+  problems.list.append_range(health.others);
 }
 
 // "certificate_expiry" has the code CertificateExpiry.

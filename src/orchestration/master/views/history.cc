@@ -88,7 +88,7 @@ bool fits(const PastEvent& event, const HistoryQuery& query) {
          (query.before == 0 || event.number < query.before) &&
          (query.text.empty() || text::to_lower(event.kind + "\n" + event.subject_id + "\n" +
                                                event.text + "\n" + event.consequence)
-                                        .find(text::to_lower(query.text)) != std::string::npos);
+                                    .contains(text::to_lower(query.text)));
 }
 
 }  // namespace

@@ -445,7 +445,7 @@ std::vector<const core::TaskView*> OverviewRows::others() const {
   std::stable_sort(ended.begin(), ended.end(),
                    [](const auto* a, const auto* b) { return ended_at(*a) > ended_at(*b); });
   ended.resize(std::min(ended.size(), ended_tasks_max));
-  lost.insert(lost.end(), ended.begin(), ended.end());
+  lost.append_range(ended);
   return lost;
 }
 
@@ -466,7 +466,7 @@ RowList OverviewRows::tasks() const {
     }
   }
   const std::vector<const core::TaskView*> others = this->others();
-  listed.insert(listed.end(), others.begin(), others.end());
+  listed.append_range(others);
   RowList rows;
   for (const core::TaskView* task : listed) {
     json::Writer out;

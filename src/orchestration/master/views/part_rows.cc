@@ -14,7 +14,7 @@ using Json = json::Value;
 Json without(const Json& object, std::initializer_list<std::string_view> names) {
   Json left = Json::object();
   for (const auto& [name, value] : object.members()) {
-    if (std::find(names.begin(), names.end(), name) == names.end()) {
+    if (!std::ranges::contains(names, name)) {
       left.append_member(name, value);
     }
   }

@@ -1,5 +1,7 @@
 #include "orchestration/master/views/reports.h"
 
+#include <algorithm>
+
 #include "orchestration/mesos/internal.h"
 #include "orchestration/operations/core/release.h"
 #include "orchestration/translate/task_state.h"
@@ -116,7 +118,7 @@ void AgentReports::subscribed(core::Stream stream, const mesos::internal::AgentC
   const std::string& program = call.versions().program();
   report.version = program.substr(program.find(' ') + 1);
   const auto& features = call.versions().features();
-  report.is_outdated = std::count(features.begin(), features.end(), gated_release) == 0;
+  report.is_outdated = !std::ranges::contains(features, gated_release);
   report.ip = call.subscribe().has_ip() ? call.subscribe().ip() : peer.host;
   report.is_elsewhere = !ports::is_loopback(peer);
   report.port = static_cast<std::uint16_t>(call.subscribe().agent_info().port());

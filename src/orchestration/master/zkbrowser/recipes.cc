@@ -34,7 +34,7 @@ std::string kind_of(const std::string& name) {
   }
   const std::string before = name.substr(0, name.size() - sequence_digits);
   for (const Sign& sign : signs) {
-    if (before.find(sign.part) != std::string::npos) {
+    if (before.contains(sign.part)) {
       return sign.kind;
     }
   }
@@ -97,8 +97,7 @@ std::optional<Recipe> recipe_of(const std::vector<ZnodeChild>& children, bool al
   }
   // Readers at the front hold it together.
   const auto reads = [](const ZnodeChild& child) {
-    return child.name.find("__READ__") != std::string::npos ||
-           child.name.find("rlock") != std::string::npos;
+    return child.name.contains("__READ__") || child.name.contains("rlock");
   };
   bool held = recipe.kind == "read_write_lock" && reads(children.front());
   for (std::size_t i = 1; i < children.size() && recipe.waits.size() < waits_max; ++i) {

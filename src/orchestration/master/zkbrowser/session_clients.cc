@@ -21,8 +21,7 @@ void read_cons(const std::string& answer, std::map<std::int64_t, std::string>& o
     begin = end + 1;
     const std::size_t slash = line.find('/');
     // Behind the port: addresses of IPv6 may stand in brackets of their own.
-    const std::size_t bracket =
-        line.find('[', line.find("]:") == std::string::npos ? 0 : line.find("]:"));
+    const std::size_t bracket = line.find('[', !line.contains("]:") ? 0 : line.find("]:"));
     const std::string sign = ",sid=0x";
     const std::size_t sid = line.find(sign);
     if (slash == std::string::npos || bracket == std::string::npos || bracket <= slash ||

@@ -17,7 +17,7 @@ bool conflict(const Claim& a, const Claim& b) {
 bool Demand::includes(const Grant& grant) const {
   const auto found = claims.find(grant.subject);
   return grant.controller == controller && found != claims.end() &&
-         std::ranges::count(found->second, grant.claim) != 0;
+         std::ranges::contains(found->second, grant.claim);
 }
 
 Allocation allocate(std::vector<Grant> grants, const Demand& demand) {
@@ -29,7 +29,7 @@ Allocation allocate(std::vector<Grant> grants, const Demand& demand) {
   for (const auto& [subject, claims] : demand.claims) {
     for (const Claim& claim : claims) {
       Grant wanted{demand.controller, subject, claim};
-      if (std::ranges::count(grants, wanted) != 0) {
+      if (std::ranges::contains(grants, wanted)) {
         continue;
       }
       const auto holder = std::ranges::find_if(

@@ -1,15 +1,12 @@
 #include "orchestration/replication/core/resource.h"
 
 #include <algorithm>
+#include <ranges>
 
 namespace synod::replication {
 
 std::set<std::string> Resource::names() const {
-  std::set<std::string> all;
-  for (const auto& [name, content] : volumes) {
-    all.insert(name);
-  }
-  return all;
+  return std::set<std::string>(std::from_range, std::views::keys(volumes));
 }
 
 std::set<std::string> Resource::names(Content content) const {

@@ -76,7 +76,7 @@ void reset_container(core::App* app) {
 bool is_skipped(std::string_view name, const Json& value) {
   constexpr std::array<std::string_view, 6> names = {"args",      "container", "networks",
                                                      "ipAddress", "restart",   "mode"};
-  return value.is_null() || (says_nothing(value) && std::ranges::count(names, name) != 0);
+  return value.is_null() || (says_nothing(value) && std::ranges::contains(names, name));
 }
 
 bool is_ownable(const std::string& name) {
@@ -92,7 +92,7 @@ bool is_complete_app(const Json& file, const core::App* current) {
     return mode->as_string() == "complete";
   }
   const auto owned = [&](const char* field) {
-    return current != nullptr && std::ranges::count(current->applied_fields, field) != 0;
+    return current != nullptr && std::ranges::contains(current->applied_fields, field);
   };
   if (file["cpus"].is_null() && file["mem"].is_null() && (owned("cpus") || owned("mem"))) {
     return false;

@@ -91,7 +91,7 @@ void waive_conditions(const Deploy& event, Core::Entry* entry) {
     entry->after.clear();
   } else if (event.overrides.ignores_conditions) {
     std::erase_if(entry->after, [&](const std::string& other) {
-      return has_condition(other) && std::ranges::count(event.apps, other, &App::name) == 0;
+      return has_condition(other) && !std::ranges::contains(event.apps, other, &App::name);
     });
   }
 }
@@ -462,7 +462,7 @@ void Core::take_up(const Lead& event, Effects& effects) {
   std::vector<Intent> intents = event.intents;
   for (const Intent& intent : intents) {
     const std::string& id = intent.change->id;
-    if (std::ranges::count(plans, id, &Plan::id) == 0 && !intent.change->passing) {
+    if (!std::ranges::contains(plans, id, &Plan::id) && !intent.change->passing) {
       plans.push_back({id, intent.change->at_ms, intent.steps, {}});
     }
   }

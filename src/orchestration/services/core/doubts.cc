@@ -236,8 +236,8 @@ bool Core::hear_of_fence(const Place& place, const Update& event, Effects& effec
     return false;
   }
   watch(entry, instance);  // its lease may be newer than its loss
-  const bool is_forgotten = has(PlantedBug::lease_forgotten_at_restart) &&
-                            event.task_id.find(token_) == std::string::npos;
+  const bool is_forgotten =
+      has(PlantedBug::lease_forgotten_at_restart) && !event.task_id.contains(token_);
   if (is_forgotten || has_surely_stopped(entry.app, event, instance)) {
     lost_.erase(std::exchange(instance.lost_task, ""));
     if (const auto phase = end_doubt(entry.app, event, instance, effects)) {

@@ -1,5 +1,7 @@
 #include "orchestration/services/core/names.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <vector>
 
@@ -58,11 +60,7 @@ std::string absolute_name(std::string_view written, std::string_view group) {
     go(group);
   }
   go(written);
-  std::string name;
-  for (const std::string_view element : elements) {
-    name += (name.empty() ? "" : "/") + std::string(element);
-  }
-  return name;
+  return fmt::to_string(fmt::join(elements, "/"));
 }
 
 std::string group_of(std::string_view name) {

@@ -106,7 +106,7 @@ std::vector<std::int64_t> versions_of(const Core& core, const std::string& group
   });
   for (const std::string& app : core.past().apps_in(group)) {
     const std::vector<std::int64_t> of_app = core.past().times(app);
-    times.insert(times.end(), of_app.begin(), of_app.end());
+    times.append_range(of_app);
   }
   each_in(core.past_groups(), group, [&](const auto& one) {
     for (const GroupThen& then : one.second) {

@@ -37,8 +37,7 @@ bool waits_for_port(const Core::Entry& entry, const Instance& next, const Instan
   return in_vain(entry, next) && now - next.since >= port_patience &&
          std::any_of(entry.app.ports.begin(), entry.app.ports.end(), [&](const Port& port) {
            const std::uint32_t demanded = demanded_port(entry.app, port);
-           return demanded != 0 &&
-                  std::find(old.ports.begin(), old.ports.end(), demanded) != old.ports.end();
+           return demanded != 0 && std::ranges::contains(old.ports, demanded);
          });
 }
 
@@ -358,7 +357,7 @@ bool is_movable(const App& app) {
                                part_of(app.instances, app.serving_min_milli, true) == app.instances;
   return app.instances > 1 && app.rebalances && allows_one_more && is_service(app) &&
          !replaces_in_turn(app) && app.layer.empty() && !app.colocated &&
-         std::ranges::count(app.claims, volumes::Kind::named, &volumes::Claim::kind) == 0 &&
+         !std::ranges::contains(app.claims, volumes::Kind::named, &volumes::Claim::kind) &&
          !app.name.starts_with(run_prefix) && ensemble_of(app).empty();
 }
 

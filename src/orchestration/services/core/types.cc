@@ -58,7 +58,7 @@ const char* to_string(Condition condition) {
 }
 
 bool uses_unreserved(const App& app) {
-  return app.accepted_roles.empty() || std::ranges::count(app.accepted_roles, "*") != 0;
+  return app.accepted_roles.empty() || std::ranges::contains(app.accepted_roles, "*");
 }
 
 // `role` may always name the app's own namespace, which alone asks for nothing.
@@ -71,7 +71,7 @@ std::string reserved_role(const App& app) {
   }
   const std::string own = group_of(app.name).empty() ? "" : app.name.substr(0, app.name.find('/'));
   const std::string& role = app.role.empty() ? own : app.role;
-  const bool is_named = std::ranges::count(app.accepted_roles, role) != 0;
+  const bool is_named = std::ranges::contains(app.accepted_roles, role);
   return (role == own ? is_named && app.volumes.empty() : is_named || app.accepted_roles.empty())
              ? role
              : "";

@@ -248,7 +248,7 @@ void Core::add_unneeded(const Offer& offer, Accept* accept) {
       }
     } else if (reservation->generation < instance.generation) {
       const WipedVolumes these{offer.agent_id, reservation->generation};
-      add_superseded(entry, instance, kept, std::ranges::count(instance.wiped, these) != 0, accept);
+      add_superseded(entry, instance, kept, std::ranges::contains(instance.wiped, these), accept);
     } else if (has_moved_to(kept, reservation->generation, entry, instance)) {
       strays_.add(entry.app, instance.lost_task, instance.home);
       lost_.erase(std::exchange(instance.lost_task, ""));

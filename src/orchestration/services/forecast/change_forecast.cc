@@ -16,7 +16,7 @@ bool may_stop_early(const core::App& app, const core::Instance& old) {
   const bool has_slack = std::uint64_t{app.instances} * app.serving_min_milli + 1000 <=
                          std::uint64_t{app.instances} * 1000;
   return has_slack || std::ranges::any_of(app.ports, [&](const core::Port& port) {
-           return std::ranges::count(old.ports, core::demanded_port(app, port)) != 0;
+           return std::ranges::contains(old.ports, core::demanded_port(app, port));
          });
 }
 

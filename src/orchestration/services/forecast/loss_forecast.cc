@@ -55,7 +55,7 @@ bool is_replaced_empty(const core::Core::Entry& entry, const AgentIds& lost) {
 
 bool AppLoss::stays_down() const {
   return goes_down() &&
-         std::ranges::count(instances, Fate::restarted, &DisplacedInstance::fate) == 0;
+         !std::ranges::contains(instances, Fate::restarted, &DisplacedInstance::fate);
 }
 
 bool AppLoss::is_restored() const {

@@ -1,6 +1,8 @@
 // Users' wishes, records, time.
 #include "orchestration/services/jobs/core.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "platform/base/checksum.h"
@@ -26,11 +28,7 @@ bool is_id(const std::string& id) {
 }
 
 std::string joined(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) {
-    text += (text.empty() ? "" : ", ") + name;
-  }
-  return text;
+  return fmt::to_string(fmt::join(names, ", "));
 }
 
 // Where all jobs are to be looked at, so many are in one step: time zones take their time.
@@ -310,7 +308,7 @@ void Core::on(const Stored& event, Effects& effects) {
   if (waiting == replies_.end()) {
     return;
   }
-  effects.insert(effects.end(), waiting->second.begin(), waiting->second.end());
+  effects.append_range(waiting->second);
   replies_.erase(waiting);
 }
 

@@ -37,7 +37,7 @@ bool wants_version(const Json& json) {
 }
 
 bool applies_files(const http::Request& request) {
-  return request.path.starts_with("/synod/v1/") && request.path.find("/apps") != std::string::npos;
+  return request.path.starts_with("/synod/v1/") && request.path.contains("/apps");
 }
 
 core::App read_applied(const http::Request& request, const Json& json,

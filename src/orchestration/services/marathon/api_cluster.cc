@@ -173,9 +173,7 @@ void Api::hold_deployment(const http::Request& request, http::Responder responde
 
 void Api::list_queue(const http::Request& request, http::Responder responder) {
   const std::vector<std::string> embed = all_of(request, "embed");
-  const auto embeds = [&embed](const char* what) {
-    return std::find(embed.begin(), embed.end(), what) != embed.end();
-  };
+  const auto embeds = [&embed](const char* what) { return std::ranges::contains(embed, what); };
   const QueueParts parts{embeds("lastUnusedOffers"), embeds("why")};
   const auto view = [this, parts, pass = request.pass] {
     Reach reach(pass);
@@ -218,7 +216,7 @@ void Api::end_delay(const http::Request& request, http::Responder responder) {
 }
 
 void Api::listen(const http::Request& request, http::Responder responder) {
-  if (request.headers.get("accept").find("text/event-stream") == std::string_view::npos) {
+  if (!request.headers.get("accept").contains("text/event-stream")) {
     responder.respond(refusal(406, "the event stream needs Accept: text/event-stream"));
     return;
   }

@@ -26,7 +26,7 @@ constexpr Duration rows_patience = Duration::millis(200);
 constexpr std::int64_t clock_set_min_ms = 1000;
 
 bool sees_app_or_job(const core::Core& core, Reach& reach, const std::string& name) {
-  return core.apps().contains(name) || name.find('/') != std::string::npos
+  return core.apps().contains(name) || name.contains('/')
              ? reach.sees(name)
              : reach.pass().may(access::Right::see, access::place_of_job(name));
 }

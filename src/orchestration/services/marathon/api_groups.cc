@@ -44,7 +44,7 @@ void Api::get_group(const http::Request& request, http::Responder responder) {
     return;
   }
   const auto at = time_from(asked.which);
-  if (!at || std::find(versions.begin(), versions.end(), *at) == versions.end()) {
+  if (!at || !std::ranges::contains(versions, *at)) {
     responder.respond(
         refusal(404, "Group '/" + asked.name + "' does not exist in version " + asked.which));
     return;

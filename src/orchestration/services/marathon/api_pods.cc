@@ -189,8 +189,7 @@ void Api::end_pod_instances(const http::Request& request, const Entry& entry,
   Json ended = Json::array();
   std::vector<std::string> tasks;
   for (const auto& [index, instance] : entry.instances) {
-    if (!instance.task_id.empty() &&
-        std::find(wanted.begin(), wanted.end(), instance.task_id) != wanted.end()) {
+    if (!instance.task_id.empty() && std::ranges::contains(wanted, instance.task_id)) {
       ended.push(pod_instance_view(entry, instance, {*pods_, around_.runs, lane_.wall().millis}));
       tasks.push_back(instance.task_id);
     }

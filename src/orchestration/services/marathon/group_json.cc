@@ -249,7 +249,7 @@ class GroupReader {
 
   void remove(const std::string& group) {
     core::Deploy without = group_removal(core_, group);
-    change_.removed.insert(change_.removed.end(), without.removed.begin(), without.removed.end());
+    change_.removed.append_range(without.removed);
     change_.groups.merge(without.groups);
   }
 

@@ -84,8 +84,7 @@ bool LabelSelector::matches(const std::map<std::string, std::string>& labels) co
     if (label == labels.end()) {
       return false;
     }
-    const bool found =
-        std::find(part.values.begin(), part.values.end(), label->second) != part.values.end();
+    const bool found = std::ranges::contains(part.values, label->second);
     return part.any || found != part.none;
   });
 }

@@ -1,6 +1,7 @@
 #include "orchestration/services/marathon/reach.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "orchestration/services/apply/shared_networks.h"
@@ -26,7 +27,7 @@ std::optional<http::Response> refused_dependencies(const access::Pass& pass,
                                                    const std::vector<std::string>& before,
                                                    const std::vector<std::string>& wanted) {
   for (const std::string& other : wanted) {
-    const bool is_new = std::find(before.begin(), before.end(), other) == before.end();
+    const bool is_new = !std::ranges::contains(before, other);
     if (auto no = is_new ? forbidden(pass, Right::see, place_named(other)) : std::nullopt) {
       return no;
     }
@@ -111,7 +112,7 @@ Json as_seen(const Json& definition) {
                                  std::initializer_list<std::string_view> names) {
     Json left = Json::object();
     for (const auto& [name, value] : object.members()) {
-      if (std::find(names.begin(), names.end(), name) != names.end()) {
+      if (std::ranges::contains(names, name)) {
         hidden.insert(name);
       } else {
         left.append_member(name, value);
@@ -186,12 +187,10 @@ std::optional<http::Response> forbidden(const access::Pass& pass, Right right,
 
 std::optional<http::Response> forbidden(const access::Pass& pass, const core::Core& core,
                                         const core::Deploy& change) {
-  std::vector<std::string> touched;
-  for (const core::App& app : change.apps) {
-    touched.push_back(app.name);
-  }
+  std::vector<std::string> touched(std::from_range,
+                                   std::views::transform(change.apps, &core::App::name));
   for (const auto* names : {&change.removed, &change.restarted}) {
-    touched.insert(touched.end(), names->begin(), names->end());
+    touched.append_range(*names);
   }
   for (const auto& [group, dependencies] : change.groups) {
     touched.push_back(group);

@@ -290,8 +290,8 @@ std::optional<http::Response> JobApi::why_not(const access::Pass& pass, access::
   // To wait for another job tells whether it is there, and how it fares.
   const jobs::Record* before = keeper_.core().find(job.id);
   for (const std::string& other : job.dependencies) {
-    const bool is_new = before == nullptr || std::count(before->job.dependencies.begin(),
-                                                        before->job.dependencies.end(), other) == 0;
+    const bool is_new =
+        before == nullptr || !std::ranges::contains(before->job.dependencies, other);
     const auto no = pass.judge(access::Right::see, access::place_of_job(other));
     if (is_new && no) {
       return refused(403, no->text);

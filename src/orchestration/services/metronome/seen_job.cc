@@ -11,7 +11,7 @@ json::Value as_seen_job(const json::Value& job) {
                                  std::initializer_list<std::string_view> names) {
     json::Value left = json::Value::object();
     for (const auto& [name, value] : object.members()) {
-      if (std::find(names.begin(), names.end(), name) != names.end()) {
+      if (std::ranges::contains(names, name)) {
         hidden.insert(name);
       } else {
         left.append_member(name, value);

@@ -94,7 +94,7 @@ Verdict check_disks(const Query& query, const Node& node) {
 
 bool is_held(const HostPort& port, std::span<const Hold> holds) {
   return std::ranges::any_of(holds, [&](const Hold& hold) {
-    return std::ranges::count(hold.ports, port.number, &HostPort::number) != 0;
+    return std::ranges::contains(hold.ports, port.number, &HostPort::number);
   });
 }
 

@@ -86,7 +86,7 @@ void take_ports(const Request& request, const PortClaims& claims, Node* node, Po
   std::vector<std::uint32_t>& taken = allocation->ports;
   for (const HostPort& port : request.ports) {
     const std::uint32_t number = port.number;
-    const bool is_first = number != 0 && std::ranges::count(taken, number) == 0;  // TCP, then UDP
+    const bool is_first = number != 0 && !std::ranges::contains(taken, number);  // TCP, then UDP
     if (is_first && reserved != nullptr && remove_port(number, &reserved->ports)) {
       allocation->reserved_ports.insert(number);
     } else if (is_first && !remove_port(number, &node->unreserved.ports)) {

@@ -22,8 +22,7 @@ bool erase_task(const std::string& key, const std::string& task, Map* map) {
 
 bool collide(const HostPort& a, const HostPort& b) {
   const auto both = [&](const char* protocol) {
-    return a.protocol.find(protocol) != std::string::npos &&
-           b.protocol.find(protocol) != std::string::npos;
+    return a.protocol.contains(protocol) && b.protocol.contains(protocol);
   };
   const auto is_any = [](const HostPort& port) {
     return port.host_ip.empty() || port.host_ip == "0.0.0.0";
@@ -79,7 +78,7 @@ bool Occupancy::is_free(const HostPort& port, const std::string& agent_id,
                                [&](const HostPort& held) { return collide(held, port); });
   };
   const auto was_offered_it = [&](const auto& task) {
-    return !holders.contains(task.first) && std::ranges::count(task.second, port.number) != 0;
+    return !holders.contains(task.first) && std::ranges::contains(task.second, port.number);
   };
   return std::ranges::none_of(holders, publishes_it) &&
          std::ranges::none_of(tasks_on(agent_id), was_offered_it);

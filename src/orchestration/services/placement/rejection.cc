@@ -146,7 +146,7 @@ std::string summarize(std::vector<RejectedNode> nodes) {
   std::vector<std::string> told;
   std::string text;
   for (const RejectedNode& node : nodes) {
-    if (std::string one = summary_of(node.rejection); std::ranges::count(told, one) == 0) {
+    if (std::string one = summary_of(node.rejection); !std::ranges::contains(told, one)) {
       text += (text.empty() ? "" : ", ") + one;
       told.push_back(std::move(one));
     }

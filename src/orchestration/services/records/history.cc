@@ -32,7 +32,7 @@ std::vector<std::int64_t> times_in(const Bytes& text) {
 
 // Whether the newest version in the text is that it was taken down.
 bool ends_gone(const Bytes& text, std::int64_t newest) {
-  return text.find(R"({"at":)" + std::to_string(newest) + "}") != Bytes::npos;
+  return text.contains(R"({"at":)" + std::to_string(newest) + "}");
 }
 
 void drop_old(core::Versions* versions) {
@@ -170,7 +170,7 @@ core::Versions History::versions(const std::string& app) const {
   if (read_ != app) {
     versions_ = past_from_json(kept->second.text).value_or({});
     const core::Versions& unwritten = kept->second.unwritten;
-    versions_.insert(versions_.end(), unwritten.begin(), unwritten.end());
+    versions_.append_range(unwritten);
     drop_old(&versions_);
     read_ = app;
   }

@@ -199,7 +199,7 @@ void RecordStore::take_blocks(std::set<std::string>* used) {
         blocks_[path_of(core::as_word(record.app.name))][block] = node;
         record.in_blocks = true;
       }
-      record.instances.insert(record.instances.end(), instances->begin(), instances->end());
+      record.instances.append_range(*instances);
     }
     return false;
   });

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <ranges>
 
 #include "coordination/zkclient/errors.h"
 #include "orchestration/services/core/names.h"
@@ -203,10 +204,7 @@ Bytes RecordStore::text_of(const core::Store& store) {
   }
   core::Record record = store.record;
   record.instances.clear();
-  std::vector<std::string> names;
-  for (const auto& [block, node] : blocks) {
-    names.push_back(node);
-  }
+  std::vector<std::string> names(std::from_range, std::views::values(blocks));
   blocks_[path] = std::move(blocks);
   return record_to_json(record, names);
 }
@@ -267,7 +265,7 @@ void RecordStore::make_ready(std::size_t index) {
     change.data = std::exchange(change.make, nullptr)();
   }
   if (const auto replaced = parts_.extract(change.path); !replaced.empty()) {
-    stale_.insert(stale_.end(), replaced.mapped().begin(), replaced.mapped().end());
+    stale_.append_range(replaced.mapped());
   }
   if (const auto gone =
           change.remove ? blocks_.extract(change.path) : decltype(blocks_)::node_type();
@@ -323,7 +321,7 @@ std::vector<zkwire::MultiPart> RecordStore::parts_of(std::size_t count) {
   for (std::size_t i = 0; i < count; ++i) {
     const Change& change = queue_[i];
     const auto touched = exists.find(change.path);
-    const bool there = touched == exists.end() ? there_.count(change.path) != 0 : touched->second;
+    const bool there = touched == exists.end() ? there_.contains(change.path) : touched->second;
     exists[change.path] = !change.remove;
     if (!change.remove || there) {
       sent_.push_back(i);

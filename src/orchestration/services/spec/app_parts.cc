@@ -100,7 +100,7 @@ Json check_from(const Json& json, std::size_t ports, const std::string& where, F
   const std::string protocol(json.find("protocol") == nullptr ? "HTTP"
                                                               : json["protocol"].as_string());
   Json check = Json::object({{"protocol", protocol}});
-  if (std::find(protocols.begin(), protocols.end(), protocol) == protocols.end()) {
+  if (!std::ranges::contains(protocols, protocol)) {
     faults->push_back(
         not_allowed(where + "/protocol", fmt::format("{}", fmt::join(protocols, ", "))));
   }
@@ -110,7 +110,7 @@ Json check_from(const Json& json, std::size_t ports, const std::string& where, F
   if (protocol == "COMMAND") {
     check.set("command", check_command_from(json["command"], where + "/command", faults));
   } else {
-    if (protocol.find("HTTP") != std::string::npos) {
+    if (protocol.contains("HTTP")) {
       check.set("path", json.find("path") == nullptr ? "/" : json["path"].as_string());
       if (json["ignoreHttp1xx"].as_bool()) {
         check.set("ignoreHttp1xx", true);
@@ -156,9 +156,7 @@ bool says_nothing(const Json& value) {
          (value.is_object() && value.members().empty());
 }
 
-bool is_told_only(std::string_view field) {
-  return std::find(told_only.begin(), told_only.end(), field) != told_only.end();
-}
+bool is_told_only(std::string_view field) { return std::ranges::contains(told_only, field); }
 
 Json without_member(const Json& object, std::string_view name) {
   Json kept = Json::object();

@@ -401,9 +401,8 @@ class AppReader {
   // What a user may believe to be in force must not be ignored.
   void refuse_others() {
     for (const auto& [name, value] : json_.members()) {
-      const bool harmless = says_nothing(value) ||
-                            std::find(known_.begin(), known_.end(), name) != known_.end() ||
-                            is_told_only(name);
+      const bool harmless =
+          says_nothing(value) || std::ranges::contains(known_, name) || is_told_only(name);
       if (!harmless && !(name == "executor" && value.as_string() == "//cmd") &&
           faults_.size() < faults_told_max) {
         rule(name, unknown_field_text(name, known_));

@@ -162,7 +162,7 @@ void check_secrets(const core::App& app, Faults* faults) {
   }
   for (const SecretFile& file : secrets.files) {
     demand(file.secret, "/container/volumes");
-    if (("/" + file.path + "/").find("/../") != std::string::npos) {
+    if (("/" + file.path + "/").contains("/../")) {
       faults->push_back({"/container/volumes", "must stay in the sandbox: " + file.path});
     } else if (file.path.starts_with('/') && app.container.empty()) {
       faults->push_back(

@@ -33,7 +33,7 @@ std::string item_path(const char* list, std::size_t index) {
 }
 
 bool is_plain_text(const Json& value) {
-  return value.is_string() && value.as_string().find('\0') == std::string_view::npos;
+  return value.is_string() && !value.as_string().contains('\0');
 }
 
 std::int64_t setup_seconds(const Json& object, const char* name, std::int64_t least,
@@ -375,8 +375,7 @@ void fill_port_bindings(const core::App& app, const InstanceFacts& instance,
     const bool is_open = !port.published && port.host_ip.empty() && app.bridged &&
                          app.labels.contains("compose.project");
     for (const std::string_view protocol : {"tcp", "udp"}) {
-      if ((is_published || is_open || !port.host_ip.empty()) &&
-          port.protocol.find(protocol) != std::string::npos) {
+      if ((is_published || is_open || !port.host_ip.empty()) && port.protocol.contains(protocol)) {
         setup->ports.push_back({instance.host_ports[i], protocol == "udp",
                                 is_open ? "0.0.0.0" : port.host_ip, is_published});
       }

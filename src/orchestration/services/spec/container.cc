@@ -29,7 +29,7 @@ Error unfit(const std::string& field, const std::string& what) {
 Status refuse_others(const Json& json, const std::string& where,
                      const std::vector<std::string>& known) {
   for (const auto& [name, value] : json.members()) {
-    if (std::count(known.begin(), known.end(), name) == 0 && !says_nothing(value)) {
+    if (!std::ranges::contains(known, name) && !says_nothing(value)) {
       return Error{ErrorCode::unsupported,
                    unfit(where + "." + name, unknown_field_text(name, known)).message};
     }
@@ -74,7 +74,7 @@ Status check_linux_info(const Json& info) {
   SYNOD_TRY(refuse_others(info, ".linuxInfo", {"seccomp", "ipcInfo"}));
   SYNOD_TRY(refuse_others(info["seccomp"], ".linuxInfo.seccomp", {"unconfined", "profileName"}));
   if (const Json& name = info["seccomp"]["profileName"]; !says_nothing(name)) {
-    if (!name.is_string() || name.as_string().find('/') != std::string_view::npos) {
+    if (!name.is_string() || name.as_string().contains('/')) {
       return unfit(".linuxInfo.seccomp.profileName", "must be the name of a file");
     }
     if (info["seccomp"]["unconfined"].as_bool()) {
@@ -276,7 +276,7 @@ core::Image image_of(const core::App& app) {
   if (!reference || !reference->file.empty() || reference->host == content::store_host) {
     return {};
   }
-  const bool is_pinned = name.find('@') == std::string::npos && !docker["forcePullImage"].as_bool();
+  const bool is_pinned = !name.contains('@') && !docker["forcePullImage"].as_bool();
   return name == app.image.name && is_pinned == app.image.is_pinned ? app.image
                                                                     : core::Image{name, is_pinned};
 }
@@ -347,7 +347,7 @@ void fill_bridge(const std::vector<PortPair>& ports, v1::ContainerInfo* target) 
   const auto fill = [&ports](auto* network) {
     for (const PortPair& port : ports) {
       for (const char* protocol : {"tcp", "udp"}) {
-        if (port.protocol.find(protocol) != std::string::npos) {
+        if (port.protocol.contains(protocol)) {
           auto* mapping = network->add_port_mappings();
           mapping->set_host_port(port.outside);
           mapping->set_container_port(port.inside);

@@ -185,8 +185,8 @@ const char* type_fault(const Json& value, FieldType type) {
 void check_field(const Json& value, const FieldRule& rule, const std::string& path,
                  Faults* faults) {
   const auto is_listed = [&rule](std::string_view word) {
-    return rule.only.empty() || (word.find(' ') == std::string_view::npos &&
-                                 rule.only.find(" " + std::string(word) + " ") != rule.only.npos);
+    return rule.only.empty() ||
+           (!word.contains(' ') && rule.only.find(" " + std::string(word) + " ") != rule.only.npos);
   };
   if (const char* fault = type_fault(value, rule.type)) {
     faults->push_back({path, fault, true});

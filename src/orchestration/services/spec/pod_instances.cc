@@ -30,7 +30,7 @@ std::vector<std::string> Pods::containers_of(const std::string& task_id) const {
 Pods::Heard Pods::hear(const core::Update& update) {
   const auto [task, container] = instance_task(update.task_id);
   const std::vector<std::string> all = containers_of(task);
-  if (std::find(all.begin(), all.end(), container) == all.end()) {
+  if (!std::ranges::contains(all, container)) {
     return {update, std::nullopt};
   }
   forget_others();

@@ -196,7 +196,7 @@ class ContainerReader {
         if (said->find("persistent") != nullptr) {
           app_.set("taskKillGracePeriodSeconds", stateful_kill_grace.seconds());
         }
-        if (!has_image() && target.find('/') != std::string::npos) {
+        if (!has_image() && target.contains('/')) {
           fault(path + "/mountPath", "must be a single directory name, unless there is an image");
         }
         made_.folders.push_back({pod_volume_path(*said), target, mount["readOnly"].as_bool()});

@@ -141,7 +141,7 @@ void sum_up(const Pod& pod, core::App* app) {
     app->cpus_milli += one.cpus_milli;
     app->mem_milli += one.mem_milli;
     app->disk_milli += one.disk_milli;
-    app->ports.insert(app->ports.end(), one.ports.begin(), one.ports.end());
+    app->ports.append_range(one.ports);
     app->kill_grace = std::max(app->kill_grace, one.kill_grace);
     app->keeps = std::max(app->keeps, one.keeps);
     app->health_checks += one.health_checks;
@@ -150,7 +150,7 @@ void sum_up(const Pod& pod, core::App* app) {
     for (const auto& [name, secret] : own.variables) {
       secrets.variables[container.name + "." + name] = secret;
     }
-    secrets.files.insert(secrets.files.end(), own.files.begin(), own.files.end());
+    secrets.files.append_range(own.files);
   }
   app->secrets = text_of(secrets);
   app->lingers = lingers_of(*app).value_or(Duration());

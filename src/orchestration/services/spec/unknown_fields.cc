@@ -63,7 +63,7 @@ std::optional<std::string> intended_field(std::string_view name,
   }
   for (const ForeignField& field : foreign_fields) {
     const std::string_view first = field.ours.substr(0, field.ours.find('.'));
-    if (field.name == name && std::find(known.begin(), known.end(), first) != known.end()) {
+    if (field.name == name && std::ranges::contains(known, first)) {
       return std::string(field.ours);
     }
   }
@@ -86,7 +86,7 @@ void reject_unknown_fields(const json::Value& object, const std::string& path,
                            const std::vector<std::string>& known, Faults* faults) {
   for (const auto& [name, value] : object.members()) {
     if (!says_nothing(value) && faults->size() < faults_told_max &&
-        std::find(known.begin(), known.end(), name) == known.end()) {
+        !std::ranges::contains(known, name)) {
       faults->push_back({(path + "/").append(name), unknown_field_text(name, known), false, true});
     }
   }

@@ -78,7 +78,7 @@ core::Volume volume_from(const Json& json, const std::string& where, Faults* fau
   const Json& persistent = json["persistent"];
   core::Volume volume;
   volume.path = std::string(json["containerPath"].as_string());
-  if (volume.path.empty() || volume.path.find('/') != std::string::npos || volume.path == "." ||
+  if (volume.path.empty() || volume.path.contains('/') || volume.path == "." ||
       volume.path == "..") {
     faults->push_back({where + "/containerPath",
                        "of a persistent volume must be a single directory name in the sandbox"});

@@ -25,7 +25,7 @@ std::optional<std::string> placement_beyond(const access::Walls& walls, const co
     }
   }
   const std::string role = core::reserved_role(app);
-  if (!role.empty() && "/" + role != top && std::ranges::count(walls.roles, role) == 0) {
+  if (!role.empty() && "/" + role != top && !std::ranges::contains(walls.roles, role)) {
     return beyond("use the role " + role, "roles+=" + role);
   }
   return std::nullopt;

@@ -84,7 +84,7 @@ std::optional<IpAddress> parse_v6(std::string_view text) {
     return std::nullopt;
   }
   head.resize(size - tail.size());
-  head.insert(head.end(), tail.begin(), tail.end());
+  head.append_range(tail);
   return head;
 }
 
@@ -96,7 +96,7 @@ unsigned prefix_mask(std::size_t bits, std::size_t byte) {
 }  // namespace
 
 std::optional<IpAddress> parse_ip_address(std::string_view text) {
-  return text.find(':') == std::string_view::npos ? parse_v4(text) : parse_v6(text);
+  return !text.contains(':') ? parse_v4(text) : parse_v6(text);
 }
 
 std::optional<IpPrefix> parse_ip_prefix(std::string_view text) {

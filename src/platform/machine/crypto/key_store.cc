@@ -89,7 +89,7 @@ Result<KeyStore> read_pem(const std::string& text, std::string word) {
     return broken(fmt::format("certificate {} in it", store.certificates.size() + 1));
   }
   ERR_clear_error();
-  if (text.find("PRIVATE KEY-----") != std::string::npos) {
+  if (text.contains("PRIVATE KEY-----")) {
     store.key.reset(PEM_read_bio_PrivateKey(bio_of(text).get(), nullptr, give_word, &word));
     if (store.key == nullptr) {
       return broken(word.empty() ? "the key in it cannot be read without its password"
@@ -153,7 +153,7 @@ Result<KeyStore> read_any(const std::string& path, const std::string& bytes, std
     return read_pkcs12(bytes, word);
   }
   const std::string text = to_utf8(bytes);
-  if (text.find("-----BEGIN ") == std::string::npos) {
+  if (!text.contains("-----BEGIN ")) {
     return Error{ErrorCode::invalid_argument,
                  bytes.empty() ? "it is empty" : "neither PEM nor PKCS12 nor JKS"};
   }

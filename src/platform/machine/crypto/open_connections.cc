@@ -4,6 +4,7 @@
 
 #include <map>
 #include <mutex>
+#include <ranges>
 #include <utility>
 
 #include "platform/machine/crypto/revocations.h"
@@ -30,12 +31,7 @@ ConnectionTable& connection_table() {
 std::vector<std::string> authorities_in_use() {
   ConnectionTable& table = connection_table();
   const std::scoped_lock lock(table.mutex);
-  std::vector<std::string> paths;
-  paths.reserve(table.by_authority.size());
-  for (const auto& [path, connections] : table.by_authority) {
-    paths.push_back(path);
-  }
-  return paths;
+  return std::vector<std::string>(std::from_range, std::views::keys(table.by_authority));
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ struct Mount {
 
 bool has_word(const std::string& list, const std::string& word) {
   const auto words = text::fields(list, ",");
-  return std::find(words.begin(), words.end(), word) != words.end();
+  return std::ranges::contains(words, word);
 }
 
 // Version 1: the mount of that controller. Version 2: controller "".
@@ -43,7 +43,7 @@ std::optional<Mount> mount_of(const std::string& controller) {
     std::string kept;
     std::istringstream all(read_kernel_file("/proc/self/mountinfo").value_or(""));
     for (std::string one; std::getline(all, one);) {
-      kept += one.find(" - cgroup") == std::string::npos ? "" : one + "\n";
+      kept += !one.contains(" - cgroup") ? "" : one + "\n";
     }
     return kept;
   }();
@@ -107,7 +107,7 @@ std::string visible_path(const Mount& mount, std::string path) {
     path.erase(0, mount.root.size());
   }
   // Outside of what a cgroup namespace shows.
-  return path == "/" || path.find("/..") != std::string::npos ? "" : path;
+  return path == "/" || path.contains("/..") ? "" : path;
 }
 
 // Calls with our own directory and then each above it, up to the mount.

@@ -101,7 +101,7 @@ std::vector<ProcessEnvironment> processes_with(const std::string& name, const st
     const std::size_t seen_before = seen.size();
     for (const std::int64_t pid : all_pids()) {
       auto process = seen.insert(pid).second ? environment_of(pid, &pauses_left) : std::nullopt;
-      if (process && std::ranges::count(process->assignments, assignment) > 0) {
+      if (process && std::ranges::contains(process->assignments, assignment)) {
         found.push_back(std::move(*process));
       }
     }

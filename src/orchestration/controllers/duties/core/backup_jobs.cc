@@ -34,7 +34,7 @@ bool spans_namespaces(const BackupJob& job) {
 
 bool have_common_app(const BackupJob& one, const BackupJob& other) {
   const auto is_in_other = [&other](const std::string& id) {
-    return id == other.path || std::ranges::count(other.others, id) != 0;
+    return id == other.path || std::ranges::contains(other.others, id);
   };
   return one.kind == other.kind &&
          (is_in_other(one.path) || std::ranges::any_of(one.others, is_in_other));
@@ -45,7 +45,7 @@ bool is_restored_by(const BackupJob& restore, const BackupJob& other) {
   return restore.kind == JobKind::restore &&
          (other.kind == JobKind::backup || other.kind == JobKind::restore) &&
          (restore.path == "/" || top(restore.path) == top(other.path) ||
-          std::ranges::count(other.others, top(restore.path), top) != 0);
+          std::ranges::contains(other.others, top(restore.path), top));
 }
 
 // A part suspends the apps of the others, which would fail their dumps. It may also hang.
@@ -350,7 +350,7 @@ const BackupJob* find_job(const BackupSchedule& schedule, BackupJob::Kind kind,
                           const std::string& app) {
   for (const auto& [id, job] : schedule.jobs) {
     if (job.kind == kind && job.state != JobState::done &&
-        (app.empty() || job.path == app || std::ranges::count(job.others, app) != 0)) {
+        (app.empty() || job.path == app || std::ranges::contains(job.others, app))) {
       return &job;
     }
   }

@@ -125,8 +125,8 @@ class Decider {
   }
 
   bool is_in_use(MemberId id) const {
-    return next_.find(id) != nullptr || std::ranges::count(next_.retired, id, &Member::id) != 0 ||
-           std::ranges::count(membership_.servers, id, &Coordinator::id) != 0;
+    return next_.find(id) != nullptr || std::ranges::contains(next_.retired, id, &Member::id) ||
+           std::ranges::contains(membership_.servers, id, &Coordinator::id);
   }
 
   // A server's number has one byte, so after the last one the oldest are used again.

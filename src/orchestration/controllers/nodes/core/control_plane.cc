@@ -22,7 +22,7 @@ std::string down_condition(const std::string& host) { return "down " + host; }
 std::size_t growth_of(std::size_t voters) { return voters % 2 == 0 ? 1 : 2; }
 
 bool has_server(const View& view, std::uint32_t number) {
-  return std::ranges::count(view.servers, number, &Server::number) != 0;
+  return std::ranges::contains(view.servers, number, &Server::number);
 }
 
 bool is_spare(const Records& records, const View& view, const std::string& host) {

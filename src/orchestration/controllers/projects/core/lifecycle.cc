@@ -254,7 +254,7 @@ void add_lifecycle_steps(const json::Value::Array& apps, Operation* operation) {
 
 void inherit_starts(const Operation& earlier, Request* later) {
   if (later->pause_seconds == 0 || later->suspends || earlier.request.project != later->project ||
-      std::ranges::count(earlier.steps, Step::Kind::pause, &Step::kind) == 0) {
+      !std::ranges::contains(earlier.steps, Step::Kind::pause, &Step::kind)) {
     return;
   }
   for (const std::string& id : earlier.request.start) {

@@ -348,7 +348,7 @@ bool is_paused(const Operation& operation) {
 
 bool keeps_suspended(const Operation& operation) {
   return operation.request.suspends &&
-         std::ranges::count(operation.steps, Kind::pause, &Step::kind) != 0;
+         std::ranges::contains(operation.steps, Kind::pause, &Step::kind);
 }
 
 bool notice_start(Operation* operation, const Json& app) {
@@ -406,7 +406,7 @@ bool strands_paused_service(const Operation& earlier, const Request& later) {
     return (later.stop.contains(id) && !is_global && !later.suspends) || later.start.contains(id) ||
            later.remove.contains(id) || app_with_id(later.deploy, id) != nullptr;
   };
-  return std::ranges::count(earlier.steps, Kind::pause, &Step::kind) != 0 &&
+  return std::ranges::contains(earlier.steps, Kind::pause, &Step::kind) &&
          is_superseded(earlier, later) && !std::ranges::all_of(earlier.request.start, is_handled);
 }
 

@@ -97,7 +97,7 @@ Removal plan_down(compose::Project file, const std::string& group, const DownCho
     }
   }
   choose_apps(&file, choices, facts.apps, &removal);
-  if (std::ranges::count(facts.apps, request.project, key_of) == 0) {
+  if (!std::ranges::contains(facts.apps, request.project, key_of)) {
     removal.notes.push_back(fmt::format("the project {} has no apps in {}", file.name, group));
   }
   request.secrets = request.prunes ? secrets_in(file, group, false) : Names();

@@ -22,13 +22,13 @@ std::int64_t surge_minimum_of(const Core::Entry& entry) {
 
 bool holds_requested_port(const placement::Candidate& one, const placement::Request& request) {
   return std::ranges::any_of(request.ports, [&one](const placement::HostPort& port) {
-    return std::ranges::count(one.allocation.ports, port.number) != 0;
+    return std::ranges::contains(one.allocation.ports, port.number);
   });
 }
 
 // Of "shop/web" and of the job "shop.report"; "" outside any.
 std::string namespace_in(const std::string& name) {
-  const std::size_t end = name.find(name.find('/') == std::string::npos ? '.' : '/');
+  const std::size_t end = name.find(!name.contains('/') ? '.' : '/');
   return end == std::string::npos ? "" : name.substr(0, end);
 }
 

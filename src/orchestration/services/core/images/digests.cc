@@ -39,15 +39,14 @@ bool has_same_bytes(const Core::Entry& entry) {
 
 // The pull then also checks the agent's kernel. A false match only costs that question.
 bool may_add_network_volume(const App& former, const App& app) {
-  return former.container != app.container &&
-         app.container.find("volume-opt=") != std::string::npos;
+  return former.container != app.container && app.container.contains("volume-opt=");
 }
 
 // Whether JSON text has a string that `before` lacks from the marker to its end.
 bool has_new_value(const std::string& before, std::string_view now, std::string_view marker) {
   for (auto at = now.find(marker); at != std::string_view::npos; at = now.find(marker, at + 1)) {
     const std::size_t end = now.find('"', at + marker.size());
-    if (before.find(now.substr(at, end - at + 1)) == std::string::npos) {
+    if (!before.contains(now.substr(at, end - at + 1))) {
       return true;
     }
   }
@@ -65,8 +64,7 @@ bool names_new_content(const App& former, const App& app) {
 
 // Each start may ask the registry: it is told to, or its login may have changed.
 bool may_pull_again(const App& app) {
-  return app.secrets.find(R"("pull":")") != std::string::npos ||
-         app.container.find(R"("forcePullImage":true)") != std::string::npos;
+  return app.secrets.contains(R"("pull":")") || app.container.contains(R"("forcePullImage":true)");
 }
 
 // Without a task nothing can be stopped too early, and a wait would start the former version.

@@ -25,7 +25,7 @@ Round& next_round(const std::string& folder, std::deque<Round>* rounds) {
 }
 
 void append_tasks(const OfferCycle::Tasks& more, OfferCycle::Tasks* tasks) {
-  tasks->insert(tasks->end(), more.begin(), more.end());
+  tasks->append_range(more);
 }
 
 }  // namespace

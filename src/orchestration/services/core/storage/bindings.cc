@@ -70,7 +70,7 @@ bool has_port_rival_on(const Core& core, const App& app, const std::string& node
       users.insert(volume->users.begin(), volume->users.end());
     }
   }
-  return std::ranges::count(users, app.name, volumes::app_of) == 0 &&
+  return !std::ranges::contains(users, app.name, volumes::app_of) &&
          std::ranges::any_of(users, is_rival);
 }
 
@@ -111,7 +111,7 @@ bool joins_other_app(const Core& core, const App& app, const volumes::Volume& vo
     return core.apps().contains(volumes::app_of(user));
   };
   return user_of(app, 1).owner.kind == volumes::Owner::Kind::app &&
-         std::ranges::count(volume.users, app.name, volumes::app_of) == 0 &&
+         !std::ranges::contains(volume.users, app.name, volumes::app_of) &&
          std::ranges::any_of(volume.users, exists);
 }
 
@@ -142,7 +142,7 @@ bool is_in_use(const Core& core, const volumes::Volume& volume) {
     }
     const Core::Entry& entry = found->second;
     if (volume.kind != volumes::Kind::anonymous) {
-      return std::ranges::count(entry.app.claims, volume.name, &volumes::Claim::name) != 0;
+      return std::ranges::contains(entry.app.claims, volume.name, &volumes::Claim::name);
     }
     return std::ranges::any_of(entry.instances, [&](const auto& one) {
       return one.second.agent_id == volume.node.id && user_of(entry.app, one.first).name == user;
@@ -293,7 +293,7 @@ bool has_own_volume(const Core& core, const App& app) {
 const volumes::Volume* directory_of(const Core& core, const App& app) {
   for (const volumes::Claim& claim : recorded_claims(app)) {
     for (const volumes::Volume* one : core.volumes().named(claim.name)) {
-      if (one->is_live() && std::ranges::count(one->users, app.name, volumes::app_of) != 0 &&
+      if (one->is_live() && std::ranges::contains(one->users, app.name, volumes::app_of) &&
           constraints_allow(core, app, one->node)) {
         return one;
       }

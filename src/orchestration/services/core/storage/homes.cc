@@ -60,7 +60,7 @@ void review_home(const App& app, const Update& event, const std::string& token,
   if (!app.volumes.empty()) {
     // What was reserved for it there would be forgotten: it stays, and what is not there is made.
     // If its agent is lost, surely_ended() decides.
-    const bool is_own = event.task_id.find("." + token + "-") != std::string::npos;
+    const bool is_own = event.task_id.contains("." + token + "-");
     instance->home_is_new = event.agent_gone ? !instance->ends_for_good : is_own || event.unknown;
   } else if (!event.agent_gone) {
     instance->home.clear();  // it never ran there, and may try elsewhere

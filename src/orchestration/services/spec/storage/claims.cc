@@ -14,8 +14,7 @@ namespace {
 // Like a host path, it is whatever the node has, and ties nothing.
 bool is_disposable(const core::App& app, const std::string& volume) {
   const auto names = app.labels.find("storage.disposable");
-  return names != app.labels.end() &&
-         ("," + names->second + ",").find("," + volume + ",") != std::string::npos;
+  return names != app.labels.end() && ("," + names->second + ",").contains("," + volume + ",");
 }
 
 }  // namespace
