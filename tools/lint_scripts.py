@@ -39,7 +39,6 @@ def check(root: str) -> Findings:
         install_typescript()
         findings += check_typescript(root, kinds['typescript'])
         findings += check_typescript_types(root, [path for path in kinds['typescript'] if not is_test(path)])
-        findings += check_published(root)
     return findings
 
 
@@ -55,26 +54,6 @@ def check_listed(root: str) -> Findings:
     return [f'{path}:1: unlisted: no test of ctest runs it; add one, or a line with the reason to {UNLISTED}'
             for path, text in texts.items() if re.search(r'(?m)^(if __name__ ==|sys\.exit\()', text)
             and pathlib.PurePath(path).stem not in named and path not in excused]
-
-
-# What others published and the tree holds, with the file of the package that it is.
-PUBLISHED = {
-    'ui/preact/preact.js': 'preact/dist/preact.mjs',
-    'ui/preact/hooks.js': 'preact/hooks/dist/hooks.mjs',
-    'ui/xterm/xterm.js': '@xterm/xterm/lib/xterm.js',
-}
-
-
-def check_published(root: str) -> Findings:
-    """What lies in the tree is what was published, so that the types that are checked are its own."""
-    findings = []
-    for path, published in PUBLISHED.items():
-        if os.path.exists(os.path.join(root, path)):
-            with open(os.path.join(root, path), encoding='utf-8') as ours, \
-                    open(os.path.join(TYPESCRIPT, 'node_modules', published), encoding='utf-8') as theirs:
-                if ours.read() != theirs.read().split('//# sourceMappingURL')[0]:
-                    findings.append(f'{path}:1: published: differs from the package that tools/typescript names')
-    return findings
 
 
 def new_scripts(root: str) -> dict[str, list[str]]:
@@ -114,7 +93,7 @@ def is_test(path: str) -> bool:
 
 
 def python(module: str) -> list[str]:
-    return ['/usr/bin/python3', '-m', module]
+    return [sys.executable, '-m', module]
 
 
 def told_by(root: str, rule: str, command: list[str]) -> Findings:
@@ -145,14 +124,9 @@ def check_python_types(root: str, paths: Iterable[str]) -> Findings:
 
 
 def install_typescript() -> None:
-    """What package-lock.json names, once."""
-    lock = os.path.join(TYPESCRIPT, 'package-lock.json')
-    installed = os.path.join(TYPESCRIPT, 'node_modules/.package-lock.json')
-    if not os.path.exists(installed) or os.path.getmtime(installed) < os.path.getmtime(lock):
-        print(' lint      installing eslint and tsc (tools/typescript)', file=sys.stderr)
-        subprocess.run(['npm', 'ci', '--no-audit', '--no-fund', '--loglevel=error'], cwd=TYPESCRIPT, check=True,
-                       stdout=subprocess.DEVNULL)
-        os.utime(installed)
+    """The checkers, and the console's libraries for their types."""
+    for folder in TYPESCRIPT, f'{TOOLS}/../ui':
+        subprocess.run([f'{TOOLS}/npm_install', folder], check=True)
 
 
 def check_typescript(root: str, paths: list[str]) -> Findings:
@@ -182,7 +156,8 @@ def project_of(root: str, path: str) -> str:
 
 
 def run_tsc(root: str, arguments: list[str], paths: list[str]) -> Findings:
-    out = subprocess.run([f'{TYPESCRIPT}/node_modules/.bin/tsc', *arguments], cwd=root, capture_output=True, text=True)
+    out = subprocess.run([f'{TYPESCRIPT}/node_modules/@typescript/native/bin/tsc', *arguments], cwd=root,
+                         capture_output=True, text=True)
     findings, elsewhere = [], False
     for line in out.stdout.splitlines():
         match = re.match(r'(.+?)\((\d+),\d+\): error (.*)', line)

@@ -336,10 +336,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 def bundle():
     """The document as the build makes it."""
+    subprocess.run([f'{ROOT}/tools/npm_install', f'{ROOT}/ui'], check=True)
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run(
             [
-                'esbuild',
+                f'{ROOT}/ui/node_modules/.bin/esbuild',
                 f'{ROOT}/ui/src/main.tsx',
                 '--bundle',
                 '--target=es2020',

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """What the Debian package and the tarball of the program $SYNOD hold."""
+import json
 import os
 import pathlib
 import re
@@ -47,6 +48,12 @@ class ContentsTest(unittest.TestCase):
     def test_scripts_of_the_examples_stay_executable(self) -> None:
         for manual in self.manuals:
             self.assertTrue(os.access(manual / 'examples/kubernetes/prepare', os.X_OK))
+
+    def test_the_licences_of_the_consoles_libraries_are_there(self) -> None:
+        for library in json.loads((ROOT / 'ui/package.json').read_text())['dependencies']:
+            for manual in self.manuals:
+                self.assertIn((ROOT / 'ui/node_modules' / library / 'LICENSE').read_text(),
+                              (manual / 'copyright').read_text())
 
     def test_the_tarball_runs_in_place(self) -> None:
         self.assertEqual(output(self.unpacked / 'bin/synod', '--version'), output(self.synod, '--version'))

@@ -1,7 +1,8 @@
 import js from '@eslint/js';
+import { defineConfig } from 'eslint/config';
 import typescript from 'typescript-eslint';
 
-export default typescript.config(js.configs.recommended, typescript.configs.recommended, {
+export default defineConfig(js.configs.recommended, typescript.configs.recommended, {
   // What JSX becomes calls of (ui/tsconfig.json).
   languageOptions: { parserOptions: { jsxPragma: 'h', jsxFragmentName: 'Fragment' } },
 });

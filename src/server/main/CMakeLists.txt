@@ -7,18 +7,19 @@ synod_folder(server/main LINKS synod_machine_posix synod_machine_crypto synod_ag
   TEST_LINKS synod_cli synod_sim)
 
 # The page: TypeScript and styles bundled by esbuild, embedded as one document.
-find_program(SYNOD_ESBUILD esbuild REQUIRED)
-file(GLOB_RECURSE page_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/ui/*")
+set(ui "${PROJECT_SOURCE_DIR}/ui")
+file(GLOB_RECURSE page_sources CONFIGURE_DEPENDS "${ui}/src/*")
 set(page_cc "${CMAKE_CURRENT_BINARY_DIR}/page_generated.cc")
 set(terminal_cc "${CMAKE_CURRENT_BINARY_DIR}/terminal_generated.cc")
 function(synod_embed name html script out)
   set(bundle "${CMAKE_CURRENT_BINARY_DIR}/${name}")
   add_custom_command(OUTPUT "${out}"
-    COMMAND ${SYNOD_ESBUILD} "${PROJECT_SOURCE_DIR}/ui/src/${script}" --bundle --minify --target=es2020
+    COMMAND "${PROJECT_SOURCE_DIR}/tools/npm_install" "${ui}"
+    COMMAND "${ui}/node_modules/.bin/esbuild" "${ui}/src/${script}" --bundle --minify --target=es2020
       --log-level=warning "--outfile=${bundle}.js"
-    COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/embed_page.py" "${name}"
-      "${PROJECT_SOURCE_DIR}/ui/src/${html}" "${bundle}.css" "${bundle}.js" "${out}"
-    DEPENDS ${page_sources} "${PROJECT_SOURCE_DIR}/tools/embed_page.py"
+    COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/embed_page.py" "${name}"
+      "${ui}/src/${html}" "${bundle}.css" "${bundle}.js" "${out}"
+    DEPENDS ${page_sources} "${ui}/tsconfig.json" "${ui}/package-lock.json" "${PROJECT_SOURCE_DIR}/tools/embed_page.py"
     COMMENT "Bundling ${name}")
 endfunction()
 synod_embed(page page.html main.tsx "${page_cc}")

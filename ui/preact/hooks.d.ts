@@ -1,1 +1,0 @@
-export * from '../../tools/typescript/node_modules/preact/hooks';
