@@ -8,7 +8,6 @@ import struct
 import sys
 
 import kazoo
-import six
 from kazoo.security import make_acl
 
 from cluster import Failed
@@ -112,7 +111,6 @@ print('connected', flush=True)
 
 def install_clients(node):
     shutil.copytree(os.path.dirname(kazoo.__file__), f'{node.root}/srv/kazoo')
-    shutil.copy(six.__file__, f'{node.root}/srv')
     shutil.copy(shutil.which('etcdctl'), f'{node.root}/usr/bin')
     for name, text in {'rights.py': RIGHTS, 'writer.py': WRITER, 'keys.sh': KEYS, 'patient.py': PATIENT}.items():
         node.write(f'/srv/{name}', text)

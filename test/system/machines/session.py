@@ -1,5 +1,6 @@
 """A rig that stays up for a person: a process in the background, which takes verbs at a socket."""
 import contextlib
+import ctypes
 import json
 import os
 import select
@@ -11,6 +12,8 @@ import time
 from cluster import Failed
 from machines import faults, sandbox
 from machines.rig import TEAMS
+
+PIDFD_OPEN = 434
 
 
 def socket_path(name):
@@ -94,7 +97,8 @@ def up(software, name, control, workers):
 
 
 def down(name):
-    process = os.pidfd_open(call(name, 'ls')[1])
+    # conda-forge builds Python without os.pidfd_open.
+    process = ctypes.CDLL(None).syscall(PIDFD_OPEN, call(name, 'ls')[1], 0)
     call(name, 'down')
     select.select([process], [], [], 60)
     os.unlink(socket_path(name))

@@ -3,7 +3,6 @@ import pathlib
 import shutil
 
 import kazoo
-import six
 
 from machines.rig import at_once
 
@@ -46,6 +45,5 @@ def install_programs(rig):
     def install(node):
         shutil.copytree(pathlib.Path(__file__).with_name('programs'), f'{node.root}/opt/day', dirs_exist_ok=True)
         shutil.copytree(kazoo.__path__[0], f'{node.root}/opt/day/kazoo', dirs_exist_ok=True)
-        shutil.copy(six.__file__, f'{node.root}/opt/day')
         node.disk.flush()
     at_once(install, rig.nodes)
