@@ -12,6 +12,7 @@ set(SYNOD_UNITY 0 CACHE STRING "how many sources of a folder are compiled as one
 set(SYNOD_OPTIMIZED "" CACHE STRING "folders of src that a quick build optimizes: those that are measured")
 set(SYNOD_UNOPTIMIZED "" CACHE STRING "a pattern of more libraries that the release build does not optimize: while you change them")
 set(SYNOD_SANITIZE "" CACHE STRING "sanitizers, as -fsanitize= takes them")
+include(cmake/python.cmake)
 
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 

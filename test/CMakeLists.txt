@@ -2,38 +2,38 @@
 synod_test(script_test SOURCES script/script_test.cc LINKS synod_base FOLDER test/script)
 
 # The linter itself: trees that break each rule must fail.
-add_test(NAME lint_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/lint_test.py")
+add_test(NAME lint_test COMMAND "${SYNOD_TEST_PYTHON}" -B "${PROJECT_SOURCE_DIR}/tools/lint_test.py")
 # Both READMEs, and the links of all documents.
-add_test(NAME documents_test COMMAND /usr/bin/python3 -B
+add_test(NAME documents_test COMMAND "${SYNOD_TEST_PYTHON}" -B
   "${PROJECT_SOURCE_DIR}/tools/documents_test.py")
-add_test(NAME tidy_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/tidy_test.py")
-add_test(NAME build_rules_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/build_rules_test.py")
-synod_tests_of(tools TESTS lint_test tidy_test documents_test build_rules_test)
-add_test(NAME checks_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/checks/checks_test.py")
+add_test(NAME tidy_test COMMAND "${SYNOD_TEST_PYTHON}" -B "${PROJECT_SOURCE_DIR}/tools/tidy_test.py")
+add_test(NAME build_rules_test COMMAND "${SYNOD_TEST_PYTHON}" -B "${PROJECT_SOURCE_DIR}/tools/build_rules_test.py")
+add_test(NAME check_versions_test COMMAND "${SYNOD_TEST_PYTHON}" -B "${PROJECT_SOURCE_DIR}/tools/check_versions_test.py")
+synod_tests_of(tools TESTS check_versions_test lint_test tidy_test documents_test build_rules_test)
+add_test(NAME checks_test COMMAND "${SYNOD_TEST_PYTHON}" -B "${PROJECT_SOURCE_DIR}/tools/checks/checks_test.py")
 synod_tests_of(tools/checks TESTS checks_test)
 set_tests_properties(tidy_test PROPERTIES SKIP_RETURN_CODE 77)
 
 # The judge of what clients of real servers were told.
-add_test(NAME history_test COMMAND /usr/bin/python3 -B
+add_test(NAME history_test COMMAND "${SYNOD_TEST_PYTHON}" -B
   "${CMAKE_CURRENT_SOURCE_DIR}/system/history_test.py")
 # And the ports that tests which run side by side are given.
-add_test(NAME ports_of_tests COMMAND /usr/bin/python3 -B
+add_test(NAME ports_of_tests COMMAND "${SYNOD_TEST_PYTHON}" -B
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ports_test.py")
-add_test(NAME purge_test COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/system/purge_test.py")
+add_test(NAME purge_test COMMAND "${SYNOD_TEST_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/system/purge_test.py")
 synod_tests_of(test/system TESTS history_test ports_of_tests purge_test)
-add_test(NAME replicated_steps COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_steps.py")
+add_test(NAME replicated_steps COMMAND "${SYNOD_TEST_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_steps.py")
 synod_tests_of(src/orchestration/agent/replicas TESTS replicated_steps)
 
-add_test(NAME docker_differences_test COMMAND /usr/bin/python3 -B -m sequences.differences_test
+add_test(NAME docker_differences_test COMMAND "${SYNOD_TEST_PYTHON}" -B -m sequences.differences_test
   WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/interop/docker")
 set_tests_properties(docker_differences_test PROPERTIES ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/system")
 synod_tests_of(interop/docker/sequences TESTS docker_differences_test)
 
 # What of the page needs no browser.
-find_program(SYNOD_ESBUILD esbuild REQUIRED)
-add_test(NAME ui_test COMMAND sh -c "'${SYNOD_ESBUILD}' '${PROJECT_SOURCE_DIR}/ui/src/all_test.ts' --bundle \
+add_test(NAME ui_test COMMAND sh -c "../tools/npm_install . && node_modules/.bin/esbuild src/all_test.ts --bundle \
 --platform=node --log-level=warning '--outfile=${CMAKE_CURRENT_BINARY_DIR}/ui_test.js' && \
-exec node '${CMAKE_CURRENT_BINARY_DIR}/ui_test.js'")
+exec node '${CMAKE_CURRENT_BINARY_DIR}/ui_test.js'" WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/ui")
 synod_tests_of(ui TESTS ui_test)
 
 # One agent as a real process.
@@ -66,7 +66,7 @@ endif()
 # own folder and ports. Those that demand something of time have the machine for themselves, so that what
 # they say means something; the others run side by side. HUNT: in `./dev test --all` only.
 # Most of them wait, so two share a core; a BUSY one takes a whole core.
-set(system "/usr/bin/python3" -B)
+set(system "${SYNOD_TEST_PYTHON}" -B)
 # A plain `./dev test` runs these, one for each capability. The others have the label `rest`: `./dev test --rest`.
 set(first_step
   system_first_minutes system_manual_examples system_reference system_route_access
@@ -568,7 +568,7 @@ synod_system_test(system_upgrade 21600 TIMED HUNT ${system} "${CMAKE_CURRENT_SOU
 # The same masters and agents on Debian's Apache ZooKeeper instead of our coordinators.
 synod_system_test(system_chaos_on_apache_zookeeper 240 BUSY ${system}
   "${PROJECT_SOURCE_DIR}/interop/ensemble.py" --apache -- sh -c
-  "exec /usr/bin/python3 -B '${chaos}' --synod '$<TARGET_FILE:synod>' --rounds 1 --stop-seconds 6 --zk zk://$ZK_ADDRESSES/mesos")
+  "exec python3 -B '${chaos}' --synod '$<TARGET_FILE:synod>' --rounds 1 --stop-seconds 6 --zk zk://$ZK_ADDRESSES/mesos")
 
 # Unmodified third-party clients and servers (interop/README.md).
 # What needs other registries runs in `./dev test --all` only: the rest takes Debian's packages and npm.

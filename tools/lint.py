@@ -260,7 +260,7 @@ class Lint:
         for path in self.sources():
             if path.endswith('.h') and path.startswith(('src/', 'sim/', 'test/')):
                 out = subprocess.run(
-                    ['ccache', 'g++', '-std=c++20', '-fsyntax-only', '-Wall', '-Wextra', '-I', 'src', '-I', '.', '-I',
+                    ['ccache', 'g++', '-std=c++23', '-fsyntax-only', '-Wall', '-Wextra', '-I', 'src', '-I', '.', '-I',
                      'build/src', '-I', 'build/src/orchestration/mesos', '-x', 'c++', path],
                     cwd=self.root, capture_output=True, text=True)
                 if out.returncode != 0:

@@ -31,7 +31,7 @@ class LintTest(unittest.TestCase):
             f.write(text)
 
     def lint(self, *args):
-        out = subprocess.run(['/usr/bin/python3', os.path.join(TOOLS, 'lint.py'), '--root', self.root, *args],
+        out = subprocess.run([sys.executable, os.path.join(TOOLS, 'lint.py'), '--root', self.root, *args],
                              capture_output=True, text=True)
         return out.returncode, out.stdout
 
@@ -240,7 +240,7 @@ class LintTest(unittest.TestCase):
                                 '.time_since_epoch().count(); }\n')
         directory = os.path.join(self.root, 'build/src/coordination/paxos')
         os.makedirs(directory)
-        subprocess.run(['g++', '-std=c++20', '-c', source, '-o', os.path.join(directory, 'hidden.o')], check=True)
+        subprocess.run(['g++', '-std=c++23', '-c', source, '-o', os.path.join(directory, 'hidden.o')], check=True)
         subprocess.run(['ar', 'rc', os.path.join(directory, 'libsynod_paxos.a'),
                         os.path.join(directory, 'hidden.o')], check=True)
         self.expect('of pure folder coordination/paxos wants', '--objects', os.path.join(self.root, 'build'))

@@ -27,7 +27,7 @@ class TidyTest(unittest.TestCase):
             for path, text in {**files, **more}.items():
                 (root / path).parent.mkdir(parents=True, exist_ok=True)
                 (root / path).write_text(text)
-            out = subprocess.run(['/usr/bin/python3', '-B', TIDY, '--root', root, root / 'build'],
+            out = subprocess.run([sys.executable, '-B', TIDY, '--root', root, root / 'build'],
                                  capture_output=True, text=True, env={**os.environ, 'XDG_CACHE_HOME': self.cache})
             return out.returncode, out.stdout
 

@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import subprocess
+import sys
 
 from order import REQUIRED, Check
 
@@ -69,7 +70,7 @@ def tests_of(preset: str, slots: int) -> list[Check]:
 
 
 def tidy_checks(changed: set[str], slots: int) -> list[Check]:
-    tidy = ['/usr/bin/python3', '-B', 'tools/tidy.py', 'build']
+    tidy = [sys.executable, '-B', 'tools/tidy.py', 'build']
     exempt = set(pathlib.Path('tools/tidy_exempt.txt').read_text().splitlines())
     files = sorted(path for path in changed - exempt if path.endswith(('.cc', '.h')) and os.path.exists(path))
     # A changed header can cause findings in other files. That search measures no time, so it runs like a build.

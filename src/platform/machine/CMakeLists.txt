@@ -13,7 +13,7 @@ target_compile_definitions(synod_machine PRIVATE SPDLOG_FMT_EXTERNAL)
 if(TARGET machine_test)
   # Where clone3 and epoll_pwait2 are not there: on Linux 5.10, and under Docker's default rules.
   add_test(NAME machine_test.old_kernel
-    COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/test/real/old_kernel.py"
+    COMMAND "${SYNOD_TEST_PYTHON}" -B "${PROJECT_SOURCE_DIR}/test/real/old_kernel.py"
       $<TARGET_FILE:machine_test> "--gtest_filter=Lane.*:ProcessesTest.*")
   set_tests_properties(machine_test.old_kernel PROPERTIES TIMEOUT 300)
   synod_tests_of(src/platform/machine TARGET machine_test TESTS machine_test.old_kernel)

@@ -12,7 +12,7 @@ if(NOT EXISTS "${head_log}")
   set(head_log)
 endif()
 add_custom_command(OUTPUT "${build_info_cc}"
-  COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/build_info.py" "${SYNOD_VERSION}" "${build_info_cc}"
+  COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/build_info.py" "${SYNOD_VERSION}" "${build_info_cc}"
   DEPENDS ${head_log} "${PROJECT_SOURCE_DIR}/tools/build_info.py"
   COMMENT "Noting the commit")
 set_source_files_properties("${build_info_cc}" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
