@@ -15,7 +15,7 @@ def run_client(cluster: EtcdCluster) -> None:
     leader = cluster.leader()
     cluster.etcdctl(1, 'auth', 'enable')
     subprocess.run(['node', 'client.js', cluster.url(leader), cluster.peer_url(4)], check=True, timeout=120,
-                   env={name: os.environ[name] for name in ('PATH', 'NODE_PATH')})
+                   env={'PATH': os.environ['PATH']})
 
 
 if __name__ == '__main__':

@@ -57,10 +57,9 @@ class Browser:
 
 
 class Story:
-    def __init__(self, cluster: Cluster, folder: str, modules: str) -> None:
+    def __init__(self, cluster: Cluster, folder: str) -> None:
         self.c = cluster
         self.folder = folder
-        self.modules = modules
         self.master = cluster.addresses('master')[0]
         self.back = f'http://{self.master}/synod/v1/login'
         self.servers: list[subprocess.Popen[str]] = []
@@ -75,7 +74,7 @@ class Story:
 
     def provider(self, program: str, *more: str) -> str:
         port = free_base_port()
-        server = subprocess.Popen(['node', os.path.join(self.modules, program), str(port), *more],
+        server = subprocess.Popen(['node', os.path.join(os.path.dirname(__file__), program), str(port), *more],
                                   stdout=subprocess.PIPE, text=True)
         self.servers.append(server)
         assert server.stdout is not None
@@ -156,12 +155,11 @@ class Story:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('--synod', required=True)
-    parser.add_argument('--modules', required=True)
     options = parser.parse_args()
     try:
         with tempfile.TemporaryDirectory() as folder, \
                 Cluster(options.synod, coordinators=1, masters=2, agents=1, services=1) as cluster:
-            story = Story(cluster, folder, os.path.abspath(options.modules))
+            story = Story(cluster, folder)
             try:
                 story.rights_begin()
                 browser = wait_for('ann to be logged in', story.ann_logs_in_on_the_page)
