@@ -213,7 +213,7 @@ class ApacheZooKeeper(Servers):
 
     def start(self):
         if not os.path.exists(APACHE_CLASSPATH.split(':')[1]):
-            raise Failed("Apache ZooKeeper is missing: apt-get install zookeeper default-jre-headless")
+            raise Failed("Apache ZooKeeper is missing: apt-get install zookeeper")
         port = free_ports(1)[0]
         config = self.write('zoo.cfg', (
             f'tickTime=500\nclientPort={port}\nclientPortAddress=127.0.0.1\ndataDir={self.directory}/data\n'

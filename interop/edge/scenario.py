@@ -31,9 +31,8 @@ def grpcurl(address: str, method: str, messages: list[str], *flags: str) -> subp
 
 def grpc_passes_the_ingress(cluster: Cluster) -> None:
     with open(f'{HERE}/server.py', encoding='utf-8') as server:
-        environment = {'SERVER': server.read(),
-                       **{name: os.environ[name] for name in ('PYTHONPATH', 'LD_LIBRARY_PATH')}}
-    put(cluster, {'id': '/echo', 'cmd': 'exec /usr/bin/python3 -c "$SERVER"', 'cpus': 0.1, 'mem': 128,
+        environment = {'SERVER': server.read(), 'PYTHONPATH': os.environ['PYTHONPATH']}
+    put(cluster, {'id': '/echo', 'cmd': f'exec {sys.executable} -c "$SERVER"', 'cpus': 0.1, 'mem': 128,
                   'env': environment, 'portDefinitions': [{'port': SERVICE_PORT, 'name': 'grpc'}],
                   'labels': {'ingress': 'shop.example.com'}})
     with Ingress(cluster) as ingress:

@@ -75,7 +75,7 @@ def main():
             envoy = start_envoy(cluster, '/envoy')
             wait_for('instances that serve', lambda: len(healthy(cluster, web['id'])) == 3, 60)
             calls = Calls(f'{cluster.directory}/calls')
-            callers.append(subprocess.Popen(['/usr/bin/python3', f'{HERE}/caller.py', envoy, 'web.shop', calls.path]))
+            callers.append(subprocess.Popen([sys.executable, f'{HERE}/caller.py', envoy, 'web.shop', calls.path]))
             changes_and_leaders_are_not_noticed(cluster, calls, web)
             a_version_that_answers_badly_goes_back(cluster, '/envoy', web)
             envoy_stands_in_front(cluster, envoy)

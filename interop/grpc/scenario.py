@@ -10,11 +10,12 @@ from cluster import Cluster, Failed, wait_for, why_no_images  # noqa: E402
 from image_registry import Image, Registry, shell_files  # noqa: E402
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+PYTHON = os.path.realpath(sys.executable)  # grpcio is compiled for this one
 ENVIRONMENT = {'PYTHONPATH': os.environ['PYTHONPATH']}
 
 
 def app(name, command, instances, **more):
-    return {'id': name, 'cmd': f'exec /usr/bin/python3 {command}', 'instances': instances, 'cpus': 0.1, 'mem': 64,
+    return {'id': name, 'cmd': f'exec {PYTHON} {command}', 'instances': instances, 'cpus': 0.1, 'mem': 64,
             'env': ENVIRONMENT, **more}
 
 
@@ -45,7 +46,7 @@ def tasks_in_images_find_apps(cluster):
     out = f'{cluster.directory}/out'
     os.makedirs(out)
     seen = [{'hostPath': path, 'containerPath': path, 'mode': 'RO'}
-            for path in ('/usr', HERE, ENVIRONMENT['PYTHONPATH'])]
+            for path in {'/usr', os.path.realpath(sys.base_prefix), HERE, ENVIRONMENT['PYTHONPATH']}]
     seen.append({'hostPath': out, 'containerPath': out, 'mode': 'RW'})
     for network in ('HOST', 'BRIDGE'):
         calls = Calls(f'{out}/{network}')

@@ -45,6 +45,12 @@ postgresql:
 """
 
 
+def debians(program):
+    """Debian's Patroni runs on Debian's Python, with the modules that were unpacked beside it."""
+    usr = os.environ['PATRONI']
+    return ['env', f'PYTHONPATH={usr}/lib/python3/dist-packages', '/usr/bin/python3', '-B', f'{usr}/bin/{program}']
+
+
 class Members(Users):
     def start(self):
         ports = free_ports(4)
@@ -58,8 +64,7 @@ class Members(Users):
                 hosts=', '.join(f'"{address}"' for address in self.zookeeper)))
             if user:
                 shutil.chown(home, NOBODY, NOBODY)
-            self.launch(f'patroni_{i + 1}', [sys.executable, '-B', os.environ['PATRONI'] + '/patroni', config],
-                        cwd=home, **user)
+            self.launch(f'patroni_{i + 1}', [*debians('patroni'), config], cwd=home, **user)
 
     def wait(self, timeout=240.0):
         self.wait_for('a primary and a standby in step', self.in_step, timeout)
@@ -172,7 +177,7 @@ def run(ensemble, members, kills):
 
 def switch_back(members, i):
     """By the command that operators use."""
-    command = [sys.executable, '-B', os.environ['PATRONI'] + '/patronictl', '-c',
+    command = [*debians('patronictl'), '-c',
                f'{members.directory}/{i + 1}/patroni.yml', 'switchover', 'letters', '--candidate', f'member{i + 1}',
                '--force']
 
