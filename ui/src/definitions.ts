@@ -69,7 +69,7 @@ export function parsed(text: string): Definition {
   try {
     return JSON.parse(text) as Definition;
   } catch (error) {
-    throw new Error(`Invalid JSON: ${(error as Error).message}`);
+    throw new Error(`Invalid JSON: ${(error as Error).message}`, { cause: error });
   }
 }
 

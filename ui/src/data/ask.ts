@@ -98,7 +98,7 @@ async function patiently<T>(work: (signal: AbortSignal) => Promise<T>): Promise<
     return await work(abort.signal);
   } catch (error) {
     if (abort.signal.aborted) {
-      throw new Error(`no response within ${patience_ms / 1000} s`);
+      throw new Error(`no response within ${patience_ms / 1000} s`, { cause: error });
     }
     throw error;
   } finally {

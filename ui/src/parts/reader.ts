@@ -67,7 +67,7 @@ export class Reader {
 
   private async turn(offset: number): Promise<void> {
     let next = offset;
-    let wait = every_ms;
+    let wait: number;
     try {
       const piece = await ask<Piece>(pathOf(this.source, this.stream, offset));
       if (this.over) {
