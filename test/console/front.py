@@ -20,8 +20,8 @@ class Front(http.server.BaseHTTPRequestHandler):
     def log_message(self, *arguments):
         pass
 
-    def page(self):
-        document = bundle().encode()
+    def page(self, *sources):
+        document = bundle(*sources).encode()
         self.send_response(200)
         self.send_header('Content-Type', 'text/html; charset=utf-8')
         self.send_header('Content-Length', str(len(document)))
@@ -33,6 +33,8 @@ class Front(http.server.BaseHTTPRequestHandler):
         self.close_connection = True
         if self.path == '/':
             return self.page()
+        if self.path == '/terminal':
+            return self.page('terminal/main.ts', 'terminal/terminal.html')
         body = self.rfile.read(int(self.headers.get('Content-Length') or 0))
         connection = (http.client.HTTPSConnection(self.master, timeout=60, context=self.tls) if self.tls
                       else http.client.HTTPConnection(self.master, timeout=60))

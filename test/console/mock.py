@@ -334,14 +334,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
     do_POST = do_PUT = do_DELETE = change
 
 
-def bundle():
+def bundle(script='main.tsx', html='page.html'):
     """The document as the build makes it."""
     subprocess.run([f'{ROOT}/tools/npm_install', f'{ROOT}/ui'], check=True)
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run(
             [
                 f'{ROOT}/ui/node_modules/.bin/esbuild',
-                f'{ROOT}/ui/src/main.tsx',
+                f'{ROOT}/ui/src/{script}',
                 '--bundle',
                 '--target=es2020',
                 '--log-level=warning',
@@ -349,7 +349,8 @@ def bundle():
             ],
             check=True,
         )
-        return document(read(f'{ROOT}/ui/src/page.html'), read(f'{folder}/page.css'), read(f'{folder}/page.js'))
+        return document(read(f'{ROOT}/ui/src/{html}'), read(f'{folder}/page.css'), read(f'{folder}/page.js'),
+                        draws_by_style=script.startswith('terminal/'))
 
 
 if __name__ == '__main__':
