@@ -162,7 +162,7 @@ def token_alone(rig):
 
 
 def anonymous(rig):
-    """In frames of its own: kazoo does not know the error."""
+    """In frames of its own, to compare the error on the wire."""
     def connect():
         context = ssl.create_default_context(cafile=f'{rig.laptop.root}/etc/authority.pem')
         plain = socket.create_connection((rig[1].address, 2181), 20)
