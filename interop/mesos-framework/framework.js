@@ -10,6 +10,15 @@
 const {Scheduler, Mesos} = require('mesos-framework');
 const mesos = Mesos.getMesos();
 
+// The package takes each `data` event for one record, and Node.js 26 joins the HTTP chunks that it reads at once.
+const response = require('http').IncomingMessage.prototype;
+const emit = response.emit;
+response.emit = function (event, ...more) {
+  if (event !== 'data' || !this.headers['mesos-stream-id']) return emit.call(this, event, ...more);
+  for (const record of more[0].split(/(?<=})(?=\d+\n)/)) emit.call(this, event, record);
+  return true;
+};
+
 const masters = process.env.MASTERS.split(',').map((address) => address.split(':'));
 let turn = 0;
 const count = {short: Number(process.env.SHORT || 4), long: Number(process.env.LONG || 4)};
