@@ -1,7 +1,7 @@
 # A Hadoop cluster in one file: HDFS with automatic failover, YARN with its state in a managed ensemble, and a word count.
 # For a secure cluster, see docs/hadoop.md. A trial on one machine, as root:
 #
-#   mvn -f examples/hadoop/pom.xml dependency:copy-dependencies -DoutputDirectory=/opt/hadoop
+#   mvn -f examples/hadoop/pom.xml -DoutputDirectory=/opt/hadoop
 #   synod up --agents 3 --detach
 #   synod apply examples/hadoop/hadoop.yaml        # returns when the words are counted
 #   synod logs hadoop/wordcount
@@ -28,7 +28,7 @@ apps:
     initSteps: [{name: format, cmd: bash /etc/hadoop/journal.sh format}]
     networks: [{mode: container/bridge}]
     container:
-      docker: &image {image: "eclipse-temurin:17-jre"}
+      docker: &image {image: "eclipse-temurin:25-jre"}
       volumes: &with-data
         - &jars {containerPath: /opt/hadoop, hostPath: /opt/hadoop, mode: RO}
         - {containerPath: data, mode: RW, persistent: {size: 512}}

@@ -6,7 +6,7 @@ import sys
 import time
 from typing import Any
 
-from java_image import java_image
+from java_image import all_run_java, java_image
 from machines import sandbox
 from machines.checks import Checks, demand, eventually
 from machines.machine import Machine
@@ -80,7 +80,7 @@ def writes_with_the_new_journal(rig: Rig, spare: Machine) -> None:
 
 def test(rig: Rig, check: Checks) -> None:
     page = Page('hadoop')
-    rig.registry.push('library/eclipse-temurin', '17-jre', java_image({}))
+    rig.registry.push('library/eclipse-temurin', '25-jre', java_image({}))
     rig.up(control=4)
     at_once(install, rig.nodes)
     rig.laptop.write('/root/examples/hadoop/hadoop.yaml', (SOURCES / 'examples/hadoop/hadoop.yaml').read_text())
@@ -91,6 +91,8 @@ def test(rig: Rig, check: Checks) -> None:
         rig.laptop.shell, page.command('synod apply'), timeout=2 * PATIENCE)
     eventually(lambda: applied.done() or job_runs(rig), PATIENCE, 3)
     demand(not applied.done(), applied.done() and f'the apply has ended before the power cut: {applied.result()}')
+    check('all run on Java 25', all_run_java, 25, (pid for node in rig.nodes for pid in node.pids()),
+          sum(INSTANCES.values()))
     lost = eventually(lambda: name_nodes(rig))['active'][0]
     subnet = lost.shell('ip route show type unreachable').split()[1]
     begin = time.monotonic()

@@ -126,7 +126,7 @@ def main() -> int:
         java_image({}).write_layout(cluster.directory + '/image')
         file = pathlib.Path(cluster.directory, 'hadoop.yaml')
         file.write_text((ROOT / 'examples/hadoop/hadoop.yaml').read_text()
-                        .replace('eclipse-temurin:17-jre', cluster.directory + '/image')
+                        .replace('eclipse-temurin:25-jre', cluster.directory + '/image')
                         .replace('hostPath: /opt/hadoop', 'hostPath: ' + os.environ['HADOOP_JARS']))
         with subprocess.Popen([cluster.synod, 'apply', '--dir', cluster.directory, file]) as apply:
             try:
