@@ -2,15 +2,18 @@
 <!-- Flink asks Hadoop's library who the user is before it starts anything on Mesos, and does not bring it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>synod.interop</groupId>
+  <parent>
+    <groupId>synod.interop</groupId>
+    <artifactId>interop</artifactId>
+    <version>1</version>
+  </parent>
   <artifactId>flink</artifactId>
-  <version>1</version>
   <packaging>pom</packaging>
   <dependencies>
     <dependency>
       <groupId>org.apache.hadoop</groupId>
       <artifactId>hadoop-client-runtime</artifactId>
-      <version>3.3.6</version>
+      <version>3.5.0</version>
     </dependency>
   </dependencies>
 </project>
