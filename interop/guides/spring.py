@@ -6,7 +6,7 @@ import sys
 import tempfile
 import time
 
-from java_image import java_image
+from java_image import all_run_java, java_image
 from machines import sandbox
 from machines.checks import Checks, demand, eventually
 from machines.clients import Client, fetch
@@ -69,6 +69,7 @@ def test(rig: Rig, check: Checks) -> None:
     rig.laptop.shell(page.command('synod apply'), 'ann', timeout=600)
     check('front calls stock', lambda: demand(
         eventually(lambda: rig.laptop.shell(page.command('curl'), 'ann')).startswith('spring'), 'another answer'))
+    check('all run on Java 25', all_run_java, 25, (pid for node in rig.nodes for pid in node.pids()), 4)
     check('calls continue while a node loses power', calls_continue, rig)
     check('all commands ran', page.is_done)
 

@@ -11,27 +11,27 @@ import org.springframework.http.client.SimpleClientHttpRequestFactory;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.client.RestTemplate;
+import org.springframework.web.client.RestClient;
 
 /** An ordinary program of Spring Cloud: registers itself if it may, and calls others by their names. */
 @SpringBootApplication
 @RestController
 public class App {
   private final DiscoveryClient discovery;
-  private final RestTemplate rest;
+  private final RestClient rest;
 
-  App(DiscoveryClient discovery, RestTemplate rest) {
+  App(DiscoveryClient discovery, RestClient.Builder builder) {
     this.discovery = discovery;
-    this.rest = rest;
+    this.rest = builder.build();
   }
 
   @Bean
   @LoadBalanced
-  static RestTemplate rest() {
+  static RestClient.Builder builder() {
     SimpleClientHttpRequestFactory factory = new SimpleClientHttpRequestFactory();
     factory.setConnectTimeout(2000);
     factory.setReadTimeout(5000);
-    return new RestTemplate(factory);
+    return RestClient.builder().requestFactory(factory);
   }
 
   @GetMapping("/")
@@ -47,7 +47,7 @@ public class App {
 
   @GetMapping("/call/{name}")
   String call(@PathVariable String name) {
-    return rest.getForObject("http://" + name + "/", String.class);
+    return rest.get().uri("http://" + name + "/").retrieve().body(String.class);
   }
 
   public static void main(String[] arguments) {
