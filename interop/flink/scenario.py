@@ -61,6 +61,7 @@ class Flink:
             'taskmanager.memory.managed.size': '64m', 'taskmanager.numberOfTaskSlots': 1,
             # The first task manager is to be seen when the second one comes.
             'resourcemanager.taskmanager-timeout': 600000, 'env.java.opts': JAVA,
+            'containerized.taskmanager.env.JAVA_HOME': os.environ['JAVA_HOME'],
             'env.log.dir': manager.directory, 'io.tmp.dirs': manager.directory}
         with open(os.path.join(self.conf, 'flink-conf.yaml'), 'w', encoding='utf-8') as out:
             out.writelines(f'{key}: {value}\n' for key, value in settings.items())

@@ -18,6 +18,9 @@ from resource_manager import ResourceManager, get, wait_for  # noqa: E402
 
 JAVA = '-XX:+UseSerialGC -XX:TieredStopAtLevel=1'
 SPARK_HEARTBEAT_TIMEOUT = 120
+SPARK_ENVIRONMENT = {'SPARK_LOCAL_IP': '127.0.0.1', 'JAVA_HOME': os.environ['SPARK_JAVA_HOME']}
+EXECUTOR_ENVIRONMENT = {'spark.executorEnv.PYTHONPATH': os.environ['PYTHONPATH'],
+                        'spark.executorEnv.JAVA_HOME': os.environ['SPARK_JAVA_HOME']}
 
 
 class Cluster(ResourceManager):
@@ -98,13 +101,12 @@ class Spark:
         self.log = os.path.join(manager.directory, f'{name}.log')
         options = {'spark.mesos.executor.home': os.environ['SPARK_HOME'], 'spark.ui.enabled': 'false',
                    'spark.executor.extraJavaOptions': JAVA, 'spark.executor.memory': '500m',
-                   'spark.mesos.executor.memoryOverhead': '100',
-                   'spark.executorEnv.PYTHONPATH': os.environ['PYTHONPATH'], **settings}
+                   'spark.mesos.executor.memoryOverhead': '100', **EXECUTOR_ENVIRONMENT, **settings}
         command = [os.path.join(os.environ['SPARK_HOME'], 'bin/spark-submit'), '--master', f'mesos://{manager.zk}',
                    '--name', name, '--driver-memory', '512m', '--driver-java-options', JAVA]
         for key, value in options.items():
             command += ['--conf', f'{key}={value}']
-        environment = {**os.environ, 'SPARK_LOCAL_IP': '127.0.0.1'}
+        environment = os.environ | SPARK_ENVIRONMENT
         if isinstance(manager, Certified):
             environment['SYNOD_TLS'] = manager.client
         with open(self.log, 'wb') as log:
@@ -214,7 +216,7 @@ class Dispatcher:
                    '--webui-port', str(page), '--name', 'dispatcher']
         with open(os.path.join(manager.directory, 'dispatcher.log'), 'wb') as log:
             self.process = subprocess.Popen(command, cwd=manager.directory, stdout=log, stderr=subprocess.STDOUT,
-                                            env={**os.environ, 'SPARK_LOCAL_IP': '127.0.0.1'})
+                                            env=os.environ | SPARK_ENVIRONMENT)
         manager.processes['dispatcher'] = self.process
 
     def ask(self, method: str, path: str, body: Any = None) -> Any:
@@ -241,11 +243,11 @@ def run_dispatcher(manager: Cluster) -> None:
                 'spark.driver.cores': '0.5', 'spark.mesos.executor.home': home, 'spark.executor.memory': '500m',
                 'spark.mesos.executor.memoryOverhead': '100', 'spark.ui.enabled': 'false',
                 'spark.driver.extraJavaOptions': JAVA, 'spark.executor.extraJavaOptions': JAVA,
-                'spark.executorEnv.PYTHONPATH': os.environ['PYTHONPATH']}
+                **EXECUTOR_ENVIRONMENT}
     told = wait_for('the submission', lambda: dispatcher.ask('POST', 'create', {
-        'action': 'CreateSubmissionRequest', 'clientSparkVersion': '3.5.5', 'appArgs': [program],
+        'action': 'CreateSubmissionRequest', 'clientSparkVersion': '3.5.10', 'appArgs': [program],
         'appResource': f'file://{program}', 'mainClass': '', 'sparkProperties': settings,
-        'environmentVariables': {'SPARK_LOCAL_IP': '127.0.0.1', 'PYTHONPATH': os.environ['PYTHONPATH'],
+        'environmentVariables': {**SPARK_ENVIRONMENT, 'PYTHONPATH': os.environ['PYTHONPATH'],
                                  'PYSPARK_PYTHON': os.environ['PYSPARK_PYTHON']}}))
     demand(told and told['success'], f'the submission: {told}')
     state = wait_for('the driver to end', lambda: (
