@@ -1,3 +1,5 @@
+#include <fmt/format.h>
+
 #include "orchestration/services/core/workloads_test.h"
 
 namespace synod::services::core {
@@ -43,6 +45,28 @@ TEST_F(Workloads, a_container_that_cannot_start_moves_unless_it_has_files_there)
   unfit_.clear();
   pass(5);
   EXPECT_EQ(where("web"), "1@a2");
+}
+
+TEST_F(Workloads, containers_that_were_scaled_away_take_no_surge) {
+  for (std::uint32_t before = 2; before <= 5; ++before) {
+    for (std::uint32_t after = 1; after < before; ++after) {
+      App web = app(fmt::format("web-{}-{}", before, after));
+      web.layer = "1-key";
+      web.surplus_max_milli = 1;
+      for (const std::uint32_t count : {before, after}) {
+        web.instances = count;
+        deploy({web});
+        pass(10);
+      }
+      web.layer = "2-key";
+      web.command = "ok 2";
+      most_.clear();
+      deploy({web});
+      pass(40);
+      EXPECT_EQ(outcome(web.name), "succeeded Ready") << web.name;
+      EXPECT_EQ(most_[web.name], after + 1) << web.name;
+    }
+  }
 }
 
 TEST_F(Workloads, scaling_down_keeps_the_first_container_however_young) {

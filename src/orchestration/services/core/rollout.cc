@@ -108,6 +108,10 @@ Pace pace_of(const Core::Entry& entry) {
   if (most == serving_min || (most == wanted && entry.app.min_available >= wanted)) {
     ++most;  // else nothing could ever change
   }
+  // Those that were scaled away have only their files left, and so take none of the surge.
+  most += static_cast<std::uint32_t>(std::ranges::count_if(entry.instances, [&](const auto& one) {
+    return one.second.phase == Phase::resting && !entry.places.contains(place_of(one.first));
+  }));
   return {one_less, in_turn, serving_min, most};
 }
 
