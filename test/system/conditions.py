@@ -51,12 +51,13 @@ def kill_leader(cluster: Cluster, role: str) -> None:
 
 class Receiver(http.server.BaseHTTPRequestHandler):
     status = 500
-    told: list[str] = []
+    told: dict[tuple[str, str], None] = {}  # each body repeats the alerts that still fire
 
     def do_POST(self) -> None:
         status, body = self.status, json.loads(self.rfile.read(int(self.headers['Content-Length'])))
         if status == 204:
-            self.told.extend(one['status'] for one in body['alerts'] if one['labels']['object'] == 'shop/site')
+            self.told.update({(one['status'], one['startsAt']): None for one in body['alerts']
+                              if one['labels']['object'] == 'shop/site'})
         self.send_response(status)
         self.end_headers()
 
@@ -96,8 +97,8 @@ def a_route_without_its_backend(cluster: Cluster) -> None:
     kill_leader(cluster, 'masters')
     apply(cluster, app('/shop/gone', portDefinitions=[{'port': 80, 'name': 'http'}]))
     cluster.run('wait', 'route:shop/site', 'node:a1')
-    until('its end', lambda: 'resolved' in Receiver.told)
-    demand(Receiver.told == ['firing', 'resolved'], Receiver.told)
+    until('its end', lambda: 'resolved' in dict(list(Receiver.told)))
+    demand([status for status, _ in Receiver.told] == ['firing', 'resolved'], Receiver.told)
     demand('no webhook' in cluster.run('alerts', 'disable').stdout, 'it stays')
 
 

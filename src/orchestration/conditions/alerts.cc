@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "orchestration/conditions/catalog.h"
@@ -63,18 +64,18 @@ Alerts Debouncer::next(const Alerts& told, const Observed& observed, Duration de
       next.try_emplace(one.key(), Alert{one, WallTime{observed.wall.millis - lasted.millis()}});
     }
   }
+  left_out_ = std::ranges::count_if(
+      due, [&next](const Condition& one) { return !next.contains(one.key()); });
   return next;
 }
 
-json::Value notification(const Alerts& told, const Alerts& next, WallTime now) {
+json::Value notification(const Alerts& told, const Alerts& next, WallTime now,
+                         std::int64_t left_out) {
   using Json = json::Value;
   Json alerts = Json::array();
   for (const auto& [key, alert] : next) {
-    if (!told.contains(key)) {
-      alerts.push(alert_json(alert, nullptr));
-    }
+    alerts.push(alert_json(alert, nullptr));
   }
-  const bool fires = !alerts.items().empty();
   for (const auto& [key, alert] : told) {
     if (!next.contains(key)) {
       alerts.push(alert_json(alert, &now));
@@ -82,8 +83,8 @@ json::Value notification(const Alerts& told, const Alerts& next, WallTime now) {
   }
   return Json::object({{"version", "4"},
                        {"groupKey", "synod"},
-                       {"truncatedAlerts", 0},
-                       {"status", fires ? "firing" : "resolved"},
+                       {"truncatedAlerts", left_out},
+                       {"status", next.empty() ? "resolved" : "firing"},
                        {"receiver", "synod"},
                        {"groupLabels", Json::object()},
                        {"commonLabels", Json::object()},

@@ -37,13 +37,18 @@ class Debouncer {
 
   // What the receiver should know, given what it does know.
   Alerts next(const Alerts& told, const Observed& observed, Duration delay);
+  // How many alerts were due at the last call of next(), and found no room.
+  std::int64_t left_out() const { return left_out_; }
 
  private:
   std::map<std::string, Instant> present_since_;
   std::map<std::string, Instant> absent_since_;
+  std::int64_t left_out_ = 0;
 };
 
-// The alerts that begin and end between the two.
-json::Value notification(const Alerts& told, const Alerts& next, WallTime now);
+// All alerts that fire, and those that end between the two. They are one group, whose incident a
+// receiver closes when the body says "resolved".
+json::Value notification(const Alerts& told, const Alerts& next, WallTime now,
+                         std::int64_t left_out);
 
 }  // namespace synod::conditions

@@ -62,6 +62,45 @@ TEST(Selectors, agree_with_a_model) {
   }
 }
 
+TEST(Alerts, a_notification_has_all_that_fire_and_is_resolved_only_without_any) {
+  const auto some = [](unsigned bits) {
+    Alerts alerts;
+    for (unsigned i = 0; i < 3; ++i) {
+      const Condition one = make("AppDown", "", std::to_string(i));
+      if ((bits >> i & 1U) != 0) {
+        alerts[one.key()] = {one, {}};
+      }
+    }
+    return alerts;
+  };
+  for (unsigned before = 0; before < 8; ++before) {
+    for (unsigned after = 0; after < 8; ++after) {
+      const json::Value body = notification(some(before), some(after), {}, 0);
+      unsigned firing = 0;
+      unsigned resolved = 0;
+      for (const json::Value& alert : body["alerts"].items()) {
+        const int number = alert["labels"]["object"].as_string().front() - '0';
+        (alert["status"].as_string() == "firing" ? firing : resolved) |= 1U << number;
+      }
+      EXPECT_EQ(firing, after);
+      EXPECT_EQ(resolved, before & ~after);
+      EXPECT_EQ(body["status"].as_string(), after == 0 ? "resolved" : "firing");
+    }
+  }
+}
+
+TEST(Alerts, those_that_find_no_room_are_counted) {
+  Conditions many;
+  for (int i = 0; i < 2000; ++i) {
+    many.push_back(make("AppDown", "", std::to_string(i)));
+  }
+  Debouncer debouncer;
+  const Alerts next = debouncer.next({}, {many, true, {}, {}}, Duration());
+  const json::Value body = notification({}, next, {}, debouncer.left_out());
+  EXPECT_EQ(body["alerts"].items().size(), 100U);
+  EXPECT_EQ(body["truncatedAlerts"].as_int(), 1900);
+}
+
 TEST(Alerts, ignore_flapping_and_do_not_end_unobserved) {
   Debouncer debouncer;
   Alerts told;

@@ -159,7 +159,8 @@ void Webhook::notify() {
   request.method = "POST";
   request.target = url->target;
   request.headers.set("Content-Type", "application/json");
-  request.body = json::to_string(conditions::notification(told, next, host_.lane.wall()));
+  request.body = json::to_string(
+      conditions::notification(told, next, host_.lane.wall(), debouncer_.left_out()));
   http::ClientOptions options;
   options.tls.by_system = url->tls;
   options.tls.peer_host = url->tls ? url->endpoint.host : "";
