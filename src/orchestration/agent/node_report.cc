@@ -177,10 +177,11 @@ void Node::measure_now() {
     const auto cgroups = containerizer::plan_destruction(
         launcher_->options().cgroups,
         cgroup_name(sandbox_key(core_->agent_id(), executor.spec, executor.container)));
+    // Of version 1's hierarchies, that of the memory controller comes last.
     ToMeasure::OfExecutor one{key,
                               ports::ProcessId{executor.process->pid, executor.process->start_time},
                               {},
-                              cgroups.directories.empty() ? "" : cgroups.directories.front()};
+                              cgroups.directories.empty() ? "" : cgroups.directories.back()};
     for (const core::TaskKey& name : executor.tasks) {
       const core::Task& task = core_->tasks().at(name);
       if (task.process != 0 && !is_terminal(task.state)) {

@@ -61,7 +61,7 @@ void write_task_samples(const std::vector<TaskSample>& tasks, http::MetricsWrite
   for (const TaskSample& task : tasks) {
     cpus.add(task.labels, task.cpus);
   }
-  auto memory = out.gauge("synod_task_memory_bytes", "Resident memory of the task.");
+  auto memory = out.gauge("synod_task_memory_bytes", "Working set of the task.");
   for (const TaskSample& task : tasks) {
     memory.add(task.labels, task.usage.memory_bytes);
   }

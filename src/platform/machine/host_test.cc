@@ -79,6 +79,11 @@ TEST(Cgroup, both_versions_of_the_files_are_read) {
   usage = cgroup_usage(directory.path());
   EXPECT_EQ(usage->cpu_user, Duration::micros(20));
   EXPECT_EQ(usage->cpu_system, Duration::micros(10));
+  put("memory.stat", "inactive_file 100\ntotal_inactive_file 300\n");
+  put("memory.usage_in_bytes", "1000\n");
+  EXPECT_EQ(cgroup_usage(directory.path())->memory_bytes, 700U);
+  put("memory.current", "2000\n");
+  EXPECT_EQ(cgroup_usage(directory.path())->memory_bytes, 1900U);
 }
 
 TEST(HostFiles, facts_of_what_lies_below_a_directory_are_told_and_of_nothing_else) {

@@ -141,6 +141,19 @@ void keep_least(std::optional<T>& least, std::optional<T> candidate) {
   }
 }
 
+// What a limit applies to, less the page cache that the kernel drops first. None where the
+// directory has no memory controller.
+std::optional<std::uint64_t> working_set_of(const std::string& directory) {
+  const auto current = number_in(directory + "/memory.current");
+  const auto usage = current ? current : number_in(directory + "/memory.usage_in_bytes");
+  if (!usage) {
+    return std::nullopt;
+  }
+  const std::string stat = read_kernel_file(directory + "/memory.stat").value_or("");
+  const auto inactive = field_of(stat, current ? "inactive_file" : "total_inactive_file");
+  return *usage - std::min(*usage, inactive.value_or(0));
+}
+
 Status add_processes_below(const std::string& path, int depth, ports::Usage& usage) {
   constexpr int depth_max = 8;
   SYNOD_TRY_ASSIGN(const std::string listed, read_kernel_file(path + "/cgroup.procs"));
@@ -211,26 +224,20 @@ std::optional<std::int64_t> cgroup_cpus_milli() {
 
 std::optional<CgroupMemory> cgroup_memory() {
   std::optional<CgroupMemory> least;
-  const auto consider = [&](const std::string& directory, const char* limit_name,
-                            const char* usage_name, const char* inactive_name) {
+  const auto consider = [&](const std::string& directory, const char* limit_name) {
     const auto limit = number_in(directory + "/" + limit_name);
     // Version 1 shows "no limit" as the greatest multiple of the page size.
     if (!limit || *limit > (std::uint64_t{1} << 60)) {
       return;
     }
-    const std::uint64_t usage = number_in(directory + "/" + usage_name).value_or(0);
-    const auto stat = read_kernel_file(directory + "/memory.stat");
-    const std::uint64_t inactive = stat ? field_of(*stat, inactive_name).value_or(0) : 0;
-    const std::uint64_t held = usage > inactive ? usage - inactive : 0;
+    const std::uint64_t held = working_set_of(directory).value_or(0);
     if (!least || *limit < least->limit_bytes) {
       least = CgroupMemory{*limit, *limit > held ? *limit - held : 0};
     }
   };
-  for_each_level("", [&](const std::string& directory) {
-    consider(directory, "memory.max", "memory.current", "inactive_file");
-  });
+  for_each_level("", [&](const std::string& directory) { consider(directory, "memory.max"); });
   for_each_level("memory", [&](const std::string& directory) {
-    consider(directory, "memory.limit_in_bytes", "memory.usage_in_bytes", "total_inactive_file");
+    consider(directory, "memory.limit_in_bytes");
   });
   return least;
 }
@@ -238,6 +245,8 @@ std::optional<CgroupMemory> cgroup_memory() {
 Result<ports::Usage> cgroup_usage(const std::string& path) {
   ports::Usage usage;
   SYNOD_TRY(add_processes_below(path, 0, usage));
+  // The sum over the processes counts a shared page once for each, and no file in tmpfs.
+  usage.memory_bytes = working_set_of(path).value_or(usage.memory_bytes);
   // Version 2 also counts processes that have ended.
   const auto stat = read_kernel_file(path + "/cpu.stat");
   if (const auto user = stat ? field_of(*stat, "user_usec") : std::nullopt) {
