@@ -63,7 +63,8 @@ groups:
         annotations:
           summary: "The coordinators changed their leader more than three times in 15 minutes."
       - alert: SynodNoLeadingMaster
-        expr: max(master_elected or 0 * up{job="synod-master"}) == 0
+        # A Prometheus that starts while the cluster is off learns of no target, and so has no `up` either.
+        expr: max(master_elected or 0 * up{job="synod-master"} or 0 * absent(up{job=~"synod-.*"})) == 0
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -108,6 +108,15 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations: {summary: "The coordinators changed their leader more than three times in 15 minutes."}
 
+  - name: no leader, also when Prometheus has started without a cluster to tell it the targets
+    interval: 1m
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: SynodNoLeadingMaster
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "No master is the leader. Running tasks continue, but none can start."}
+
   - name: no leader, also when no server can be scraped
     interval: 1m
     input_series:
