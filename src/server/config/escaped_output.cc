@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "platform/machine/console.h"
 
@@ -12,6 +13,17 @@ namespace {
 
 // In UTF-8 the C1 controls are this byte and one from 0x80 to 0x9f.
 constexpr char c1_lead_byte = '\xc2';
+
+// U+202A to U+202E and U+2066 to U+2069 reorder the rest of a line. Returns the one that `text`
+// and then `last` end with, or 0.
+unsigned reordering_control(std::string_view text, unsigned char last) {
+  const unsigned block = text.ends_with("\xe2\x80")   ? 0x2000
+                         : text.ends_with("\xe2\x81") ? 0x2040
+                                                      : 0;
+  const unsigned code = block + last - 0x80;
+  const bool reorders = (code >= 0x202a && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
+  return reorders && last >= 0x80 && last <= 0xbf ? code : 0;
+}
 
 std::string escape_except(std::string_view text, std::string_view kept) {
   // Every log line comes here, and most are printable up to their end.
@@ -26,7 +38,9 @@ std::string escape_except(std::string_view text, std::string_view kept) {
     if (is_c1) {
       escaped.pop_back();
     }
-    if (is_c1 || ((byte < 0x20 || byte == 0x7f) && !kept.contains(c))) {
+    if (const unsigned code = reordering_control(escaped, byte); code != 0) {
+      escaped.replace(escaped.size() - 2, 2, fmt::format("\\u{:04x}", code));
+    } else if (is_c1 || ((byte < 0x20 || byte == 0x7f) && !kept.contains(c))) {
       escaped += fmt::format("\\u{:04x}", byte);
     } else {
       escaped += c;
@@ -37,16 +51,17 @@ std::string escape_except(std::string_view text, std::string_view kept) {
 
 struct EscapedStream {
   int descriptor = -1;
-  bool holds_lead_byte = false;  // of a character that continues in the next write
+  std::string held = {};  // the start of what may become a control in the next write
 };
 
 ssize_t write_escaped(void* cookie, const char* bytes, std::size_t size) {
   auto& stream = *static_cast<EscapedStream*>(cookie);
-  std::string text(stream.holds_lead_byte ? 1 : 0, c1_lead_byte);
-  text.append(bytes, size);
-  stream.holds_lead_byte = text.ends_with(c1_lead_byte);
-  if (stream.holds_lead_byte) {
-    text.pop_back();
+  std::string text = std::exchange(stream.held, {}).append(bytes, size);
+  for (const std::string_view start : {"\xc2", "\xe2", "\xe2\x80", "\xe2\x81"}) {
+    if (stream.held.empty() && text.ends_with(start)) {
+      stream.held = start;
+      text.resize(text.size() - start.size());
+    }
   }
   const bool written = machine::Console::write(stream.descriptor, escape_controls(text));
   return written ? static_cast<ssize_t>(size) : 0;

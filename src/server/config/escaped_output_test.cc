@@ -1,5 +1,6 @@
 #include "server/config/escaped_output.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 namespace synod::cli {
@@ -10,6 +11,16 @@ TEST(EscapedOutput, escapes_controls_and_keeps_text) {
   EXPECT_EQ(escape_controls("\xc2\x9b"), "\\u009b");
   EXPECT_EQ(escape_controls("£ 数据 Û"), "£ 数据 Û");
   EXPECT_EQ(escape_to_one_line("a\nb"), "a\\u000ab");
+}
+
+TEST(EscapedOutput, escapes_what_reorders_a_line) {
+  for (const unsigned code :
+       {0x202aU, 0x202bU, 0x202cU, 0x202dU, 0x202eU, 0x2066U, 0x2067U, 0x2068U, 0x2069U}) {
+    const std::string text{'a', '\xe2', static_cast<char>(0x80 | (code >> 6 & 0x3f)),
+                           static_cast<char>(0x80 | (code & 0x3f)), 'b'};
+    EXPECT_EQ(escape_controls(text), fmt::format("a\\u{:04x}b", code));
+  }
+  EXPECT_EQ(escape_controls("… – ⁰ שלום"), "… – ⁰ שלום");
 }
 
 TEST(EscapedOutput, spells_out_the_controls_of_json_strings) {
