@@ -5,9 +5,9 @@
 #include <cstdio>
 
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 #include "server/config/help.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {

@@ -6,9 +6,9 @@
 #include "platform/base/nearest.h"
 #include "platform/json/value.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 #include "server/config/help.h"
-#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {

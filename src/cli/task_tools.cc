@@ -13,7 +13,7 @@
 #include "platform/machine/posix/descriptor.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/session/session.h"
 
 namespace synod::cli {

@@ -16,7 +16,7 @@
 #include "platform/base/text/strings.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {

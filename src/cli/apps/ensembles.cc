@@ -15,8 +15,8 @@
 #include "orchestration/services/core/names.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 

@@ -6,7 +6,7 @@
 #include "orchestration/services/view/instances.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "orchestration/containerizer/session.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {

@@ -9,8 +9,8 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/validate.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {

@@ -14,8 +14,8 @@
 #include "cli/client/named.h"
 #include "platform/http/message.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 

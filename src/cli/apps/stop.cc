@@ -9,8 +9,8 @@
 #include "orchestration/services/view/instances.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/session.h"
 

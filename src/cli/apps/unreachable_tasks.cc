@@ -7,7 +7,7 @@
 #include <map>
 
 #include "orchestration/services/core/names.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {

@@ -10,7 +10,7 @@
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {

@@ -15,10 +15,10 @@
 #include "server/calls/rights_client.h"
 #include "server/config/certificates.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/expiry.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {

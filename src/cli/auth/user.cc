@@ -5,8 +5,8 @@
 #include "platform/http/message.h"
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
 

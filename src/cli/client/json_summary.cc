@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "platform/base/text/strings.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

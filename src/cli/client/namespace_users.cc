@@ -10,7 +10,7 @@
 #include "platform/access/rights.h"
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/v1/agent.pb.h"
 #include "server/calls/services_client.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/session/relaying_master.h"
 
 namespace synod::cli {

@@ -6,7 +6,7 @@
 #include <cstdio>
 
 #include "platform/machine/console.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <cstdio>
 
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {

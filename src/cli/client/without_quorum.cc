@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/installed.h"
-#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/word.h"
 

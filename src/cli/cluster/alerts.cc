@@ -4,8 +4,8 @@
 #include "cli/cluster/condition_lines.h"
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 

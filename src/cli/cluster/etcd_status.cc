@@ -7,9 +7,9 @@
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
-#include "server/config/print.h"
 #include "server/session/etcd_usage.h"
 
 namespace synod::cli {

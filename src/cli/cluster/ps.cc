@@ -13,9 +13,9 @@
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 #include "server/config/port_ranges.h"
-#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 

@@ -9,7 +9,7 @@
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 #include "platform/yaml/yaml.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

@@ -14,7 +14,7 @@
 #include "orchestration/compose/deployed/containers.h"
 #include "orchestration/compose/service.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

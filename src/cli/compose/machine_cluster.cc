@@ -10,8 +10,8 @@
 #include "cli/cluster/up.h"
 #include "cli/compose/container_io.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/installed.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "orchestration/compose/scalars.h"
 #include "platform/base/text/base64.h"
 #include "platform/base/text/strings.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

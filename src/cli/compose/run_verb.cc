@@ -16,7 +16,7 @@
 #include "orchestration/compose/normalize.h"
 #include "orchestration/compose/service.h"
 #include "orchestration/containerizer/session.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/projects/operation.h"
 #include "cli/projects/remove.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

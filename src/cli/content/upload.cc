@@ -8,8 +8,8 @@
 #include "orchestration/agent/io/piped_program.h"
 #include "platform/access/digest.h"
 #include "server/calls/services_client.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {

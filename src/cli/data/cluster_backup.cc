@@ -27,7 +27,6 @@
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
-#include "server/config/print.h"
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"

@@ -17,8 +17,8 @@
 #include "platform/machine/machine.h"
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {

@@ -15,8 +15,8 @@
 #include "coordination/zkdata/snapshot_writer.h"
 #include "coordination/znode/node.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {

@@ -14,8 +14,8 @@
 #include "coordination/mirror/data_files.h"
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {

@@ -14,8 +14,8 @@
 #include "cli/data/recover.h"
 #include "coordination/coordinator/config/zoo_config.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {

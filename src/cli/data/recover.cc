@@ -15,7 +15,7 @@
 #include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/base/text/utc.h"
 #include "server/calls/services_client.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {

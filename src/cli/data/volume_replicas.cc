@@ -7,7 +7,7 @@
 #include "cli/client/waiting.h"
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {

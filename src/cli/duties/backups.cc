@@ -15,8 +15,8 @@
 #include "platform/ports/entropy.h"
 #include "server/calls/rights_client.h"
 #include "server/config/content.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {

@@ -9,7 +9,7 @@
 #include "cli/duties/content_backup.h"
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/config/secret_file.h"
 #include "server/duties/node_backups.h"
 #include "server/processes/join_plan.h"

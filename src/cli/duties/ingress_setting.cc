@@ -5,8 +5,8 @@
 #include "cli/client/waiting.h"
 #include "cli/duties/duty_client.h"
 #include "server/calls/rights_client.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {

@@ -17,7 +17,7 @@
 #include "orchestration/mesos/restore_step.h"
 #include "platform/machine/posix/descriptor.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

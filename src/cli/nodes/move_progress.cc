@@ -4,7 +4,7 @@
 #include <cstdio>
 
 #include "server/calls/services_client.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {

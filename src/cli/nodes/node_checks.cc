@@ -7,9 +7,9 @@
 
 #include "network/names/core/ip_range.h"
 #include "server/config/content.h"
+#include "server/config/escaped_output.h"
 #include "server/config/installed.h"
 #include "server/config/networks_in_use.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 

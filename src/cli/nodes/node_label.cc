@@ -5,7 +5,7 @@
 #include "cli/nodes/drain.h"
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 

@@ -11,8 +11,8 @@
 #include "cli/nodes/node_promotion.h"
 #include "cli/nodes/node_tokens.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/own_socket.h"
 

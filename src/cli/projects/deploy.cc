@@ -27,7 +27,7 @@
 #include "orchestration/controllers/projects/core/removal.h"
 #include "server/calls/rights_client.h"
 #include "server/calls/services_client.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
 

@@ -9,7 +9,7 @@
 #include "orchestration/containerizer/images/reference.h"
 #include "orchestration/content/object.h"
 #include "server/calls/services_client.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/client/waiting.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/cluster/up.h"
 #include "cli/projects/deploy.h"
 #include "cli/projects/remove.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/config/typed.h"
 #include "server/processes/down.h"
 

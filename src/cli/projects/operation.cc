@@ -12,7 +12,7 @@
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 

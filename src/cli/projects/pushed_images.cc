@@ -7,7 +7,7 @@
 #include "cli/projects/builder.h"
 #include "cli/projects/image_pulls.h"
 #include "cli/projects/registry_logins.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "orchestration/controllers/projects/core/removal.h"
 #include "orchestration/services/view/instances.h"
 #include "server/calls/services_client.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 

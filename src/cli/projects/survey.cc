@@ -12,7 +12,7 @@
 #include "orchestration/compose/scalars.h"
 #include "orchestration/controllers/projects/core/planning_json.h"
 #include "server/calls/services_client.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {

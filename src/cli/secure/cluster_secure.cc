@@ -15,7 +15,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/config/secret_file.h"
 #include "server/config/zoo_config_file.h"
 #include "server/node/certified_names.h"

@@ -16,7 +16,6 @@
 #include "server/config/commands.h"
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "platform/base/text/duration.h"
 #include "platform/base/text/utc.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 

@@ -7,8 +7,8 @@
 #include "cli/client/waiting.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 namespace {

@@ -14,8 +14,8 @@
 #include "server/calls/rights_client.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
+#include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {

@@ -4,7 +4,7 @@
 
 #include "orchestration/operations/gated_features.h"
 #include "orchestration/operations/release_gate.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/processes/join_start.h"
 #include "server/session/own_socket.h"
 

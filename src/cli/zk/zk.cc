@@ -25,7 +25,6 @@
 #include "server/config/content.h"
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
-#include "server/config/print.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
 

@@ -11,7 +11,7 @@
 #include "coordination/znode/quotas.h"
 #include "platform/json/value.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

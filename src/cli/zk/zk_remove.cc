@@ -10,7 +10,7 @@
 
 #include "platform/json/value.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

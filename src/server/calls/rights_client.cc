@@ -7,7 +7,7 @@
 #include <ctime>
 
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/config/typed.h"
 
 namespace synod::cli {

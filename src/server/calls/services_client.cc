@@ -12,7 +12,7 @@
 #include "platform/base/text/strings.h"
 #include "server/calls/refusal.h"
 #include "server/calls/repetition.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/session/locate.h"
 
 namespace synod::cli {

@@ -1,5 +1,7 @@
-// Keeps control characters in other people's text away from the user's terminal.
+// How commands print. Control characters in other people's text stay away from the terminal.
 #pragma once
+
+#include <fmt/format.h>
 
 #include <cstdio>
 #include <string>
@@ -7,8 +9,8 @@
 
 namespace synod::cli {
 
-// Writes each control character (C0, DEL, C1) except newline and tab as \u00XX. JSON keeps its
-// meaning.
+// Writes each control character (C0, DEL, C1, and those that reorder text) except newline and tab
+// as \uXXXX. JSON keeps its meaning.
 std::string escape_controls(std::string_view text);
 
 // The same, and newline and tab too: for a value that must stay in its line.
@@ -24,3 +26,35 @@ void escape_standard_streams();
 bool print_verbatim(std::FILE* to, std::string_view bytes);
 
 }  // namespace synod::cli
+
+// fmt::print throws if the write fails, which ends the program: a reader that has left, as `head`
+// does, is enough. These leave the error in the stream, where std::fflush reports it.
+namespace synod::stdio {
+
+inline void write(std::FILE* to, fmt::string_view format, fmt::format_args arguments,
+                  std::string_view end) {
+  const std::string text = fmt::vformat(format, arguments).append(end);
+  static_cast<void>(std::fwrite(text.data(), 1, text.size(), to));
+}
+
+template <typename... Arguments>
+void print(std::FILE* to, fmt::format_string<Arguments...> format, Arguments&&... arguments) {
+  write(to, format, fmt::make_format_args(arguments...), "");
+}
+
+template <typename... Arguments>
+void print(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
+  write(stdout, format, fmt::make_format_args(arguments...), "");
+}
+
+template <typename... Arguments>
+void println(std::FILE* to, fmt::format_string<Arguments...> format, Arguments&&... arguments) {
+  write(to, format, fmt::make_format_args(arguments...), "\n");
+}
+
+template <typename... Arguments>
+void println(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
+  write(stdout, format, fmt::make_format_args(arguments...), "\n");
+}
+
+}  // namespace synod::stdio

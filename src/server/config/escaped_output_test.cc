@@ -29,5 +29,13 @@ TEST(EscapedOutput, spells_out_the_controls_of_json_strings) {
   EXPECT_EQ(escape_json_strings("\\"), "\\");
 }
 
+TEST(EscapedOutput, a_failed_write_stays_in_the_stream) {
+  std::FILE* full = std::fopen("/dev/full", "we");
+  ASSERT_NE(full, nullptr);
+  stdio::println(full, "{:100000}", "more than a buffer");
+  EXPECT_NE(std::ferror(full), 0);
+  static_cast<void>(std::fclose(full));
+}
+
 }  // namespace
 }  // namespace synod::cli

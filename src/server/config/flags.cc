@@ -16,8 +16,8 @@
 #include "platform/base/text/strings.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
+#include "server/config/escaped_output.h"
 #include "server/config/help.h"
-#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/config/verbs.h"
 

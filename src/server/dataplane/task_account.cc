@@ -13,7 +13,7 @@
 #include "platform/machine/posix/mounts.h"
 #include "platform/machine/posix/proc.h"
 #include "platform/machine/posix/user_number.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 

@@ -6,7 +6,7 @@
 
 #include "platform/machine/posix/mounts.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 

@@ -4,7 +4,7 @@
 
 #include "orchestration/translate/output.h"
 #include "platform/json/value.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/main/oversubscription.h"
 
 namespace synod::cli {

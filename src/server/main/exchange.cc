@@ -4,7 +4,7 @@
 
 #include "platform/machine/durable_files.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 

@@ -5,7 +5,7 @@
 #include "platform/machine/posix/user_namespace.h"
 #include "platform/machine/posix/user_number.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 
 namespace synod::cli {
 namespace {

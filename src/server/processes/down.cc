@@ -13,7 +13,7 @@
 #include "platform/base/text/duration.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
 

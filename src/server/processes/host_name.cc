@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "platform/base/text/strings.h"
+#include "server/config/escaped_output.h"
 #include "server/config/installed.h"
-#include "server/config/print.h"
 
 namespace synod::cli {
 

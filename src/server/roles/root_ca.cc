@@ -6,7 +6,7 @@
 
 #include "platform/machine/crypto/certificate_facts.h"
 #include "server/config/certificates.h"
-#include "server/config/print.h"
+#include "server/config/escaped_output.h"
 #include "server/processes/set_aside.h"
 
 namespace synod::cli {

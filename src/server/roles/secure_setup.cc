@@ -7,8 +7,8 @@
 #include "orchestration/controllers/nodes/join_token.h"
 #include "platform/access/namespace_state.h"
 #include "server/calls/rights_client.h"
+#include "server/config/escaped_output.h"
 #include "server/config/expiry.h"
-#include "server/config/print.h"
 #include "server/node/ca_record.h"
 #include "server/roles/root_ca.h"
 

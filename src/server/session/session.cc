@@ -26,7 +26,6 @@
 #include "server/config/installed.h"
 #include "server/config/liveness_probe.h"
 #include "server/config/member_tls.h"
-#include "server/config/print.h"
 #include "server/config/typed.h"
 #include "server/session/in_task.h"
 #include "server/session/locate.h"
