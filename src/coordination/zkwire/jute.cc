@@ -31,11 +31,11 @@ void JuteWriter::stat(const Stat& v) {
   char fields[6 * 8 + 5 * 4];
   char* at = fields;
   const auto put_i64 = [&at](std::int64_t number) {
-    put(static_cast<std::uint64_t>(number), 8, at);
+    put(static_cast<std::uint64_t>(number), at);
     at += 8;
   };
   const auto put_i32 = [&at](std::int32_t number) {
-    put(static_cast<std::uint32_t>(number), 4, at);
+    put(static_cast<std::uint32_t>(number), at);
     at += 4;
   };
   put_i64(v.czxid);

@@ -7,7 +7,9 @@
 // Memory  JuteReader borrows its input.
 #pragma once
 
+#include <bit>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,8 +27,8 @@ class JuteWriter {
   explicit JuteWriter(Bytes begun) : bytes_(std::move(begun)) {}
 
   void boolean(bool v) { bytes_.push_back(v ? '\1' : '\0'); }
-  void i32(std::int32_t v) { fixed(static_cast<std::uint32_t>(v), 4); }
-  void i64(std::int64_t v) { fixed(static_cast<std::uint64_t>(v), 8); }
+  void i32(std::int32_t v) { fixed(static_cast<std::uint32_t>(v)); }
+  void i64(std::int64_t v) { fixed(static_cast<std::uint64_t>(v)); }
   void string(std::string_view v) {
     i32(static_cast<std::int32_t>(v.size()));
     bytes_.append(v);
@@ -49,22 +51,23 @@ class JuteWriter {
     return at;
   }
   void end_frame(std::size_t at) {
-    put(static_cast<std::uint32_t>(bytes_.size() - at - 4), 4, bytes_.data() + at);
+    put(static_cast<std::uint32_t>(bytes_.size() - at - 4), bytes_.data() + at);
   }
 
   Bytes take() { return std::move(bytes_); }
   std::size_t size() const { return bytes_.size(); }
 
  private:
-  void fixed(std::uint64_t v, int n) {
-    char field[8];
-    put(v, n, field);
-    bytes_.append(field, static_cast<std::size_t>(n));
+  template <typename Unsigned>
+  void fixed(Unsigned v) {
+    char field[sizeof(v)];
+    put(v, field);
+    bytes_.append(field, sizeof(v));
   }
-  static void put(std::uint64_t v, int n, char* to) {
-    for (int shift = 8 * (n - 1); shift >= 0; shift -= 8) {
-      *to++ = static_cast<char>(v >> shift);
-    }
+  template <typename Unsigned>
+  static void put(Unsigned v, char* to) {
+    const Unsigned big = std::endian::native == std::endian::big ? v : std::byteswap(v);
+    std::memcpy(to, &big, sizeof(big));
   }
 
   Bytes bytes_;
