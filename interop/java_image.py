@@ -40,4 +40,4 @@ def java_image(more: dict[str, str], variables: tuple[str, ...] = (), **config: 
         for library in with_libraries(str(path))[1:] if path.suffix == '.so' or path.name == 'java' else []:
             files.setdefault(os.path.normpath(library), f'file:{library}')
     environment = [f'PATH={HOME}/bin:/usr/bin:/bin', f'JAVA_HOME={HOME}', *variables]
-    return Image({'Env': environment, **config}, [files | more], 'zstd')
+    return Image({'Env': environment, **config}, [files | more])
