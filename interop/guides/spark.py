@@ -1,6 +1,7 @@
 """docs/spark.md as printed. Between two stages of a program, the leading master's node loses power for good."""
 import concurrent.futures
 import json
+import os
 import pathlib
 import shutil
 import sys
@@ -45,7 +46,8 @@ def python_files() -> dict[str, str]:
     paths = [path for path in library.rglob('*') if path.suffix in ('.py', '.so')
              and path.relative_to(library).parts[0] not in ('site-packages', 'test')]
     needed = [one for path in (program, *paths) if path.suffix != '.py' for one in with_libraries(str(path))]
-    return {str(path): f'file:{path}' for path in (*paths, *needed)} | {'/usr/bin/python3': f'link:{program}'}
+    files = {os.path.normpath(path): f'file:{path}' for path in (*paths, *needed)}
+    return files | {'/usr/bin/python3': f'link:{program}'}
 
 
 def push_image(rig: Rig) -> None:
