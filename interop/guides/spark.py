@@ -104,7 +104,7 @@ def sums_are_right(rig: Rig, check: Checks) -> None:
     lost.lose_power()
     eventually(lambda: knows_the_program(rig), 300, 2)
     print(f'            the other master has the program {time.monotonic() - begin:.0f} s after the power cut')
-    rig.synod('exec shop/spark-job -- mkdir /tmp/go', user='ann')
+    rig.synod('exec shop/spark-job -- mkdir /tmp/go')
     applied.result()
     expected = [(rest, sum(range(rest, 300000, 3))) for rest in range(3)]
     demand(f'sums {expected}' in (said := logs(rig)), said[-6000:])
