@@ -23,7 +23,7 @@ files:
       spark.driver.memory           512m
       spark.ui.enabled              false
       spark.log.level               WARN
-      # How soon the work of a lost node is repeated elsewhere.
+      # The work of a lost node is repeated elsewhere after this time, plus up to a minute.
       spark.network.timeout         60s
   - path: /job.py
     content: |
