@@ -50,7 +50,6 @@ apps:
             <property name="fs.defaultFS" value="hdfs://hadoop"/>
             <property name="hadoop.tmp.dir" value="/data"/>
             <property name="ha.zookeeper.quorum" value="zk.hadoop.synod:2181"/>
-            <property name="hadoop.zk.address" value="zk.hadoop.synod:2181"/>
             <property name="ipc.client.connect.timeout" value="2000"/>
             <property name="ipc.client.connect.max.retries.on.timeouts" value="2"/>
             <property name="ipc.client.rpc-timeout.ms" value="20000"/>
@@ -89,6 +88,7 @@ apps:
           <configuration>
             <property name="yarn.resourcemanager.cluster-id" value="hadoop"/>
             <property name="yarn.resourcemanager.ha.enabled" value="true"/>
+            <property name="yarn.resourcemanager.zk-address" value="zk.hadoop.synod:2181"/>
             <property name="yarn.resourcemanager.ha.rm-ids" value="1,2"/>
             <property name="yarn.resourcemanager.hostname.1" value="1.resourcemanager.hadoop.synod"/>
             <property name="yarn.resourcemanager.hostname.2" value="2.resourcemanager.hadoop.synod"/>
