@@ -57,6 +57,9 @@ def the_tarball(rig, page, check):
         page.type(machine, line)
     apps.runs_a_task(machine)
     page.skip('docker ', 'container.py runs the image')
+    for line in ('T=', 'micromamba ', 'mkdir $T', 'ln -s $T', 'printf ', 'chmod +x $T', 'sed -i ', 'rm $T',
+                 'export PATH=$T'):
+        page.skip(line, 'test/release/from_clone.py installs the build tools')
 
 
 def own_name_on_loopback_is_reported(node):
