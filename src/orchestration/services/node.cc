@@ -192,10 +192,10 @@ certificates::Controller::Sources Node::certificate_sources() {
   const auto read = [this](const std::string& node, std::function<void(Result<Bytes>)> done) {
     election_->client().get_data(
         options_.zk.path + rights::records_path + "/" + node, nullptr,
-        [done = std::move(done)](const zkclient::Answer<zkclient::Data>& read) {
-          const bool is_absent = !read && read.error().code == zkwire::Code::no_node;
+        [done = std::move(done)](const zkclient::Answer<zkclient::Data>& got) {
+          const bool is_absent = !got && got.error().code == zkwire::Code::no_node;
           const ErrorCode code = is_absent ? ErrorCode::not_found : ErrorCode::unreachable;
-          done(read ? Result<Bytes>(read->data) : Error{code, to_string(read.error())});
+          done(got ? Result<Bytes>(got->data) : Error{code, to_string(got.error())});
         });
   };
   return {
