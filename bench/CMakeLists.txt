@@ -38,8 +38,7 @@ target_include_directories(instructions_bench PRIVATE "${PROJECT_SOURCE_DIR}")
 # Debian's valgrind finds no names in what mold has linked.
 target_link_options(instructions_bench PRIVATE -fuse-ld=bfd)
 # Counts depend on how it was compiled: the bounds are those of the release build.
-if(SYNOD_TESTS AND NOT SYNOD_SANITIZE AND CMAKE_CXX_FLAGS MATCHES "-O2" AND
-    CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+if(SYNOD_TESTS AND NOT SYNOD_SANITIZE AND CMAKE_CXX_FLAGS MATCHES "-O2")
   add_test(NAME instructions COMMAND "${SYNOD_TEST_PYTHON}" "${PROJECT_SOURCE_DIR}/tools/instructions.py"
     $<TARGET_FILE:instructions_bench>)
   set_tests_properties(instructions PROPERTIES TIMEOUT 300 LABELS rest PROCESSORS 2)
