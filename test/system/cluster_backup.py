@@ -110,7 +110,7 @@ def of_synod_up(synod: str) -> None:
                 refused = new.run('cluster', 'restore', *words, check=False)
                 expect(f'restore {words}', f'{refused.returncode} {refused.stderr}', f'^[12] .*{told}')
             expect('data in the way', old.run('cluster', 'restore', files[1], password, check=False).stderr, 'holds')
-            new.run('cluster', 'restore', files[1], password, '--await-nodes', f'--base-port={new.base_port}')
+            new.run('cluster', 'restore', files[1], password, f'--base-port={new.base_port}')
             gets_the_secret(output)
             awaits_its_nodes(new)
             etcd = new.of_role('coordinator')[0]['etcd'].removeprefix('http://')

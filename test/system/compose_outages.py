@@ -97,6 +97,7 @@ def uploads_are_restored_with_the_cluster(rig):
     first = rig.boot(3)
     first.write('/root/restic.pw', 'word')
     first.shell(f'synod backups restore-cluster {repository}', timeout=240)
+    first.shell('synod node set --all-returned --master /var/lib/synod/master/master.sock', timeout=120)
     first.shell(f'synod backups restore {repository} --master /var/lib/synod/master/master.sock', timeout=240)
     rig.log_in(through=3)
     project.user = 'root'

@@ -74,6 +74,7 @@ def test(rig, check):
     rig.note_tokens(said)
     for number in 2, 3:
         rig.join(rig[number], 'worker', through=4)
+    rig.synod('node set --all-returned')
     check('a directory', follows_the_advice, rig, 'site/app')
     check('a named volume', follows_the_advice, rig, 'shop/db')
     check('a persistent volume', has_newer_data, rig, 'shop/kept')

@@ -103,6 +103,7 @@ def only_node_gets_another_address(rig):
     node.reboot()
     demand('--ip' in node.shell('synod cluster recover --yes', code=2), 'no advice')
     node.shell(f'synod cluster recover --ip {node.address} --yes', timeout=240)
+    eventually(lambda: node.shell('synod node set --all-returned', timeout=120), 90)
     eventually(lambda: demand(apps.database_log(rig).count('started') == 2, 'the database lacks its data'), 90)
     eventually(lambda: node.shell('synod status; synod status -q health.state | grep Healthy'), 60)
 

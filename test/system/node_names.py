@@ -51,6 +51,7 @@ def workers_follow_the_control_plane(rig):
     demand(f'but {third.address} did not follow' in said, said)
     faults.power_on(rig, 'h3')
     third.shell(f'synod join {first.address}', timeout=240)
+    eventually(lambda: first.shell('synod node set --all-returned', timeout=120), 90)
     eventually(lambda: demand(status(first)['health']['state'] == 'Healthy', first.shell('synod status')), 90)
     demand(apps.database_log(rig) == ['started'], 'the database has restarted')
     demand(third.address in [agent['hostname'] for agent in status(first)['agents']], 'it has changed its name')

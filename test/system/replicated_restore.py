@@ -17,7 +17,6 @@ def waits(rig, app):
 
 
 def later_app_waits(rig, later):
-    """No node has joined again, so nothing shows that the cluster had replicated volumes."""
     rig.laptop.write('/srv/later.json', json.dumps(later.app(cpus=0.05, mem=64)))
     rig.synod('apply --detach /srv/later.json')
     waits(rig, later)

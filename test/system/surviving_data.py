@@ -42,6 +42,7 @@ def a_worker_keeps_its_volume_through_a_restore(rig):
     rig.log_in(through=5)
     rig.note_tokens(said)
     rig.join(rig[4], 'worker', through=5)
+    rig.synod('node set --all-returned')
     eventually(lambda: rig.synod('exec shop/db -- ls data/orders'), 120)
 
 

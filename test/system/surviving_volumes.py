@@ -3,9 +3,7 @@
 import argparse
 import glob
 import json
-import os
 import pathlib
-import pty
 import re
 import shutil
 import subprocess
@@ -92,18 +90,19 @@ class Story:
         for name in 'later', 'report':
             self.has_started(name, {SURVIVOR: 1})
 
-    def restore(self, run):
+    def restore(self):
         self.synod('down')
         self.leader = RESTORED
-        return run('cluster', 'restore', f'{self.m.directory}/cluster.backup',
+        self.synod('cluster', 'restore', f'{self.m.directory}/cluster.backup',
                    '--auth', f'file://{self.m.folder(FIRST)}/super', '--ip', self.m.switch.address(RESTORED))
 
     def newer_volumes_are_awaited(self):
         self.run_job('report')
         self.start_app('later')
         wait_for('the reason', lambda: RESTORED in self.starts('later') or
-                 f'{self.m.switch.address(SURVIVOR)} may have' in ' '.join(self.ask('explain', 'later').split()))
+                 '--all-returned' in self.ask('explain', 'later'))
         self.join(SURVIVOR)
+        self.synod('node', 'set', '--all-returned')
         for name in 'later', 'report':
             self.has_started(name, {SURVIVOR: 2})
 
@@ -121,7 +120,7 @@ class Story:
 
     def play(self):
         self.before_the_loss()
-        expect('a restore by a script', self.restore(self.synod), 'warning  without --await-nodes')
+        self.restore()
         self.newer_volumes_are_awaited()
         self.a_lost_node_is_not_awaited()
         self.a_stale_copy_is_not_used()
@@ -169,15 +168,8 @@ class FormerNodeFirst(Story):
         self.m.on(self.leader, 'run', '--dir', self.m.folder(self.leader), '--foreground', 'true')  # offers have come
         self.all_have_started(starts)
 
-    def in_a_terminal(self, *words):
-        """Its user presses Enter."""
-        ours, theirs = pty.openpty()
-        os.write(ours, b'\n')
-        subprocess.run(['setsid', '--wait', '--ctty', *self.command(*words)], stdin=theirs, stderr=theirs, check=True,
-                       timeout=150)
-
     def the_restore_awaits_the_new_node(self):
-        self.restore(self.in_a_terminal)
+        self.restore()
         self.synod('drain', '--keep', self.agents()[0]['id'])
         self.m.switch.plug(CUT_OFF)
         self.join(CUT_OFF)
@@ -189,7 +181,7 @@ class FormerNodeFirst(Story):
 
     def so_does_a_recovery(self):
         self.synod('down')
-        self.synod('cluster', 'recover', '--yes', '--await-nodes')
+        self.synod('cluster', 'recover', '--yes')
         for name in self.APPS:
             self.synod('stop', name)
             self.ask('start', name, '--timeout=1s')

@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "coordination/coordinator/zookeeper/authentication.h"
-#include "orchestration/master/registry/records.h"
 #include "orchestration/rights/keeper.h"
 
 namespace synod::cli {
@@ -49,27 +48,6 @@ StoredCluster stored_cluster(const znode::State& state, const std::string& path)
   stored.tokens = child_names(state, rights + "/tokens").size();
   stored.secrets = child_names(state, rights + "/secrets").size();
   return stored;
-}
-
-std::map<std::string, ports::Address> stored_agents(const znode::State& state,
-                                                    const std::string& path) {
-  const std::string registry = path + ".synod";
-  master::Records records;
-  for (const std::string& name : child_names(state, registry + master::agents_path)) {
-    const std::string bucket = master::agents_path + ("/" + name);
-    // A damaged bucket must not fail the restore, which deletes it.
-    static_cast<void>(records.load(bucket, state.tree().find(registry + bucket)->data()));
-  }
-  std::map<std::string, ports::Address> agents;
-  const auto add = [&agents](const auto& all) {
-    for (const auto& one : all) {
-      agents[one.id.value] = {one.ip, static_cast<std::uint16_t>(one.port)};
-    }
-  };
-  const master::core::RegistrySnapshot snapshot = records.snapshot();
-  add(snapshot.admitted);
-  add(snapshot.unreachable);
-  return agents;
 }
 
 namespace {

@@ -32,10 +32,6 @@ struct StoredCluster {
 // `path`: the masters' znode, "/mesos".
 StoredCluster stored_cluster(const znode::State& state, const std::string& path);
 
-// By id, without those that were removed.
-std::map<std::string, ports::Address> stored_agents(const znode::State& state,
-                                                    const std::string& path);
-
 // A node that is missing is created with its parent's ACL. Leaves a session open.
 Status replace_data(znode::State& state, const std::string& node, const Bytes& data, WallTime now);
 

@@ -550,8 +550,6 @@ int cluster_main(const std::vector<std::string>& arguments) {
                "restore: as for `synod up`, if that made the cluster");
   flags.toggle("yes", &given.yes,
                "recover, secure: proceed; without it, only say what would happen");
-  flags.toggle("await-nodes", &given.await_nodes,
-               "restore, recover: use no local volume until `synod node set --all-returned`");
   UpgradeFlags upgrade;
   add_upgrade_flags(flags, &upgrade);
   if (const auto exit = flags.parse(arguments)) {
@@ -561,14 +559,13 @@ int cluster_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   given.file = words.back();
-  given.asks_about_nodes = !flags.given().contains("await-nodes");
   const bool backs_up = words.front() == "backup";
   const bool recovers = words.front() == "recover";
   const bool secures = words.front() == "secure";
   for (const char* flag :
-       backs_up ? std::vector{"ip", "base-port", "yes", "await-nodes"}
+       backs_up ? std::vector{"ip", "base-port", "yes"}
        : secures
-           ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls", "await-nodes"}
+           ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls"}
        : recovers ? std::vector{"base-port", "auth", "keep", "zk", "master", "output"}
                   : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
     if (flags.given().contains(flag)) {

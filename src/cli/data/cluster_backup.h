@@ -22,8 +22,6 @@ struct ClusterFlags {
   std::string ip;
   std::int64_t base_port = 0;
   bool yes = false;
-  bool await_nodes = false;
-  bool asks_about_nodes = false;  // that flag was not given
 };
 
 struct OpenedBackup {

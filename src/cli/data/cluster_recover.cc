@@ -170,7 +170,7 @@ Result<int> found_again_at(Session& session, const NodePaths& paths, const std::
   return exit_success;
 }
 
-void print_next_steps(bool is_secure, const std::string& host, const ClusterFlags& flags) {
+void print_next_steps(bool is_secure, const std::string& host) {
   stdio::println(
       "{}",
       as_typed(is_secure
@@ -182,9 +182,8 @@ void print_next_steps(bool is_secure, const std::string& host, const ClusterFlag
                  as_typed(" keep the lost nodes off until they are wiped: if they start without "
                           "reaching this one, they can form a second cluster.\n"
                           " Remove each, where you are logged in: synod node remove NAME"));
-  stdio::println(
-      "{}", as_typed(std::string(flags.await_nodes ? " Once" : " With replicated volumes, once") +
-                     " all others are back: synod node set --all-returned"));
+  stdio::println("{}", as_typed(" no task starts on a local volume until all others are back or "
+                                "removed, and you run: synod node set --all-returned"));
 }
 
 Result<int> recover_here(Session& session, const ClusterFlags& flags) {
@@ -209,11 +208,8 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
   const coordinator::DataPlace place{config.data_log_dir + "/log", config.data_dir + "/snapshots"};
   SYNOD_TRY(check_is_newest(session, target, line->peer.host, place));
   SYNOD_TRY(check_address(session, paths, line->peer.host, flags.ip));
-  RecoverOptions options{.yes = flags.yes, .starts_it = true};
-  if (flags.await_nodes) {
-    SYNOD_TRY_ASSIGN(const auto zk, zkclient::parse_connect_string(target.zk));
-    options.awaiting = zk.path;
-  }
+  SYNOD_TRY_ASSIGN(const auto zk, zkclient::parse_connect_string(target.zk));
+  const RecoverOptions options{.yes = flags.yes, .starts_it = true, .masters_path = zk.path};
   if (paths.has_units()) {
     SYNOD_TRY(run_program(session, {"systemctl", "stop", "synod-coordinator.service"}));
   } else {
@@ -233,11 +229,6 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
     SYNOD_TRY(replace_private_file(paths.zoo_config, without_other_servers(text, own)));
   }
   SYNOD_TRY(resume_node(session, paths));
-  if (code && !flags.yes && !flags.await_nodes) {
-    stdio::println(
-        "If a node with volumes is off and will return, also pass --await-nodes: it may have data "
-        "that this node has not heard of.");
-  }
   if (!code || *code != exit_success) {
     return code;
   }
@@ -247,7 +238,7 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
     SYNOD_TRY(run_program(
         session, {"systemctl", "try-restart", "synod-master.service", "synod-services.service"}));
   }
-  print_next_steps(disk.exists(paths.node_file).value_or(false), line->peer.host, flags);
+  print_next_steps(disk.exists(paths.node_file).value_or(false), line->peer.host);
   return exit_success;
 }
 

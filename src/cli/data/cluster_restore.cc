@@ -16,7 +16,6 @@
 #include "orchestration/controllers/duties/backup_record.h"
 #include "orchestration/controllers/nodes/stored_nodes.h"
 #include "orchestration/rights/keeper.h"
-#include "platform/machine/console.h"
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
@@ -38,32 +37,6 @@ struct RestoredStart {
   std::vector<std::string> arguments;
 };
 
-// Only the operator can tell a node that is off from one that is destroyed. A script gets no
-// question, or continues without an answer, because it may deploy new volumes right afterwards.
-Result<bool> ask_whether_nodes_return(Session& session) {
-  if (::tcgetpgrp(STDIN_FILENO) != ::getpgrp() || ::isatty(STDERR_FILENO) == 0) {
-    return false;
-  }
-  stdio::print(
-      stderr,
-      "Can a node of the old cluster return with its disk, even one that is off now? Then apps "
-      "with\nvolumes wait for `synod node set --all-returned`. [Y/n; no after 60 s] ");
-  machine::Console console(session.lane());
-  std::string answer;
-  bool has_ended = false;
-  console.read([&answer](ByteView piece) { answer += piece; }, [&has_ended] { has_ended = true; });
-  const Instant deadline = session.lane().now() + Duration::seconds(60);
-  while (answer.empty() && !has_ended && session.lane().now() < deadline) {
-    if (!session.wait(Duration::millis(50))) {
-      return Error{ErrorCode::closed, "interrupted"};
-    }
-  }
-  if (!answer.ends_with('\n')) {
-    stdio::println(stderr, "");
-  }
-  return !answer.empty() && answer.front() != 'n' && answer.front() != 'N';
-}
-
 class ClusterRestore {
  public:
   ClusterRestore(Session& session, const ClusterFlags& flags)
@@ -83,9 +56,6 @@ class ClusterRestore {
                                                                : flags_.target.directory);
     if (is_local) {
       return restore_local();
-    }
-    if (flags_.asks_about_nodes && has_app_scheduler(backup_.state)) {
-      SYNOD_TRY_ASSIGN(awaits_nodes_, ask_whether_nodes_return(session_));
     }
     if (is_joined) {
       return restore_joined();
@@ -128,58 +98,6 @@ class ClusterRestore {
 
   std::string masters_path() const { return std::string(backup_.manifest["path"].as_string()); }
 
-  bool has_app_scheduler(const znode::State& state) const {
-    return state.tree().find(masters_path() + ".services") != nullptr;
-  }
-
-  // The hosts of the backup's agents that still accept a connection, by id.
-  json::Value surviving_agents(const znode::State& state) {
-    constexpr std::size_t dials_at_once = 200;
-    json::Value found = json::Value::object();
-    std::vector<std::unique_ptr<ports::Dial>> dials;
-    std::size_t ended = 0;
-    const auto wait_until_fewer_than = [&](std::size_t count) {
-      while (dials.size() - ended >= count && session_.wait(Duration::millis(10))) {
-      }
-    };
-    for (const auto& agent : stored_agents(state, masters_path())) {
-      wait_until_fewer_than(dials_at_once);
-      dials.push_back(session_.machine().network().dial(
-          session_.lane(), agent.second, {.timeout = Duration::seconds(3)},
-          [&found, &ended, agent](const Result<std::unique_ptr<ports::Stream>>& stream) {
-            ++ended;
-            if (stream) {
-              found.set(agent.first, agent.second.host);
-            }
-          }));
-    }
-    wait_until_fewer_than(1);
-    return found;
-  }
-
-  // They may have volumes that are newer than the backup.
-  Status await_survivors(znode::State& state) {
-    if (!has_app_scheduler(state)) {
-      return {};
-    }
-    const json::Value survivors =
-        backup_.manifest["local"].as_bool() ? json::Value::object() : surviving_agents(state);
-    for (const auto& [id, host] : survivors.members()) {
-      stdio::println(
-          " awaits   {}, which still runs; no new volume is created until it joins again",
-          host.as_string());
-    }
-    if (awaits_nodes_) {
-      stdio::println(
-          " awaits   all nodes; no task starts on a local volume until you confirm, as below");
-    } else if (!backup_.manifest["local"].as_bool()) {
-      stdio::println(
-          " warning  without --await-nodes or replicated volumes, an app can start on an empty or "
-          "stale volume while the node with its data is away");
-    }
-    return await_nodes(state, masters_path(), awaits_nodes_, survivors, session_.lane().wall());
-  }
-
   // One directory for each voter.
   Status write_data(const std::vector<std::string>& directories) {
     std::vector<NodeId> members;
@@ -197,7 +115,7 @@ class ClusterRestore {
     SYNOD_TRY(write_secrets_key());
     coordinator::Replayed replayed;
     replayed.state = std::move(backup_.state);
-    SYNOD_TRY(await_survivors(replayed.state));
+    SYNOD_TRY(await_nodes(replayed.state, masters_path(), session_.lane().wall()));
     SYNOD_TRY(forget_agents(replayed.state, masters_path(), session_.lane().wall()));
     coordinator::Refounding founding = found_anew(session_.machine(), replayed, members);
     for (std::size_t i = 0; i < members.size(); ++i) {
@@ -209,9 +127,8 @@ class ClusterRestore {
     stdio::println(
         " restored {}\n lacks    the data of volumes; apps that have some wait for: synod volume "
         "restore APP FILE\n"
-        " keep     the state of workers that survived: once they join again, their volumes are "
-        "used\n"
-        " confirm  once they all have, as an administrator: synod node set --all-returned\n"
+        " keep     the state of workers that survived; no task starts on a local volume yet\n"
+        " confirm  once they all have joined, as an administrator: synod node set --all-returned\n"
         " lacks    the data of managed ensembles; `synod status` says what to do with each\n"
         " repeat   every revocation of a user, token or certificate since the backup",
         contents);
@@ -325,7 +242,6 @@ class ClusterRestore {
   Session& session_;
   ports::Disk& disk_;
   const ClusterFlags& flags_;
-  bool awaits_nodes_ = flags_.await_nodes;
   std::string credentials_;
   std::string login_;
   OpenedBackup backup_;

@@ -225,10 +225,11 @@ void say_where_to_move(const std::string& path) {
                  path, number);
 }
 
-Status await_nodes(znode::State& state, const std::string& path, bool awaits_all,
-                   const json::Value& survivors, WallTime now) {
-  const json::Value search = json::Value::object(
-      {{"searched_epoch", 0}, {"awaits_nodes", awaits_all}, {"survivors", survivors}});
+Status await_nodes(znode::State& state, const std::string& path, WallTime now) {
+  if (state.tree().find(path + ".services") == nullptr) {
+    return {};
+  }
+  const json::Value search = json::Value::object({{"searched_epoch", 0}, {"awaits_nodes", true}});
   return replace_data(state, path + ".services/@replicated:search", json::to_string(search), now);
 }
 
@@ -262,9 +263,8 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
     stdio::println("Nothing was changed. Pass --yes to proceed.");
     return exit_usage;
   }
-  if (!options.awaiting.empty()) {
-    SYNOD_TRY(await_nodes(replayed.state, options.awaiting, true, json::Value::object(),
-                          machine.main_lane().wall()));
+  if (!options.masters_path.empty()) {
+    SYNOD_TRY(await_nodes(replayed.state, options.masters_path, machine.main_lane().wall()));
   }
   SYNOD_TRY_ASSIGN(std::vector<std::string> unfinished, waiting_members(disk, directory));
   unfinished.push_back(place.log);

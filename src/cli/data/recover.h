@@ -31,17 +31,16 @@ Status write_other_members(machine::Machine& machine, const std::string& directo
                            NodeId self, const std::string& suffix);
 void say_where_to_move(const std::string& path);
 
-// Tells the next app scheduler which nodes may have volumes that are newer than this state.
+// Makes the next app scheduler wait for nodes with newer volumes, even if the state has no app.
 // `path`: the masters' znode. See `@replicated:search` in docs/formats/volumes.md.
-Status await_nodes(znode::State& state, const std::string& path, bool awaits_all,
-                   const json::Value& survivors, WallTime now);
+Status await_nodes(znode::State& state, const std::string& path, WallTime now);
 
 struct RecoverOptions {
   std::int64_t id = 0;  // 0: as the log says
   std::string members;
   bool yes = false;
-  bool starts_it = false;     // the caller starts the server
-  std::string awaiting = {};  // the masters' znode, if their cluster is to await all nodes
+  bool starts_it = false;         // the caller starts the server
+  std::string masters_path = {};  // their znode; empty: not known
 };
 
 // `directory` is dataDir. The exit code.

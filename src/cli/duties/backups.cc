@@ -366,9 +366,6 @@ int backups_main(const std::vector<std::string>& arguments) {
   flags.toggle("yes", &given.choice.yes, "restore: replace the data that the named apps have");
   flags.toggle("lost", &given.choice.only_lost,
                "restore: with --yes, only the instances whose node is unreachable");
-  flags.toggle("await-nodes", &given.choice.await_nodes,
-               "restore-cluster: as for `synod cluster restore`");
-  verbs_of["await-nodes"] = "restore-cluster";
   verbs_of["yes"] = verbs_of["lost"] = "restore";
   verbs_of["master"] = verbs_of["zk"] = verbs_of["tls"] =
       "enable, now, disable, status, list, restore, verify";

@@ -135,9 +135,6 @@ Status restore_cluster_from(Session& session, const OpenRepository& source,
       command.push_back(flag + value);
     }
   }
-  if (choice.await_nodes) {
-    command.emplace_back("--await-nodes");
-  }
   SYNOD_TRY(run_program(session, command));
   stdio::println(" next     once the other nodes have joined: synod backups restore REPOSITORY");
   return {};

@@ -13,7 +13,6 @@ struct RestoreChoice {
   std::string before;  // the beginning of a time in UTC; empty: the newest
   std::string ip;
   std::vector<std::string> apps;  // or projects, or namespaces; empty: all
-  bool await_nodes = false;
   bool yes = false;
   bool only_lost = false;      // in spite of `yes`
   bool is_job = false;         // a node does it for a user

@@ -116,13 +116,8 @@ void Controller::lead(operations::Store& store, const std::vector<Bytes>& record
       lane_.log().error("replicas", "a record is ignored: {}", record.error().message);
     }
   }
-  search_.lead(store, callbacks_.zxid_epoch());
-  if (std::ranges::any_of(all_, [](const auto& one) { return one.second.is_in_doubt; }) ||
-      (!search_.is_complete() && std::ranges::any_of(core_.apps(), [](const auto& one) {
-        return core::asks_for_replicas(one.second.app);
-      }))) {
-    search_.await_all_nodes();
-  }
+  search_.lead(store, callbacks_.zxid_epoch(),
+               all_.empty() && core_.apps().empty() && core_.volumes().all().empty());
   Events events;
   publish(&events);  // before the first offer
   std::ranges::for_each(events, callbacks_.submit);
@@ -143,7 +138,7 @@ void Controller::see(const core::Effect& effect) {
 void Controller::hear(const core::Event& event, std::optional<core::Event>* narrowed) {
   if (const auto* offers = std::get_if<core::Offers>(&event)) {
     for (const core::Offer& offer : offers->offers) {
-      search_.see_offer(offer.agent_id, offer.agent_name, now());
+      search_.see_node(offer.agent_id, offer.agent_name);
     }
     for (std::size_t i = 0; !search_.why_incomplete().empty() && i < offers->offers.size(); ++i) {
       for (const std::string& name : set_aside_since_backup(core_, offers->offers[i])) {
@@ -227,7 +222,7 @@ std::string Controller::why_not_pinned(const core::App& app) const {
   const auto known = core_.apps().find(app.name);
   return app.labels.contains(core::pin_label) &&
                  (known == core_.apps().end() || known->second.removed)
-             ? core::why_awaits(search_.absent_nodes(now()), core_, app)
+             ? core::why_awaits_nodes(core_, app)
              : "";
 }
 
@@ -613,9 +608,7 @@ void Controller::publish(Events* events) const {
           is_usable && one.overrides_cordon};
     }
   }
-  if (const core::AwaitedNodes nodes{search_.unlisted_nodes(now()),
-                                     search_.possible_successors(now())};
-      nodes != core::awaited_nodes(core_)) {
+  if (const auto nodes = search_.awaited_nodes(); nodes != core::awaited_nodes(core_)) {
     events->emplace_back(core::ChangeVolumes{now(), {core::await_nodes(nodes)}});
   }
   if (all != core_.volumes().replicated()) {

@@ -78,8 +78,7 @@ TEST_F(ReplicationController, ANewVolumeWithoutTheLabelMayBeAReplicatedOneAfterA
   EXPECT_FALSE(new_app_waits());
 }
 
-TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesCreatesNoVolumeUntilAllHaveReturned) {
-  cluster().stored = {{"@replicated:search", R"({"searched_epoch":0,"awaits_nodes":true})"}};
+TEST_F(ReplicationController, ARestoreCreatesNoVolumeUntilAllHaveReturned) {
   for (const std::int64_t zxid_epoch : {restored_epoch, restored_epoch + 1}) {
     lead_with_new_app(zxid_epoch);
     EXPECT_TRUE(new_app_waits());
@@ -90,8 +89,7 @@ TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesCreatesNoVolumeUntilAllH
   EXPECT_FALSE(new_app_waits());
 }
 
-TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesUsesNoCopyUntilAllHaveReturned) {
-  cluster().stored = {{"@replicated:search", R"({"searched_epoch":0,"awaits_nodes":true})"}};
+TEST_F(ReplicationController, ARestoreUsesNoCopyUntilAllHaveReturned) {
   for (const std::int64_t zxid_epoch : {restored_epoch, restored_epoch + 1}) {
     lead_with_known_volumes(zxid_epoch);
     EXPECT_EQ(known_volumes_waiting(), 2);
@@ -102,8 +100,7 @@ TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesUsesNoCopyUntilAllHaveRe
   EXPECT_EQ(known_volumes_waiting(), 0);
 }
 
-TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesOutlastsOneThatHasJoinedAndIsSilent) {
-  cluster().stored = {{"@replicated:search", R"({"searched_epoch":0,"awaits_nodes":true})"}};
+TEST_F(ReplicationController, ARestoreOutlastsANodeThatHasJoinedAndIsSilent) {
   cluster().agents.at("3").is_on = false;
   lead_with_new_app(restored_epoch);
   run([this] { EXPECT_FALSE(cluster().controller->expect_no_more_nodes()); });
@@ -112,68 +109,56 @@ TEST_F(ReplicationController, ARestoreThatAwaitsItsNodesOutlastsOneThatHasJoined
   EXPECT_FALSE(new_app_waits());
 }
 
-TEST_F(ReplicationController, ARecoveryUsesNoCopyWhileANodeMayStillAnswer) {
-  cluster().agents.at("3").is_on = false;
-  step_time_ = Duration::seconds(5);
-  lead_with_known_volumes(1);
-  EXPECT_EQ(known_volumes_waiting(step_time_), 0);
-  lead_with_known_volumes(restored_epoch);
-  EXPECT_EQ(known_volumes_waiting(step_time_), 2);
-  EXPECT_EQ(known_volumes_waiting(), 0);
+TEST_F(ReplicationController, ARestoreHoldsEveryKindOfLocalDataAndNoOtherApp) {
+  std::vector<core::Record> records(4);
+  records[0].app.name = "shop/stateless";
+  records[1].app.name = "shop/persistent";
+  records[1].app.volumes.emplace_back();
+  records[2].app.name = "shop/directory";
+  records[2].app.keeps = core::Keeps::volumes;
+  records[2].app.claims = {{volumes::Kind::directory, "/srv/db", true}};
+  records[3].app.name = "shop/reader";
+  records[3].app.claims = {{volumes::Kind::named, "db", false}};
+  lead_with(restored_epoch, records);
+  world_.run_for(Duration::seconds(600));
+  const core::Core& core = cluster().controller->core();
+  core::Instance never_ran;
+  never_ran.index = 1;
+  for (const auto& [name, entry] : core.apps()) {
+    EXPECT_EQ(core::required_agent(core, entry, never_ran).agent_id == "-",
+              name != "shop/stateless")
+        << name;
+  }
 }
 
-TEST_F(ReplicationController, OnlyARestoreWithReplicatedVolumesUsesNoCopyUntilAllHaveReturned) {
-  cluster().stored = {
-      {"@replicated:search", R"({"searched_epoch":0,"survivors":{"5":"10.0.0.5"}})"}};
-  lead_with_known_volumes(restored_epoch);
-  EXPECT_EQ(known_volumes_waiting(), 0);
-  in_store(resource("1", "2", 1));
-  on_nodes(resource("1", "2", 1));
-  lead_with_known_volumes(restored_epoch + 1);
-  EXPECT_EQ(known_volumes_waiting(), 2);
-  rejoin({"5"}, resource("1", "2", 1));
-  EXPECT_EQ(known_volumes_waiting(), 2);
-  confirm_all_returned();
-  EXPECT_EQ(known_volumes_waiting(), 0);
-}
-
-TEST_F(ReplicationController, ARestoreOntoNewMachinesWaitsForNobody) {
+TEST_F(ReplicationController, ARestoreRejectsAPinThatMayExcludeTheNodeWithItsData) {
   lead_with_new_app(restored_epoch);
-  EXPECT_FALSE(new_app_waits());
-  lead_with_known_volumes(restored_epoch + 1);
-  EXPECT_EQ(known_volumes_waiting(), 0);
-}
-
-TEST_F(ReplicationController, ARestoreCreatesNoVolumeBeforeItsSurvivorsAreListed) {
-  cluster().stored = {{"@replicated:search",
-                       R"({"searched_epoch":0,"survivors":{"5":"10.0.0.5","6":"10.0.0.6"}})"}};
-  lead_with_new_app(restored_epoch);
-  core::App pinned;
-  pinned.name = "shop/pinned";
-  pinned.claims = {{volumes::Kind::named, "pinned", true}};
-  pinned.labels[core::pin_label] = "name=1";
+  core::App pinned = app_with("pinned", {{core::pin_label, "name=1"}}).app;
   EXPECT_NE(cluster().controller->why_not(pinned), "");
-  cluster().agents["5"] = {.address = "10.0.0.5"};
-  cluster().agents["new id"] = {.address = "10.0.0.6", .is_listed = false};
-  lead_with_new_app(restored_epoch + 1);
-  core::Offers offers;
-  offers.offers.emplace_back().agent_id = "5";
-  std::optional<core::Event> narrowed;
-  run([&] { cluster().controller->hear(offers, &narrowed); });
-  EXPECT_TRUE(new_app_waits());
-  cluster().agents.at("new id").is_listed = true;
-  EXPECT_FALSE(new_app_waits());
+  confirm_all_returned();
   EXPECT_EQ(cluster().controller->why_not(pinned), "");
-  lead_with_new_app(restored_epoch + 2);
+}
+
+TEST_F(ReplicationController, ARestoreOfAnEmptyClusterAwaitsItsNodes) {
+  cluster().stored = {{"@replicated:search", R"({"searched_epoch":0,"awaits_nodes":true})"}};
+  lead_with(restored_epoch, {});
+  EXPECT_EQ(problems(), "");
+  lead_with_new_app(restored_epoch + 1);
+  EXPECT_TRUE(new_app_waits());
+  EXPECT_TRUE(problems().contains("NodesAwaited"));
+}
+
+TEST_F(ReplicationController, ANewClusterOnAnOldEnsembleAwaitsNobody) {
+  lead_with(restored_epoch, {});
+  lead_with_new_app(restored_epoch + 1);
   EXPECT_FALSE(new_app_waits());
 }
 
-TEST_F(ReplicationController, ARecoveryWaitsOnlyBrieflyForADeadNode) {
-  cluster().agents.at("3").is_on = false;
-  step_time_ = Duration::seconds(5);
-  lead_with_new_app(restored_epoch);
-  EXPECT_TRUE(new_app_waits(step_time_));
-  EXPECT_FALSE(new_app_waits());
+TEST_F(ReplicationController, AnUpgradeDoesNotHoldTheAppsOfAClusterThatWasRestoredLongAgo) {
+  cluster().stored = {{"@replicated:search",
+                       R"({"searched_epoch":257,"expects_nodes":true,"awaits_nodes":false})"}};
+  lead_with_known_volumes(restored_epoch + 5);
+  EXPECT_EQ(known_volumes_waiting(), 0);
 }
 
 TEST_F(ReplicationController, ARecoveryWithReplicatedVolumesAwaitsDeadNodesToo) {

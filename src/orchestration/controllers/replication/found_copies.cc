@@ -56,9 +56,6 @@ void Controller::search(Polls* polls) {
 
 void Controller::adopt_from(const std::string& agent, const NodeReport& report) {
   for (const auto& [id, record] : report.records) {
-    if (!all_.contains(id)) {
-      search_.await_all_nodes();
-    }
     if (was_cluster_restored() && record.stage != Stage::deleting && record.has_member(agent)) {
       adopt(agent, record);
     }

@@ -1,4 +1,4 @@
-// Restores without `--await-nodes`, in which nodes with replicated volumes return late.
+// Restores in which nodes with replicated volumes return late.
 #include "orchestration/controllers/replication/fake_cluster_test.h"
 #include "orchestration/controllers/replication/removal.h"
 
@@ -15,7 +15,7 @@ class FoundCopies : public ReplicationController {
     return cluster().agents.at(node).copies.contains(id);
   }
 
-  // Nothing shows that the cluster had replicated volumes, so the app has run on an empty one.
+  // Its owner has accepted an empty one.
   void run_on_local_volume() {
     lead_with(restored_epoch, {app_with("db")});
     run([this] { cluster().add_local_volume("db", "3"); });
@@ -29,29 +29,6 @@ class FoundCopies : public ReplicationController {
     confirm_all_returned();
   }
 };
-
-TEST_F(FoundCopies, ALabelInTheBackupMakesOtherAppsWait) {
-  lead_with(restored_epoch, {app_with("db", {{core::replicas_label, "2"}}), app_with("new")});
-  EXPECT_TRUE(new_app_waits());
-  EXPECT_TRUE(says("NodesAwaited"));
-  lead_with_new_app(restored_epoch + 1);
-  EXPECT_TRUE(new_app_waits());
-  confirm_all_returned();
-  EXPECT_FALSE(new_app_waits());
-  EXPECT_EQ(problems(), "");
-}
-
-TEST_F(FoundCopies, ALabelThatIsDeployedLaterHoldsNoOtherApp) {
-  lead_with_new_app(restored_epoch);
-  lead_with(restored_epoch + 1, {app_with("db", {{core::replicas_label, "2"}}), app_with("new")});
-  EXPECT_FALSE(new_app_waits());
-}
-
-TEST_F(FoundCopies, AFormerCopyShowsThatTheClusterHadReplicatedVolumes) {
-  lead_with_known_volumes(restored_epoch);
-  rejoin({"7"}, resource("5", "6", 1));
-  EXPECT_EQ(known_volumes_waiting(), 2);
-}
 
 TEST_F(FoundCopies, ALocalVolumeThatMayBeStaleIsNotConverted) {
   run([this] {

@@ -1,6 +1,6 @@
-// After a restore or recovery of the cluster, only the nodes may know a volume. So each node is
-// asked once, and the end of that search is stored. A restored cluster knows only the nodes that
-// still ran at its restore, so only an administrator can say that no further node will return.
+// After a restore or recovery of the cluster, only the nodes may know a volume, or its newest copy.
+// Only an administrator can tell a node that is off from one that is destroyed. So the search ends
+// when one has said that no further node will return, and each known node has answered since.
 //
 // Threads  Confined to the leading app scheduler's Lane.
 #pragma once
@@ -25,36 +25,25 @@ class RestoreSearch {
 
   // False if that is not its record.
   bool load(const json::Value& record);
-  void lead(operations::Store& store, std::int64_t zxid_epoch);
+  // `is_empty`: the cluster has no app and no volume.
+  void lead(operations::Store& store, std::int64_t zxid_epoch, bool is_empty);
   // A node that joined after the backup may return after the search has ended.
-  void see_offer(const std::string& id, const std::string& name, Instant now);
+  void see_node(const std::string& id, const std::string& name);
   // Returns the nodes that have just answered.
   std::vector<std::string> review(Instant now, Polls* polls);
   // Precondition: all that was found is stored.
   void end_if_all_answered();
-  // As by `--await-nodes`. A cluster with replicated volumes is none of 0.7.0, whose scripts use
-  // volumes without `--all-returned`.
-  void await_all_nodes();
   // By an administrator's word. Error `busy` until the nodes have answered once more.
   Status expect_no_more_nodes();
 
-  bool is_complete() const { return is_complete_; }
-  bool awaits_all_nodes() const { return expects_nodes_ && awaits_nodes_; }
+  bool awaits_all_nodes() const { return expects_nodes_; }
   bool is_active() const { return !is_complete_ || !awaited_.empty(); }
   // Why a node may have volumes that the cluster does not know; empty if none can.
   std::string why_incomplete() const;
-  // The names of the nodes that may have local volumes which the catalog lacks.
-  std::set<std::string> unlisted_nodes(Instant now) const;
-  // Those that are not about to answer.
-  std::set<std::string> absent_nodes(Instant now) const;
-  // Those that are also awaited for the volumes that the catalog knows. If a volume was restored
-  // elsewhere while its node was away, only its new node can tell that the former copy is stale.
-  std::set<std::string> possible_successors(Instant now) const;
+  // The names of the nodes that may have newer local volumes than the catalog knows.
+  std::set<std::string> awaited_nodes() const;
 
  private:
-  std::set<std::string> nodes_about_to_answer(Instant now) const;
-  void see_node(const std::string& id, const std::string& name);
-  void forget_survivor(const std::string& id);
   void save();
 
   const NodeLinks& links_;
@@ -63,16 +52,13 @@ class RestoreSearch {
   operations::Store* store_ = nullptr;
   std::int64_t zxid_epoch_ = 0;
   std::int64_t searched_epoch_ = 0;
+  bool has_record_ = false;
   bool expects_nodes_ = false;
-  bool awaits_nodes_ = false;
   bool is_complete_ = true;
   bool knows_nodes_ = false;
   Instant lists_at_;
-  Instant began_at_ = Instant::max();
   Names awaited_;
   std::set<std::string> answered_;
-  Names survivors_;  // the hosts of the agents that ran at the restore, until they answer
-  std::map<std::string, Instant> offered_at_;  // first
   ports::Scope scope_;
 };
 

@@ -3,6 +3,7 @@
 
 #include "orchestration/conditions/catalog.h"
 #include "orchestration/controllers/replication/api.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
 
 namespace synod::services::replicas {
 namespace {
@@ -193,7 +194,11 @@ std::vector<conditions::Object> objects_of(const Controller& controller) {
 
 conditions::Conditions conditions_of(const Controller& controller) {
   conditions::Conditions all;
-  if (controller.awaits_all_nodes()) {
+  const auto waits = [&controller](const auto& one) {
+    return core::has_local_data(controller.core(), one.second.app);
+  };
+  if (controller.awaits_all_nodes() &&
+      (!controller.all().empty() || std::ranges::any_of(controller.core().apps(), waits))) {
     all.push_back(conditions::make(
         "NodesAwaited",
         "the cluster was restored or recovered, so no task starts on a local volume"));

@@ -16,6 +16,7 @@ def recover(rig, page, survivor, lost):
     page.type(survivor, 'synod cluster recover --yes')
     for node in lost:
         page.type(rig.laptop, 'synod node remove', NAME=node)
+    page.type(rig.laptop, 'synod node set --all-returned')
 
 
 def lost_quorum(rig, page, check):

@@ -1,5 +1,5 @@
-// The records of a restored or recovered cluster may lack volumes that its nodes have. So no task
-// creates a named volume, or uses a copy that may be stale, while such a node is awaited.
+// The records of a restored or recovered cluster may lack volumes that its nodes have, or name a
+// stale copy. So no task starts on local data while a node is awaited.
 //
 // Source  docs/backup.md.
 #pragma once
@@ -11,21 +11,16 @@ namespace synod::services::core {
 // Stands for any node that has not joined again, until an administrator says that none will.
 inline constexpr char any_absent_node[] = "";
 
-// By the nodes' names.
-struct AwaitedNodes {
-  std::set<std::string> for_new_volumes;
-  std::set<std::string> for_known_volumes;  // of which they may have a newer copy
+// By the nodes' names. They replace the earlier ones.
+volumes::Change await_nodes(const std::set<std::string>& nodes);
+std::set<std::string> awaited_nodes(const Core& core);
 
-  friend bool operator==(const AwaitedNodes&, const AwaitedNodes&) = default;
-};
+// Whether some other node may have the data that it is to use.
+bool has_local_data(const Core& core, const App& app);
 
-// It replaces the earlier ones.
-volumes::Change await_nodes(const AwaitedNodes& nodes);
-AwaitedNodes awaited_nodes(const Core& core);
-
-// Why a new instance of the app must not start before these nodes have answered; empty if it may.
-std::string why_awaits(const std::set<std::string>& nodes, const Core& core, const App& app);
-// The same for an instance that waits, and the awaited nodes.
+// Why a new instance of the app must not start yet; empty if it may.
+std::string why_awaits_nodes(const Core& core, const App& app);
+// The same for an instance that waits.
 std::string why_awaits_nodes(const Core& core, const Core::Entry& entry, const Instance& instance);
 
 }  // namespace synod::services::core
