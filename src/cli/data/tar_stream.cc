@@ -114,8 +114,10 @@ Status check_archive(PieceSource archive) {
   PieceReader reader(std::move(archive));
   for (;;) {
     SYNOD_TRY_ASSIGN(const TarEntry entry, read_tar_entry(reader));
-    if (entry.header.empty()) {
-      return reader.drain();
+    // As in a restore, a block of zeros is the end only if nothing else follows.
+    SYNOD_TRY_ASSIGN(const ByteView rest, reader.peek(1));
+    if (entry.header.empty() && rest.empty()) {
+      return {};
     }
     for (std::uint64_t at = 0; at < entry.padded_size; at += step) {
       SYNOD_TRY(reader.take(std::min(step, entry.padded_size - at)));

@@ -1,4 +1,4 @@
-// Reads the pax archives that GNU tar writes, entry by entry.
+// Reads the pax archives of libarchive and GNU tar, entry by entry.
 //
 // Source  POSIX, "pax Interchange Format".
 // Errors  corrupt, or those of the source.

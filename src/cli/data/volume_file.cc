@@ -95,7 +95,11 @@ Result<std::pair<std::string, std::uint64_t>> parse_tar_header(ByteView block) {
       tar_number(block.substr(tar_checksum_at, tar_checksum_size)) != tar_checksum(block)) {
     return not_a_volume_backup();
   }
-  return std::pair(std::string(block.substr(0, std::min(block.find('\0'), tar_name_size))),
+  const auto field = [block](std::size_t at, std::size_t size) {
+    return std::string(block.substr(at, std::min(block.find('\0', at) - at, size)));
+  };
+  const std::string prefix = field(257, 6) == "ustar" ? field(345, 155) : "";
+  return std::pair((prefix.empty() ? "" : prefix + "/") + field(0, tar_name_size),
                    tar_number(block.substr(tar_size_at, tar_number_size)));
 }
 

@@ -1,5 +1,5 @@
-// `synod export-volume live|changes VOLUME INDEX`: prints one pass of volume_changes.h.
-// Internal: the agent runs it.
+// `synod export-volume live|changes VOLUME [INDEX]` prints one pass of volume_changes.h, or without
+// INDEX the whole archive. Internal: the agent runs it.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/magic.h>
@@ -12,8 +12,11 @@
 #include <cstdlib>
 #include <ctime>
 #include <memory>
+#include <set>
 
+#include "cli/duties/directory_archive.h"
 #include "cli/duties/volume_changes.h"
+#include "platform/machine/posix/descriptor_limit.h"
 #include "server/config/commands.h"
 #include "server/config/escaped_output.h"
 
@@ -21,12 +24,8 @@ namespace synod::cli {
 namespace {
 
 constexpr std::size_t export_piece_size = 131'072;
-// tar keeps these names in memory. Further files are read and compared.
+// These names are kept in memory. Further files are read and compared.
 constexpr std::size_t excluded_size_max = std::size_t{32} << 20U;
-// Without access times, the headers of unchanged files stay the same.
-constexpr char sorted_tar[] =
-    "LC_ALL=C tar --create --file=- --numeric-owner --sparse --xattrs --acls --one-file-system "
-    "--sort=name --blocking-factor=256 --pax-option=delete=atime,exthdr.name=PaxHeader ";
 
 using StdioFile = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
@@ -57,22 +56,13 @@ PieceSink sink_into(std::FILE* file) {
   };
 }
 
-// tar's errors go to ours.
-Status read_tar(const std::string& arguments, const std::function<Status(PieceSource)>& read) {
-  // NOLINTNEXTLINE(bugprone-command-processor,cert-env33-c): the command has no outside input
-  StdioFile tar(::popen((sorted_tar + arguments).c_str(), "r"), ::pclose);
-  if (tar != nullptr) {
-    ::fcntl(::fileno(tar.get()), F_SETPIPE_SZ, 1 << 20);
-    SYNOD_TRY(read(source_from(tar.get())));
-  }
-  return tar != nullptr && ::pclose(tar.release()) == 0 ? Status()
-                                                        : Error{ErrorCode::io, "tar has failed"};
-}
-
-// "CTIME INODE", with the time as tar writes it; empty unless it is a file with one name.
+// "CTIME INODE", with the time as in an archive. Empty unless it is a file with one name, and on
+// the file system of the volume itself, whose times make_times_reliable() has judged.
 std::string file_stamp(const std::string& name) {
+  struct stat top {};
   struct stat facts {};
-  if (::lstat(name.c_str(), &facts) != 0 || !S_ISREG(facts.st_mode) || facts.st_nlink != 1) {
+  if (::stat(".", &top) != 0 || ::lstat(name.c_str(), &facts) != 0 || !S_ISREG(facts.st_mode) ||
+      facts.st_nlink != 1 || facts.st_dev != top.st_dev) {
     return "";
   }
   std::string time = fmt::format("{}.{:09}", facts.st_ctim.tv_sec, facts.st_ctim.tv_nsec);
@@ -107,60 +97,66 @@ Status export_live(const std::string& index_path, const PieceSink& out) {
     return stamp.starts_with(entry.changed_at + " ") ? stamp : "";
   };
   SYNOD_TRY_ASSIGN(const StdioFile index, open_stdio(index_path, "we"));
-  SYNOD_TRY(read_tar("--warning=none . || [ $? = 1 ]", [&](const PieceSource& tar) {
-    const auto printed = [&]() -> Result<Bytes> {
-      SYNOD_TRY_ASSIGN(Bytes piece, tar());
-      SYNOD_TRY(out(piece));
-      return piece;
-    };
-    return index_archive(printed, stamp_of, sink_into(index.get()));
-  }));
+  const PieceSource archive = archive_of_directory(".", {.is_live = true});
+  const auto printed = [&]() -> Result<Bytes> {
+    SYNOD_TRY_ASSIGN(Bytes piece, archive());
+    SYNOD_TRY(out(piece));
+    return piece;
+  };
+  SYNOD_TRY(index_archive(printed, stamp_of, sink_into(index.get())));
   return was_written(std::fflush(index.get()) == 0);
 }
 
 Status export_changes(const std::string& index_path, const PieceSink& out) {
-  const std::string list_path = index_path + ".unchanged";
   SYNOD_TRY_ASSIGN(const StdioFile index, open_stdio(index_path, "re"));
-  SYNOD_TRY_ASSIGN(const StdioFile list, open_stdio(list_path, "w"));
   std::remove(index_path.c_str());
-  std::remove(list_path.c_str());
+  std::set<std::string> excluded;
   std::size_t listed = 0;
   const auto exclude = [&](const std::string& name, const std::string& stamp) {
-    // tar reads a name from each line, and trims it.
-    if (listed > excluded_size_max || name.find_first_of("\n\\") != std::string::npos ||
-        static_cast<unsigned char>(name.back()) <= ' ' || file_stamp(name) != stamp) {
+    if (listed > excluded_size_max || file_stamp(name) != stamp) {
       return false;
     }
     listed += name.size();
-    return std::fputs((name + "\n").c_str(), list.get()) >= 0;
+    return excluded.insert(name).second;
   };
   SYNOD_TRY_ASSIGN(const auto unchanged, find_unchanged(source_from(index.get()), exclude));
-  SYNOD_TRY(was_written(std::fflush(list.get()) == 0 && std::ferror(list.get()) == 0 &&
-                        std::fseek(index.get(), 0, SEEK_SET) == 0));
-  return read_tar(fmt::format("--anchored --no-wildcards --exclude-from=/proc/self/fd/{} .",
-                              ::fileno(list.get())),
-                  [&](const PieceSource& tar) {
-                    return write_changes(tar, source_from(index.get()), unchanged, out);
-                  });
+  SYNOD_TRY(was_written(std::fseek(index.get(), 0, SEEK_SET) == 0));
+  const auto is_excluded = [&excluded](const std::string& name) { return excluded.contains(name); };
+  return write_changes(archive_of_directory(".", {.leaves_out = is_excluded}),
+                       source_from(index.get()), unchanged, out);
+}
+
+Status export_whole(bool is_live, const PieceSink& out) {
+  for (const PieceSource archive = archive_of_directory(".", {.is_live = is_live});;) {
+    SYNOD_TRY_ASSIGN(const Bytes piece, archive());
+    if (piece.empty()) {
+      return {};
+    }
+    SYNOD_TRY(out(piece));
+  }
 }
 
 }  // namespace
 
 int export_volume_main(const std::vector<std::string>& arguments) {
-  if (arguments.size() != 3 || (arguments[0] != "live" && arguments[0] != "changes") ||
-      !arguments[2].starts_with('/')) {
+  const std::string index = arguments.size() == 3 ? arguments[2] : "";
+  if (arguments.size() != (index.starts_with('/') ? 3U : 2U) ||
+      (arguments[0] != "live" && arguments[0] != "changes")) {
     stdio::println(stderr, "synod export-volume: internal; started by the agent");
     return exit_usage;
   }
   // `stdout` escapes control characters.
   const StdioFile out(::fdopen(STDOUT_FILENO, "w"), std::fclose);
-  const auto pass = arguments[0] == "live" ? export_live : export_changes;
+  const bool is_live = arguments[0] == "live";
+  machine::raise_descriptor_limit();  // one for each level of the tree
   Status done = out == nullptr || ::chdir(arguments[1].c_str()) != 0
                     ? Error{ErrorCode::not_found, "cannot enter " + arguments[1]}
-                    : pass(arguments[2], sink_into(out.get()));
+                : index.empty() ? export_whole(is_live, sink_into(out.get()))
+                : is_live       ? export_live(index, sink_into(out.get()))
+                                : export_changes(index, sink_into(out.get()));
   done = done ? was_written(std::fflush(out.get()) == 0) : done;
   if (!done) {
-    std::remove(arguments[2].c_str());
+    std::remove(index.c_str());
     stdio::println(stderr, "{}", done.error().message);
   }
   return done ? exit_success : exit_failed;

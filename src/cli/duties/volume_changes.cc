@@ -52,7 +52,7 @@ Status for_each_block(PieceReader& archive, const TarEntry& entry, const PieceSi
 Result<TarEntry> read_sorted_entry(PieceReader& archive, const std::string& previous) {
   SYNOD_TRY_ASSIGN(TarEntry entry, read_tar_entry(archive));
   if (!entry.header.empty() && is_archived_before(entry.name, previous)) {
-    return Error{ErrorCode::corrupt, "tar has not sorted the files by name"};
+    return Error{ErrorCode::corrupt, "the archive is not sorted by name"};
   }
   return entry;
 }

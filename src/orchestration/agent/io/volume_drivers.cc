@@ -10,7 +10,7 @@
 namespace synod::agent {
 namespace {
 
-// $1 the volume, $2 the highest exit status that counts as success: 1 is "files have changed".
+// $1 the volume, $2 1 if its files may change meanwhile, else 0.
 // $3 the name of its index, if it is copied in two passes, $4 this program, $5 their folder.
 constexpr char download_script[] = R"sh(
 case $3 in '' | *[!0-9a-f-]*) ;; *)
@@ -19,8 +19,8 @@ case $3 in '' | *[!0-9a-f-]*) ;; *)
   [ "$2" = 0 ] || exec "$4" export-volume live "$1" "$5/$3"
   [ ! -e "$5/$3" ] || exec "$4" export-volume changes "$1" "$5/$3"
 esac
-tar --create --file=- --numeric-owner --sparse --xattrs --acls --one-file-system \
-  --directory="$1" . || [ $? -le "$2" ]
+[ "$2" = 0 ] || exec "$4" export-volume live "$1"
+exec "$4" export-volume changes "$1"
 )sh";
 
 // $1 where it is unpacked, $2 set if no other upload can be there, $3 the user who gets the files,
@@ -29,11 +29,12 @@ tar --create --file=- --numeric-owner --sparse --xattrs --acls --one-file-system
 // could gain privileges. The users of a user namespace stay apart if the new owner has one too.
 // $6 set if it has, and the archive is from a host: its users become those of the namespace.
 // Before Linux 5.19 its containers run without one.
+// A live copy by GNU tar can have a stray block of zeros, and further files behind it.
 constexpr char upload_script[] = R"sh(
 [ -z "$2" ] || rm -rf --one-file-system volumes/.upload-* persistent/*/.upload-*
 (umask 066 && mkdir -p -- "${1%/*}") && mkdir -m 700 -- "$1" &&
-  tar --extract --file=- --numeric-owner --preserve-permissions --xattrs \
-    --xattrs-include="${5:+user.}*" --acls --directory="$1" && cat >/dev/null || exit
+  tar --extract --file=- --numeric-owner --preserve-permissions --xattrs --ignore-zeros \
+    --xattrs-include="${5:+user.}*" --acls --directory="$1" || exit
 if [ -n "$5" ]; then
   find "$1" \( -type b -o -type c \) -delete -o -type f -perm /6000 -exec chmod ug-s -- {} + || exit
 fi

@@ -1,0 +1,351 @@
+#include "cli/duties/directory_archive.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <dirent.h>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <deque>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "platform/machine/posix/descriptor.h"
+
+namespace synod::cli {
+namespace {
+
+using machine::Descriptor;
+using ArchiveEntry = std::unique_ptr<archive_entry, decltype(&archive_entry_free)>;
+
+constexpr std::size_t archive_piece_size = 262'144;
+
+// The kernel makes up their files.
+bool is_kernel_file_system(int directory) {
+  constexpr std::array<decltype(statfs::f_type), 6> types = {
+      PROC_SUPER_MAGIC,    SYSFS_MAGIC,        CGROUP_SUPER_MAGIC,
+      CGROUP2_SUPER_MAGIC, DEVPTS_SUPER_MAGIC, DEBUGFS_MAGIC};
+  struct statfs facts {};
+  return ::fstatfs(directory, &facts) == 0 && std::ranges::contains(types, facts.f_type);
+}
+
+// The last one first.
+Result<std::vector<std::string>> names_in_directory(int directory, const std::string& path) {
+  const std::unique_ptr<DIR, int (*)(DIR*)> listing(
+      ::fdopendir(::fcntl(directory, F_DUPFD_CLOEXEC, 0)), ::closedir);
+  std::vector<std::string> names;
+  while (listing != nullptr) {
+    errno = 0;
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this listing
+    const dirent* entry = ::readdir(listing.get());
+    if (entry == nullptr) {
+      break;
+    }
+    if (const std::string_view name = entry->d_name; name != "." && name != "..") {
+      names.emplace_back(name);
+    }
+  }
+  if (errno != 0) {
+    return machine::last_error(path);
+  }
+  std::ranges::sort(names, std::greater());
+  return names;
+}
+
+// libarchive 3.6 gives a sparse file the name that it has shortened for the old header, so the file
+// would be restored under another one. Its holes are written as zeros instead.
+bool may_be_sparse(std::string_view name) {
+  const std::size_t slash = name.rfind('/');
+  const bool is_ascii = std::ranges::all_of(name, [](unsigned char c) { return c < 128; });
+  return name.size() < 100 || (is_ascii && slash < 155 && name.size() - slash < 100);
+}
+
+// libarchive escapes spaces and non-ASCII bytes in these names, but GNU tar decodes only % and =.
+// So each gets a placeholder of the right length. Returns the keywords for GNU tar, by
+// libarchive's.
+std::map<std::string, std::string> replace_attribute_names(archive_entry* entry) {
+  std::map<std::string, std::string> names;
+  std::map<std::string, Bytes> values;
+  const char* name = nullptr;
+  const void* value = nullptr;
+  std::size_t size = 0;
+  for (archive_entry_xattr_reset(entry);
+       archive_entry_xattr_next(entry, &name, &value, &size) == ARCHIVE_OK;) {
+    std::string escaped;
+    for (const char c : std::string_view(name)) {
+      escaped += c == '%' ? "%25" : c == '=' ? "%3D" : std::string(1, c);
+    }
+    const std::string placeholder = fmt::format("{:~>{}}", names.size(), escaped.size());
+    names["SCHILY.xattr." + placeholder] = "SCHILY.xattr." + escaped;
+    values[placeholder] = size == 0 ? Bytes() : Bytes(static_cast<const char*>(value), size);
+  }
+  archive_entry_xattr_clear(entry);
+  for (const auto& [placeholder, bytes] : values) {
+    archive_entry_xattr_add_entry(entry, placeholder.c_str(), bytes.data(), bytes.size());
+  }
+  return names;
+}
+
+// In the pax records that begin there: "LENGTH KEYWORD=VALUE\n". No checksum covers them.
+void replace_keywords(const std::map<std::string, std::string>& same_size, std::size_t at,
+                      Bytes* piece) {
+  for (std::size_t length = 0; at < piece->size(); at += length) {
+    length = std::strtoull(&(*piece)[at], nullptr, 10);
+    const std::string_view record = std::string_view(*piece).substr(at, length);
+    const std::size_t begin = record.find(' ') + 1;
+    if (begin == 0 || record.size() != length || !record.ends_with('\n')) {
+      return;
+    }
+    const auto found = same_size.find(std::string(record.substr(begin, record.find('=') - begin)));
+    if (found != same_size.end()) {
+      piece->replace(at + begin, found->second.size(), found->second);
+    }
+  }
+}
+
+struct FileExtent {
+  off_t begin = 0;
+  off_t end = 0;
+};
+
+// The parts of the file that are no holes.
+std::deque<FileExtent> extents_of(int file, const struct stat& facts) {
+  if (facts.st_blocks * 512 >= facts.st_size) {
+    return {{0, facts.st_size}};
+  }
+  std::deque<FileExtent> extents;
+  for (off_t at = 0; at < facts.st_size;) {
+    const off_t begin = ::lseek(file, at, SEEK_DATA);
+    if (begin < 0 ? errno == ENXIO : begin >= facts.st_size) {
+      break;
+    }
+    const off_t end = begin < 0 ? -1 : ::lseek(file, begin, SEEK_HOLE);
+    extents.push_back(
+        {std::max(begin, at), end <= begin ? facts.st_size : std::min(end, facts.st_size)});
+    at = extents.back().end;
+  }
+  return extents;
+}
+
+class DirectoryArchive {
+ public:
+  DirectoryArchive(std::string path, ArchiveOptions options)
+      : path_(std::move(path)), options_(std::move(options)) {}
+  DirectoryArchive(const DirectoryArchive&) = delete;
+  DirectoryArchive& operator=(const DirectoryArchive&) = delete;
+  ~DirectoryArchive() { archive_write_fail(writer_.get()); }  // or it would pad the open entry
+
+  Result<Bytes> read() {
+    if (!std::exchange(has_begun_, true)) {
+      SYNOD_TRY(begin());
+    }
+    while (piece_.size() < archive_piece_size && !open_.empty()) {
+      SYNOD_TRY(file_.is_open() ? copy_content() : add_next());
+    }
+    return std::exchange(piece_, {});
+  }
+
+ private:
+  struct OpenDirectory {
+    Descriptor descriptor;
+    std::string name;  // "./data/"
+    std::vector<std::string> left = {};
+  };
+
+  Status checked(la_ssize_t code, archive* by) const {
+    const char* why = code < 0 ? archive_error_string(by) : nullptr;
+    return code >= 0 ? Status()
+                     : Error{ErrorCode::io, name_ + ": " + (why == nullptr ? "not archived" : why)};
+  }
+
+  Status has_changed() const {
+    return options_.is_live ? Status()
+                            : Error{ErrorCode::io, name_ + " has changed while it was copied"};
+  }
+
+  Status begin() {
+    archive* out = writer_.get();
+    archive_read_disk_set_behavior(disk_.get(),
+                                   ARCHIVE_READDISK_NO_FFLAGS | ARCHIVE_READDISK_NO_SPARSE);
+    archive_entry_linkresolver_set_strategy(links_.get(), ARCHIVE_FORMAT_TAR_PAX_INTERCHANGE);
+    archive_write_set_format_pax(out);
+    archive_write_set_bytes_per_block(out, 0);
+    // Names are bytes, in no character set. Attributes are written as GNU tar reads them.
+    SYNOD_TRY(checked(archive_write_set_options(out, "hdrcharset=BINARY,xattrheader=SCHILY"), out));
+    const auto append = [](archive*, void* piece, const void* bytes, std::size_t size) {
+      static_cast<Bytes*>(piece)->append(static_cast<const char*>(bytes), size);
+      return static_cast<la_ssize_t>(size);
+    };
+    SYNOD_TRY(checked(archive_write_open(out, &piece_, nullptr, append, nullptr), out));
+    Descriptor top(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!top.is_open() || ::fstat(top.get(), &facts_) != 0) {
+      return machine::last_error(path_);
+    }
+    name_ = ".";
+    return add_directory(std::move(top));
+  }
+
+  Status add_next() {
+    OpenDirectory& parent = open_.back();
+    if (parent.left.empty()) {
+      open_.pop_back();
+      return open_.empty() ? checked(archive_write_close(writer_.get()), writer_.get()) : Status();
+    }
+    const std::string own = std::move(parent.left.back());
+    const int at = parent.descriptor.get();
+    parent.left.pop_back();
+    name_ = parent.name + own;
+    if (::fstatat(at, own.c_str(), &facts_, AT_SYMLINK_NOFOLLOW) != 0) {
+      return errno == ENOENT ? has_changed() : machine::last_error(name_);
+    }
+    const mode_t type = facts_.st_mode & S_IFMT;
+    if (type == S_IFSOCK ||
+        (type == S_IFREG && options_.leaves_out && options_.leaves_out(name_))) {
+      return {};
+    }
+    if (type != S_IFREG && type != S_IFDIR) {
+      const auto entry = describe(fmt::format("/proc/self/fd/{}/{}", at, own), -1);
+      // A link may have been replaced since.
+      return entry ? write_header(entry->get()) : options_.is_live ? Status() : entry.error();
+    }
+    Descriptor opened(
+        ::openat(at, own.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+    if (!opened.is_open() || ::fstat(opened.get(), &facts_) != 0) {
+      return errno == ENOENT || errno == ELOOP ? has_changed() : machine::last_error(name_);
+    }
+    return S_ISDIR(facts_.st_mode)   ? add_directory(std::move(opened))
+           : S_ISREG(facts_.st_mode) ? add_file(std::move(opened))
+                                     : has_changed();
+  }
+
+  // Without the access time, the header of an unchanged file stays the same.
+  Result<ArchiveEntry> describe(const std::string& source, int descriptor) {
+    ArchiveEntry entry(archive_entry_new(), archive_entry_free);
+    archive_entry_copy_pathname(entry.get(), name_.c_str());
+    archive_entry_copy_sourcepath(entry.get(), source.c_str());
+    SYNOD_TRY(
+        checked(archive_read_disk_entry_from_file(disk_.get(), entry.get(), descriptor, &facts_),
+                disk_.get()));
+    archive_entry_unset_atime(entry.get());
+    return entry;
+  }
+
+  Result<ArchiveEntry> describe(const Descriptor& opened) {
+    return describe(fmt::format("/proc/self/fd/{}", opened.get()), opened.get());
+  }
+
+  Status write_header(archive_entry* entry) {
+    archive_entry* deferred = nullptr;  // only other formats defer any
+    archive_entry_linkify(links_.get(), &entry, &deferred);
+    auto names = replace_attribute_names(entry);
+    // GNU tar takes names as bytes anyway, and warns of this keyword for each file.
+    names["hdrcharset"] = "comment=..";
+    SYNOD_TRY(checked(archive_write_finish_entry(writer_.get()), writer_.get()));
+    const std::size_t records_at = piece_.size() + tar_block_size;
+    SYNOD_TRY(checked(archive_write_header(writer_.get(), entry), writer_.get()));
+    replace_keywords(names, records_at, &piece_);
+    return {};
+  }
+
+  Status add_directory(Descriptor opened) {
+    SYNOD_TRY_ASSIGN(const ArchiveEntry entry, describe(opened));
+    SYNOD_TRY(write_header(entry.get()));
+    OpenDirectory directory{std::move(opened), name_ + "/"};
+    if (!is_kernel_file_system(directory.descriptor.get())) {
+      SYNOD_TRY_ASSIGN(directory.left, names_in_directory(directory.descriptor.get(), name_));
+    }
+    open_.push_back(std::move(directory));
+    return {};
+  }
+
+  Status add_file(Descriptor opened) {
+    SYNOD_TRY_ASSIGN(const ArchiveEntry entry, describe(opened));
+    extents_ = may_be_sparse(name_) ? extents_of(opened.get(), facts_)
+                                    : std::deque<FileExtent>{{0, facts_.st_size}};
+    if (extents_.empty()) {
+      extents_.push_back({0, 0});
+    }
+    if (extents_.front().end - extents_.front().begin < facts_.st_size) {
+      for (const FileExtent& one : extents_) {
+        archive_entry_sparse_add_entry(entry.get(), one.begin, one.end - one.begin);
+      }
+    }
+    SYNOD_TRY(write_header(entry.get()));
+    offset_ = 0;
+    if (archive_entry_hardlink(entry.get()) == nullptr) {
+      file_ = std::move(opened);
+    }
+    return {};
+  }
+
+  // The writer takes the holes too, and does not look at their bytes.
+  Status copy_content() {
+    while (!extents_.empty() && extents_.front().end <= offset_) {
+      extents_.pop_front();
+    }
+    if (offset_ == facts_.st_size) {
+      return end_file();
+    }
+    const bool is_hole = extents_.empty() || offset_ < extents_.front().begin;
+    const off_t end = extents_.empty() ? facts_.st_size
+                      : is_hole        ? extents_.front().begin
+                                       : extents_.front().end;
+    auto size = std::min(static_cast<std::size_t>(end - offset_), buffer_.size());
+    if (!is_hole) {
+      const ssize_t got = ::pread(file_.get(), buffer_.data(), size, offset_);
+      if (got < 0) {
+        return machine::last_error(name_);
+      }
+      size = got > 0 ? static_cast<std::size_t>(got) : size;
+      std::fill_n(buffer_.begin(), got > 0 ? 0 : size, '\0');  // it has shrunk
+    }
+    offset_ += static_cast<off_t>(size);
+    return checked(archive_write_data(writer_.get(), buffer_.data(), size), writer_.get());
+  }
+
+  Status end_file() {
+    struct stat now {};
+    const bool is_same = ::fstat(file_.get(), &now) == 0 && now.st_size == facts_.st_size &&
+                         now.st_ctim.tv_sec == facts_.st_ctim.tv_sec &&
+                         now.st_ctim.tv_nsec == facts_.st_ctim.tv_nsec;
+    file_.reset();
+    return is_same ? Status() : has_changed();
+  }
+
+  const std::string path_;
+  const ArchiveOptions options_;
+  Bytes piece_;
+  Bytes buffer_ = Bytes(archive_piece_size, '\0');
+  std::unique_ptr<archive, decltype(&archive_write_free)> writer_{archive_write_new(),
+                                                                  archive_write_free};
+  std::unique_ptr<archive, decltype(&archive_read_free)> disk_{archive_read_disk_new(),
+                                                               archive_read_free};
+  std::unique_ptr<archive_entry_linkresolver, decltype(&archive_entry_linkresolver_free)> links_{
+      archive_entry_linkresolver_new(), archive_entry_linkresolver_free};
+  bool has_begun_ = false;
+  std::vector<OpenDirectory> open_;
+  std::string name_;  // of the current entry
+  struct stat facts_ {};
+  Descriptor file_;  // while its content is copied
+  std::deque<FileExtent> extents_;
+  off_t offset_ = 0;
+};
+
+}  // namespace
+
+PieceSource archive_of_directory(const std::string& path, ArchiveOptions options) {
+  return [archive = std::make_shared<DirectoryArchive>(path, std::move(options))] {
+    return archive->read();
+  };
+}
+
+}  // namespace synod::cli

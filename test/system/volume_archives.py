@@ -1,0 +1,182 @@
+#!/usr/bin/env python3
+"""What GNU tar extracts from a volume's archive is the tree that the task saw, for trees drawn from seeds.
+
+In the live copy some files change between any two reads of the archive. Only they may differ.
+"""
+import argparse
+import hashlib
+import os
+import pathlib
+import random
+import socket
+import stat
+import struct
+import subprocess
+import sys
+import tempfile
+
+from namespaces import Unavailable, enter, run
+from volume_export import applied
+
+NAMES = ['a', 'a.b', 'a b', '-x', 'new\nline', 'é', '\udcff', 'n' * 60, 'm' * 200, '\n21 hdrcharset=BINARY\n']
+ACL = struct.pack('<I', 2) + b''.join(struct.pack('<HHI', *entry) for entry in (
+    (1, 7, 2**32 - 1), (2, 6, 70001), (4, 4, 2**32 - 1), (16, 6, 2**32 - 1), (32, 0, 2**32 - 1)))
+EXTRACT = ['tar', '-x', '--numeric-owner', '-p', '--xattrs', '--xattrs-include=*', '--acls']
+
+
+def write_sparse(dice, path):
+    with open(path, 'wb') as file:
+        for _ in range(dice.randrange(4)):
+            file.seek(dice.randrange(3_000_000), os.SEEK_CUR)
+            file.write(dice.randbytes(dice.randrange(1, 400_000)))
+        file.truncate(file.tell() + dice.choice((0, 1, 5_000_000)))
+
+
+def draw_tree(dice, top, mounts):
+    """Returns its regular files with one name."""
+    directories, files, linked = [top], [], set()
+    for number in range(dice.randrange(5, 40)):
+        path = dice.choice(directories) / f'{dice.choice(NAMES)}{number}'
+        kind = dice.choice(('file', 'file', 'sparse', 'sparse', 'directory', 'mount', 'link', 'hard', 'fifo', 'socket'))
+        neighbors = [one for one in files if one.stat().st_dev == path.parent.stat().st_dev]
+        if kind in ('directory', 'mount'):
+            path.mkdir()
+            directories.append(path)
+            if kind == 'mount':
+                run('mount', '-t', 'tmpfs', 'below', str(path))
+                mounts.append(path)
+        elif kind == 'link':
+            path.symlink_to(dice.choice(('/etc', '../' + 'x' * 150, 'é')))
+            continue
+        elif kind == 'hard' and neighbors:
+            linked.add(other := dice.choice(neighbors))
+            path.hardlink_to(other)
+            continue
+        elif kind == 'fifo':
+            os.mkfifo(path)
+        elif kind == 'socket':
+            with socket.socket(socket.AF_UNIX) as listener:
+                listener.bind(f'{top}/socket{number}')
+            continue
+        else:
+            files.append(path)
+            if kind == 'sparse':
+                write_sparse(dice, path)
+            else:
+                path.write_bytes(dice.randbytes(dice.choice((0, 1, 512, 700_000))))
+        os.chown(path, dice.choice((0, 70001, 3_000_000_000)), dice.choice((0, 999)))
+        path.chmod(dice.choice((0o600, 0o755, 0o4750, 0o1777)))
+        if kind != 'fifo' and path.stat().st_dev == top.stat().st_dev and dice.random() < 0.3:
+            for name in dice.sample(('user.a', 'user.ü %41', 'user.x=y'), 2):
+                os.setxattr(path, name, dice.randbytes(dice.choice((0, 20))))
+            os.setxattr(path, dice.choice(('system.posix_acl_access', 'system.posix_acl_default')[:1 + path.is_dir()]),
+                        ACL)
+    return [one for one in files if one not in linked]
+
+
+def tree_of(top):
+    found, first_names = {}, {}
+    for path in sorted(top.rglob('*')):
+        facts, name = path.lstat(), path.relative_to(top)
+        if stat.S_ISSOCK(facts.st_mode):
+            continue
+        content = None
+        if stat.S_ISREG(facts.st_mode):
+            content = (hashlib.sha1(path.read_bytes()).hexdigest(), facts.st_mtime_ns,
+                       first_names.setdefault((facts.st_dev, facts.st_ino), name))
+        elif path.is_symlink():
+            content = os.readlink(path)
+        attributes = {key: os.getxattr(path, key) for key in os.listxattr(path, follow_symlinks=False)}
+        found[name] = oct(facts.st_mode), facts.st_uid, facts.st_gid, content, attributes
+    return found
+
+
+def change(dice, path):
+    if not path.exists():
+        return
+    size = path.stat().st_size
+    match dice.randrange(8):
+        case 0:
+            path.unlink()
+        case 1 | 2 | 3:
+            os.truncate(path, dice.choice((0, size // 2, max(size - 1, 0))))
+        case _:
+            with open(path, 'r+b') as file:
+                file.seek(dice.randrange(size + 100_000))
+                file.write(dice.randbytes(dice.randrange(1, 9000)))
+
+
+def compare(what, archive, wanted, scratch, but=()):
+    with tempfile.TemporaryDirectory(dir=scratch) as restored:
+        extracted = subprocess.run(EXTRACT, input=archive, cwd=restored, capture_output=True)
+        assert extracted.returncode == 0 and b'keyword' not in extracted.stderr, extracted.stderr
+        got = tree_of(pathlib.Path(restored))
+    wrong = {name: (wanted.get(name), got.get(name)) for name in {*wanted, *got} - {*but}
+             if wanted.get(name) != got.get(name)}
+    assert not wrong, f'{what}: {wrong}'
+
+
+def play(synod, seed, scratch, mounts):
+    dice, volume = random.Random(seed), scratch / 'volume'
+    volume.mkdir()
+    files = draw_tree(dice, volume, mounts)
+    changing, before = dice.sample(files, len(files) // 2), tree_of(volume)
+    export = [synod, 'export-volume']
+
+    first = b''
+    with subprocess.Popen([*export, 'live', volume, scratch / 'index'], stdout=subprocess.PIPE) as live:
+        while piece := live.stdout.read(150_000):
+            first += piece
+            for path in dice.sample(changing, min(2, len(changing))):
+                change(dice, path)
+    assert live.returncode == 0
+    compare('the live copy', first, before, scratch, but=[path.relative_to(volume) for path in changing])
+
+    after = tree_of(volume)
+    changes = subprocess.check_output([*export, 'changes', volume, scratch / 'index'])
+    compare('two passes', applied(first, changes), after, scratch)
+    whole = subprocess.check_output([*export, 'changes', volume])
+    compare('the cold copy', whole, after, scratch)
+    used = sum(8192 + (path.lstat().st_blocks * 512 if len(os.fsencode(path.relative_to(volume))) < 98
+                       else path.lstat().st_size) for path in volume.rglob('*'))
+    assert len(whole) < used + 10_000, f'holes were filled: {len(whole)} bytes for {used}'
+
+
+def a_cold_copy_names_the_file_that_changes(synod, scratch):
+    (scratch / 'rows').write_bytes(bytes(5_000_000))
+    with subprocess.Popen([synod, 'export-volume', 'changes', scratch], stdout=subprocess.PIPE,
+                          stderr=subprocess.PIPE) as cold:
+        cold.stdout.read(1)
+        os.truncate(scratch / 'rows', 10)
+        said = cold.communicate()[1]
+    assert cold.returncode == 1 and b'./rows has changed' in said, said
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument('--synod', required=True)
+    parser.add_argument('--seeds', type=int, default=25)
+    options = parser.parse_args()
+    try:
+        if os.geteuid() != 0:
+            raise Unavailable("only root gives files to other users")
+        enter()
+    except Unavailable as error:
+        print(f'skipped: {error}')
+        return 77
+    for seed in range(options.seeds):
+        print(f'seed {seed}', flush=True)
+        with tempfile.TemporaryDirectory() as scratch:
+            mounts = []
+            try:
+                play(options.synod, seed, pathlib.Path(scratch), mounts)
+            finally:
+                for path in reversed(mounts):
+                    run('umount', str(path))
+    with tempfile.TemporaryDirectory() as scratch:
+        a_cold_copy_names_the_file_that_changes(options.synod, pathlib.Path(scratch))
+    return 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())
