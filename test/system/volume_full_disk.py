@@ -22,6 +22,19 @@ def use_up_inodes(work):
     subprocess.run(['mount', '-o', f'remount,nr_inodes={space.f_files - space.f_ffree}', work], check=True)
 
 
+def is_undone(cluster, work, definition, row):
+    """As docs/volumes.md says. Returns the path of a file in the new volume."""
+    row.with_name('orders').write_text('kept')
+    cluster.run('delete', '--wipe', 'db')
+    deleted, = wait_for('the deleted volume', lambda: list(work.glob('persistent.leaving/db.1.*@deleted-*')))
+    assert not deleted.parent.stat().st_mode & 0o007, 'other users can read it'
+    deleted.rename(work / f'persistent/synod/db.1.@seed.{deleted.name.partition("@")[0].rpartition(".")[2]}')
+    cluster.run('apply', str(definition))
+    orders, = wait_for('the new volume', lambda: list(work.glob('persistent/*/db.1.[!@]*/orders')))
+    assert orders.read_text() == 'kept'
+    return orders
+
+
 def test(synod, work):
     cluster = Cluster(synod, coordinators=1, masters=1, agents=1, services=1)
     pathlib.Path(cluster.directory, 'a1').symlink_to(work)
@@ -30,6 +43,7 @@ def test(synod, work):
         definition.write_text(json.dumps(APP))
         cluster.run('apply', str(definition))
         row, = wait_for('the row', lambda: list(work.glob('persistent/*/*/row')))
+        row = is_undone(cluster, work, definition, row)
         cluster.run('stop', 'db')
         use_up_inodes(work)
         cluster.run('delete', '--wipe', 'db')

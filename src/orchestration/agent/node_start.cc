@@ -390,15 +390,15 @@ void Node::make_launcher() {
   };
   removal_ = std::make_unique<Removal>(
       ports, containerizer::program_directory(options_.work_dir, "rm"), options_.own_environment);
+  sandboxes_ = std::make_unique<Sandboxes>(ports, ports_.host, options_.work_dir,
+                                           options_.sandboxes, *removal_);
   volumes_ = std::make_unique<Volumes>(
-      ports, *removal_, options_.work_dir,
+      ports, *removal_, *sandboxes_, options_.work_dir,
       [this](const std::vector<std::string>& volumes) { step(core::VolumesRemoved{volumes}); });
   images_ = std::make_unique<Images>(ports, images_options(), *removal_);
   images_->on_pulled([this](Duration took) { image_pulls_.add(took); });
   networks_ = std::make_unique<Networks>(ports, networks_options());
   artifacts_ = std::make_unique<Artifacts>(ports, artifact_options(), *removal_);
-  sandboxes_ = std::make_unique<Sandboxes>(ports, ports_.host, options_.work_dir,
-                                           options_.sandboxes, *removal_);
   questions_ = std::make_unique<Questions>(ports_.lane, ports_.network, options_.tls, [this] {
     return Questions::Master{link_->master(), link_->stream_id()};
   });

@@ -89,7 +89,7 @@ std::size_t remove_empty_parents(ports::Disk& disk, const std::vector<std::strin
       continue;
     }
     std::string parent = sandbox;
-    for (int level = 1; level < sandbox_depth; ++level) {
+    for (int level = 1; level < sandbox_depth && sandbox.contains("/runs/"); ++level) {
       parent.erase(parent.rfind('/'));
       const auto names = disk.list(parent);
       if (!names || !names->empty() || !disk.remove(parent)) {

@@ -50,6 +50,10 @@ class Sandboxes {
   void start(std::function<std::set<std::string>()> running);
   // The container of this sandbox is over.
   void ended(const std::string& sandbox);
+  // Another directory that stays as long as a sandbox which ended at that time.
+  void expire(const std::string& directory, WallTime since) {
+    ended_.emplace(since.millis, directory);
+  }
   // Called as often as space is measured. While it is `low` old sandboxes go without delay.
   void on_space(const ports::Space& space, bool low);
 

@@ -1,8 +1,10 @@
 #include "orchestration/agent/runner/volumes.h"
 
-#include <algorithm>
+#include <fmt/format.h>
 
-#include "orchestration/agent/runner/sandboxes.h"
+#include <algorithm>
+#include <cstdlib>
+
 #include "orchestration/containerizer/kept_volumes.h"
 #include "orchestration/containerizer/volume_seeds.h"
 #include "platform/ports/entropy.h"
@@ -11,6 +13,9 @@
 namespace synod::agent {
 
 namespace {
+
+// "shop_db.1.5f3a-7.data@deleted-1800000000000": in milliseconds since 1970.
+constexpr std::string_view deleted_mark = "@deleted-";
 
 struct Arranged {
   std::vector<std::string> out;  // of their places, to be removed with all that is in them
@@ -31,6 +36,7 @@ Status move_out(ports::Disk& disk, const std::string& path, const std::string& n
   }
   const std::string out = containerizer::leaving_directory(path);
   SYNOD_TRY(disk.make_directories(out));
+  static_cast<void>(disk.set_owner(out, ""));  // an app may have opened its volume to everybody
   SYNOD_TRY(disk.rename(path, out + "/" + name));
   arranged.out.push_back(out + "/" + name);
   return disk.sync_directory(path.substr(0, path.rfind('/')));
@@ -63,15 +69,21 @@ Status make_volume(ports::Disk& disk, const std::string& path) {
   return disk.make_directories(path);
 }
 
+// `app_volumes`: their directory on the main disk. Another disk must be free for its next user.
 Arranged arrange_files(ports::Disk& disk, const core::ArrangeVolumes& order,
-                       const std::string& name) {
+                       const std::string& name, const std::string& app_volumes, WallTime now) {
   Arranged arranged;
   for (std::size_t i = 0; i < order.remove.size(); ++i) {
     const std::string& path = order.remove[i];
+    constexpr std::size_t own_name_size_max = 230;
+    const std::string leaves_as =
+        path.starts_with(app_volumes)
+            ? fmt::format("{}{}{}", path.substr(app_volumes.size(), own_name_size_max),
+                          deleted_mark, now.millis + static_cast<std::int64_t>(i))
+            : name + "." + std::to_string(i);
     note(arranged, path,
-         std::ranges::contains(order.make, path)
-             ? set_aside(disk, path, name)
-             : move_out(disk, path, name + "." + std::to_string(i), arranged));
+         std::ranges::contains(order.make, path) ? set_aside(disk, path, name)
+                                                 : move_out(disk, path, leaves_as, arranged));
   }
   for (const std::string& path : order.make) {
     note(arranged, path, make_volume(disk, path));
@@ -84,15 +96,30 @@ Arranged arrange_files(ports::Disk& disk, const core::ArrangeVolumes& order,
 
 }  // namespace
 
-Volumes::Volumes(const LauncherPorts& ports, Removal& removal, std::string work_dir,
-                 Removed removed)
+Volumes::Volumes(const LauncherPorts& ports, Removal& removal, Sandboxes& sandboxes,
+                 std::string work_dir, Removed removed)
     : ports_(ports),
       removal_(removal),
+      sandboxes_(sandboxes),
       work_dir_(std::move(work_dir)),
       removed_(std::move(removed)) {}
 
+void Volumes::remove_or_keep(const std::vector<std::string>& paths) {
+  std::vector<std::string> at_once;
+  for (const std::string& path : paths) {
+    const std::size_t mark = path.find(deleted_mark, path.rfind('/'));
+    if (mark == std::string::npos) {
+      at_once.push_back(path);
+    } else {
+      sandboxes_.expire(path,
+                        WallTime{std::strtoll(&path[mark + deleted_mark.size()], nullptr, 10)});
+    }
+  }
+  removal_.remove(at_once);
+}
+
 void Volumes::start() {
-  auto back = scope_.wrap([this](const std::vector<std::string>& left) { removal_.remove(left); });
+  auto back = scope_.wrap([this](const std::vector<std::string>& left) { remove_or_keep(left); });
   ports::submit(
       ports_.lane, ports_.journal_lane,
       [disk = &ports_.disk,
@@ -113,16 +140,16 @@ void Volumes::arrange(const core::ArrangeVolumes& order) {
     for (const std::string& error : arranged.errors) {
       ports_.lane.log().error("agent", "volume {}", error);
     }
-    removal_.remove(arranged.out);
+    remove_or_keep(arranged.out);
     if (arranged.errors.empty() && !order.remove.empty()) {
       removed_(order.remove);
     }
   });
   ports::submit(
       ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, order, name = to_string(ports_.lane.entropy().uuid())] {
-        return arrange_files(*disk, order, name);
-      },
+      [disk = &ports_.disk, order, name = to_string(ports_.lane.entropy().uuid()),
+       app_volumes = work_dir_ + "/" + std::string(containerizer::app_volumes_directory),
+       now = ports_.lane.wall()] { return arrange_files(*disk, order, name, app_volumes, now); },
       back);
 }
 
