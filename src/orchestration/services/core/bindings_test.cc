@@ -158,6 +158,27 @@ TEST_F(VolumeBindings, a_failover_during_a_deployment_creates_no_host_path) {
   EXPECT_THAT(launches_["stack/db"].back().existing, testing::ElementsAre("/mnt/db"));
 }
 
+TEST_F(VolumeBindings, a_replica_outside_compose_gets_no_empty_directory_either) {
+  App plain = with_directory(2);
+  plain.labels.clear();
+  start(plain);
+  lose(where("stack/db").substr(2, 2));
+  pass(2);
+  EXPECT_THAT(launches_["stack/db"].back().existing, testing::ElementsAre("/mnt/db"));
+}
+
+TEST_F(VolumeBindings, a_single_writer_outside_compose_waits_for_its_directory) {
+  App plain = with_directory(1);
+  plain.labels.clear();
+  start(plain);
+  const std::string home = where("stack/db").substr(2);
+  EXPECT_NE(core_.volumes().find({home, "/mnt/db"}), nullptr);
+  fail_over();
+  drain(home);
+  pass(5);
+  EXPECT_EQ(where("stack/db"), "");
+}
+
 TEST_F(VolumeBindings, a_writer_that_was_stopped_before_the_upgrade_creates_no_host_path) {
   start(with_directory(2));  // which leaves no record, like a single one of 0.7.0
   App stopped = with_directory(0);

@@ -37,14 +37,15 @@ TEST(Keeps, says_what_a_container_writes_to_on_its_agent) {
   EXPECT_EQ(keeps("}"), core::Keeps::nothing);
   EXPECT_EQ(keeps(volume("data:/var/lib/db")), core::Keeps::volumes);
   EXPECT_EQ(keeps(volume("data:/var/lib/db:ro")), core::Keeps::nothing);
-  EXPECT_EQ(keeps(volume("/srv/db:/var/lib/db")), core::Keeps::folders);
+  EXPECT_EQ(keeps(volume("/srv/db:/var/lib/db")), core::Keeps::volumes);
+  EXPECT_EQ(keeps(volume("/run/db.sock:/db.sock")), core::Keeps::folders);
   EXPECT_EQ(keeps(R"(,"parameters":[{"key":"mount","value":"source=data,target=/db"}]})"),
             core::Keeps::volumes);
   const auto host = [](const std::string& path, const std::string& mode) {
     return keeps(R"(},"volumes":[{"containerPath":"/d","hostPath":")" + path + R"(","mode":")" +
                  mode + R"("}])");
   };
-  EXPECT_EQ(host("/srv/db", "RW"), core::Keeps::folders);
+  EXPECT_EQ(host("/srv/db", "RW"), core::Keeps::volumes);
   EXPECT_EQ(host("/srv/db", "RO"), core::Keeps::nothing);
   EXPECT_EQ(host("cache", "RW"), core::Keeps::nothing);  // in the sandbox
 }
@@ -93,20 +94,29 @@ TEST(Keeps, a_record_tells_the_next_leader_where_the_volumes_are) {
   EXPECT_EQ(read->app.keeps, core::Keeps::volumes);
 }
 
-TEST(Keeps, a_single_writer_of_a_stack_stays_with_its_host_path) {
-  const auto of = [](const std::string& path, int instances, const std::string& label = "a") {
-    return read_app(R"(,"instances":)" + std::to_string(instances) +
-                    R"(,"labels":{"compose.project":"p",")" + label +
-                    R"(":"true"},"container":{"docker":{"image":"a"},)"
-                    R"("volumes":[{"containerPath":"/d","hostPath":")" +
-                    path + R"("}]})")
-        .keeps;
-  };
-  EXPECT_EQ(of("/mnt/db", 1), core::Keeps::volumes);
-  EXPECT_EQ(of("/devel", 0), core::Keeps::volumes);
-  EXPECT_EQ(of("/mnt/db", 2), core::Keeps::folders);
-  EXPECT_EQ(of("/mnt/db", 1, "storage.shared"), core::Keeps::folders);
-  EXPECT_EQ(of("/etc/localtime", 1), core::Keeps::folders);
+TEST(Keeps, a_single_writer_stays_with_its_host_path) {
+  for (const std::string kind : {"compose.project", "other"}) {
+    const auto of = [&](const std::string& path, int instances, const std::string& label = "a") {
+      return read_app(R"(,"instances":)" + std::to_string(instances) + R"(,"labels":{")" + kind +
+                      R"(":"p",")" + label +
+                      R"(":"true"},"container":{"docker":{"image":"a"},)"
+                      R"("volumes":[{"containerPath":"/d","hostPath":")" +
+                      path + R"("}]})")
+          .keeps;
+    };
+    EXPECT_EQ(of("/mnt/db", 1), core::Keeps::volumes) << kind;
+    EXPECT_EQ(of("/devel", 0), core::Keeps::volumes) << kind;
+    EXPECT_EQ(of("/mnt/db", 2), core::Keeps::folders) << kind;
+    EXPECT_EQ(of("/mnt/db", 1, "storage.shared"), core::Keeps::folders) << kind;
+    EXPECT_EQ(of("/etc/localtime", 1), core::Keeps::folders) << kind;
+  }
+}
+
+TEST(Keeps, an_app_that_is_replaced_when_it_is_silent_still_loads_with_a_host_path) {
+  EXPECT_EQ(read_app(R"(,"unreachableStrategy":{"replaceAfterSeconds":5},"container":{"docker":)"
+                     R"({"image":"a"},"volumes":[{"containerPath":"/d","hostPath":"/log"}]})")
+                .keeps,
+            core::Keeps::folders);
 }
 
 }  // namespace

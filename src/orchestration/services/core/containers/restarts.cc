@@ -28,13 +28,18 @@ bool is_coming_up(const Core::Entry& entry, Instant now) {
   return starts;
 }
 
-// A stack's service is tied to its host paths only while it has one instance.
+// An app is tied to its host paths only while it has one instance.
 void follow_host_paths(const Core& core, const App& before, Core::Entry* entry) {
   const App& app = entry->app;
   const bool ties = before.keeps == Keeps::folders && app.keeps == Keeps::volumes;
   const bool releases = before.keeps == Keeps::volumes && app.keeps == Keeps::folders;
-  if (!app.labels.contains("compose.project") || app.labels.contains("compose.agent") ||
-      !app.layer.empty() || before.writes_network_volume || (!ties && !releases)) {
+  const auto has_only_paths = [](const App& one) {
+    return one.volumes.empty() && !writes_to(one, volumes::Kind::named);
+  };
+  const bool follows = app.labels.contains(project_label)
+                           ? !app.labels.contains(pin_label) && app.layer.empty()
+                           : has_only_paths(before) && has_only_paths(app);
+  if (!follows || before.writes_network_volume || (!ties && !releases)) {
     return;
   }
   const volumes::Volume* data = ties ? directory_of(core, app) : nullptr;

@@ -115,14 +115,17 @@ bool joins_other_app(const Core& core, const App& app, const volumes::Volume& vo
          std::ranges::any_of(volume.users, exists);
 }
 
-// Only a deployment may create the host paths of a Compose service.
+// Only a deployment may create the directories that an app writes to, or any host path of a Compose
+// service.
 bool needs_existing_path(const Core& core, const Core::Entry& entry, const Instance& instance,
-                         const std::string& path) {
+                         const volumes::Claim& claim) {
   const App& app = Core::definition(entry, instance.index);
+  const std::string& path = claim.name;
   const auto shared = app.labels.find(text::shared_paths_label);
-  if (!app.labels.contains(project_label) || app.labels.contains(one_off_label) ||
-      (shared != app.labels.end() && shared->second == text::disposable_paths) ||
-      !text::may_hold_data(path)) {
+  const bool has_data = app.labels.contains(project_label)
+                            ? !app.labels.contains(one_off_label) && text::may_hold_data(path)
+                            : claim.kind == volumes::Kind::directory && claim.writes;
+  if (!has_data || (shared != app.labels.end() && shared->second == text::disposable_paths)) {
     return false;
   }
   if (app.keeps != Keeps::volumes && !app.global && !has_pin(app)) {
@@ -190,7 +193,7 @@ void adopt_volumes(const Core::Entry& entry, const std::set<volumes::Key>& curre
   }
 }
 
-// 0.7.0 forgot where a stopped service had written to its host paths.
+// Earlier releases forgot where a stopped app had written to its host paths.
 bool is_untraced(const Core::Entry& entry, const volumes::Catalog& catalog) {
   const App& app = entry.app;
   const auto is_recorded = [&](const volumes::Claim& claim) {
@@ -332,7 +335,7 @@ std::vector<std::string> existing_data(const Core& core, const Core::Entry& entr
   for (const volumes::Claim& claim : app.claims) {
     const bool is_path =
         claim.kind == volumes::Kind::directory || claim.kind == volumes::Kind::host_path;
-    if (is_path ? needs_existing_path(core, entry, instance, claim.name)
+    if (is_path ? needs_existing_path(core, entry, instance, claim)
                 : claim.kind == volumes::Kind::named &&
                       (volumes::must_exist(core.volumes(), {instance.agent_id, claim.name}) ||
                        left_behind(core.volumes(), app, instance, claim) != nullptr ||

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/unknown_fields.h"
 
@@ -67,6 +68,10 @@ void check_autoscale(const core::App& app, Faults* faults) {
     faults->push_back({"/autoscale", "cannot be combined with the mode global"});
   } else if (!core::is_service(app)) {
     faults->push_back({"/autoscale", "cannot be set for an app that runs to completion"});
+  } else if (core::writes_to(app, volumes::Kind::directory)) {
+    faults->push_back({"/autoscale",
+                       "cannot be set for an app that writes to a host path, unless it has the "
+                       "label storage.shared"});
   } else if (app.keeps == core::Keeps::volumes) {
     faults->push_back({"/autoscale", "cannot be set for an app that is bound to its volumes"});
   } else if (app.autoscale->min < app.min_available) {

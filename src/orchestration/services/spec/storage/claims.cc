@@ -4,6 +4,7 @@
 
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/parameters.h"
+#include "orchestration/services/core/eviction/at_most_once.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "platform/base/text/data_paths.h"
 #include "platform/json/value.h"
@@ -17,6 +18,14 @@ bool is_disposable(const core::App& app, const std::string& volume) {
   return names != app.labels.end() && ("," + names->second + ",").contains("," + volume + ",");
 }
 
+// One-off commands borrow those of their app. `replaceAfterSeconds` says that it has no state.
+bool owns_host_paths(const core::App& app) {
+  const auto shared = app.labels.find(text::shared_paths_label);
+  return (shared == app.labels.end() || !text::may_leave_paths(shared->second)) &&
+         !app.labels.contains(core::one_off_label) && !app.labels.contains(core::like_label) &&
+         app.replaces_silent_after == Duration();
+}
+
 }  // namespace
 
 std::vector<volumes::Claim> claims_of(const core::App& app) {
@@ -26,9 +35,9 @@ std::vector<volumes::Claim> claims_of(const core::App& app) {
     return {};
   }
   const bool is_service = app.labels.contains(core::project_label);
-  const auto shared = app.labels.find(text::shared_paths_label);
-  const bool owns_paths = is_service && !app.labels.contains(core::one_off_label) &&
-                          (shared == app.labels.end() || !text::may_leave_paths(shared->second));
+  const auto kind_of_path = [owns = owns_host_paths(app)](const std::string& path) {
+    return owns && text::may_hold_data(path) ? Kind::directory : Kind::host_path;
+  };
   std::vector<volumes::Claim> claims;
   std::map<std::pair<Kind, std::string>, std::size_t> positions;
   const auto add = [&](Kind kind, const std::string& name, bool writes) {
@@ -41,8 +50,7 @@ std::vector<volumes::Claim> claims_of(const core::App& app) {
   const json::Value described = json::parse(text).value_or({});
   for (const json::Value& volume : described["volumes"].items()) {
     if (const std::string path(volume["hostPath"].as_string()); path.starts_with('/')) {
-      add(owns_paths && text::may_hold_data(path) ? Kind::directory : Kind::host_path, path,
-          volume["mode"].as_string() != "RO");
+      add(kind_of_path(path), path, volume["mode"].as_string() != "RO");
     }
   }
   containerizer::Container container;
@@ -54,7 +62,8 @@ std::vector<volumes::Claim> claims_of(const core::App& app) {
   }
   for (const containerizer::Mount& mount : container.mounts) {
     if (!mount.tree) {
-      add(mount.is_named && !is_disposable(app, mount.source) ? Kind::named : Kind::host_path,
+      add(mount.is_named && !is_disposable(app, mount.source) ? Kind::named
+                                                              : kind_of_path(mount.source),
           mount.source, !mount.read_only);
     }
   }
