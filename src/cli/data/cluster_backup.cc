@@ -13,6 +13,7 @@
 #include "cli/data/new_file.h"
 #include "cli/secure/cluster_secure.h"
 #include "cli/upgrade/cluster_upgrade.h"
+#include "cli/upgrade/node_trial.h"
 #include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "coordination/znode/loader.h"
@@ -535,6 +536,9 @@ std::string contents_in_words(const OpenedBackup& backup) {
 }
 
 int cluster_main(const std::vector<std::string>& arguments) {
+  if (!arguments.empty() && arguments.front() == "self-test") {
+    return self_test_main({arguments.begin() + 1, arguments.end()});
+  }
   ClusterFlags given;
   std::vector<std::string> words;
   Flags flags("cluster");
@@ -563,9 +567,8 @@ int cluster_main(const std::vector<std::string>& arguments) {
   const bool recovers = words.front() == "recover";
   const bool secures = words.front() == "secure";
   for (const char* flag :
-       backs_up ? std::vector{"ip", "base-port", "yes"}
-       : secures
-           ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls"}
+       backs_up   ? std::vector{"ip", "base-port", "yes"}
+       : secures  ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls"}
        : recovers ? std::vector{"base-port", "auth", "keep", "zk", "master", "output"}
                   : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
     if (flags.given().contains(flag)) {

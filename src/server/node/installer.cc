@@ -63,7 +63,7 @@ void Installer::follow(const json::Value& order, const ports::HostPort& master) 
     // As a child of the agent, the test has its restrictions. Its result also tells the script that
     // a master has answered.
     const bool tests = !upgrade_text("test-wanted").empty() && order["registered"].as_bool(true);
-    return tests ? run({"/bin/sh", upgrade_path("run"), "self-test"}) : start_unit();
+    return tests ? run({"/bin/sh", upgrade_script, "self-test"}) : start_unit();
   }
   const std::string state = upgrade_text("state");
   if (upgrade_text("id") != id_ || state.empty()) {

@@ -11,6 +11,7 @@
 #include "orchestration/controllers/nodes/node_requests.h"
 #include "orchestration/controllers/nodes/node_routes.h"
 #include "orchestration/controllers/upgrade/routes.h"
+#include "orchestration/controllers/upgrade/test_task.h"
 #include "orchestration/rights/doors.h"
 #include "platform/access/secrets.h"
 #include "platform/machine/crypto/certificate_facts.h"
@@ -86,13 +87,15 @@ MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& 
       path_(options.zk.path),
       login_(options.zk.digest),
       certificate_(options.tls.certificate_path),
+      socket_(options.own_socket),
       secret_keys_(options.secret_keys),
       controller_(controller),
       ca_(ca),
       upgrade_(host, options, controller),
       duties_(host, options, controller),
       // A kept connection would pass a firewall that admits no new one.
-      client_(host.lane, network, {.tls = options.tls, .idle_connections_max = 0}) {
+      client_(host.lane, network, {.tls = options.tls, .idle_connections_max = 0}),
+      socket_client_(host.lane, network) {
   upgrade::add_routes(host, controller, upgrade_);
   controller.other_operations.push_back(&upgrade_);
   controller.extensions.push_back(&upgrade_);
@@ -193,6 +196,9 @@ void MachineRoutes::serve_node(const http::Request& request, const Reply& reply)
   if (body["probe"].as_bool()) {
     return probe(host, reply);
   }
+  if (body["test_task"].is_string()) {
+    return relay_test_task(*round, body, reply);
+  }
   if (const json::Value& report = body["report"]; report.is_object()) {
     controller_.reports[host] = {
         lane_.now(), WallTime{report["backup_at_ms"].as_int()},
@@ -279,6 +285,35 @@ json::Value MachineRoutes::role_of(const nodes::NodeRound& round, const std::str
     role.set("admits_tasks", own_coordinator_admits_tasks(certificate_));
   }
   return role;
+}
+
+// A worker may deploy nothing. During an upgrade it gets this one app, on its own agent.
+void MachineRoutes::relay_test_task(const nodes::NodeRound& round, const json::Value& body,
+                                    const Reply& reply) {
+  upgrade::TestTask task{std::string(body["host"].as_string()), "",
+                         std::string(body["ingress"].as_string())};
+  for (const auto& agent : round.picture->view->agents) {
+    if (agent->info->ip == task.host && agent->state == master::core::AgentView::State::connected) {
+      task.agent_id = agent->id.value;
+    }
+  }
+  auto request = upgrade::request_for(task, body["test_task"].as_string());
+  const json::Value order = upgrade_.exchange(task.host, {});
+  if (!request || !ports::parse_host_port(task.ingress, 80)) {
+    return reply(http::error_response(400, "expected start, show or end, and an ingress"));
+  }
+  if (task.agent_id.empty() || order["id"].as_string().empty()) {
+    return reply(http::error_response(409, "this node is not registered, or not being upgraded"));
+  }
+  const std::uint64_t number = ++probes_made_;
+  probes_[number] = socket_client_.request(
+      {socket_, 0}, *std::move(request), {.timeout = Duration::seconds(4)},
+      [this, number, reply](const Result<http::Response>& answer) {
+        const auto call = probes_.extract(number);
+        reply(document_response(
+            json::Value::object({{"status", answer ? answer->status : 503},
+                                 {"body", answer ? answer->body : answer.error().message}})));
+      });
 }
 
 void MachineRoutes::probe(const std::string& host, const Reply& reply) {

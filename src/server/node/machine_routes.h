@@ -37,18 +37,21 @@ class MachineRoutes {
   json::Value role_of(const nodes::NodeRound& round, const std::string& host,
                       bool with_details) const;
   void probe(const std::string& host, const Reply& reply);
+  void relay_test_task(const nodes::NodeRound& round, const json::Value& body, const Reply& reply);
 
   const master::ExtensionHost master_;
   ports::Lane& lane_;
   const std::string path_;
   const std::string login_;
   const std::string certificate_;  // its path
+  const std::string socket_;       // this master's own
   const decltype(master::Options::secret_keys) secret_keys_;
   nodes::Controller& controller_;
   MachineCa& ca_;
   upgrade::Controller upgrade_;
   duties::Duties duties_;
   http::Client client_;
+  http::Client socket_client_;
   std::map<std::uint64_t, std::unique_ptr<http::Call>> probes_;
   std::uint64_t probes_made_ = 0;
 };

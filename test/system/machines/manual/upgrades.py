@@ -113,6 +113,21 @@ def an_old_executor_is_named(rig, page, package):
     rig[2].shell('systemctl stop old')
 
 
+def a_node_that_starts_no_task_goes_back(rig, node):
+    """The release makes the sandboxes of this node read-only. The nodes before it keep the release."""
+    change = "sed -i '/^ExecStart=/i ReadOnlyPaths=-/srv/broken' p/usr/lib/systemd/system/synod-agent.service"
+    old = versions(rig)[node.number - 1]
+    node.shell('mkdir -p /var/lib/synod/agent/slaves; ln -s /var/lib/synod/agent/slaves /srv/broken')
+    said = rig.synod(f'cluster upgrade {release(rig.laptop, 90, change)}', code=1, timeout=600)
+    demand(f'{node}: it has returned to' in said and 'self-test of its task' in said, said)
+    demand(versions(rig)[node.number - 1] == old, f'the nodes have {versions(rig)}')
+    node.shell('rm /srv/broken')
+    rig.synod('cluster upgrade --rollback', timeout=600)
+    for one in rig.nodes:
+        one.shell('! journalctl -t synod-upgrade | grep "no task was run"')
+    eventually(lambda: demand('synod-self-test' not in (listed := rig.synod('ps')), listed))
+
+
 def there_and_back(rig, page, check):
     """All commands are those of the old release."""
     def leads_to(command, wanted):
@@ -126,6 +141,8 @@ def there_and_back(rig, page, check):
     shutil.copy(rig.software.package, f'{rig.laptop.root}/root/synod_new.deb')
     old, ran, package = versions(rig)[0], tasks(rig), release(rig.laptop, 91)
     check('an executor from before 0.8.0 stops the upgrade', an_old_executor_is_named, rig, page, package)
+    for node in rig.nodes:
+        check(f'{node} goes back if it starts no task', a_node_that_starts_no_task_goes_back, rig, node)
     check('the upgrade restarts no task', leads_to, page.command('synod cluster upgrade FILE', FILE=package), '91')
     check('nor does its rollback', leads_to, page.command('synod cluster upgrade --rollback'), old)
 
