@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "platform/base/input_limits.h"
+
 namespace synod::cli {
 namespace {
 
@@ -50,6 +52,10 @@ Result<std::string> substitute_variables(std::string_view text, const FileVariab
     }
     out += found->second;
     text.remove_prefix(name.size() + 1);
+    if (out.size() > limits::document_size.value) {
+      return Error{ErrorCode::too_large,
+                   "with its variables replaced, " + limits::past(limits::document_size)};
+    }
   }
   return out.append(text);
 }

@@ -15,6 +15,7 @@
 #include "cli/client/logs.h"
 #include "cli/client/named.h"
 #include "cli/content/upload.h"
+#include "platform/base/service_limits.h"
 #include "platform/base/text/base64.h"
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
@@ -110,7 +111,7 @@ Result<Json> sent_file_of(const std::string& text, bool has_image) {
   const std::string path = colon != std::string::npos
                                ? text.substr(colon + 1)
                                : (has_image ? "/" : "") + fs::path(local).filename().string();
-  const auto content = read_content(local);
+  const auto content = read_content(local, limits::app_size);
   if (!content) {
     return with_context("--file", content.error());
   }

@@ -302,7 +302,7 @@ int RightsCommand::rehearsed() {
 int RightsCommand::set_provider() {
   const std::string& file = flags_.words[1];
   const bool drops = file == "none";
-  const auto text = drops ? Result<std::string>("{}") : read_content(file);
+  const auto text = drops ? Result<std::string>("{}") : read_content(file, limits::document_size);
   const auto body = text ? json::parse(*text) : Result<Json>(text.error());
   if (!body) {
     return fail("rights", with_context(file, body.error()));

@@ -56,7 +56,8 @@ Result<std::string> value_from_input(bool exact) {
     return Error{ErrorCode::invalid_argument,
                  "the value is read from standard input, to keep it out of the shell history"};
   }
-  SYNOD_TRY_ASSIGN(std::string value, read_content("-"));
+  constexpr std::size_t line_ending_size = 2;
+  SYNOD_TRY_ASSIGN(std::string value, read_content("-", limits::secret_size, line_ending_size));
   const std::size_t size = exact ? value.size() : without_line_ending(value).size();
   if (!exact && size == value.size() && !value.empty() && value.find('\n') == size - 1) {
     stdio::println(stderr, " the value is not UTF-8 text, so its final newline byte is kept");

@@ -102,7 +102,8 @@ class KeysCommand {
 
   Status set() {
     const std::string& typed = flags_.words[2];
-    SYNOD_TRY_ASSIGN(const Bytes value, typed == "-" ? read_content("-") : Result<Bytes>(typed));
+    SYNOD_TRY_ASSIGN(const Bytes value,
+                     typed == "-" ? read_content("-", stored_value_limit) : Result<Bytes>(typed));
     const auto put =
         json::Value::object({{"key", text::to_base64(key_)}, {"value", text::to_base64(value)}});
     SYNOD_TRY_ASSIGN(const json::Value answer, gateway_.call("kv/put", put));

@@ -120,7 +120,8 @@ Result<Bytes> ZkCommand::data_from(std::size_t word) const {
   if (word >= flags_.words.size()) {
     return Bytes();
   }
-  return flags_.words[word] == "-" ? read_content("-") : Result<Bytes>(flags_.words[word]);
+  return flags_.words[word] == "-" ? read_content("-", stored_value_limit)
+                                   : Result<Bytes>(flags_.words[word]);
 }
 
 // As zkCli's `ls -R`: whole paths, the given one first. What may not be read does not end it.

@@ -7,7 +7,8 @@
 
 namespace synod::cli {
 
-Result<std::string> read_content(const std::string& path) {
+Result<std::string> read_content(const std::string& path, const limits::Limit& limit,
+                                 std::size_t slack) {
   const bool is_input = path == "-";
   const std::string name = is_input ? "standard input" : path;
   errno = 0;
@@ -20,6 +21,9 @@ Result<std::string> read_content(const std::string& path) {
   if (file != nullptr) {
     for (std::size_t size = 0; (size = std::fread(piece, 1, sizeof(piece), file)) > 0;) {
       content.append(piece, size);
+      if (content.size() > limit.value + slack) {
+        return Error{ErrorCode::too_large, name + " is too large: " + limits::past(limit)};
+      }
     }
   }
   if (file != nullptr && std::ferror(file) == 0) {

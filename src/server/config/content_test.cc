@@ -16,6 +16,9 @@ TEST(Content, is_whole_or_an_error) {
   const std::string text(10'000, 'x');
   std::ofstream(path) << text;
   EXPECT_EQ(read_content(path).value(), text);
+  const limits::Limit limit{"small", text.size() - 1, "bytes", "a file", "rejected"};
+  EXPECT_EQ(read_content(path, limit).error().code, ErrorCode::too_large);
+  EXPECT_EQ(read_content(path, limit, 1).value(), text);
   std::ofstream(path) << "";
   EXPECT_EQ(read_content(path).value(), "");
   EXPECT_EQ(read_content(folder).error().message,

@@ -142,7 +142,7 @@ std::vector<EtcdSettings::Given> EtcdSettings::read_variables(
 }
 
 std::vector<EtcdSettings::Given> EtcdSettings::read_file(const std::string& path) {
-  const Result<std::string> content = read_content(path);
+  const Result<std::string> content = read_content(path, limits::document_size);
   const auto documents = content ? parse_yaml_tree(to_utf8(*content), path)
                                  : Result<std::vector<YamlNode>>(content.error());
   if (!documents || documents->size() > 1 ||

@@ -21,7 +21,7 @@ Status only(const std::string& flag, const std::string& value, const std::string
 }
 
 Result<access::Credentials> read_credentials(const std::string& path) {
-  SYNOD_TRY_ASSIGN(const std::string text, read_content(path));
+  SYNOD_TRY_ASSIGN(const std::string text, read_content(path, limits::credentials_size));
   auto credentials = access::Credentials::from(text);
   return credentials ? std::move(credentials)
                      : with_context("--credentials: " + path, credentials.error());
@@ -34,7 +34,7 @@ Result<std::shared_ptr<const access::Acls>> read_acls(const std::string& given) 
   const bool is_path = given.starts_with('/');
   std::string text = given;
   if (is_path) {
-    SYNOD_TRY_ASSIGN(text, read_content(given));
+    SYNOD_TRY_ASSIGN(text, read_content(given, limits::acls_size));
   }
   auto acls = access::Acls::from(text);
   if (!acls) {
@@ -166,7 +166,7 @@ void follow_credentials(const GuestFlags& given, Log& log, http::Guests* guests)
 }
 
 Result<access::Credential> read_credential(const std::string& path) {
-  SYNOD_TRY_ASSIGN(const std::string text, read_content(path));
+  SYNOD_TRY_ASSIGN(const std::string text, read_content(path, limits::credentials_size));
   auto credential = access::credential_from(text);
   return credential ? std::move(credential)
                     : with_context("--credential: " + path, credential.error());

@@ -43,7 +43,7 @@ std::optional<NodePaths> joined_paths(const std::string& zoo_config) {
       zoo_config == joined_zoo_config_path
           ? ""
           : std::filesystem::path(zoo_config).parent_path().parent_path().string());
-  const auto text = read_content(zoo_config);
+  const auto text = read_content(zoo_config, limits::zoo_cfg_size);
   // Operators edit the file. Its first line only tells it from those of `synod up`.
   const bool is_joined =
       zoo_config == paths.zoo_config && text &&
