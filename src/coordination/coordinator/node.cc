@@ -55,7 +55,6 @@ EngineOptions engine_options(const ZooConfig& config) {
   options.empty_nodes.never_used = Duration::millis(config.container_never_used_ms);
   options.state_limit_bytes = config.state_limit_bytes.value_or(0);
   options.config_text = config_node_text(config);
-  options.not_obeyed = config.not_obeyed;
   options.peer_tls = peer_tls_of(config);
   options.reconfig_enabled = config.reconfig_enabled;
   options.etcd_quota_bytes = config.etcd.quota_bytes.value_or(0);

@@ -201,12 +201,15 @@ Status refuse_zookeeper_data(ports::Disk& disk, const coordinator::ZooConfig& co
                    ". While it runs: synod mirror"};
 }
 
-Status refuse_what_is_not_obeyed(ports::Disk& disk, const coordinator::ZooConfig& config) {
-  if (config.not_obeyed.empty()) {
-    return {};
+Status check_data_dirs(ports::Disk& disk, const coordinator::ZooConfig& config) {
+  for (const std::string& path : {config.data_dir, config.data_log_dir}) {
+    SYNOD_TRY_ASSIGN(const bool exists,
+                     config.creates_data_dirs ? Result<bool>(true) : disk.exists(path));
+    if (!exists) {
+      return Error{ErrorCode::not_found, path + " does not exist, and datadir.autocreate is false"};
+    }
   }
-  SYNOD_TRY_ASSIGN(const bool ours, has_data(disk, config));
-  return ours ? Status() : Status(Error{ErrorCode::invalid_argument, config.not_obeyed});
+  return {};
 }
 
 Status check_key_stores(const coordinator::ZooConfig& config) {

@@ -26,9 +26,8 @@ Result<bool> take_initialize_file(ports::Disk& disk, const coordinator::ZooConfi
 // beside it, clients would find an empty one.
 Status refuse_zookeeper_data(ports::Disk& disk, const coordinator::ZooConfig& config);
 
-// An error if the file asks for a protection that is not there and the server has no data yet. One
-// that has data starts: earlier releases passed over these keys.
-Status refuse_what_is_not_obeyed(ports::Disk& disk, const coordinator::ZooConfig& config);
+// With datadir.autocreate=false, a missing directory is an error: its disk may not be mounted.
+Status check_data_dirs(ports::Disk& disk, const coordinator::ZooConfig& config);
 
 // Whether the key stores that the file names can be used: asked before anything is founded.
 Status check_key_stores(const coordinator::ZooConfig& config);

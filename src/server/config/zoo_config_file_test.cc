@@ -80,19 +80,6 @@ TEST_F(DynamicConfig, InitializeCountsForOneStart) {
   EXPECT_FALSE(take_initialize_file(disk_, config).value_or(true));
 }
 
-// Earlier releases passed over such keys: who has data would be locked out of it.
-TEST_F(DynamicConfig, WhatIsNotObeyedIsRefusedWhereThereIsNoData) {
-  write("/conf/zoo.cfg", "dataDir=/data\nclientPort=2181\nletAnySaslUserDoX=x\n");
-  const auto config = read_zoo_config(disk_, "/conf/zoo.cfg");
-  ASSERT_TRUE(config) << config.error().message;
-  const Status refused = refuse_what_is_not_obeyed(disk_, *config);
-  ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().message.find("line 3: letAnySaslUserDoX: not supported"),
-            std::string::npos);
-  ASSERT_TRUE(disk_.make_directories("/data/log"));
-  EXPECT_TRUE(refuse_what_is_not_obeyed(disk_, *config));
-}
-
 TEST(KeyStores, AreLookedAtBeforeAnythingIsFounded) {
   coordinator::ZooConfig config;
   EXPECT_TRUE(check_key_stores(config));

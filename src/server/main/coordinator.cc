@@ -173,11 +173,8 @@ std::optional<int> refuse_to_start(machine::Machine& machine, const std::string&
   if (const Status data = refuse_zookeeper_data(machine.disk(), config); !data) {
     return end_at_start(data.error().message, exit_usage);
   }
-  if (const Status asked = refuse_what_is_not_obeyed(machine.disk(), config); !asked) {
-    return end_at_start(path + ": " + asked.error().message, exit_usage);
-  }
-  if (!config.not_obeyed.empty()) {
-    machine.log().warning("coordinator", "{}", config.not_obeyed);
+  if (const Status present = check_data_dirs(machine.disk(), config); !present) {
+    return end_at_start(path + ": " + present.error().message, exit_usage);
   }
   if (const Status stores = check_key_stores(config); !stores) {
     return end_at_start(stores.error().message, exit_usage);

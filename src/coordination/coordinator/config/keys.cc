@@ -17,7 +17,7 @@ constexpr KeyGroup obeyed_groups[] = {
      "globalOutstandingLimit jute.maxbuffer minSessionTimeout maxSessionTimeout"},
     {KeyFate::obeyed, "files",
      "dataDir dataLogDir snapCount snapSizeLimitInKb autopurge.snapRetainCount "
-     "autopurge.purgeInterval"},
+     "autopurge.purgeInterval datadir.autocreate"},
     {KeyFate::obeyed, "ensemble",
      "tickTime initLimit syncLimit server.N group.N weight.N dynamicConfigFile peerType "
      "reconfigEnabled standaloneEnabled quorumListenOnAllIPs readonlymode.enabled"},
@@ -72,15 +72,15 @@ constexpr KeyGroup other_groups[] = {
     {KeyFate::refused,
      "a certificate must match the peer's host name or address; reverse DNS lookups are not used",
      "ssl.allowReverseDnsLookup ssl.quorum.allowReverseDnsLookup"},
-    {KeyFate::refused_at_first, "a sasl ACL entry matches exactly one user; list each user",
+    {KeyFate::refused, "a sasl ACL entry matches exactly one user; list each user",
      "letAnySaslUserDoX"},
-    {KeyFate::refused_at_first,
+    {KeyFate::refused,
      "clients cannot select an ensemble by name; give each ensemble its own ports or certificates",
      "ensembleAuthName"},
-    {KeyFate::refused_at_first,
+    {KeyFate::refused,
      "a client's address is that of its connection, because headers can be forged",
      "IPAuthenticationProvider.usexforwardedfor"},
-    {KeyFate::refused_at_first,
+    {KeyFate::refused,
      "metrics are served over HTTP at metricsProvider.httpPort, and over HTTPS at admin.serverPort "
      "with admin.forceHttps=true and the files of ssl.quorum.*",
      "metricsProvider.httpsPort"},
@@ -112,7 +112,7 @@ constexpr KeyGroup other_groups[] = {
      "preAllocSize txnLogSizeLimitInKb snapshot.compression.method "
      "snapshot.trust.empty forceSync fsync.warningthresholdms flushDelay maxWriteQueuePollTime "
      "maxBatchSize digest.enabled closeSessionTxn.enabled serializeLastProcessedZxid.enabled "
-     "datadir.autocreate db.autocreate"},
+     "db.autocreate"},
     {KeyFate::without_effect,
      "queues are bounded in bytes, and the heaviest clients are throttled (decision 0150)",
      "request_throttle_max_requests request_throttle_stall_time request_throttle_drop_stale "

@@ -16,8 +16,6 @@ enum class KeyFate {
   without_effect,  // nobody's rights or reach depend on it
   // It decides who may do what, and cannot be obeyed. Values that ask for nothing are taken.
   refused,
-  // The same, but earlier releases passed over it: only a server that has no data yet refuses it.
-  refused_at_first,
 };
 
 struct KeyGroup {

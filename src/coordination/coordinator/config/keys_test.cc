@@ -54,11 +54,10 @@ TEST(ZooKeys, what_is_obeyed_has_somebody_who_does_it) {
 // SYNOD_REWRITE=1 writes the rows into the document.
 TEST(ZooKeys, the_document_has_the_same_rows) {
   std::string text = read(document);
-  for (const KeyFate fate :
-       {KeyFate::obeyed, KeyFate::without_effect, KeyFate::refused, KeyFate::refused_at_first}) {
+  for (const KeyFate fate : {KeyFate::obeyed, KeyFate::without_effect, KeyFate::refused}) {
     const std::string rows = key_rows(fate);
     // A table begins behind its head, and ends at the first empty line.
-    const std::string head = std::string("<!-- keys ") + "onrf"[static_cast<int>(fate)] + " -->\n";
+    const std::string head = std::string("<!-- keys ") + "onr"[static_cast<int>(fate)] + " -->\n";
     const std::size_t mark = text.find(head);
     ASSERT_NE(mark, std::string::npos) << document << " lacks " << head;
     const std::size_t rule = text.find("| --- | --- |\n", mark);
@@ -90,15 +89,15 @@ TEST(ZooKeys, a_typing_error_names_what_was_meant) {
             "line 2: ssl.keystore.location: not supported (ssl.keyStore.location?)");
 }
 
-// They decide who may do what. Earlier releases passed over them.
-TEST(ZooKeys, what_is_not_obeyed_is_said_with_what_to_do) {
-  const Result<ZooConfig> config =
-      parse_zoo_config("dataDir=/d\nzookeeper.ensembleAuthName=a\nmetricsProvider.httpsPort=-1\n");
-  ASSERT_TRUE(config);
-  EXPECT_EQ(config->not_obeyed,
-            "line 2: ensembleAuthName: not supported: clients cannot select an ensemble by name; "
-            "give each ensemble its own ports or certificates. Remove this line");
-  EXPECT_EQ(config->warning, "");
+TEST(ZooKeys, a_protection_that_is_not_enforced_is_rejected_unless_it_is_off) {
+  for (const std::string key :
+       {"letAnySaslUserDoX", "ensembleAuthName", "IPAuthenticationProvider.usexforwardedfor",
+        "metricsProvider.httpsPort"}) {
+    const Result<ZooConfig> config = parse_zoo_config("dataDir=/d\nzookeeper." + key + "=7\n");
+    ASSERT_FALSE(config) << key;
+    EXPECT_TRUE(config.error().message.starts_with("line 2: " + key + ": not supported: "));
+  }
+  EXPECT_EQ(parse_zoo_config("dataDir=/d\nmetricsProvider.httpsPort=-1\n").value().warning, "");
 }
 
 }  // namespace

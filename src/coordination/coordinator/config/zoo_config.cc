@@ -153,6 +153,7 @@ Setters zookeeper_setters() {
       {"sslQuorumReloadCertFiles", reload_into(&ZooConfig::peer_tls)},
       {"dataDir", text_into(&ZooConfig::data_dir)},
       {"dataLogDir", text_into(&ZooConfig::data_log_dir)},
+      {"datadir.autocreate", boolean_into(&ZooConfig::creates_data_dirs)},
       {"tickTime", number_into<std::int32_t>(&ZooConfig::tick_ms, 1, ms_max)},
       {"initLimit", number_into<std::int32_t>(&ZooConfig::init_limit_ticks, 1, ms_max)},
       {"syncLimit", number_into<std::int32_t>(&ZooConfig::sync_limit_ticks, 1, ms_max)},
@@ -334,13 +335,7 @@ Status take_property(const Property& p, const std::string& written, ZooConfig& c
   if (is_off(p.value)) {
     return {};
   }
-  const Error refusal =
-      mistake(p, fmt::format("not supported: {}. Remove this line", group->about));
-  if (group->fate == KeyFate::refused) {
-    return refusal;
-  }
-  config.not_obeyed += (config.not_obeyed.empty() ? "" : "; ") + refusal.message;
-  return {};
+  return mistake(p, fmt::format("not supported: {}. Remove this line", group->about));
 }
 
 // What the server's own line says of them counts, and may not contradict their keys.

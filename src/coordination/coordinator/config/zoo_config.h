@@ -124,11 +124,10 @@ struct ZooConfig {
   // Of this node; from `myid` in the file (ours), or from read_my_id. 1 when standalone.
   std::optional<NodeId> my_id;
 
+  bool creates_data_dirs = true;  // datadir.autocreate
+
   // One sentence about the keys that had no effect; empty if there were none.
   std::string warning;
-  // Of keys that decide who may do what and are not obeyed, though earlier releases started with
-  // them: a server without data refuses them, others say them wherever they say how they are.
-  std::string not_obeyed;
   std::string text;  // the file, as given
 
   // One more sentence of the warning.

@@ -568,10 +568,6 @@ void Engine::update_view() {
     view.reason += view.reason.empty() ? "" : "; ";
     view.reason += "the state is at its size limit: writes that enlarge it are rejected";
   }
-  if (!options_.not_obeyed.empty()) {
-    view.reason += view.reason.empty() ? "" : "; ";
-    view.reason += "zoo.cfg has settings that are not applied: " + options_.not_obeyed;
-  }
   outage_log_.note(view);
   tell_members();
   const ports::WriteHold hold(shared_.gate);

@@ -79,7 +79,6 @@ struct EngineOptions {
   std::uint64_t log_slots_kept = 20'000;  // behind the snapshot, for laggards
   LeaderQueueOptions queue;
   Release release;
-  std::string not_obeyed;  // ZooConfig::not_obeyed
   std::string audit_user;  // whom the audit log names for what the server does; empty: no such log
   PlantedBug planted = PlantedBug::none;
 };
