@@ -2,6 +2,7 @@ find_package(CLI11 REQUIRED)
 synod_folder(server/config LINKS synod_machine_crypto synod_base synod_ports synod_machine synod_access synod_zkclient
   synod_coordinator_config synod_coordinator_journal synod_names_core CLI11::CLI11
   TEST_LINKS synod_cli synod_sim)
+target_sources(synod_server_config PRIVATE mesos/unsupported_flags.cc)
 target_compile_definitions(synod_server_config PUBLIC SYNOD_VERSION="${SYNOD_VERSION}")
 
 # The commit, written anew when git's own record of HEAD changes.

@@ -74,7 +74,7 @@ constexpr EtcdFlag other_flags[] = {
     {"peer-auto-tls", EtcdKind::unsupported, "use --peer-cert-file", "", "false"},
     {"host-whitelist", EtcdKind::unsupported, "host names are not checked", "", "*"},
     {"bcrypt-cost", EtcdKind::unsupported, "the cost is always 10", "", "10"},
-    {"enable-grpc-gateway", EtcdKind::ignored, "the gateway is always served", "", "true"},
+    {"enable-grpc-gateway", EtcdKind::unsupported, "the gateway is always served", "", "true"},
     {"proxy", EtcdKind::unsupported, "there is no proxy mode", "", "off"},
     {"discovery", EtcdKind::unsupported, "use --initial-cluster"},
     {"discovery-srv", EtcdKind::unsupported, "use --initial-cluster"},
@@ -99,6 +99,18 @@ constexpr std::string_view tuning_flags =
 }  // namespace
 
 std::span<const EtcdFlag> listed_etcd_flags() { return listed_flags; }
+
+std::vector<std::string_view> ignored_etcd_flags() {
+  std::vector<std::string_view> names = text::fields(tuning_flags);
+  for (const auto table : {listed_etcd_flags(), std::span<const EtcdFlag>(other_flags)}) {
+    for (const EtcdFlag& flag : table) {
+      if (flag.kind == EtcdKind::ignored) {
+        names.push_back(flag.name);
+      }
+    }
+  }
+  return names;
+}
 
 std::optional<EtcdFlag> find_etcd_flag(std::string_view name) {
   constexpr std::string_view experimental = "experimental-";

@@ -4,6 +4,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <vector>
 
 namespace synod::cli {
 
@@ -25,6 +26,8 @@ struct EtcdFlag {
 
 // Those that --help lists.
 std::span<const EtcdFlag> listed_etcd_flags();
+// The names of all that are accepted without effect. One that ends with - is a prefix.
+std::vector<std::string_view> ignored_etcd_flags();
 // Also with the prefix "experimental-", which many flags had at first.
 std::optional<EtcdFlag> find_etcd_flag(std::string_view name);
 

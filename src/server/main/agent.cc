@@ -25,6 +25,7 @@
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 #include "server/config/member_tls.h"
+#include "server/config/mesos/unsupported_flags.h"
 #include "server/config/secrets_key.h"
 #include "server/dataplane/agent_names.h"
 #include "server/main/agent_socket.h"
@@ -209,10 +210,8 @@ void add_flags_without_meaning(Flags& flags) {
   for (const char* name :
        {"runtime_dir", "launcher_dir", "hadoop_home", "docker", "docker_socket", "docker_store_dir",
         "docker_remove_delay", "docker_kill_orphans", "docker_stop_timeout", "docker_mesos_image",
-        "image_providers", "image_provisioner_backend", "network_cni_config_dir",
-        "network_cni_plugins_dir"}) {
-    flags.without_meaning(
-        name, "CNI networks and Hadoop URIs are not supported, and images need no Docker daemon");
+        "image_providers", "image_provisioner_backend"}) {
+    flags.without_meaning(name, "Hadoop URIs are not supported, and images need no Docker daemon");
   }
   for (const char* name : {"systemd_enable_support",
                            "cgroups_limit_swap",
@@ -221,7 +220,6 @@ void add_flags_without_meaning(Flags& flags) {
                            "hostname_lookup",
                            "http_command_executor",
                            "http_heartbeat_interval",
-                           "recover",
                            "strict",
                            "reconfiguration_policy",
                            "quiet",
@@ -232,8 +230,6 @@ void add_flags_without_meaning(Flags& flags) {
                            "agent_features",
                            "version",
                            "gc_non_executor_container_sandboxes",
-                           "hooks",
-                           "modules_dir",
                            "perf_duration",
                            "perf_events",
                            "perf_interval"}) {
@@ -586,9 +582,13 @@ int agent_main(const std::vector<std::string>& arguments) {
   AgentFlags given;
   Flags flags("agent");
   add_flags(flags, given);
+  add_unsupported_flags(MesosServer::agent, flags);
   add_flags_without_meaning(flags);
   if (const auto code = flags.parse(arguments)) {
     return *code;
+  }
+  if (!check_unsupported_flags(MesosServer::agent, flags)) {
+    return exit_usage;
   }
   given.remembered.chooses_container_network = !flags.given().contains("container_network");
   given.remembered.overlay = given.names.overlay;

@@ -24,6 +24,7 @@
 #include "server/config/flags.h"
 #include "server/config/installed.h"
 #include "server/config/member_tls.h"
+#include "server/config/mesos/unsupported_flags.h"
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/timeout_file.h"
@@ -149,15 +150,13 @@ void declare_without_meaning(Flags& flags) {
   }
   const char* later = "not supported";
   for (const char* name :
-       {"recovery_agent_removal_limit", "agent_removal_rate_limit", "allocator_recovery_timeout",
-        "allocator_agent_recovery_factor", "max_unreachable_tasks_per_framework",
-        "max_operator_event_stream_subscribers", "publish_per_framework_metrics",
-        "require_agent_domain", "rate_limits", "whitelist", "webui_dir", "external_log_file"}) {
+       {"allocator_recovery_timeout", "allocator_agent_recovery_factor",
+        "max_unreachable_tasks_per_framework", "max_operator_event_stream_subscribers",
+        "publish_per_framework_metrics", "rate_limits", "webui_dir", "external_log_file"}) {
     flags.without_meaning(name, later);
   }
   const char* built_in = "only the built-in one is supported";
-  for (const char* name : {"role_sorter", "user_sorter", "framework_sorter", "allocator",
-                           "authorizers", "hostname_lookup", "logbufsecs", "quiet"}) {
+  for (const char* name : {"hostname_lookup", "logbufsecs", "quiet"}) {
     flags.without_meaning(name, built_in);
   }
 }
@@ -417,10 +416,14 @@ int master_main(const std::vector<std::string>& arguments) {
   MasterFlags parsed;
   Flags flags("master");
   declare(flags, parsed);
+  add_unsupported_flags(MesosServer::master, flags);
   declare_without_meaning(flags);
   flags.environment_prefix("MESOS_");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
+  }
+  if (!check_unsupported_flags(MesosServer::master, flags)) {
+    return exit_usage;
   }
   const Status finished = finish(flags.given(), parsed);
   if (!finished) {
