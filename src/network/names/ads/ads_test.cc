@@ -6,6 +6,7 @@
 #include "network/names/ads/discovery.pb.h"
 #include "network/names/ads/door.h"
 #include "network/names/ads/messages.h"
+#include "network/names/ads/rule_export.h"
 #include "platform/grpc/grpc.h"
 #include "platform/http/http2_client_test.h"
 #include "test/real/real.h"
@@ -275,6 +276,33 @@ TEST_F(Ads, AServerIsToldWhomItsAppWantsAsCallers) {
     EXPECT_EQ(policy.principals(1).authenticated().principal_name().prefix(),
               "spiffe://synod/app/team/");
   });
+}
+
+TEST(AdsRules, OnlyARuleThatRetriesPostRepeatsACallThatAServerHasSeen) {
+  const auto repeats = [](const VirtualHost& host) {
+    return host.routes(0).route().retry_policy().retry_on().contains("unavailable");
+  };
+  VirtualHost plain;
+  add_default_route("web", &plain);
+  EXPECT_FALSE(repeats(plain));
+  for (const bool is_for_envoy : {false, true}) {
+    for (const std::string method : {"", "GET", "POST"}) {
+      for (const int attempts : {0, 2}) {
+        const auto rule = std::make_shared<routing::Rule>();
+        rule->matches = {{.method = method}};
+        rule->backends = {{"web"}};
+        rule->retry.attempts = attempts;
+        routing::HttpRoute route;
+        route.rules = {rule};
+        routing::RuleList rules;
+        rules.add(routing::entries_of(route).at(0));
+        VirtualHost host;
+        add_rules(rules, {is_for_envoy, 80, [](const routing::Backend& to) { return to.app; }},
+                  &host);
+        EXPECT_EQ(repeats(host), method == "POST" && attempts > 0) << method << attempts;
+      }
+    }
+  }
 }
 
 TEST_F(Ads, AThousandFollowersHearOfAChange) {

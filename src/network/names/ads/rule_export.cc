@@ -16,10 +16,10 @@ void set_duration(Duration duration, google::protobuf::Duration* out) {
   out->set_nanos(static_cast<std::int32_t>(duration.millis() % 1000 * 1'000'000));
 }
 
-// Calls that no instance has begun to answer are tried at another one.
+// Only what no instance has received is tried again. gRPC's clients do that without a policy.
 void set_default_policy(RouteAction* action) {
   action->mutable_timeout();  // zero: the caller decides
-  action->mutable_retry_policy()->set_retry_on("unavailable,connect-failure,refused-stream");
+  action->mutable_retry_policy()->set_retry_on("connect-failure,refused-stream");
   action->mutable_retry_policy()->mutable_num_retries()->set_value(3);
 }
 
@@ -28,8 +28,9 @@ void set_header_match(const std::string& name, std::string_view value, HeaderMat
   out->set_exact_match(std::string(value));
 }
 
-void set_conditions(const routing::Match& match, RouteMatch* out) {
-  if (!match.method.empty()) {
+void set_conditions(const routing::Match& match, const RuleExport& how, RouteMatch* out) {
+  // Every call of gRPC is a POST, but its clients do not match that header.
+  if (!match.method.empty() && (how.is_for_envoy || match.method != "POST")) {
     set_header_match(":method", match.method, out->add_headers());
   }
   for (const auto& [name, value] : match.headers) {
@@ -58,13 +59,17 @@ void set_header_changes(const routing::HeaderChanges& changes, Repeated<HeaderVa
   }
 }
 
-void set_retry(const routing::Entry& entry, RetryPolicy* policy) {
-  const routing::Retry& retry = entry.rule->retry;
-  policy->mutable_retry_on()->append(",reset,retriable-status-codes");
+void set_attempts(const routing::Retry& retry, const std::string& causes, RetryPolicy* policy) {
+  policy->mutable_retry_on()->append("," + causes);
   policy->mutable_num_retries()->set_value(static_cast<std::uint32_t>(retry.attempts));
-  policy->mutable_retriable_status_codes()->Add(retry.codes.begin(), retry.codes.end());
   set_duration(std::max(retry.backoff, Duration::millis(1)),
                policy->mutable_retry_back_off()->mutable_base_interval());
+}
+
+void set_retry(const routing::Entry& entry, RetryPolicy* policy) {
+  const routing::Retry& retry = entry.rule->retry;
+  set_attempts(retry, "reset,retriable-status-codes", policy);
+  policy->mutable_retriable_status_codes()->Add(retry.codes.begin(), retry.codes.end());
   RetryPolicy::HostPredicate* other_host = policy->add_retry_host_predicate();
   other_host->set_name("envoy.retry_host_predicates.previous_hosts");
   other_host->mutable_typed_config()->set_type_url(
@@ -110,6 +115,10 @@ void set_forwarding(const routing::Entry& entry, const RuleExport& how, Route* r
     one->mutable_weight()->set_value(weight);
     total += weight;
   }
+  // A server may have done the work of a call that ends with UNAVAILABLE.
+  if (rule.retry.attempts > 0 && entry.match->method == "POST") {
+    set_attempts(rule.retry, "unavailable", action->mutable_retry_policy());
+  }
   if (!how.is_for_envoy) {
     action->mutable_weighted_clusters()->mutable_total_weight()->set_value(total);
     return set_duration(rule.request_timeout,
@@ -134,7 +143,7 @@ void add_entry(const routing::Entry& entry, bool is_below, const RuleExport& how
   const routing::Rule& rule = *entry.rule;
   const std::string path = entry.path + (is_below && entry.path != "/" ? "/" : "");
   is_below ? route->mutable_match()->set_prefix(path) : route->mutable_match()->set_path(path);
-  set_conditions(*entry.match, route->mutable_match());
+  set_conditions(*entry.match, how, route->mutable_match());
   set_header_changes(rule.request_headers, route->mutable_request_headers_to_add(),
                      route->mutable_request_headers_to_remove());
   set_header_changes(rule.response_headers, route->mutable_response_headers_to_add(),
