@@ -72,12 +72,16 @@ def main():
         os.remove(os.path.join(files, 'pruned.json'))
         cluster.run('job', 'run', 'batch', '--detach')
         wait_for('the starts', lambda: starts('pruned') and starts('batch'))
-        removals = [('stopped', 'stop stopped'), ('deleted', 'delete deleted'), ('scaled', 'scale scaled 0'),
+        removals = [('stopped', 'stop stopped'), ('stopped', 'stop stopped'),
+                    ('deleted', 'delete deleted'), ('scaled', 'scale scaled 0'),
                     ('pruned', f'apply --prune {files}'), ('batch', 'job stop batch'), ('batch', 'job rm --stop batch')]
 
         def warns(name, command):
-            said = cluster.run(*command.split()).stderr
-            warning = (rf' warning: \S*{name}\S* may still be running on {node}, which is unreachable; '
+            out = cluster.run(*command.split(), check=False)
+            said, fails = out.stderr, 'stop' in command.split()
+            expect(f'the exit code of {command}', out.returncode, int(fails))
+            start = f'synod {command.split()[0]}' if fails else ' warning'
+            warning = (rf'{start}: \S*{name}\S* may still be running on {node}, which is unreachable; '
                        f'it is killed when {node} returns\n')
             expect(f'{command} warns: {said!r}', bool(re.fullmatch(warning, said)), True)
 

@@ -405,8 +405,8 @@ int JobCommand::stop() {
   if (runs.empty()) {
     stdio::println(" {}: no run is active", name());
   }
-  warn_of_unreachable_tasks(session_, target_, stopped_runs);
-  return exit_success;
+  const Status ended = check_tasks_have_stopped(session_, target_, stopped_runs);
+  return ended ? exit_success : fail("job", ended.error());
 }
 
 int JobCommand::remove() {

@@ -77,21 +77,21 @@ int for_each_app(const std::vector<std::string>& arguments, const std::string& c
 
 int stop_app(Session& session, const Target& target, const ChangeOptions& change,
              const std::string& name, const Json& app) {
-  const std::int64_t count = app["instances"].as_int();
-  if (count == 0 && count_of_tasks(app) == 0) {
-    print_unchanged(change, name, "is stopped already");
-    warn_of_unreachable_tasks(session, target, {name});
-    return exit_success;
-  }
-  if (const int exit = change_app(session, target, change, name, instances_of(0));
+  const bool was_stopped = app["instances"].as_int() == 0 && count_of_tasks(app) == 0;
+  if (const int exit =
+          was_stopped ? exit_success : change_app(session, target, change, name, instances_of(0));
       exit != exit_success) {
     return exit;
   }
-  if (!change.as_json()) {
+  if (const Status stopped = check_tasks_have_stopped(session, target, {name}); !stopped) {
+    return fail("stop", stopped.error());
+  }
+  if (was_stopped) {
+    print_unchanged(change, name, "is stopped already");
+  } else if (!change.as_json()) {
     stdio::println(" {} is stopped; its versions and history are kept   start it: {}", name,
                    as_typed("synod start " + name));
   }
-  warn_of_unreachable_tasks(session, target, {name});
   return exit_success;
 }
 

@@ -58,6 +58,15 @@ std::vector<std::string> unreachable_task_warnings(const json::Value& view,
   return warnings;
 }
 
+Status check_tasks_have_stopped(Session& session, const Target& target,
+                                const std::vector<std::string>& names) {
+  const auto view = read_cluster_view(session, target);
+  const auto lines =
+      view ? unreachable_task_warnings(view->json, names) : std::vector<std::string>();
+  std::fflush(stdout);
+  return lines.empty() ? Status() : Error{ErrorCode::busy, fmt::to_string(fmt::join(lines, "\n"))};
+}
+
 void warn_of_unreachable_tasks(Session& session, const Target& target,
                                const std::vector<std::string>& names) {
   const auto view = read_cluster_view(session, target);

@@ -18,6 +18,10 @@ std::string runs_of_job(const std::string& job, const std::string& run = "");
 std::vector<std::string> unreachable_task_warnings(const json::Value& view,
                                                    const std::vector<std::string>& names);
 
+// For commands whose result is that these tasks have ended: an error with those lines.
+Status check_tasks_have_stopped(Session& session, const Target& target,
+                                const std::vector<std::string>& names);
+
 // Prints them on stderr, or nothing if no master answers.
 void warn_of_unreachable_tasks(Session& session, const Target& target,
                                const std::vector<std::string>& names);

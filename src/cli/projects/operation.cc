@@ -48,6 +48,9 @@ Status ProjectOperation::run(const projects::Request& request,
   names.append_range(request.stop);
   if (!names.empty()) {
     std::ranges::for_each(names, [](std::string& id) { id.erase(0, 1); });
+    if (outcome && request.remove.empty() && request.pause_seconds == 0) {
+      return check_tasks_have_stopped(session_, target_, names);
+    }
     warn_of_unreachable_tasks(session_, target_, names);
   }
   return outcome;
