@@ -200,8 +200,6 @@ def a_held_canary_holds_its_dependents(cluster: Cluster, _: str) -> None:
 def variables(cluster: Cluster, _: str) -> None:
     with open(path := f'{cluster.directory}/variables.yaml', 'w') as f:
         f.write('id: /v\ncmd: sleep 900\ninstances: 0\nenv: {V: "${var.tag} ${tag}"}\n')
-    demand('--var tag=' in cluster.run('apply', path).stderr, 'no warning')
-    demand(version(cluster, 'v') == '${var.tag} ${tag}', 'a file has changed its meaning')
     with open(path, 'a') as f:
         f.write('upgradeStrategy: {maximumOverCapacity: ${var.surge}}\n')
     out = cluster.run('apply', path, '--var', 'tag=1.10', check=False)

@@ -110,19 +110,13 @@ void add_variable_flag(Flags& flags, std::vector<std::string>* assignments) {
 Result<std::shared_ptr<const SpecFile>> read_with_variables(
     const std::string& path, const std::vector<std::string>& assignments) {
   SYNOD_TRY_ASSIGN(const FileVariables variables, parse_variables(assignments));
-  SYNOD_TRY_ASSIGN(const std::string saved, read_content(path));
-  auto text = substitute_variables(to_utf8(saved), variables);
-  if (variables.empty()) {
-    if (!text) {
-      stdio::println(stderr, " warning: {}: {}", path, text.error().message);
-    }
-    text = saved;
-  }
+  SYNOD_TRY_ASSIGN(const std::string saved, read_content(path, limits::document_size));
+  const auto text = substitute_variables(to_utf8(saved), variables);
   auto documents = text ? parse_documents(*text, path) : text.error();
   if (!documents) {
     return with_context(path, documents.error());
   }
-  return std::make_shared<const SpecFile>(SpecFile{path, to_utf8(*text), *std::move(documents)});
+  return std::make_shared<const SpecFile>(SpecFile{path, *text, *std::move(documents)});
 }
 
 Result<std::vector<Spec>> read_sources(const std::vector<std::string>& paths,

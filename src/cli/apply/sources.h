@@ -21,7 +21,6 @@ bool names_directory(const std::string& path);
 Result<std::vector<std::string>> files_at(const std::string& path, bool may_be_empty = false);
 
 void add_variable_flag(Flags& flags, std::vector<std::string>* assignments);
-// Without any of --var, the file is taken literally.
 Result<std::shared_ptr<const SpecFile>> read_with_variables(
     const std::string& path, const std::vector<std::string>& assignments);
 

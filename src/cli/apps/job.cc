@@ -435,6 +435,12 @@ int JobCommand::apply() {
     if (!jobs) {
       return fail("job", jobs.error());
     }
+    if ((*file)->text.contains("${var.")) {
+      return fail("job",
+                  Error{ErrorCode::invalid_argument,
+                        flags_.words[i] + " has ${var.NAME}, which this command does not replace"},
+                  "synod apply --var NAME=VALUE " + flags_.words[i]);
+    }
     for (const Spec& job : *jobs) {
       if (const Status made = put(job_id_of(job.name()), job.json); !made) {
         return fail("job", rejection_of_job(job, made.error()));
