@@ -52,7 +52,7 @@ def init_writes_a_valid_file(cluster):
 
 def errors_name_file_line_and_field(cluster):
     write('label.yaml', 'id: web\ncmd: serve\nlabels: {ingress: a.org, ingress.https: "true"}\n')
-    expect(cluster, 'validate label.yaml', 'warning: web: the ingress rejects all requests')
+    expect(cluster, 'validate label.yaml', r'label.yaml:3: web: .*ingress.https', code=1)
     for field, meant in (('instance: 2', 'instances'), ('replicas: 2', 'instances'), ('memory: 64', 'mem'),
                          ('image: nginx', 'container.docker.image')):
         write('typo.yaml', f'- id: fine\n  cmd: sleep 1\n- id: shop/typo\n  cmd: sleep 1\n\n  {field}\n')

@@ -132,7 +132,7 @@ ROWS = of_every_server('master', '/api/v1') + of_every_server('services', '/v2/a
     ('services', 'job_size', jobs(lambda n, _: {'description': 'x' * (n - 2000)})),
     ('services', 'job_values', jobs(lambda n, _: {'run': {**RUN, 'networks': [{}] * (n - 10)}}, 201, 422)),
     ('services', 'schedule_size',
-     jobs(lambda n, _: {'schedules': [{'id': 's', 'cron': '0,' * (n // 2 - 8) + '0 0 29 2 1'}]})),
+     jobs(lambda n, _: {'schedules': [{'id': 's', 'cron': '0,' * (n // 2 - 8) + '0 0 29 2 +1'}]})),
     ('services', 'job_dependencies',
      after(filled(lambda i: post('/v1/jobs', {'id': f'd{i}', 'run': RUN}), 201),
            jobs(lambda n, _: {'dependencies': [{'id': f'd{i}'} for i in range(n)]}))),

@@ -96,7 +96,7 @@ def plans_and_errors_are_readable(cluster):
     apply(cluster, with_text(80))
     write('app.json', with_text(81))
     expect(cluster, 'plan app.json', r'file a\.conf\n.*\n +one\n +- port 80\n +\+ port 81\n', code=2)
-    write('app.json', {'id': 'x', **SMALL, 'replicas': 0, 'gpus': 0,
+    write('app.json', {'id': 'x', **SMALL, 'replicas': '', 'gpus': 0,
                        'container': {'docker': {'image': 'a', 'tag': ''}}})
     text = expect(cluster, 'validate app.json', r'app.json:\d+: x: replicas is ignored.*"instances"', 'docker.tag')
     demand('whether gpus is named', 'gpus' in text, False)

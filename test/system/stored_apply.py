@@ -134,11 +134,11 @@ def a_partial_file_is_not_guessed_silently(cluster):
 
 def a_paused_job_stays_paused(cluster):
     def job(**more):
-        return {'id': 'cron', 'run': SMALL, 'schedules': [{'id': 's', 'cron': '0 0 13 2 5', **more}]}
+        return {'id': 'cron', 'run': SMALL, 'schedules': [{'id': 's', 'cron': '0 0 13 2 +5', **more}]}
 
     def is_enabled():
         return ask(cluster, '/v1/jobs/cron/schedules/s')['enabled']
-    apply(cluster, job(enabled=False), '', 'both day fields')
+    apply(cluster, job(enabled=False))
     apply(cluster, job())
     demand('after the file has lost its pause', is_enabled(), True)
     expect(cluster, 'job pause cron')

@@ -337,10 +337,10 @@ class Containers(Apps):
         expect(self.printed('asks'), ['re:vip'])
 
     def check_a_network_without_an_image(self) -> None:
-        address = {'discovery': {'ports': [{'name': 'echo', 'number': 5300, 'protocol': 'udp'}]}, 'groups': ['x']}
+        address = {'discovery': {'ports': [{'name': 'echo', 'number': 5300, 'protocol': 'udp'}]}}
         app = self.file_of('netted', args=['perl', '-e', ECHO.replace('53', '5300')], ipAddress=address,
                            healthChecks=[{'protocol': 'TCP', 'port': 5300}])
-        demand('ipAddress.groups is ignored' in self.olga.run('apply', app).stderr, 'no warning')
+        self.olga.run('apply', app)
         self.restart_agent()
         port = self.tasks('netted')[0]['ports'][0]
         expect((reply('127.0.0.1', port), reply('127.0.0.1', 5300)), (b're:hi', b''))

@@ -10,6 +10,7 @@
 #include "orchestration/controllers/projects/routes.h"
 #include "orchestration/controllers/projects/secret_removal.h"
 #include "orchestration/operations/listing.h"
+#include "orchestration/services/admission/ineffective.h"
 #include "orchestration/services/beyond.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/replicated.h"
@@ -77,14 +78,15 @@ http::Handler with_current_secrets(const std::unique_ptr<rights::Keeper>& keeper
   };
 }
 
-auto admission_of_apps(const rights::Doors& doors, const replicas::Controller& replicated,
-                       DefinitionBudget& budget) {
+auto admission_of_apps(const core::Core& core, const rights::Doors& doors,
+                       const replicas::Controller& replicated, DefinitionBudget& budget) {
   return [&](const access::Pass& pass, const core::App& app) -> std::string {
     // Such apps do not share their volumes' names, as those of a namespace do.
     if (doors.are_on() && core::asks_for_replicas(app) && core::volume_namespace_of(app) == "/") {
       return "with access control, only apps in a namespace can have replicated volumes";
     }
-    const std::string why = replicated.why_not(app);
+    std::string why = new_ineffective_setting(core, app);
+    why = why.empty() ? replicated.why_not(app) : why;
     return why.empty() ? budget.admit(pass, app) : why;
   };
 }
@@ -171,7 +173,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   api_.show_pods_by(pods_);
   api_.check_exposure_by(hosts_);
   job_api_.look_for_secrets_by(why_no);
-  api_.admit_by(admission_of_apps(doors_, replicas_, definitions_),
+  api_.admit_by(admission_of_apps(core_, doors_, replicas_, definitions_),
                 std::bind_front(&DefinitionBudget::admit_groups, &definitions_));
   job_api_.admit_by(admission_of_jobs(definitions_));
 }

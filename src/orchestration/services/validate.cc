@@ -9,14 +9,16 @@
 #include "network/names/core/exposure.h"
 #include "network/routing/issuer.h"
 #include "orchestration/controllers/ensembles/ensemble_json.h"
+#include "orchestration/services/admission/ineffective.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/marathon/group_json.h"
 #include "orchestration/services/metronome/job_limits.h"
+#include "orchestration/services/metronome/schedule_rules.h"
 #include "orchestration/services/names_feed.h"
+#include "orchestration/services/records/record_json.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/app_parts.h"
-#include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/pods.h"
 
 namespace synod::services {
@@ -48,17 +50,39 @@ Faults job_definition_faults(const json::Value& definition) {
   if (const std::string error = faults.empty() ? jobs::definition_error(job) : ""; !error.empty()) {
     faults.push_back({"/", error});
   }
+  if (const auto wrong = faults.empty() ? too_large(job) : std::nullopt) {
+    faults.push_back({"/", *wrong});
+  }
+  if (const std::string wrong = job.schedule ? wrong_with_days(job.schedule->cron) : "";
+      !wrong.empty()) {
+    faults.push_back({"/schedules(0)/cron", wrong});
+  }
   return faults;
+}
+
+// What the API asks of an app that it has read without a fault.
+void check_admission(const core::App& app, Faults* faults) {
+  faults->append_range(ineffective_settings(app));
+  if (const auto wrong = wrong_with_size(app, nullptr)) {
+    faults->push_back({"/", *wrong});
+  }
 }
 
 Faults definition_faults(SpecKind kind, const json::Value& definition) {
   Faults faults;
+  std::vector<core::App> apps;
   switch (kind) {
-    case SpecKind::app: faults = read_app("", definition).faults; break;
-    case SpecKind::pod: pod_from_json(definition, PodFrom::user, &faults); break;
+    case SpecKind::app: {
+      auto read = read_app("", definition);
+      apps.push_back(std::move(read.app));
+      faults = std::move(read.faults);
+      break;
+    }
+    case SpecKind::pod: apps.push_back(pod_from_json(definition, PodFrom::user, &faults)); break;
     case SpecKind::group:
-      group_change(core::Core(), core::absolute_name(definition["id"].as_string(), ""), definition,
-                   &faults);
+      apps = group_change(core::Core(), core::absolute_name(definition["id"].as_string(), ""),
+                          definition, &faults)
+                 .apps;
       break;
     case SpecKind::ensemble:
       check_ensemble_name(core::absolute_name(definition["id"].as_string(), ""), &faults);
@@ -73,6 +97,9 @@ Faults definition_faults(SpecKind kind, const json::Value& definition) {
       break;
     }
     case SpecKind::job: faults = job_definition_faults(definition); break;
+  }
+  for (std::size_t i = 0; i < apps.size() && faults.empty(); ++i) {
+    check_admission(apps[i], &faults);
   }
   return faults;
 }
@@ -104,10 +131,21 @@ void probe_empty_fields(const json::Value& value,
 
 std::vector<std::string> label_warnings(const json::Value& app) {
   const auto read = app_from_json(app);
-  std::vector<std::string> warnings =
-      read ? names::core::exposure_of(table_app(*read)).warnings : std::vector<std::string>();
-  with_current_fields(app, &warnings);
-  return warnings;
+  return read && ineffective_settings(*read).empty()
+             ? names::core::exposure_of(table_app(*read)).warnings
+             : std::vector<std::string>();
+}
+
+std::vector<std::string> ineffective_settings_of(const json::Value& stored) {
+  Faults ignored;  // it was accepted once
+  const core::App app = stored.find("containers") == nullptr
+                            ? restored_from(new_app(), stored, &ignored)
+                            : pod_from_json(stored, PodFrom::record, &ignored);
+  std::vector<std::string> lines;
+  for (const Fault& fault : ineffective_settings(app)) {
+    lines.push_back(in_words({fault}));
+  }
+  return lines;
 }
 
 SpecProblem spec_problem(const std::string& path, const std::string& error) {

@@ -26,6 +26,9 @@ std::vector<SpecProblem> validate_spec(SpecKind kind, const json::Value& definit
 // What an app's labels for discovery and the ingress fail to do; none if the app is invalid.
 std::vector<std::string> label_warnings(const json::Value& app);
 
+// Of an app of /v2/apps or a pod of /v2/pods: what it keeps, though a new one is rejected for it.
+std::vector<std::string> ineffective_settings_of(const json::Value& stored);
+
 // Unknown fields that are accepted because their value is 0, false or empty.
 std::vector<SpecProblem> ignored_fields(SpecKind kind, const json::Value& definition);
 

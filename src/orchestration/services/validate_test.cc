@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "orchestration/services/admission/ineffective.h"
 #include "orchestration/services/metronome/job_limits.h"
 #include "orchestration/services/spec/app_json.h"
 
@@ -18,6 +19,25 @@ std::string problems_of(SpecKind kind, const std::string& text) {
 
 std::string app_problems(const std::string& fields) {
   return problems_of(SpecKind::app, R"({"id":"web","cmd":"x",)" + fields + "}");
+}
+
+TEST(Validate, only_a_stored_app_may_keep_a_label_that_rejects_a_new_one) {
+  core::App app =
+      app_from_json(*json::parse(R"({"id":"web","cmd":"x","labels":{"discovery.tls":"on"}})"))
+          .value();
+  EXPECT_EQ(ineffective_settings_of(app_to_json(app)),
+            std::vector<std::string>{"labels(discovery.tls) must be true or false"});
+  core::Core core;
+  EXPECT_NE(new_ineffective_setting(core, app), "");
+  core::Lead lead;
+  lead.token = "t";
+  lead.records.emplace_back().app = app;
+  core::Effects effects;
+  core.step(lead, effects);
+  app.instances = 5;
+  EXPECT_EQ(new_ineffective_setting(core, app), "");
+  app.labels["discovery.caller"] = "/a";
+  EXPECT_EQ(new_ineffective_setting(core, app), "/web: labels(discovery.caller) is unknown");
 }
 
 TEST(Validate, an_unknown_field_names_the_nearest_valid_one) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "network/names/core/excess_routes.h"
+#include "network/names/core/label_faults.h"
 #include "platform/base/service_limits.h"
 #include "platform/base/text/strings.h"
 
@@ -66,8 +67,9 @@ bool is_harmless_haproxy_option(std::string_view option) {
 
 class LabelReader {
  public:
-  // `excess` may be null.
-  LabelReader(const App& app, ExcessRoutes* excess) : app_(app), excess_(excess) {}
+  // `excess` and `faults` may be null.
+  LabelReader(const App& app, ExcessRoutes* excess, std::vector<LabelFault>* faults)
+      : app_(app), excess_(excess), faults_(faults) {}
 
   Exposure read() && {
     add_own_routes();
@@ -77,6 +79,8 @@ class LabelReader {
     for (const auto& [name, value] : app_.labels) {
       if (name.starts_with("discovery")) {
         check_discovery_label(name, value);
+      } else if (name.starts_with("ingress.")) {
+        check_ingress_label(name, value);
       } else if (!first_hosts_.empty()) {  // else they are for another proxy alone
         check_proxy_label(name, value);
       }
@@ -114,6 +118,18 @@ class LabelReader {
     constexpr std::size_t warnings_max = 20;
     if (result_.warnings.size() < warnings_max) {
       result_.warnings.push_back(std::move(text));
+    }
+  }
+
+  // A stored app may have the fault, so it is a warning too.
+  void reject(const std::string& label, const std::string& text) {
+    warn("label " + label + " " + text);
+    note_fault(label, text);
+  }
+  void note_fault(const std::string& label, const std::string& text) {
+    constexpr std::size_t faults_max = 100;
+    if (faults_ != nullptr && faults_->size() < faults_max) {
+      faults_->push_back({label, text});
     }
   }
 
@@ -156,6 +172,8 @@ class LabelReader {
       result_.routes.emplace_back(route).app = app_.name;
       first_hosts_.try_emplace(std::nullopt, route.host);
       first_hosts_.try_emplace(route.port, route.host);
+    } else if (label == "ingress") {
+      reject(label, "has \"" + route.host + "\", which is not a host name");
     } else {
       warn("label " + label + " is ignored for \"" + route.host + "\": that is not a host name");
     }
@@ -164,7 +182,7 @@ class LabelReader {
   void add_own_routes() {
     const auto items = list_items(value_of("ingress"));
     if (!items.empty() && app_.ports.empty()) {
-      return warn("label ingress is ignored: the app has no port");
+      return reject("ingress", "needs a port, and the app has none");
     }
     Route route;
     route.port = find("ingress.port") ? port_named(value_of("ingress.port")).value_or(0) : 0;
@@ -174,12 +192,12 @@ class LabelReader {
         return;
       }
       if (item.contains("://")) {
-        warn("label ingress is ignored for \"" + item + "\": write HOST or HOST/PATH, no scheme");
+        reject("ingress", "has \"" + item + "\": write HOST or HOST/PATH, no scheme");
         continue;
       }
       if (item.ends_with("/*")) {
-        warn("label ingress: the * of \"" + item +
-             "\" is taken literally; a path matches everything below it");
+        reject("ingress", "has \"" + item +
+                              "\", whose * is taken literally; a path matches everything below it");
       }
       const std::size_t slash = std::min(item.find('/'), item.size());
       route.host = plain_host(item.substr(0, slash));
@@ -248,18 +266,30 @@ class LabelReader {
     }
   }
 
-  void check_proxy_label(const std::string& name, const std::string& value) {
-    if (name.starts_with(haproxy_prefix)) {
-      check_haproxy_label(name, value);
-    } else if (name == "ingress.port") {
+  void check_ingress_label(const std::string& name, const std::string& value) {
+    const auto reject_and_block = [&](const std::string& text) {
+      block(std::nullopt, "label " + name + " " + text);
+      note_fault(name, text);
+    };
+    if (name == "ingress.port") {
       if (!value.empty() && !port_named(value)) {
-        block(std::nullopt, "label ingress.port names no port of the app");
+        reject_and_block("names no port of the app");
       }
     } else if (name == "ingress.https") {
       if (!is_one_of(value, {"only", "", "false", "off"})) {
-        block(std::nullopt, "label ingress.https must be \"only\" or \"off\"");
+        reject_and_block("must be \"only\" or \"off\"");
       }
-    } else if (name.starts_with("ingress.") || restricts_at_other_proxy(name)) {
+    } else if (name.contains('/')) {  // ingress.kubernetes.io/
+      block(std::nullopt, unenforced(name));
+    } else {
+      reject_and_block("is unknown");
+    }
+  }
+
+  void check_proxy_label(const std::string& name, const std::string& value) {
+    if (name.starts_with(haproxy_prefix)) {
+      check_haproxy_label(name, value);
+    } else if (restricts_at_other_proxy(name)) {
       block(std::nullopt, unenforced(name));
     }
   }
@@ -297,12 +327,12 @@ class LabelReader {
       if (value == "off" && !result_.routes.empty()) {
         warn("the ingress does not serve an app with the label discovery=off");
       } else if (!is_one_of(value, {"off", "on"})) {
-        warn("label discovery has no effect: only the value \"off\" hides the app");
+        reject(name, "must be on or off");
       }
     } else if (is_one_of(name, {"discovery.tls", "discovery.panic", "discovery.names.vip",
                                 "discovery.isolated"})) {
       if (!is_one_of(value, {"true", "false"})) {
-        warn("label " + name + " has no effect: its value must be true or false");
+        reject(name, "must be true or false");
       } else if (name == "discovery.tls" && value == "true" &&
                  std::ranges::contains(result_.routes, 0, &Route::port)) {
         warn(
@@ -312,17 +342,17 @@ class LabelReader {
       }
     } else if (name == "discovery.eject") {
       if (!is_one_of(value, {"on", "off"})) {
-        warn("label discovery.eject has no effect: its value must be on or off");
+        reject(name, "must be on or off");
       }
     } else if (name == "discovery.balance") {
       if (!is_one_of(value, {"request", "connection"})) {
-        warn("label discovery.balance has no effect: its value must be request or connection");
+        reject(name, "must be request or connection");
       }
     } else if (name.starts_with("discovery.") &&
                !is_one_of(name, {"discovery.wait", "discovery.drain", "discovery.zookeeper",
                                  "discovery.serverset", "discovery.nerve", "discovery.names",
                                  "discovery.networks", "discovery.published"})) {
-      warn("label " + name + " is unknown and has no effect");
+      reject(name, "is unknown");
     }
   }
 
@@ -331,7 +361,7 @@ class LabelReader {
   void check_callers() {
     for (const std::string& caller : list_items(value_of("discovery.callers"))) {
       if (caller.ends_with(".synod")) {
-        warn("label discovery.callers takes paths such as /shop/cart, not the name " + caller);
+        reject("discovery.callers", "takes paths such as /shop/cart, not the name " + caller);
       }
     }
     if (!port_named("behind")) {
@@ -350,6 +380,7 @@ class LabelReader {
 
   const App& app_;
   ExcessRoutes* const excess_;
+  std::vector<LabelFault>* const faults_;
   std::string last_excess_label_;
   Exposure result_;
   std::size_t routes_size_ = 0;
@@ -363,7 +394,13 @@ class LabelReader {
 Exposure exposure_of(const App& app) { return exposure_of(app, nullptr); }
 
 Exposure exposure_of(const App& app, ExcessRoutes* excess) {
-  return LabelReader(app, excess).read();
+  return LabelReader(app, excess, nullptr).read();
+}
+
+std::vector<LabelFault> label_faults_of(const App& app) {
+  std::vector<LabelFault> faults;
+  LabelReader(app, nullptr, &faults).read();
+  return faults;
 }
 
 std::string plain_host(std::string_view host) {

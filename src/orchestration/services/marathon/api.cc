@@ -12,7 +12,6 @@
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_store.h"
 #include "orchestration/services/spec/app_secrets.h"
-#include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "orchestration/services/spec/time_text.h"
 #include "orchestration/services/spec/walls.h"
@@ -78,20 +77,6 @@ std::size_t text_size_of(const core::App& app) {
 
 // So small that it needs no measuring, however its texts are written.
 bool is_small(const core::App& app) { return text_size_of(app) < record_size_bytes_max / 20; }
-
-// Of the fields that the app does not keep, so only the request shows them.
-std::vector<std::string> field_warnings(const http::Request& request, const core::Deploy& change) {
-  constexpr std::size_t body_size_max = 64 << 10;  // it is parsed a second time
-  std::vector<std::string> warnings;
-  if (change.apps.size() == 1 && request.body.size() <= body_size_max) {
-    Json body = json::parse(request.body).value_or(Json());
-    with_current_fields(body.items().size() == 1 ? body.items().front() : body, &warnings);
-    for (std::string& text : warnings) {
-      text.insert(0, "/" + change.apps.front().name + ": ");
-    }
-  }
-  return warnings;
-}
 
 // As Kubernetes sends them (RFC 7234, section 5.5): some clients of Marathon reject an app with a
 // field that they do not know.
@@ -416,15 +401,12 @@ void Api::deploy(const http::Request& request, http::Responder responder, core::
     http::Responder responder;
     Success success;
     access::Pass pass;
-    std::vector<std::string> warnings;
     std::optional<http::Response> refused = {};
   };
   change.by = author_of(request);
   change.id = id_of_request(request);
-  std::vector<std::string> warnings = field_warnings(request, change);
-  const auto asked =
-      std::make_shared<Wanted>(Wanted{std::move(change), std::move(responder), std::move(success),
-                                      request.pass, std::move(warnings)});
+  const auto asked = std::make_shared<Wanted>(
+      Wanted{std::move(change), std::move(responder), std::move(success), request.pass});
   const std::size_t count = asked->change.apps.size();
   in_turns(
       count,
@@ -440,18 +422,19 @@ void Api::deploy(const http::Request& request, http::Responder responder, core::
           refuse(std::move(asked->responder), std::move(*conflict));
         } else if (!turn_away(asked->responder)) {
           submit_change(std::move(asked->change), std::move(asked->responder),
-                        std::move(asked->success), status, std::move(asked->warnings));
+                        std::move(asked->success), status);
         }
       });
 }
 
-void Api::submit_change(core::Deploy change, http::Responder responder, Success success, int status,
-                        std::vector<std::string> warnings) {
+void Api::submit_change(core::Deploy change, http::Responder responder, Success success,
+                        int status) {
   change.now = lane_.now();
   change.id = change.id.empty() ? to_string(lane_.entropy().uuid()) : change.id;
   change.at_ms = std::max(lane_.wall().millis, core_.next_version_ms());
   const std::string id = change.id;
   const std::string version = time_text(change.at_ms);
+  std::vector<std::string> warnings;
   constexpr std::size_t warnings_max = 8;  // `plan` and `explain` have all
   for (std::size_t i = 0; i < change.apps.size() && warnings.size() < warnings_max; ++i) {
     for (const std::string& text : warnings_of(change.apps[i])) {

@@ -149,8 +149,7 @@ class Api {
   // Names and times the change, and answers once it is durable. What `success` says is asked then.
   void deploy(const http::Request& request, http::Responder responder, core::Deploy change,
               Success success = nullptr, bool force_otherwise = false, int status = 200);
-  void submit_change(core::Deploy change, http::Responder responder, Success success, int status,
-                     std::vector<std::string> warnings = {});
+  void submit_change(core::Deploy change, http::Responder responder, Success success, int status);
   // Calls `each` with 0 to count - 1, then `then`. Where these are many, others have turns between.
   void in_turns(std::size_t count, UniqueFunction<void(std::size_t)> each,
                 UniqueFunction<void()> then);

@@ -297,6 +297,12 @@ std::optional<http::Response> JobApi::why_not(const access::Pass& pass, access::
       return refused(403, no->text);
     }
   }
+  if (job.schedule && (before == nullptr || !before->job.schedule ||
+                       before->job.schedule->cron != job.schedule->cron)) {
+    if (const std::string wrong = wrong_with_days(job.schedule->cron); !wrong.empty()) {
+      return faulty({{"/schedules(0)/cron", wrong}});
+    }
+  }
   const bool runs_another = before == nullptr || before->job.run != job.run;
   const auto walls = runs_another ? pass.walls_at(place) : std::optional<access::Walls>();
   if (const auto beyond = walls ? why_beyond(*walls, app_of_run(job, "job")) : std::nullopt) {

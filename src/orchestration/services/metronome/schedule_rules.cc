@@ -22,6 +22,14 @@ void keep_pause(const jobs::Record* before, const json::Value& file, jobs::Job* 
   }
 }
 
+std::string wrong_with_days(std::string_view cron) {
+  const auto parsed = jobs::Cron::parse(cron);
+  return parsed && parsed->has_ambiguous_days()
+             ? "sets both day fields. Put | before the day of the week if either suffices, as in "
+               "a crontab, or + if both must match, as in Metronome"
+             : "";
+}
+
 http::Headers schedule_warnings(const jobs::Record* before, const jobs::Job& job,
                                 bool is_from_file) {
   http::Headers fields;
@@ -31,11 +39,6 @@ http::Headers schedule_warnings(const jobs::Record* before, const jobs::Job& job
   const auto warn = [&](std::string_view text) {
     fields.add("Warning", fmt::format("299 synod \"{}: {}\"", job.id, text));
   };
-  if (const auto cron = jobs::Cron::parse(job.schedule->cron); cron && cron->has_ambiguous_days()) {
-    warn(
-        "a day must match both day fields, unlike in a crontab. Put + before the day of the week "
-        "for both, or | for either");
-  }
   if (is_from_file && is_paused_by_operator(before)) {
     warn(job.schedule->enabled
              ? "it was paused, and is resumed because its definition has enabled: true"

@@ -11,6 +11,10 @@ namespace synod::services {
 // new.
 void keep_pause(const jobs::Record* before, const json::Value& file, jobs::Job* job);
 
+// Why this expression is rejected in a new schedule; "" if it is not. A stored one keeps its
+// meaning, which is that of a + before its day of the week.
+std::string wrong_with_days(std::string_view cron);
+
 // As fields of the response.
 http::Headers schedule_warnings(const jobs::Record* before, const jobs::Job& job,
                                 bool is_from_file);

@@ -35,8 +35,9 @@ using Json = json::Value;
 
 class AppReader {
  public:
-  AppReader(const Json& json, core::App* app, Faults* faults)
-      : json_(json), app_(*app), faults_(*faults) {}
+  enum class Origin { user, record };
+  AppReader(const Json& json, Origin origin, core::App* app, Faults* faults)
+      : json_(json), origin_(origin), app_(*app), faults_(*faults) {}
 
   void read(const std::string& group) {
     group_ = group;
@@ -401,8 +402,9 @@ class AppReader {
   // What a user may believe to be in force must not be ignored.
   void refuse_others() {
     for (const auto& [name, value] : json_.members()) {
-      const bool harmless =
-          says_nothing(value) || std::ranges::contains(known_, name) || is_told_only(name);
+      const bool harmless = std::ranges::contains(known_, name) || is_told_only(name) ||
+                            (says_nothing(value) && (origin_ == Origin::record ||
+                                                     !is_misspelled_setting(name, value, known_)));
       if (!harmless && !(name == "executor" && value.as_string() == "//cmd") &&
           faults_.size() < faults_told_max) {
         rule(name, unknown_field_text(name, known_));
@@ -412,6 +414,7 @@ class AppReader {
   }
 
   const Json& json_;
+  const Origin origin_;
   core::App& app_;
   Faults& faults_;
   std::string group_;
@@ -451,7 +454,7 @@ core::App changed_by(core::App app, const Json& json, const std::string& group, 
   count_app(json, faults);
   if (faults->size() == before) {
     const Json change = with_replicas_expanded(with_current_fields(json), app, group, faults);
-    AppReader(change, &app, faults).read(group);
+    AppReader(change, AppReader::Origin::user, &app, faults).read(group);
   }
   if (faults->size() == before) {
     check_app_types(json, faults);
@@ -465,7 +468,7 @@ core::App restored_from(core::App app, const Json& json, Faults* faults) {
     faults->push_back({"/", "error.expected.jsobject", true});
     return app;
   }
-  AppReader(json, &app, faults).read("");
+  AppReader(json, AppReader::Origin::record, &app, faults).read("");
   return app;
 }
 

@@ -87,32 +87,14 @@ TEST(AppSetup, a_task_gets_only_the_secrets_that_its_files_name) {
   EXPECT_EQ(task.command().uris_size(), 0) << "an earlier release's agent would refuse it";
 }
 
-TEST(AppSetup, a_pod_may_have_the_field_that_marathon_ignores) {
-  const auto pod = json::parse(R"({"id": "/p", "containers": [{"name": "a",
-      "resources": {"cpus": 1, "mem": 1}, "image": {"kind": "DOCKER", "id": "a", "force": true}}]})");
-  Faults faults;
-  pod_from_json(*pod, PodFrom::user, &faults);
-  EXPECT_EQ(in_words(faults), "");
-  std::vector<std::string> warnings;
-  with_current_fields(*pod, &warnings);
-  EXPECT_EQ(warnings.size(), 1U);
-}
-
-TEST(AppSetup, marathons_older_and_ignored_fields_are_accepted) {
-  const std::string fields = R"("container": {"docker": {"image": "a", "forcePull": true}},
-      "ipAddress": {"groups": ["dev"], "labels": {"tier": "api"}, "networkName": "back",
+TEST(AppSetup, marathons_older_fields_are_accepted) {
+  const std::string fields = R"("container": {"docker": {"image": "a"}},
+      "ipAddress": {"groups": [], "labels": {"tier": "api"}, "networkName": "back",
                     "discovery": {"ports": [{"number": 81, "name": "rest", "protocol": "tcp"}]}})";
   const json::Value app = app_to_json(app_with_setup(fields).value());
   EXPECT_EQ(json::to_string(app["networks"]),
             R"([{"labels":{"tier":"api"},"mode":"container","name":"back"}])");
   EXPECT_EQ(app.at_path("container.portMappings.0.containerPort")->as_int(), 81);
-  EXPECT_EQ(app.at_path("container.docker.forcePull"), nullptr);
-  std::vector<std::string> warnings;
-  with_current_fields(*json::parse("{" + fields + "}"), &warnings);
-  EXPECT_EQ(warnings.size(), 2U);
-  EXPECT_TRUE(app_with_setup(R"("container": {"docker": {"image": "a"}},
-      "ipAddress": {"groups": ["dev"]})")
-                  ->bridged);
 }
 
 }  // namespace

@@ -153,33 +153,12 @@ void move_address_fields(Json* app, Json* container) {
 
 }  // namespace
 
-Json with_current_fields(Json app, std::vector<std::string>* warnings) {
+Json with_current_fields(Json app) {
   Json container = app["container"];
   if (!container.is_null() && !container.is_object()) {
     return app;
   }
-  const auto ignore = [warnings](Json* object, const char* name, const char* warning) {
-    if (!says_nothing((*object)[name])) {
-      *object = without_member(*object, name);
-      if (warnings != nullptr) {
-        warnings->emplace_back(warning);
-      }
-    }
-  };
-  if (Json docker = container["docker"]; docker.is_object()) {
-    ignore(&docker, "requirePorts", "container.docker.requirePorts is ignored, as in Marathon");
-    ignore(&docker, "forcePull",
-           "container.docker.forcePull is ignored, as in Marathon; did you mean forcePullImage?");
-    container.set("docker", std::move(docker));
-  }
-  for (const Json& of_pod : app["containers"].items()) {
-    Json image = of_pod["image"];
-    ignore(&image, "force", "image.force is ignored, as in Marathon; did you mean forcePull?");
-  }
-  if (Json address = app["ipAddress"]; address.is_object() && !says_nothing(address)) {
-    ignore(&address, "groups", "ipAddress.groups is ignored, as in Marathon");
-    // It still asks for a container network when nothing else is left of it.
-    app.set("ipAddress", std::move(address.set("groups", Json())));
+  if (const Json& address = app["ipAddress"]; address.is_object() && !says_nothing(address)) {
     move_address_fields(&app, &container);
   }
   if (!container.is_null()) {

@@ -19,9 +19,8 @@ class ContainerInfo;
 
 namespace synod::services {
 
-// An app's JSON without the fields that Marathon accepts and ignores, and with those of its older
-// releases in their present places. `warnings`, if given, names the former.
-json::Value with_current_fields(json::Value app, std::vector<std::string>* warnings = nullptr);
+// An app's JSON with the fields of Marathon's older releases in their present places.
+json::Value with_current_fields(json::Value app);
 
 // What its container names. The digest that the app has stays while the tag does.
 core::Image image_of(const core::App& app);

@@ -99,7 +99,7 @@ class ContainerReader {
     if (!text::equals_ignoring_case(image["kind"].as_string(), "DOCKER")) {
       fault("/image/kind", "must be DOCKER");
     }
-    // "force" is in Marathon's own examples, and ignored there too.
+    // Stored pods may have "force". Admission rejects it in new ones.
     reject_unknown_fields(without_member(image, "force"), "/image",
                           {"kind", "id", "forcePull", "pullConfig"}, &faults_);
     Json docker = Json::object({{"image", image["id"].as_string()}});

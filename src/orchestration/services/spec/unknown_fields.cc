@@ -78,6 +78,12 @@ std::string unknown_field_text(std::string_view name, const std::vector<std::str
                   : "is not supported";
 }
 
+bool is_misspelled_setting(std::string_view name, const json::Value& value,
+                           const std::vector<std::string>& known) {
+  return (value.is_number() || value.kind() == json::Value::Kind::boolean) &&
+         intended_field(name, known).has_value();
+}
+
 Fault not_allowed(std::string path, std::string allowed) {
   return {std::move(path), "error.unknown.enum.literal", true, false, std::move(allowed)};
 }

@@ -14,6 +14,10 @@ namespace synod::services {
 // is what Kubernetes, Nomad or Compose call `name`.
 std::string unknown_field_text(std::string_view name, const std::vector<std::string>& known);
 
+// Whether an unknown field that says nothing still asks for something, as `replicas: 0` does.
+bool is_misspelled_setting(std::string_view name, const json::Value& value,
+                           const std::vector<std::string>& known);
+
 // Of a value that is none of `allowed`: "tcp, udp".
 Fault not_allowed(std::string path, std::string allowed);
 
