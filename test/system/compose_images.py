@@ -6,6 +6,7 @@
 Needs root; 77 without, or where images cannot be run.
 """
 import os
+import pathlib
 import subprocess
 import sys
 
@@ -163,10 +164,50 @@ def a_restart_needs_no_registry(r: Releases) -> None:
     r.down('gone')
 
 
+def a_build_sees_what_its_mounts_hold_now(r: Releases) -> None:
+    r.release('base', 'one')
+    r.hub.write('mounts', {'src/Dockerfile': """FROM base AS first
+COPY staged /staged
+FROM base
+WORKDIR /app
+RUN --mount=type=bind,source=direct,target=/in cat /in >/direct
+RUN --mount=type=bind,from=first,source=/staged,target=/in cat /in >/staged
+RUN --mount=type=bind,target=/in,rw echo built >>/in/direct
+"""})
+    compose = r.compose('mounts', 'services: {a: {build: src}}')
+    for direct, staged in ('1', '1'), ('2', '1'), ('2', '3'):
+        directory = r.hub.write('mounts', {'src/direct': direct, 'src/staged': staged})
+        compose('up', '-d', '--build')
+        expect('what was built', r.inside('mounts/a', 'cat /direct /staged'), [direct + staged])
+        expect('the source', pathlib.Path(directory, 'src/direct').read_text(encoding='utf-8'), direct)
+    before = r.instances('mounts/a')
+    compose('up', '-d', '--build')
+    expect('without a change', r.instances('mounts/a'), before)
+    r.hub.write('mounts', {'src/Dockerfile': 'FROM base\nWORKDIR /app\n'
+                                             'RUN --mount=source=staged,target=in cat in >/relative'})
+    compose('up', '-d', '--build')
+    expect('with a relative target', r.inside('mounts/a', 'cat /relative'), ['3'])
+    r.down('mounts')
+
+
+def a_build_gets_the_files_that_docker_would_send(r: Releases) -> None:
+    r.release('base', 'one')
+    kept = ['a.py', 'd/e/b.py', 'pages/one/n.txt']
+    files = dict.fromkeys([*kept, '.env', 'd/c.txt', 'pages/one/two/n.txt', '.synod/key.py'], '')
+    files |= {'.dockerignore': '*\n!**/*.py\n!pages/*/n.txt\n',
+              'Dockerfile': 'FROM base\nCOPY . /copied\nRUN --mount=type=bind,target=/in cp -r /in /mounted'}
+    r.hub.write('sent', {f'code/{name}': text for name, text in files.items()})
+    r.compose('sent', 'services: {a: {build: code}}')('up', '-d')
+    for top in '/copied', '/mounted':
+        expect(top, sorted(r.inside('sent/a', f'find {top} -type f')), [f'{top}/{name}' for name in kept])
+    r.down('sent')
+
+
 CHECKS = (a_failed_pull_changes_nothing, the_old_container_serves_during_a_pull,
           a_stack_follows_its_tag_and_rolls_back, only_a_pull_moves_a_project, a_restart_needs_no_registry,
           a_pull_applies_to_a_service_that_is_built, a_build_has_its_secrets,
-          a_build_begins_with_another_services_image)
+          a_build_begins_with_another_services_image, a_build_sees_what_its_mounts_hold_now,
+          a_build_gets_the_files_that_docker_would_send)
 
 
 def main() -> int:

@@ -72,12 +72,14 @@ def a_built_image_is_pushed(day: Day) -> None:
         host = f'127.0.0.1:{server.server_port}'
         with open(os.path.expanduser('~/.config/containers/registries.conf'), 'a', encoding='utf-8') as file:
             file.write(f'[[registry]]\nlocation = "{host}"\ninsecure = true\n')
-        compose = day.compose('pushed', 'services: {a: {build: src, image: "%s/a:7"}, b: {image: box}}' % host)
+        compose = day.compose('pushed', 'services: {a: {build: {context: src, tags: ["%s/a:8"]}, image: "%s/a:7"}, '
+                                        'b: {image: box}}' % (host, host))
         day.hub.write('pushed', {'src/Dockerfile': 'FROM box\nENV V=pushed'})
         compose('build')
         compose('push')
         server.shutdown()
-    expect_in(Pushes.stored['/v2/a/manifests/7'].decode(), '"layers"')
+    for tag in '7', '8':
+        expect_in(Pushes.stored.get(f'/v2/a/manifests/{tag}', b'').decode(), '"layers"')
     expect_in(Pushes.stored['/upload'].decode(), 'V=pushed')
 
 

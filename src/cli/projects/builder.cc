@@ -8,11 +8,14 @@
 #include <filesystem>
 #include <fstream>
 
+#include "cli/projects/build_context.h"
 #include "orchestration/compose/build.h"
+#include "orchestration/compose/builds/dockerfile.h"
 #include "orchestration/compose/normalize.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 #include "orchestration/containerizer/images/reference.h"
+#include "platform/base/saved_text.h"
 #include "platform/base/text/strings.h"
 #include "platform/machine/durable_files.h"
 
@@ -78,18 +81,6 @@ std::string registries_conf() {
   return "unqualified-search-registries = [\"docker.io\"]\n" + own;
 }
 
-// `synod up` keeps its keys and data in the working directory, which is often the context.
-std::string ignore_file(const std::string& context, const std::string& dockerfile,
-                        const Target& target) {
-  std::string patterns = first_readable(
-      {dockerfile + ".dockerignore", context + "/.containerignore", context + "/.dockerignore"});
-  patterns += "\n.synod\n";
-  if (target.directory != context && compose::is_within(context, target.directory)) {
-    patterns += target.directory.substr(context.size() + 1) + "\n";
-  }
-  return patterns;
-}
-
 // As root, buildah 1.39 raises these limits for RUN, and fails where root may not, as in LXC.
 void add_own_limits(std::vector<std::string>* arguments) {
   constexpr rlim_t buildah_default = 1 << 20;
@@ -132,10 +123,75 @@ void add_built_bases(const Target& target, const OpenProject& open, const compos
   }
 }
 
+// Of all that a stage or an additional context can be made of, except images from registries.
+std::string digest_of_inputs(const std::string& context, const Target& target,
+                             const OpenProject& open, const compose::Node& service) {
+  std::string all = digest_of_tree(context);
+  for (const compose::Node& other : service["build"]["additional_contexts"].children) {
+    all += other.text.starts_with('/') ? digest_of_tree(other.text) : "";
+  }
+  for (const compose::Node& other : open.project.model["services"].children) {
+    if (&other == open.project.model["services"].find(service.key)) {
+      break;  // only earlier services can be its bases
+    }
+    all += other["image"].text.empty() ? "" : last_built_image(target, open, other);
+  }
+  return all + fmt::to_string(fmt::join(compose::build_flags(open.project, service["build"]), " "));
+}
+
+// Fills `scratch`/context, and returns the Dockerfile for it.
+Result<std::string> prepare_context(const std::string& scratch, const Target& target,
+                                    const OpenProject& open, const compose::Node& service,
+                                    std::vector<std::string>* arguments) {
+  const compose::Node& build = service["build"];
+  const std::string& context = build["context"].text;
+  const std::string path = compose::absolute_in(
+      context, build["dockerfile"].is_null() ? "Dockerfile" : build["dockerfile"].text);
+  const Result<std::string> saved = build["dockerfile_inline"].is_null()
+                                        ? DiskFiles().read(path)
+                                        : build["dockerfile_inline"].text;
+  const auto rules = compose::IgnoreRules::parse(first_readable(
+      {path + ".dockerignore", context + "/.containerignore", context + "/.dockerignore"}));
+  if (!saved || !rules) {
+    return saved ? with_context(".dockerignore", rules.error()) : with_context(path, saved.error());
+  }
+  const std::string dockerfile = to_utf8(*saved);
+  ContextCopy copy{context, scratch + "/context",
+                   target.directory.empty() || target.directory == context
+                       ? compose::directory_of(scratch)
+                       : target.directory};
+  const auto is_built_here = [arguments](const compose::BindMount& mount) {
+    return mount.may_be_stage || std::ranges::any_of(*arguments, [&mount](const std::string& flag) {
+             return flag.starts_with("--build-context=" + mount.from + "=");
+           });
+  };
+  bool mounts_a_stage = false;
+  bool mounts_an_image = false;
+  compose::dockerfile_for_buildah(dockerfile, [&](const compose::BindMount& mount) {
+    copy.may_link = copy.may_link && !mount.is_writable;
+    mounts_a_stage = mounts_a_stage || is_built_here(mount);
+    mounts_an_image = mounts_an_image || !mount.from.empty();
+    return std::string();
+  });
+  SYNOD_TRY(copy_context(copy, *rules));
+  const std::string inputs =
+      mounts_a_stage ? digest_of_text(dockerfile + digest_of_inputs(copy.to, target, open, service))
+                     : "";
+  if (mounts_an_image && compose::is_true(build["pull"])) {
+    arguments->emplace_back("--no-cache");
+  }
+  return compose::dockerfile_for_buildah(dockerfile, [&](const compose::BindMount& mount) {
+    const std::string source = mount.source.contains('$') ? "" : mount.source;
+    return mount.from.empty()     ? digest_of_tree(copy.to, compose::absolute_in("/", source))
+           : is_built_here(mount) ? inputs
+                                  : "image";
+  });
+}
+
 Result<std::string> build_in(const std::string& scratch, Session& session, const Target& target,
                              const OpenProject& open, const compose::Node& service, bool is_quiet) {
   const compose::Node& build = service["build"];
-  const std::string& context = build["context"].text;
+  const bool is_remote = compose::is_remote_context(build["context"].text);
   std::vector<std::string> arguments = compose::build_flags(open.project, build);
   arguments.insert(arguments.begin(), "build");
   add_own_limits(&arguments);
@@ -145,26 +201,26 @@ Result<std::string> build_in(const std::string& scratch, Session& session, const
     return ports::write_file_atomically(session.machine().disk(), scratch + "/" + flag, content);
   };
   SYNOD_TRY(add_file("registries-conf", registries_conf()));
-  std::string dockerfile = build["dockerfile"].is_null() ? "Dockerfile" : build["dockerfile"].text;
-  if (!compose::is_remote_context(context)) {
-    dockerfile = compose::absolute_in(context, dockerfile);
-    SYNOD_TRY(add_file("ignorefile", ignore_file(context, dockerfile, target)));
-  }
-  const bool is_inline = !build["dockerfile_inline"].is_null();
-  const std::string original = is_inline ? build["dockerfile_inline"].text
-                               : compose::is_remote_context(context) ? ""
-                                                                     : first_readable({dockerfile});
-  if (const std::string usable = compose::without_link_flags(original);
-      is_inline || usable != original) {
-    SYNOD_TRY(add_file("file", usable));
+  if (!is_remote) {
+    SYNOD_TRY_ASSIGN(const std::string dockerfile,
+                     prepare_context(scratch, target, open, service, &arguments));
+    SYNOD_TRY(add_file("file", dockerfile));
+    SYNOD_TRY(add_file("ignorefile", "\n"));  // or buildah would apply .dockerignore again
   } else {
-    arguments.push_back("--file=" + dockerfile);
+    arguments.emplace_back("--no-cache");  // what its RUNs mount cannot be seen from here
+    if (const compose::Node& written = build["dockerfile_inline"]; written.is_null()) {
+      arguments.push_back(
+          "--file=" + (build["dockerfile"].is_null() ? "Dockerfile" : build["dockerfile"].text));
+    } else {
+      SYNOD_TRY(add_file("file", compose::dockerfile_for_buildah(
+                                     written.text, [](const auto&) { return "remote"; })));
+    }
   }
   // The tag keeps the layers from being pruned, and is how people find the image.
   const std::string name = compose::id_of(service.key);
   arguments.push_back("--tag=" + local_tag(open, service));
   arguments.push_back("--iidfile=" + scratch + "/id");
-  arguments.push_back(context);
+  arguments.push_back(is_remote ? build["context"].text : scratch + "/context");
   compose::Variables secrets;  // which may come from .env
   for (const compose::Node& use : build["secrets"].children) {
     const std::string& variable =
@@ -212,13 +268,13 @@ Result<std::string> build_image(Session& session, const Target& target, const Op
   const std::string scratch = image_directory(target, open) + "/.new-" +
                               std::to_string(session.machine().processes().self().pid);
   std::error_code error;
-  std::filesystem::remove_all(scratch, error);
+  remove_tree(scratch);
   std::filesystem::create_directories(scratch, error);
   if (error) {
     return Error{ErrorCode::io, scratch + ": " + error.message()};
   }
   auto archive = build_in(scratch, session, target, open, service, is_quiet);
-  std::filesystem::remove_all(scratch, error);
+  remove_tree(scratch);
   if (!archive) {
     return with_context(service["build"].where + ": services." + service.key + ".build",
                         archive.error());
@@ -232,15 +288,20 @@ Result<std::string> build_image(Session& session, const Target& target, const Op
 
 Status push_image(Session& session, const OpenProject& open, const compose::Node& service,
                   bool is_quiet) {
-  SYNOD_TRY_ASSIGN(const auto image, containerizer::parse_reference(service["image"].text));
-  std::vector<std::string> arguments = {"push", fmt::format("--quiet={}", is_quiet)};
-  if (image.plain_http) {
-    arguments.emplace_back("--tls-verify=false");
+  std::vector<std::string> names = compose::texts_of(service["build"]["tags"]);
+  names.insert(names.begin(), service["image"].text);
+  for (const std::string& name : names) {
+    SYNOD_TRY_ASSIGN(const auto image, containerizer::parse_reference(name));
+    std::vector<std::string> arguments = {"push", fmt::format("--quiet={}", is_quiet)};
+    if (image.plain_http) {
+      arguments.emplace_back("--tls-verify=false");
+    }
+    arguments.insert(arguments.end(), {local_tag(open, service), image.sources.back()});
+    if (const Status pushed = run_buildah(session, std::move(arguments), is_quiet); !pushed) {
+      return with_context("the image of " + service.key + " was not pushed", pushed.error());
+    }
   }
-  arguments.insert(arguments.end(), {local_tag(open, service), image.sources.back()});
-  const Status pushed = run_buildah(session, std::move(arguments), is_quiet);
-  return pushed ? pushed
-                : with_context("the image of " + service.key + " was not pushed", pushed.error());
+  return {};
 }
 
 std::string last_built_image(const Target& target, const OpenProject& open,

@@ -17,7 +17,7 @@ std::string image_directory(const Target& target, const OpenProject& open);
 Result<std::string> build_image(Session& session, const Target& target, const OpenProject& open,
                                 const compose::Node& service, bool is_quiet);
 
-// The service's last build, to the registry of its `image`.
+// The service's last build, as its `image` and its `build.tags`.
 Status push_image(Session& session, const OpenProject& open, const compose::Node& service,
                   bool is_quiet);
 
