@@ -14,7 +14,7 @@ services:
     image: $IMAGE
     command: [nginx, -e, stderr, -c, /site/nginx.conf]
     volumes: ['./site:/site:ro']
-    ports: ['8092:80', '127.0.0.1:8093:80', '127.0.0.2:8093:80', '[::1]:8094:80', '9000-9120:9000-9120']
+    ports: ['8092:80', '127.0.0.1:8093:80', '127.0.0.2:8093:80', '9000-9120:9000-9120']
   other: {image: $IMAGE, ports: ['7777:7777/udp']}
 """
 POLICIES = """
@@ -52,7 +52,6 @@ def published_ports(engine: Engine) -> None:
         'the end of a range': fetch('http://192.0.2.1:9120', outside=True),
         'a port at one address': fetch('http://127.0.0.1:8093') + fetch('http://192.0.2.1:8093', outside=True),
         'the same port at a second address': fetch('http://127.0.0.2:8093'),
-        'A port at one IPv6 address': fetch('http://[::1]:8094') + fetch('http://127.0.0.1:8094'),
         'a container by name': site.inside('other', 'wget -qO- web'),
         'a container at its own port': site.inside('web', 'wget -qO- 192.0.2.1:8092'),
         "A container at another's published port": site.inside('other', 'wget -qO- 192.0.2.1:8092'),

@@ -32,7 +32,7 @@ services:
     configs: [{source: greeting, target: /etc/greeting, uid: '1234', mode: 0400}]
     networks: [front, default]
     volumes: [data:/data]
-    logging: {driver: json-file}
+    logging: {driver: json-file, options: {max-size: 1m}}
     depends_on:
       migrate: {condition: service_completed_successfully}
   migrate:
@@ -100,7 +100,7 @@ class Story:
 
     def up_runs_the_project(self) -> None:
         expect_in(self.synod('plan', self.shop, code=2), 'shop/web: is new', 'the secret /shop/password would be')
-        expect_in(self.synod('up', '--detach', '-f', f'{self.shop}/compose.yaml'), 'ignored keys: logging.driver',
+        expect_in(self.synod('up', '--detach', '-f', f'{self.shop}/compose.yaml'), 'ignored keys: logging.options',
                   'the project shop stays on one machine', 'web is published at 0.0.0.0:8080')
         wait_for('the published port', lambda: fetch('http://127.0.0.1:8080') == 'web')
         with socket.socket(type=socket.SOCK_DGRAM) as udp:

@@ -161,11 +161,11 @@ def a_dockerfile_may_have_copy_link(d: Day) -> None:
 
 def a_missing_external_volume_is_named(d: Day) -> None:
     text = 'services: {a: {image: box, volumes: ["old:/old", "own:/own"]}}\nvolumes: {old: {external: true}, own: }'
-    said = d.apply('outer', text)
-    expect_in(said, 'warning: ', 'compose.yaml:2: the external volume old was not found')
-    expect('such warnings', said.count('external volume'), 1)
-    d.down('outer')
-    expect('such warnings once it exists', d.apply('outer', text).count('external volume'), 0)
+    directory = d.hub.write('outer', {'compose.yaml': text, 'seed/rows': 'orders'})
+    expect_in(d.synod('apply', directory, code=1), 'compose.yaml:2: the external volume old was not found')
+    d.synod('volume', 'import', 'old', f'{directory}/seed')
+    d.apply('outer', text)
+    expect('its data', d.inside('outer/a', 'cat /old/rows'), ['orders'])
     d.down('outer')
 
 

@@ -82,10 +82,10 @@ def a_fixed_address_and_logs_at_the_socket(rig):
     project, other = Project(rig, 'shop/mail'), Project(rig, 'shop/other')
     talker = {**BOX, 'entrypoint': ['sh', '-c', 'echo one; echo two; exec serve'], **on('node.hostname == h2')}
     project.describe({'a': {**BOX, 'networks': {'default': {'ipv4_address': '172.22.1.9'}},
-                            'logging': {'driver': 'journald'}, **on('node.hostname == h1')},
+                            'logging': {'options': {'tag': 'a'}}, **on('node.hostname == h1')},
                       'b': {**talker, 'volumes': ['/var/run/docker.sock:/docker.sock']}})
     other.describe({'b': talker})
-    expect_in(project.compose('up -d'), 'ignored keys: logging.driver')
+    expect_in(project.compose('up -d'), 'ignored keys: logging.options')
     other.compose('up -d')
     project.sees('b', 'timeout 3 wget -qO- 172.22.1.9', 'a')
 

@@ -38,13 +38,18 @@ def a_forgotten_group_is_named(rig):
     demand('shop' not in rig.laptop.shell(f'{command} ps', 'pia'), 'another team learns of the project')
 
 
-def volumes_of_an_image_are_warned_of(rig):
-    services = {'data': {**BOX, 'volumes': ['v:/v']}, 'tool': {**BOX, 'volumes_from': ['data:ro']}}
-    rig.laptop.write('/srv/from.json', json.dumps({'services': services, 'volumes': {'v': {}}}))
-    for words in 'up -d', 'config':
-        said = rig.synod(f'compose -f /srv/from.json -p from --group /shop/from {words}', user='ann')
-        demand('tool does not get the VOLUMEs of the image of data' in said, said)
-    rig.synod('compose -f /srv/from.json -p from --group /shop/from down -v', user='ann')
+def an_external_volume_must_exist(rig):
+    services = {'db': {**BOX, 'volumes': ['v:/v']}}
+
+    def compose(words, volume):
+        rig.laptop.write('/srv/from.json', json.dumps({'services': services, 'volumes': {'v': volume}}))
+        return rig.laptop.attempt(f'synod compose -f /srv/from.json -p from --group /shop/from {words}', 'ann', 200)
+    own, external = {'name': 'rows'}, {'name': 'rows', 'external': True}
+    out = compose('up -d', external)
+    demand(out.returncode != 0 and 'the external volume v was not found' in out.stderr, out)
+    for words, volume in ('up -d', own), ('down', own), ('up -d', external), ('down -v', own):
+        out = compose(words, volume)
+        demand(out.returncode == 0, out)
 
 
 def network_stays_in_its_namespace(rig):
@@ -204,7 +209,7 @@ def test(rig, check):
     rig.laptop.write('/srv/site.json', json.dumps({'services': {'a': BOX, 'b': BOX}}))
     check('it spans machines', says, 'up -d', 'spans 2 machines')
     check('a forgotten --group is named', a_forgotten_group_is_named, rig)
-    check("volumes_from warns of an image's volumes", volumes_of_an_image_are_warned_of, rig)
+    check('an external volume must exist', an_external_volume_must_exist, rig)
     check('any user may ping', says, 'exec -T a sh -c "cat /proc/sys/net/ipv4/ping_group_range"', '65535')
     check('stopped containers keep what is copied to them', keeps_files)
     check('whoever may change one service may restart it', one_app_is_enough)

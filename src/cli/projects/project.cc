@@ -105,15 +105,11 @@ std::vector<std::string> project_words(const ProjectFlags& flags) {
 
 Result<std::string> DiskFiles::read(const std::string& path) const {
   std::error_code error;
-  // Not /dev/zero, nor a database that was named by mistake.
+  // A terminal would wait for input.
   if (std::filesystem::is_character_file(path, error) && path != "/dev/null") {
     return Error{ErrorCode::invalid_argument, "is a device, not a file"};
   }
-  if (const auto size = std::filesystem::file_size(path, error);
-      !error && size > limits::document_size.value) {
-    return Error{ErrorCode::too_large, limits::past(limits::document_size)};
-  }
-  auto content = read_content(path);
+  auto content = read_content(path, limits::document_size);
   if (!content) {
     return Error{content.error().code, content.error().message.substr(path.size() + 1)};
   }
@@ -204,15 +200,6 @@ std::vector<std::string> warnings_of(const OpenProject& open,
   std::vector<std::string> warnings = open.project.warnings;
   if (!translation.ignored.empty()) {
     warnings.push_back(fmt::format("ignored keys: {}", fmt::join(translation.ignored, ", ")));
-  }
-  // Only agents read images, so it is not known here whether one has a VOLUME.
-  for (const compose::Node& service : open.project.model["services"].children) {
-    for (const compose::Node& entry : service["volumes_from"].children) {
-      warnings.push_back(fmt::format(
-          "volumes_from: {0} does not get the VOLUMEs of the image of {1}. If it needs one, mount "
-          "a named volume at that path in {1}",
-          service.key, entry.text.substr(0, entry.text.find(':'))));
-    }
   }
   for (const std::string& service : translation.with_docker_socket) {
     warnings.push_back(

@@ -43,13 +43,27 @@ configs: {k: {file: a}}
 // The loader's own keys, and those that need company: load_test.cc, translate_test.cc and
 // test/system/compose_*.py have them.
 bool is_tested_elsewhere(std::string_view path) {
-  constexpr std::array parts = {"include",          ".extends",       ".env_file",
-                                ".label_file",      ".profiles",      ".required",
-                                ".bind.",           ".tmpfs.",        "build.context",
-                                ".dockerfile",      "secrets.*.name", "configs.*.name",
-                                "networks.*.name",  "domainname",     "services.*.restart",
-                                ".expose",          ".tty",           ".internal",
-                                "services.*.attach"};
+  constexpr std::array parts = {"include",
+                                ".extends",
+                                ".env_file",
+                                ".label_file",
+                                ".profiles",
+                                ".required",
+                                ".bind.",
+                                ".tmpfs.",
+                                "build.context",
+                                ".dockerfile",
+                                "secrets.*.name",
+                                "configs.*.name",
+                                "networks.*.name",
+                                "domainname",
+                                "services.*.restart",
+                                ".expose",
+                                ".tty",
+                                ".internal",
+                                "services.*.attach",
+                                "build.tags",
+                                "enable_ipv4"};
   return std::ranges::any_of(
       parts, [path](const char* part) { return path.find(part) != std::string::npos; });
 }
@@ -63,7 +77,10 @@ std::string sample_of(const Key& key) {
     case Form::integer:
     case Form::decimal:
     case Form::mode: return "5";
-    default: return key.path.ends_with("extra_hosts") ? "[v=v]" : "v";
+    default:
+      return key.path.ends_with("extra_hosts")    ? "[v=v]"
+             : key.path.ends_with("volumes_from") ? "[k2]"
+                                                  : "v";
   }
 }
 

@@ -206,8 +206,11 @@ void add_updates(Draft* draft) {
   if (on_failure == "rollback") {
     strategy.set("autoRevert", true);
     draft->labels.set("deployment.revert_on_failure", "true");
-  } else if (!on_failure.empty() && on_failure != "pause") {
+  } else if (on_failure == "continue") {
     draft->ignore("deploy.update_config.failure_action");
+  } else if (!on_failure.empty() && on_failure != "pause") {
+    draft->reject(update["failure_action"], "deploy.update_config.failure_action",
+                  "must be pause, rollback or continue");
   }
   draft->app.set("upgradeStrategy", strategy);
   if (draft->labels.find("discovery.drain") == nullptr) {

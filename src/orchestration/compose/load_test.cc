@@ -137,12 +137,10 @@ TEST(ComposeLoad, short_forms_become_long_ones) {
   }
 }
 
-TEST(ComposeLoad, an_unknown_option_of_a_volume_is_ignored) {
+TEST(ComposeLoad, a_file_with_an_unknown_option_of_a_volume_still_loads_for_down) {
   const TestProject test("services: {a: {image: x, volumes: ['v:/v:roz,nocopy']}}\nvolumes: {v: }");
-  ASSERT_EQ(loaded(test, "volumes"),
-            "[{type: volume, target: /v, source: v, volume: {nocopy: true}}]");
-  EXPECT_THAT(test.load()->warnings,
-              testing::ElementsAre(HasSubstr("compose.yaml:1: services.a.volumes: an unknown")));
+  EXPECT_EQ(loaded(test, "volumes"),
+            "[{type: volume, target: /v, source: v, options: unknown, volume: {nocopy: true}}]");
 }
 
 TEST(ComposeLoad, errors_name_file_line_and_key) {

@@ -163,7 +163,11 @@ void add_resolver(Draft* draft, bool is_bridged) {
     draft->parameter("add-host", host.text);
   }
   for (const Node& server : service["dns"].children) {
-    is_bridged ? draft->ignore("dns") : draft->parameter("dns", server.text);
+    draft->parameter("dns", server.text);
+  }
+  if (is_bridged && !service["dns"].children.empty()) {
+    draft->reject(service["dns"], "dns",
+                  "needs network_mode: host; other containers ask their node's name servers");
   }
   for (const Node& domain : service["dns_search"].children) {
     draft->parameter("dns-search", domain.text);
@@ -303,7 +307,8 @@ void add_networking(Draft* draft) {
     if (is_internal) {
       draft->ignore("ports (on internal networks only)");
     } else if (port["host_ip"].text.contains(':')) {
-      draft->ignore("ports at IPv6 addresses");
+      draft->reject(port, "ports",
+                    "cannot have an IPv6 address; leave it out to serve both families");
     } else {
       mappings.push(mapping_of(port, draft));
     }

@@ -73,12 +73,8 @@ class Normalizer {
     if (node->children.size() > entries_max) {
       return fault(*node, path, "has more than " + std::to_string(entries_max) + " entries");
     }
-    std::string warning;
-    if (const Status expanded = expand_short_form(key.path, node, &warning); !expanded) {
+    if (const Status expanded = expand_short_form(key.path, node); !expanded) {
       return fault(*node, path, expanded.error().message);
-    }
-    if (!warning.empty()) {
-      warnings_->push_back(fault(*node, path, warning).message);
     }
     switch (key.form) {
       case Form::section: SYNOD_TRY(section(node, std::string(key.path), path)); break;

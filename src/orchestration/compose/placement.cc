@@ -420,7 +420,7 @@ std::optional<Pin> Placement::agent_of(const std::string& service) const {
 Result<Placement> place(const Project& project, bool is_stack, const ClusterFacts& facts) {
   SYNOD_TRY_ASSIGN(Placement placement, Placer(project, is_stack, facts).place());
   follow_directories(project, is_stack, facts, &placement);
-  resolve_roles(project, facts, &placement);
+  SYNOD_TRY(resolve_roles(project, facts, &placement));
   if (!is_stack) {
     placement.moves = moves_for(placement, facts);
   }

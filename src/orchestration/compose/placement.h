@@ -65,7 +65,8 @@ struct Placement {
   std::string explanation = {};  // follows the project's name
   // Services that would start without their data, with a sentence that says where it is.
   std::map<std::string, std::string> left_behind = {};
-  // By service, the host names that `node.role == manager` means: "h1,h2". None: it is ignored.
+  // By service, the host names that `node.role == manager` means: "h1,h2".
+  // None: every agent that it can run on has the role that it asks for.
   std::map<std::string, std::string> managers = {};
 
   // nullopt: the scheduler decides where the service starts.

@@ -59,25 +59,34 @@ void add_image(Draft* draft) {
     if (!is_resolved) {
       draft->docker.set("forcePullImage", true);
     }
-  } else if (builder == nullptr && !policy.empty() && policy != "missing" &&
-             policy != "if_not_present") {
-    draft->ignore("pull_policy");
+  } else if (builder == nullptr && !image.starts_with('/') && !policy.empty() &&
+             policy != "missing" && policy != "if_not_present") {
+    draft->reject(service["pull_policy"], "pull_policy",
+                  policy == "never" || policy == "build"
+                      ? "the image " + image + " is not built, so only a registry can provide it"
+                      : "must be missing, always, build or never");
   }
 }
 
-// Each has a few values that change nothing here.
+// Each has a few values that ask for what happens anyway, or that change nothing here.
 void check_engine_settings(const Draft& draft) {
-  const auto check = [&draft](const Node& node, const std::string& key, bool is_harmless,
-                              const std::string& why) {
-    if (!node.text.empty()) {
-      is_harmless ? draft.ignore(key) : draft.reject(node, key, why);
+  using Values = std::initializer_list<std::string_view>;
+  const auto check = [&draft](const Node& node, const std::string& key, Values honored,
+                              Values ignored, const std::string& why) {
+    if (std::ranges::contains(ignored, node.text)) {
+      draft.ignore(key);
+    } else if (!node.text.empty() && !std::ranges::contains(honored, node.text)) {
+      draft.reject(node, key, why);
     }
   };
-  const Node& platform = draft.service["platform"];
-  check(platform, "platform", platform.text.starts_with("linux"), "agents run Linux images only");
-  const Node& runtime = draft.service["runtime"];
-  check(runtime, "runtime", runtime.text == "runc" || runtime.text == "crun",
-        "only runc and crun are supported");
+  const Node& service = draft.service;
+  check(service["platform"], "platform", {"linux"}, {},
+        "each agent pulls the Linux image for its own architecture; remove this key");
+  check(service["runtime"], "runtime", {}, {"runc", "crun"}, "only runc and crun are supported");
+  check(service["userns_mode"], "userns_mode", {}, {"host"},
+        "the limit userns of the namespace decides");
+  check(service["logging"]["driver"], "logging.driver", {"json-file", "local"}, {},
+        "must be json-file or local: output is always kept in files on the node");
 }
 
 void add_command(Draft* draft) {

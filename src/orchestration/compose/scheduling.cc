@@ -62,12 +62,12 @@ std::string as_pattern(std::string_view literal) {
   return pattern;
 }
 
-// False: it is no constraint on `node.role`, or that is ignored.
+// False: it is no constraint on `node.role`.
 bool add_role(const Node& rule, Draft* draft, Json* constraints) {
   const std::optional<bool> is_manager = wants_manager(rule.text);
   const auto hosts = draft->site.placement.managers.find(draft->service.key);
   if (!is_manager || hosts == draft->site.placement.managers.end()) {
-    return false;
+    return is_manager.has_value();
   }
   std::string pattern = as_pattern(hosts->second);
   std::ranges::replace(pattern, ',', '|');
@@ -85,12 +85,16 @@ void add_constraint(const Node& rule, const Draft& draft, Json* constraints) {
   for (const std::string_view prefix : {"node.labels.", "engine.labels."}) {
     field = subject.starts_with(prefix) ? subject.substr(prefix.size()) : field;
   }
-  if (at != std::string_view::npos &&
-      (subject == "node.role" || subject.starts_with("node.platform."))) {
-    draft.ignore("deploy.placement.constraints on " + subject);
-  } else if (at == std::string_view::npos || field.empty()) {
+  if (at != std::string_view::npos && subject == "node.platform.os" &&
+      (whole[at] == '=') == text::equals_ignoring_case(text::trim(whole.substr(at + 2)), "linux")) {
+    return;  // true of every agent
+  }
+  if (at == std::string_view::npos || field.empty()) {
     draft.reject(rule, "deploy.placement.constraints",
-                 "expected node.hostname or node.labels.NAME, then == or !=, then a value");
+                 subject.starts_with("node.platform.")
+                     ? subject + " cannot be matched; label the nodes, and use node.labels.NAME"
+                     : "expected node.hostname, node.role or node.labels.NAME, then == or !=, then "
+                       "a value; a role is manager or worker");
   } else {
     constraints->push(constraint(field, whole[at] == '=' ? "LIKE" : "UNLIKE",
                                  as_pattern(text::trim(whole.substr(at + 2)))));

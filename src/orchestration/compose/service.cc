@@ -1,7 +1,6 @@
 #include "orchestration/compose/service.h"
 
 #include <algorithm>
-#include <set>
 
 #include "orchestration/compose/scalars.h"
 #include "platform/base/text/strings.h"
@@ -35,6 +34,9 @@ Node with_full_source(const Project& project, const Node& service, Node mount) {
     mount.set("type", "network");
   } else {
     mount.set("source", volume["name"].text);
+    if (is_true(volume["external"])) {
+      mount.set("external", volume.key);
+    }
     if (volume["driver"].text == "replicated") {
       mount.set("replicated", "true");
     }
@@ -42,28 +44,6 @@ Node with_full_source(const Project& project, const Node& service, Node mount) {
     mount.set("type", is_true(volume["labels"][disposable_label]) ? "disposable" : "volume");
   }
   return mount;
-}
-
-void add_mounts(const Project& project, const Node& service, bool is_read_only,
-                std::set<std::string>* visited, std::vector<Node>* mounts) {
-  if (!visited->insert(service.key).second) {
-    return;
-  }
-  for (const Node& mount : service["volumes"].children) {
-    const auto has_target = [&](const Node& one) {
-      return one["target"].text == mount["target"].text;
-    };
-    if (std::ranges::none_of(*mounts, has_target)) {
-      mounts->push_back(with_full_source(project, service, mount));
-      if (is_read_only) {
-        mounts->back().set("read_only", "true");
-      }
-    }
-  }
-  for (const std::string& entry : texts_of(service["volumes_from"])) {
-    add_mounts(project, project.model["services"][entry.substr(0, entry.find(':'))],
-               is_read_only || entry.ends_with(":ro"), visited, mounts);
-  }
 }
 
 }  // namespace
@@ -124,9 +104,15 @@ bool is_built(const Node& service, bool is_stack) {
 }
 
 std::vector<Node> mounts_of(const Project& project, const Node& service) {
-  std::set<std::string> visited;
   std::vector<Node> mounts;
-  add_mounts(project, service, false, &visited, &mounts);
+  for (const Node& mount : service["volumes"].children) {
+    const auto has_target = [&](const Node& one) {
+      return one["target"].text == mount["target"].text;
+    };
+    if (std::ranges::none_of(mounts, has_target)) {
+      mounts.push_back(with_full_source(project, service, mount));
+    }
+  }
   return mounts;
 }
 

@@ -28,8 +28,8 @@ const Node& network_owner_of(const Project& project, const Node& service);
 std::string network_mode_of(const Project& project, const Node& service);
 // A stack runs the images that it names, as under Swarm.
 bool is_built(const Node& service, bool is_stack);
-// With those of `volumes_from`. A named volume has its full name as source; one that only binds a
-// directory is that bind mount.
+// A named volume has its full name as source, and its key in `external` if it is that. One that
+// only binds a directory is that bind mount.
 std::vector<Node> mounts_of(const Project& project, const Node& service);
 
 bool is_docker_socket(const Node& mount);

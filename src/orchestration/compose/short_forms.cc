@@ -65,7 +65,7 @@ Status expand_ports(Node* node) {
   return {};
 }
 
-void add_mount_option(const std::string& option, Node* mount, std::string* warning) {
+void add_mount_option(const std::string& option, Node* mount) {
   constexpr std::array<std::string_view, 6> propagations = {"private", "rprivate", "shared",
                                                             "rshared", "slave",    "rslave"};
   if (option == "ro" || option == "rw") {
@@ -79,13 +79,11 @@ void add_mount_option(const std::string& option, Node* mount, std::string* warni
   } else if (option == "cached" || option == "delegated" || option == "consistent") {
     mount->set("consistency", option);
   } else {
-    *warning =
-        "an unknown option after the second colon is ignored, as in Compose; separate options such "
-        "as ro, z and nocopy with commas";
+    mount->set("options", "unknown");  // for keys.cc to reject; `down` must still load the file
   }
 }
 
-Status expand_mount(Node* node, std::string* warning) {
+Status expand_mount(Node* node) {
   const std::vector<std::string> parts = text::to_strings(text::split(node->text, ':'));
   if (parts.size() > 3 || std::ranges::contains(parts, "")) {
     return expected("[SOURCE:]TARGET[:OPTIONS]");
@@ -102,7 +100,7 @@ Status expand_mount(Node* node, std::string* warning) {
   }
   if (parts.size() == 3) {
     for (const std::string_view option : text::fields(parts[2], ",")) {
-      add_mount_option(std::string(option), node, warning);
+      add_mount_option(std::string(option), node);
     }
   }
   return {};
@@ -157,9 +155,9 @@ std::string key_of_scalar(std::string_view pattern) {
                                            : "";
 }
 
-Status expand_scalar(std::string_view pattern, Node* node, std::string* warning) {
+Status expand_scalar(std::string_view pattern, Node* node) {
   if (pattern == "services.*.volumes.*") {
-    return expand_mount(node, warning);
+    return expand_mount(node);
   }
   if (pattern == "services.*.devices.*") {
     return expand_device(node);
@@ -211,9 +209,9 @@ Result<PortRange> read_port_range(std::string_view text) {
   return PortRange{static_cast<int>(*first), static_cast<int>(*last)};
 }
 
-Status expand_short_form(std::string_view pattern, Node* node, std::string* warning) {
+Status expand_short_form(std::string_view pattern, Node* node) {
   if (node->is_scalar()) {
-    return expand_scalar(pattern, node, warning);
+    return expand_scalar(pattern, node);
   }
   if (pattern.ends_with(".extra_hosts")) {
     return expand_hosts(node);

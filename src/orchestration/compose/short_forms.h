@@ -7,9 +7,8 @@
 
 namespace synod::compose {
 
-// `pattern` is the node's Key::path. What is long already stays as it is. Errors and `warning` have
-// no place.
-Status expand_short_form(std::string_view pattern, Node* node, std::string* warning);
+// `pattern` is the node's Key::path. What is long already stays as it is. Errors have no place.
+Status expand_short_form(std::string_view pattern, Node* node);
 
 struct PortRange {
   int first = 0;

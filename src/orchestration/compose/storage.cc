@@ -22,10 +22,8 @@ void add_bind(const Node& mount, Draft* draft, Json* volumes) {
     draft->translation.with_docker_socket.insert(draft->service.key);
     return draft->parameter("docker-api", mount["target"].text);
   }
-  if (propagation.ends_with("shared")) {
-    draft->reject(mount, "volumes.bind.propagation", "mounts cannot propagate to the node");
-  } else if (propagation.ends_with("slave")) {
-    draft->ignore("volumes.bind.propagation");
+  if (!propagation.empty() && propagation != "private" && propagation != "rprivate") {
+    draft->reject(mount, "volumes.bind.propagation", "mounts cannot propagate to or from the node");
   }
   const bool is_here = (!draft->site.is_stack && !draft->project.is_portable) ||
                        is_within(draft->project.directory, source);
@@ -171,17 +169,6 @@ void add_network_volume(const Node& mount, Draft* draft, Json* files, Json* secr
 }
 
 void add_mounts(Draft* draft, Json* files, Json* secrets) {
-  const Node& from = draft->service["volumes_from"];
-  for (const Node& entry : from.children) {
-    const Node& other =
-        draft->project.model["services"][entry.text.substr(0, entry.text.find(':'))];
-    const auto is_anonymous = [](const Node& mount) { return mount["source"].text.empty(); };
-    if (other["volumes"].children.empty() ||
-        std::ranges::any_of(other["volumes"].children, is_anonymous)) {
-      draft->reject(entry, "volumes_from",
-                    "only a service's bind mounts and named volumes can be shared");
-    }
-  }
   for (const Node& mount : draft->service["volumes"].children) {
     const Node& labels = draft->project.model["volumes"][mount["source"].text]["labels"];
     if (labels.children.size() > (labels[disposable_label].is_null() ? 0U : 1U)) {

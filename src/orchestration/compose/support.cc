@@ -17,17 +17,33 @@ void judge_below(const Node& node, Form form, const std::string& pattern, const 
     if (key == nullptr || says_nothing(child)) {
       continue;
     }
-    if (key->path == "networks.*.driver_opts" && child.children.size() == 1 &&
-        child.find(mtu_option) != nullptr) {
-      continue;
-    }
     const std::string below = node.is_map() ? join_path(path, child.key) : path;
     if (key->support == Support::ignored) {
       verdicts->ignored.insert(short_key(key->path));
     } else if (key->support == Support::rejected) {
       verdicts->reject(child, below, "is not supported. " + std::string(key->note));
-    } else {
+    } else if (key->form != Form::pairs) {
       judge_below(child, key->form, std::string(key->path), below, verdicts);
+    }
+  }
+}
+
+// Most of them decide who reaches a container, as host_binding_ipv4 does.
+void judge_driver_options(const Node& network, Verdicts* verdicts) {
+  const std::map<std::string, std::string> defaults = {
+      {"encrypted", "false"},
+      {"com.docker.network.bridge.enable_icc", "true"},
+      {"com.docker.network.bridge.enable_ip_masquerade", "true"},
+      {"com.docker.network.bridge.host_binding_ipv4", "0.0.0.0"}};
+  for (const Node& option : network["driver_opts"].children) {
+    const auto usual = defaults.find(option.key);
+    if (option.key == "com.docker.network.bridge.name") {
+      verdicts->ignored.insert("networks.driver_opts." + option.key);
+    } else if (option.key != mtu_option &&
+               (usual == defaults.end() || usual->second != option.text)) {
+      verdicts->reject(option, "networks." + network.key + ".driver_opts." + option.key,
+                       option.key == "encrypted" ? "traffic between containers is not encrypted"
+                                                 : "is not supported");
     }
   }
 }
@@ -39,11 +55,11 @@ void judge_resources(const Node& model, Verdicts* verdicts) {
       verdicts->reject(network["driver"], "networks." + network.key + ".driver",
                        "must be bridge, overlay or host");
     }
-    const Node* encrypted = network["driver_opts"].find("encrypted");
-    if (encrypted != nullptr && encrypted->text != "false") {
-      verdicts->reject(*encrypted, "networks." + network.key + ".driver_opts.encrypted",
-                       "traffic between containers is not encrypted");
+    if (network["enable_ipv4"].text == "false") {
+      verdicts->reject(network["enable_ipv4"], "networks." + network.key + ".enable_ipv4",
+                       "containers have IPv4 only");
     }
+    judge_driver_options(network, verdicts);
   }
   for (const Node& volume : model["volumes"].children) {
     const std::string& driver = volume["driver"].text;

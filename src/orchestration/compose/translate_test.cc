@@ -50,7 +50,6 @@ TEST(ComposeTranslate, a_project_has_the_defaults_of_compose) {
        {"hostname: h, domainname: d", "labels", "default:a,default:h,default:h.d,default:p-a-#"},
        {"ports: ['127.0.0.1:5:6']", "container.portMappings.0",
         "hostPort:5,protocol:tcp,hostIp:127.0.0.1"},
-       {"volumes_from: ['b:ro']", parameters, "p_v:/v:ro"},
        {"volumes: [{type: tmpfs, target: /t, tmpfs: {size: 1k, mode: 01777}}]", parameters,
         "/t:rw,size=1024,mode=1777"},
        {"secrets: [My_Key, e]", "secrets", "{my-key:{source:p/my-key},old:{source:p/old}}"},
@@ -72,6 +71,42 @@ TEST(ComposeTranslate, a_project_has_the_defaults_of_compose) {
        {"network_mode: 'service:b', ports: ['80']", "", "belongs to b, whose network it shares"},
        {"gpus: all, cpuset: '1'", "",
         "GPUs are not supported\ncompose.yaml:3: services.a.cpuset"}});
+}
+
+TEST(ComposeTranslate, what_decides_data_images_exposure_or_placement_is_not_ignored) {
+  const auto constraint = [](const std::string& rule) {
+    return "deploy: {placement: {constraints: [" + rule + "]}}";
+  };
+  expect_rows({"/p"}, {{"volumes_from: [b]", "", "a.volumes_from: is not supported"},
+                       {"volumes: ['v:/v:readonly']", "", "a.volumes.options: is not supported"},
+                       {"volumes: ['/a:/a:ro,rslave']", "", "cannot propagate"},
+                       {"pull_policy: never", "", "pull_policy: the image x is not built"},
+                       {"pull_policy: never, build: .", "", "no error"},
+                       {"pull_policy: daily", "", "pull_policy: must be"},
+                       {"platform: linux/arm64", "", "a.platform: "},
+                       {"platform: linux", "", "no error"},
+                       {"logging: {driver: none}", "", "a.logging.driver: must be"},
+                       {"logging: {driver: local}", "", "no error"},
+                       {"dns: 10.0.0.1", "", "a.dns: needs network_mode: host"},
+                       {"dns: 10.0.0.1, network_mode: host", "", "no error"},
+                       {"ports: ['[::1]:5:6']", "", "cannot have an IPv6 address"},
+                       {"userns_mode: keep-id", "", "a.userns_mode: "},
+                       {"deploy: {update_config: {failure_action: rolback}}", "", "must be pause"},
+                       {constraint("node.platform.os == linux"), "constraints", "[]"},
+                       {constraint("node.platform.os != windows"), "constraints", "[]"},
+                       {constraint("node.platform.os == windows"), "", "cannot be matched"},
+                       {constraint("node.platform.arch == x86_64"), "", "cannot be matched"},
+                       {constraint("node.role == master"), "", "manager or worker"}});
+  const auto with_network = [](const std::string& keys) {
+    return TestProject("services: {a: {image: x}}\nnetworks: {default: {" + keys + "}}")
+        .translate();
+  };
+  const std::string bridge = "driver_opts: {com.docker.network.bridge.";
+  EXPECT_FALSE(with_network(bridge + "host_binding_ipv4: 127.0.0.1}"));
+  EXPECT_FALSE(with_network(bridge + "enable_icc: false}"));
+  EXPECT_FALSE(with_network("enable_ipv4: false"));
+  EXPECT_TRUE(with_network(bridge + "enable_icc: true}"));
+  EXPECT_TRUE(with_network(bridge + "name: br0}"));
 }
 
 TEST(ComposeTranslate, a_stack_has_the_defaults_of_swarm) {
@@ -300,25 +335,30 @@ TEST_F(ComposePlacement, a_single_writer_of_a_stack_returns_to_its_host_path) {
   EXPECT_THAT(placed(keys), testing::EndsWith(" a@h3"));
 }
 
-TEST_F(ComposePlacement, a_role_holds_unless_it_could_part_a_service_from_its_data) {
+TEST_F(ComposePlacement, a_role_holds_or_is_rejected) {
   const auto constraints = [this](const std::string& rule) {
     const TestProject test(
         "services: {a: {image: x, volumes: ['/d:/d'], deploy: {placement: {constraints: "
         "[node.role" +
         rule + "]}}}}");
-    const auto translation = test.translate({"/p", true, *place(*test.load(), true, facts)});
-    return json::to_string(translation->apps[0].app["constraints"]);
+    const auto placement = place(*test.load(), true, facts);
+    return placement ? json::to_string(
+                           test.translate({"/p", true, *placement})->apps[0].app["constraints"])
+                     : placement.error().message;
   };
   for (Agent& agent : facts.agents) {
     agent.hostname = agent.pin.value;
     agent.is_manager = true;
   }
-  EXPECT_EQ(constraints("==worker"), "[]");
+  EXPECT_THAT(constraints("==worker"), testing::EndsWith("no node has that role"));
   facts.agents[2].is_manager = false;
   EXPECT_EQ(constraints(" == manager"), R"([["hostname","LIKE","h1|h2"]])");
   EXPECT_EQ(constraints("!=manager"), R"([["hostname","UNLIKE","h1|h2"]])");
+  EXPECT_THAT(constraints("==manager, node.hostname == h3"), testing::HasSubstr("on h3, which"));
   facts.deployed["a"] = std::nullopt;
-  EXPECT_EQ(constraints("==manager"), "[]");
+  facts.storage["a"].homes = {{1, facts.agents[2].pin}};
+  EXPECT_THAT(constraints("==manager"), testing::HasSubstr("on h3, which has the other role"));
+  EXPECT_EQ(constraints("==worker"), R"([["hostname","UNLIKE","h1|h2"]])");
   facts.managers["a"] = "h3";
   EXPECT_EQ(constraints("==manager"), R"([["hostname","LIKE","h3"]])");
 }

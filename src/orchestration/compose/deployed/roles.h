@@ -11,7 +11,7 @@ namespace synod::compose {
 // Of a constraint; nullopt unless it is on `node.role`, and names manager or worker.
 std::optional<bool> wants_manager(std::string_view rule);
 
-// Fills `managers`, except where the role could keep a service from its data, or from running.
-void resolve_roles(const Project& project, const ClusterFacts& facts, Placement* placement);
+// Fills `managers`. Fails if no agent has a role, or if a service is tied to one that lacks it.
+Status resolve_roles(const Project& project, const ClusterFacts& facts, Placement* placement);
 
 }  // namespace synod::compose

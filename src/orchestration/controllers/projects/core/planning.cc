@@ -47,6 +47,7 @@ class Planner {
       plan_.renewed[service.key] =
           compose::last_renewal(volumes_.held, anonymous_owner(service.key));
       note_unreachable_volume(service);
+      note_missing_volume(service);
     }
     SYNOD_TRY_ASSIGN(plan_.placement, compose::place(file_, request_.is_stack, facts_));
     return plan_;
@@ -178,6 +179,28 @@ class Planner {
     }
   }
 
+  // An agent would create it empty.
+  void note_missing_volume(const compose::Node& service) {
+    for (const compose::Node& mount : compose::mounts_of(file_, service)) {
+      const std::string& name = mount["source"].text;
+      // An app stands in for the list of an agent that does not answer.
+      const auto mounts_it = [&](const Json& app) {
+        return (!volumes_.is_complete || key_of(app) == Key{request_.group, file_.name}) &&
+               compose::volumes_of_app(app).contains(name);
+      };
+      if (!mount["external"].is_null() &&
+          !std::ranges::contains(volumes_.held, name, &compose::HeldVolume::name) &&
+          std::ranges::none_of(state_.apps, mounts_it)) {
+        plan_.obstacles.emplace(
+            service.key,
+            fmt::format("{}: the external volume {} was not found on any agent that answers. "
+                        "Nothing was changed; `synod volume import` creates it",
+                        file_.model["volumes"][mount["external"].text].where,
+                        mount["external"].text));
+      }
+    }
+  }
+
   void warn_of_volumes() {
     for (const Json& agent : state_.volumes["unlisted"].items()) {
       if (has_volumes() && facts_.deployed.empty() && facts_.agents.size() > 1) {
@@ -185,24 +208,6 @@ class Planner {
             fmt::format("data from before a `synod down -f` may not be found: the volumes on {} "
                         "are not known: {}",
                         agent["agent"].as_string(), agent["message"].as_string())};
-      }
-    }
-    Names known;
-    for (const compose::HeldVolume& volume : volumes_.held) {
-      known.insert(volume.name);
-    }
-    for (const Json& app : state_.apps) {
-      known.merge(volumes_.is_complete ? Names() : compose::volumes_of_app(app));
-    }
-    // Compose rejects a missing one, but 0.5.0 has accepted it.
-    for (const compose::Node& volume : file_.model["volumes"].children) {
-      if (compose::is_true(volume["external"]) && !known.contains(volume["name"].text)) {
-        plan_.warnings.push_back(volume.where + ": the external volume " + volume.key +
-                                 (volumes_.is_complete
-                                      ? " was not found on any agent, and will be created empty; "
-                                        "`synod volume import` fills it"
-                                      : " will be created empty if it does not exist; the agents' "
-                                        "volumes cannot be listed"));
       }
     }
   }

@@ -52,8 +52,8 @@ Node node_of_json(const Json& json) {
 }
 
 Json placement_keys_of(const Node& service) {
-  Json json = members_of(
-      service, {"image", "scale", "network_mode", "networks", "ports", "volumes", "volumes_from"});
+  Json json =
+      members_of(service, {"image", "scale", "network_mode", "networks", "ports", "volumes"});
   json.set("build", service["build"].is_map() ? Json::object() : Json());
   json.set("labels",
            members_of(service["labels"], {compose::oneoff_label, text::shared_paths_label}));
@@ -66,16 +66,17 @@ Status check_model(const Node& services, bool is_bounded) {
   constexpr std::size_t services_max = 200;
   constexpr std::size_t mounts_max = 1000;
   std::size_t mounts = 0;
-  std::size_t copies = 1;
   for (const Node& service : services.children) {
     mounts += service["volumes"].children.size() +
               service["deploy"]["placement"]["constraints"].children.size();
-    copies += service["volumes_from"].children.size();
+    if (!service["volumes_from"].children.empty()) {  // from a client of 0.8.0
+      return Error{ErrorCode::invalid_argument, "volumes_from is not supported"};
+    }
   }
-  if (is_bounded && (services.children.size() > services_max || mounts * copies > mounts_max)) {
+  if (is_bounded && (services.children.size() > services_max || mounts > mounts_max)) {
     return Error{ErrorCode::too_large,
                  "the project has more than 200 services, or more than 1,000 mounts and "
-                 "constraints, which each `volumes_from` counts again"};
+                 "constraints"};
   }
   constexpr std::string_view prefix = "service:";
   for (const Node& service : services.children) {

@@ -35,6 +35,29 @@ TEST(ProjectPlanning, the_server_gets_what_decides_the_plan_and_no_password) {
   }
 }
 
+TEST(ProjectPlanning, a_missing_external_volume_keeps_only_its_users_from_starting) {
+  ClusterState state;
+  state.cluster = *json::parse(
+      R"({"agents": [{"id": "1", "hostname": "h1", "address": "10.0.0.1:5051", "state": "active"}]})");
+  const auto file = compose::TestProject(
+                        "services: {a: {image: x, volumes: ['v:/v']}, b: {image: x}}\n"
+                        "volumes: {v: {external: true, name: old}}")
+                        .load();
+  const auto obstacles = [&] { return plan_placement({"/p", *file}, state).value().obstacles; };
+  for (const bool sees_all : {false, true}) {
+    state.volumes = json::Value::object({{"sees_all", sees_all}});
+    ASSERT_EQ(obstacles().size(), 1U);
+    EXPECT_TRUE(obstacles().at("a").contains("the external volume v was not found"));
+  }
+  // Its agent may be away.
+  state.apps = {compose::translate(*file, compose::MemoryFiles(), {"/p"})->apps.front().app};
+  EXPECT_TRUE(obstacles().empty());
+  state.apps.clear();
+  state.volumes = *json::parse(
+      R"({"volumes": [{"agent_id": "1", "name": "old", "type": "named", "path": "/w/old"}]})");
+  EXPECT_TRUE(obstacles().empty());
+}
+
 TEST(ProjectPlanning, OnlyABoundedCallerIsLimitedTo200Services) {
   json::Value services = json::Value::object();
   for (int i = 0; i <= 200; ++i) {
