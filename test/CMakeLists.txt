@@ -60,6 +60,7 @@ endif()
 # What users may send, and the page that tells it.
 if(TARGET synod_cli)
   synod_test(limits_test SOURCES limits/limits_test.cc LINKS synod_cli FOLDER test/limits)
+  synod_test(ignored_input_test SOURCES ignored/ignored_input_test.cc LINKS synod_cli FOLDER test/ignored)
 endif()
 
 # synod_system_test(NAME TIMEOUT [TIMED] [HUNT] [BUSY] COMMAND...): whole clusters of real processes, each with its
@@ -351,6 +352,8 @@ synod_system_test(system_whole_changes 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/whole_changes.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_job_limits 180 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/job_limits.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_strict_input 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/strict_input.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_desired_state 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/desired_state.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_starts_elsewhere 120 ${system}
