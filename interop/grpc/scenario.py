@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Apps that speak gRPC are called by their names, from a task that was told nothing but where its bootstrap file is."""
+import json
 import os
 import sys
 
@@ -33,6 +34,28 @@ def apps_know_their_callers(cluster):
             (line[2] for line in calls.lines() if 'UNAVAILABLE' not in line[2]), None), 60)
     if not told['known'].endswith(' spiffe://synod/app/shop/known') or 'PERMISSION_DENIED' not in told['stranger']:
         raise Failed(f'secured calls: {told}')
+
+
+def only_a_route_repeats_a_call(cluster):
+    put(cluster, app('/shop/busy', f'{HERE}/server.py', 1, env={**ENVIRONMENT, 'EDITION': 'unavailable'},
+                     portDefinitions=[{'port': 7082, 'name': 'grpc'}]))
+    calls = Calls(f'{cluster.directory}/busy')
+    put(cluster, app('/asks-busy', f'{HERE}/caller.py xds:///busy.shop {calls.path}', 1))
+
+    def attempts_of_a_call():
+        numbers = [int(who.split('#')[1]) for _, _, who in calls.lines()[-2:] if '#' in who]
+        return numbers[1] - numbers[0] if len(numbers) == 2 else 0
+    if (attempts := wait_for('calls that reach the server', attempts_of_a_call, 60)) != 1:
+        raise Failed(f'the server has seen one call {attempts} times')
+    service = {'name': 'busy', 'port': 7082}
+    with open(path := f'{cluster.directory}/route.json', 'w', encoding='utf-8') as out:
+        json.dump({'apiVersion': 'gateway.networking.k8s.io/v1', 'kind': 'HTTPRoute',
+                   'metadata': {'name': 'busy', 'namespace': 'shop'},
+                   'spec': {'parentRefs': [{'kind': 'Service', 'group': '', **service}], 'rules': [
+                       {'matches': [{'method': 'POST'}], 'backendRefs': [service], 'retry': {'attempts': 2}}]}}, out)
+    cluster.run('apply', path)
+    wait_for('the retries of the route', lambda: attempts_of_a_call() == 3, 60)
+    cluster.run('delete', 'asks-busy')
 
 
 def tasks_in_images_find_apps(cluster):
@@ -72,10 +95,12 @@ def main():
             put(cluster, app('/caller', f'{HERE}/caller.py xds:///web.shop {calls.path}', 1))
             changes_and_leaders_are_not_noticed(cluster, calls, web)
             a_version_that_answers_badly_goes_back(cluster, '/caller', web)
+            only_a_route_repeats_a_call(cluster)
             apps_know_their_callers(cluster)
             tasks_in_images_find_apps(cluster)
-            slowest = max(float(took) for _, took, _ in wait_for('calls of nobody', nobody.lines))
-            if len(nobody.failed()) != len(nobody.lines()) or slowest > 2:
+            lines = wait_for('calls of nobody', nobody.lines)
+            slowest = max(float(took) for _, took, _ in lines)
+            if not all(who.startswith('FAILED') for _, _, who in lines) or slowest > 2:
                 raise Failed(f'calls of nobody: {nobody.lines()[:3]}, the slowest took {slowest} s')
     except Failed as failure:
         print(f'grpc: FAILED: {failure}', file=sys.stderr)

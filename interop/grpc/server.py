@@ -1,6 +1,7 @@
 """An app that speaks gRPC: it says which task it is. With SECURED it serves as xDS tells it to: by its
 certificate, and for callers that its app wants."""
 import concurrent.futures
+import itertools
 import os
 import signal
 import threading
@@ -8,11 +9,14 @@ import threading
 import grpc
 
 OWN = os.environ['MESOS_TASK_ID']
+NUMBERS = itertools.count()
 
 
 def answer(_request, context):
     if os.environ.get('EDITION') == 'wrong':
         context.abort(grpc.StatusCode.INTERNAL, 'this edition is wrong')
+    if os.environ.get('EDITION') == 'unavailable':
+        context.abort(grpc.StatusCode.UNAVAILABLE, f'call #{next(NUMBERS)}')
     names = context.auth_context().get('x509_subject_alternative_name', [])
     return ' '.join([OWN, *(name.decode() for name in names)]).encode()
 
