@@ -169,8 +169,11 @@ std::size_t WatchOutbox::send_piece(const Response& response) {
   if (message_.size > 0) {
     return work;
   }
+  // A string keeps its capacity when an empty one is assigned to it, and no budget would count
+  // that.
+  const Bytes whole = std::move(message_.unsent);
   if (message_.is_whole && !has_nothing) {
-    call_.send(std::move(message_.unsent));
+    call_.send(whole);
   }
   const std::size_t next = message_.is_fragment ? message_.end : 0;
   if (!message_.is_fragment) {
