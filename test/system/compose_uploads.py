@@ -228,6 +228,36 @@ def an_unfinished_upload_changes_nothing(day: Day) -> None:
     compose('down')
 
 
+def old_versions_give_way_to_the_quota(day: Day) -> None:
+    compose = day.compose('many', 'services: {a: {image: box, volumes: ["./file:/file:ro"], stop_grace_period: 0s}}')
+
+    def release(megabytes: int, code: int = 0) -> None:
+        with open(f'{compose.directory}/file', 'wb') as file:
+            file.write(os.urandom(megabytes * 1000_000))
+        compose('up', '-d', '--portable', code=code)
+    for megabytes in range(30, 36):  # three of them fit
+        release(megabytes)
+    before = stored(day, 'many', 'objects')
+    release(125, code=1)
+    expect('the objects after an upload that can never fit', stored(day, 'many', 'objects'), before)
+    day.c.run('rollback', 'many/a')
+    expect('the size', day.inside('many/a', 'stat -c %s /file'), ['34000000'])
+    compose('down')
+
+
+def unused_copies_give_way_on_a_full_disk(day: Day) -> None:
+    compose = day.compose('edits', 'services: {a: {image: box, volumes: ["./src:/src:ro"], stop_grace_period: 0s}}')
+    with open(f'{compose.directory}/src/assets', 'wb') as file:
+        file.write(os.urandom(3_000_000))
+    with small_store(day, 0), small_store(day, 1):
+        for edit in range(20):
+            day.hub.write('edits', {'src/index': str(edit)})
+            compose('up', '-d', '--portable')
+            expect('its files', day.inside('edits/a', 'cat /src/index; echo; wc -c </src/assets'),
+                   [str(edit), '3000000'])
+        compose('down')
+
+
 def main() -> int:
     options = parse_options()
     enter_network()
@@ -247,7 +277,8 @@ def main() -> int:
                        a_change_stops_nothing_for_an_image_that_is_missing,
                        a_rollback_stops_nothing_before_its_files_fit,
                        a_replica_leaves_a_node_without_room_for_its_files, files_must_fit_together,
-                       a_container_leaves_a_node_that_has_filled)
+                       a_container_leaves_a_node_that_has_filled, old_versions_give_way_to_the_quota,
+                       unused_copies_give_way_on_a_full_disk)
     finally:
         hub.close()
     return 0

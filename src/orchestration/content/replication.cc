@@ -72,6 +72,24 @@ std::vector<Copy> missing_copies(const Needs& needs, const Nodes& nodes) {
   return copies;
 }
 
+std::vector<Reference> spare_objects(const Node& node, const std::string& name_space,
+                                     const Uses& uses) {
+  std::vector<Reference> spare;
+  for (const Reference& object : node.objects) {
+    // A restore uploads the objects of old versions too, which must not keep others out.
+    if (object.name_space == name_space && !uses.present.contains(object) &&
+        (!uses.uploaded.contains(object) || uses.ages.contains(object))) {
+      spare.push_back(object);
+    }
+  }
+  std::ranges::stable_sort(spare, {}, [&uses](const Reference& object) {
+    const auto age = uses.ages.find(object);
+    return std::pair(uses.uploaded.contains(object),
+                     age == uses.ages.end() ? 0 : SIZE_MAX - age->second);
+  });
+  return spare;
+}
+
 std::set<Reference> expired_objects(const Needs& needs, const Nodes& nodes, Instant now,
                                     std::map<Reference, Instant>* unused_since) {
   std::map<Reference, Instant> unused;

@@ -1,6 +1,7 @@
 // Which nodes store an object, and when it is deleted.
 //
-// Invariants  C1 an object that a kept version names is deleted nowhere.
+// Invariants  C1 an object that a kept version names is deleted only to make room, and one that an
+//                app, job or task needs now is deleted nowhere.
 //             C2 it is copied until three nodes have it, or all if there are fewer.
 // Purity      Functions of their arguments.
 #pragma once
@@ -49,6 +50,15 @@ struct Copy {
 };
 // Those that tasks wait for come first.
 std::vector<Copy> missing_copies(const Needs& needs, const Nodes& nodes);
+
+struct Uses {
+  std::set<Reference> present;            // by apps, jobs and tasks
+  std::map<Reference, std::size_t> ages;  // in the histories of apps; 0 is the newest
+  std::map<Reference, Instant> uploaded;  // and not deployed since
+};
+// The node's objects of that namespace that may make room, in the order in which they go.
+std::vector<Reference> spare_objects(const Node& node, const std::string& name_space,
+                                     const Uses& uses);
 
 // Brings `unused_since` up to date, and returns the objects to delete.
 std::set<Reference> expired_objects(const Needs& needs, const Nodes& nodes, Instant now,

@@ -7,6 +7,18 @@
 namespace synod::content {
 namespace {
 
+TEST(ContentReplication, what_nothing_names_makes_room_first_and_what_is_needed_never) {
+  const auto of = [](const char* digest) { return Reference{"shop", digest}; };
+  Node node;
+  node.objects = {of("runs"),     of("newer"), of("older"),       of("unnamed"),
+                  of("uploaded"), of("again"), {"pay", "unnamed"}};
+  const Uses uses{{of("runs")},
+                  {{of("runs"), 0}, {of("newer"), 1}, {of("older"), 2}, {of("again"), 3}},
+                  {{of("uploaded"), {}}, {of("again"), {}}}};
+  EXPECT_EQ(spare_objects(node, "shop", uses),
+            (std::vector{of("unnamed"), of("older"), of("newer"), of("again")}));
+}
+
 TEST(ContentReplication, an_object_outlives_the_loss_of_any_two_nodes_at_a_time) {
   for (unsigned seed = 0; seed < 200; ++seed) {
     std::mt19937 random(seed);

@@ -22,14 +22,21 @@ class ContentFiles {
   ContentFiles(ports::Disk& disk, std::string directory)
       : disk_(disk), directory_(std::move(directory)) {}
 
+  // Objects of the same namespace that may be removed to make room, by their digests.
+  struct Spare {
+    std::vector<std::string> offered;  // in the order in which they go
+    std::vector<std::string> removed = {};
+  };
+
   std::vector<content::Reference> list() const;
   bool has(const content::Reference& object) const;
   // Returns the chunks that are missing. If there are none, the object is stored. `is_awaited`: by
   // a task, so it may use the disk's reserve, and needs room to be unpacked together with
-  // the stored objects of the digests `beside`.
+  // the stored objects of the digests `beside`. Nothing of `spare` is removed in vain.
   Result<std::set<std::string>> put_index(const content::Reference& object, ByteView text,
                                           std::uint64_t quota, Instant now, bool is_awaited = false,
-                                          const std::vector<std::string>& beside = {});
+                                          const std::vector<std::string>& beside = {},
+                                          Spare* spare = nullptr);
   Status put_chunk(const std::string& name_space, ByteView data, std::uint64_t quota, Instant now,
                    bool is_awaited = false);
   // Without `chunk`, its index. An object that proves damaged is dropped.
@@ -40,13 +47,22 @@ class ContentFiles {
   void sweep(Instant now);
 
  private:
+  struct Shortage {
+    Status status;
+    std::uint64_t bytes = 0;             // that must be freed
+    std::uint64_t bytes_in_reserve = 0;  // that it would take of the disk's last tenth
+  };
+
   std::string index_path(const content::Reference& object) const;
   std::string chunk_path(const std::string& name_space, const std::string& digest) const;
   bool is_unpacked(const content::Reference& object) const;
   std::uint64_t size_to_unpack(const content::Reference& object) const;
   Result<Bytes> read_verified(const std::string& path);
-  Status check_room(const std::string& name_space, std::uint64_t bytes, std::uint64_t quota,
-                    bool is_awaited, std::uint64_t unpacked_bytes = 0);
+  content::Index index_of(const content::Reference& object) const;
+  Result<Shortage> shortage_for(const std::string& name_space, std::uint64_t bytes,
+                                std::uint64_t quota, bool is_awaited,
+                                std::uint64_t unpacked_bytes = 0);
+  Status remove_spare(const std::string& name_space, const Shortage& shortage, Spare& spare);
 
   ports::Disk& disk_;
   const std::string directory_;

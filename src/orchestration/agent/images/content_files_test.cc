@@ -50,6 +50,32 @@ TEST_F(StoredContent, an_abandoned_upload_counts_for_an_hour) {
   upload();
 }
 
+TEST_F(StoredContent, the_fewest_spare_objects_give_way_and_none_in_vain) {
+  std::vector<std::string> kept;  // the oldest first
+  const auto release = [&](char letter, std::size_t size) {
+    const Bytes own(size, letter);
+    const std::string text = content::to_text({{access::to_hex(access::sha256(own)), size}});
+    const content::Reference made{"shop", access::to_hex(access::sha256(text))};
+    ContentFiles::Spare spare{{kept.begin(), kept.end() - (kept.empty() ? 0 : 1)}};
+    const bool fits = files.put_index(made, text, quota, {}, false, {}, &spare) &&
+                      files.put_chunk("shop", own, quota, {}) &&
+                      files.put_index(made, text, quota, {});
+    EXPECT_TRUE(spare.removed.size() <= kept.size() &&
+                std::equal(spare.removed.begin(), spare.removed.end(), kept.begin()));
+    std::erase_if(kept, [&](const auto& one) { return std::ranges::contains(spare.removed, one); });
+    kept.insert(kept.end(), fits ? 1 : 0, made.digest);
+    return fits;
+  };
+  for (std::size_t i = 0; i < 20; ++i) {
+    ASSERT_TRUE(release(static_cast<char>('a' + i), 200'000));
+    EXPECT_EQ(files.list().size(), std::min<std::size_t>(i + 1, 4));
+  }
+  EXPECT_FALSE(release('y', 900'000));
+  EXPECT_EQ(files.list().size(), 4U);
+  EXPECT_TRUE(release('z', 700'000));
+  EXPECT_EQ(files.list().size(), 2U);
+}
+
 TEST_F(StoredContent, a_damaged_chunk_is_not_served_and_is_asked_for_again) {
   upload();
   ASSERT_TRUE(

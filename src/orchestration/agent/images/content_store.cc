@@ -6,6 +6,7 @@
 #include <charconv>
 #include <utility>
 
+#include "orchestration/agent/images/evict_trees.sh.h"
 #include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/paths.h"
 #include "platform/base/text/strings.h"
@@ -19,6 +20,8 @@ constexpr Duration content_look_interval = Duration::millis(100);
 constexpr Duration content_offer_patience = Duration::seconds(2);
 constexpr Duration content_sweep_delay = Duration::seconds(600);
 constexpr std::size_t seed_checks_max = 8;
+// Twice the disk's reserve, so the cache is gone before images go or a namespace is charged for it.
+constexpr std::uint64_t cache_free_parts = 5;
 
 http::Response content_response(Result<Bytes> result) {
   if (result) {
@@ -33,7 +36,8 @@ http::Response content_response(Result<Bytes> result) {
 }
 
 Result<Bytes> serve_content(ContentFiles& files, const std::string& method,
-                            std::map<std::string, std::string> query, ByteView body, Instant now) {
+                            std::map<std::string, std::string> query, ByteView body, Instant now,
+                            ContentFiles::Spare* spare) {
   if (method == "GET" && query.empty()) {
     Bytes lines;
     for (const content::Reference& one : files.list()) {
@@ -56,7 +60,7 @@ Result<Bytes> serve_content(ContentFiles& files, const std::string& method,
   if (method == "PUT" && chunk.empty()) {
     SYNOD_TRY_ASSIGN(const auto missing,
                      files.put_index(*object, body, quota, now, is_awaited,
-                                     text::to_strings(text::fields(query["beside"], ","))));
+                                     text::to_strings(text::fields(query["beside"], ",")), spare));
     return fmt::format("{}", fmt::join(missing, "\n"));
   }
   SYNOD_TRY(method == "PUT" ? files.put_chunk(object->name_space, body, quota, now, is_awaited)
@@ -103,17 +107,79 @@ void ContentStore::handle(http::Request request, http::Responder responder) {
   }
   if (const auto object =
           request.method == "DELETE" ? content::parse_reference(query["object"]) : std::nullopt) {
-    removal_.remove({containerizer::content_directory(options_.work_dir) + "/" +
-                     object->name_space + "/trees/" + object->digest});
+    remove_trees(*object);
   }
   if (!std::exchange(will_sweep_, true)) {
     sweep_later();
   }
+  const bool is_index = writes && query["chunk"].empty();
+  serve(request.method, query, request.body, is_index && may_have_unused_trees_, reply);
+}
+
+// `evicts`: the cache goes before any spare object does.
+void ContentStore::serve(const std::string& method, const std::map<std::string, std::string>& query,
+                         const Bytes& body, bool evicts, const Reply& reply) {
+  const auto value = [&query](const char* name) {
+    return query.contains(name) ? query.at(name) : "";
+  };
+  const auto spare = std::make_shared<ContentFiles::Spare>(
+      ContentFiles::Spare{text::to_strings(text::fields(value("spare"), ","))});
+  const auto again = [this, method, query, index = evicts ? body : "", reply] {
+    serve(method, query, index, false, reply);
+  };
+  const auto served = [this, evicts, spare, again, reply,
+                       object = content::parse_reference(value("object"))](Result<Bytes> result) {
+    if (evicts && !result &&
+        (result.error().code == ErrorCode::full || result.error().code == ErrorCode::too_large)) {
+      return evict_trees(again);
+    }
+    for (const std::string& digest : spare->removed) {
+      remove_trees({object.value_or({}).name_space, digest});
+      if (result) {
+        result->append("\n-" + digest);
+      }
+    }
+    reply(std::move(result));
+  };
   ports::submit(
       ports_.lane, ports_.journal_lane,
-      [files = files_, method = request.method, query, body = std::move(request.body),
-       now = ports_.lane.now()] { return serve_content(*files, method, query, body, now); },
-      reply);
+      [files = files_, method, query, body, evicts, spare, now = ports_.lane.now()] {
+        return serve_content(*files, method, query, body, now, evicts ? nullptr : spare.get());
+      },
+      scope_.wrap(served));
+}
+
+void ContentStore::remove_trees(const content::Reference& object) {
+  removal_.remove({containerizer::content_directory(options_.work_dir) + "/" + object.name_space +
+                   "/trees/" + object.digest});
+}
+
+void ContentStore::make_room(const ports::Space& space) {
+  if (may_have_unused_trees_ && eviction_ == nullptr &&
+      (space.available_bytes < space.total_bytes / cache_free_parts ||
+       space.available_files < space.total_files / cache_free_parts)) {
+    evict_trees([] {});
+  }
+}
+
+void ContentStore::evict_trees(std::function<void()> then) {
+  after_eviction_.push_back(std::move(then));
+  if (eviction_ != nullptr) {
+    return;
+  }
+  may_have_unused_trees_ = removal_.busy();  // perhaps with the directory of a container
+  const std::string store = containerizer::provisioner_directory(options_.work_dir);
+  ports::ProcessSpec spec;
+  spec.argv = {"/bin/sh", "-c", evict_trees_sh, "evict_trees", store};
+  spec.env = options_.environment;
+  spec.directory = store + "/eviction";
+  eviction_ = std::make_unique<Program>(ports_, std::move(spec), [this](const ProgramEnd& end) {
+    const auto over = std::move(eviction_);
+    may_have_unused_trees_ |= !end.well();
+    for (const auto& waiting : std::exchange(after_eviction_, {})) {
+      waiting();
+    }
+  });
 }
 
 void ContentStore::sweep_later() {

@@ -43,6 +43,10 @@ class ContentStore {
              Done done);
   bool is_awaited_by(const std::string& container) const { return waits_.contains(container); }
   bool cancel(const std::string& container) { return waits_.erase(container) != 0; }
+  // Unpacked files that no container mounts are a cache.
+  void note_release() { may_have_unused_trees_ = true; }
+  // Empties that cache if the disk is short of space.
+  void make_room(const ports::Space& space);
   const std::shared_ptr<ContentFiles>& files() const { return files_; }
 
  private:
@@ -53,6 +57,10 @@ class ContentStore {
   };
   using Reply = std::function<void(Result<Bytes>)>;
 
+  void serve(const std::string& method, const std::map<std::string, std::string>& query,
+             const Bytes& body, bool evicts, const Reply& reply);
+  void evict_trees(std::function<void()> then);
+  void remove_trees(const content::Reference& object);
   void look(const std::string& container);
   void tell_of_seed(const std::string& volume, const std::string& new_sum, const Reply& reply);
   void sweep_later();
@@ -66,6 +74,9 @@ class ContentStore {
   Instant arrived_at_;
   std::map<std::string, std::string> rejected_;  // by object: why its last write failed
   bool will_sweep_ = false;
+  bool may_have_unused_trees_ = true;
+  std::unique_ptr<Program> eviction_;
+  std::vector<std::function<void()>> after_eviction_;
   ports::Scope scope_;
 };
 

@@ -193,7 +193,7 @@ void Images::start(const std::set<std::string>& running) {
       [disk = &ports_.disk, directory = options_.directory] {
         auto found = std::make_shared<Opened>();
         for (const char* name : {"images", "layers", "containers", "trial/lower", "trial/upper",
-                                 "trial/work", "trial/root", "layer-removal"}) {
+                                 "trial/work", "trial/root", "layer-removal", "eviction"}) {
           if (found->status) {
             found->status = disk->make_passing_directories(directory + "/" + name);
           }
@@ -605,6 +605,7 @@ void Images::release(const std::string& container) {
     }
   }
   containers_.erase(it);
+  content_.note_release();
   removal_.remove({options_.directory + "/containers/" + container});
 }
 
@@ -662,6 +663,7 @@ void Images::on_space(const ports::Space& space) {
   if (!decided_ || !why_not_.empty() || removal_.busy()) {
     return;
   }
+  content_.make_room(space);
   const std::int64_t now = ports_.lane.wall().millis;
   const bool full = space.available_bytes < space.total_bytes / room_parts;
   auto oldest = index_.end();

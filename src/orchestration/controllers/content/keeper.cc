@@ -24,6 +24,8 @@ constexpr std::size_t listings_max = 32;
 constexpr std::size_t repairs_max = 2;
 constexpr std::size_t copies_max = 6;  // with those that tasks wait for
 
+constexpr std::size_t digests_max = 400;  // in a list: two fit in a request's header
+
 std::string query_for(const Reference& object, const std::string& chunk) {
   return "?object=" + http::percent_encode(object.text()) + "&chunk=" + chunk;
 }
@@ -39,7 +41,6 @@ std::set<Reference> new_objects(const services::core::Core::Entry& entry,
 // Separated by commas, and few enough for a request's header.
 std::string new_digests_on(const services::core::Core& core, const Deliveries& all,
                            const std::string& agent) {
-  constexpr std::size_t digests_max = 500;
   std::set<std::string> digests;
   for (const auto& [app, objects] : all) {
     const auto found = core.apps().find(app);
@@ -166,10 +167,59 @@ void Keeper::refresh(std::function<void()> then) {
 
 std::set<Reference> Keeper::named_objects() const {
   std::set<Reference> objects = sources_.named_by_jobs();
-  for (const auto& [object, agents] : users_.needs()) {
+  for (const auto& [object, agents] : current_needs()) {
     objects.insert(object);
   }
   return objects;
+}
+
+Needs Keeper::current_needs() const {
+  Needs needs = users_.needs();
+  for (const Reference& object : given_up_) {
+    needs.erase(object);
+  }
+  return needs;
+}
+
+// Separated by commas. None unless it is known what all apps need.
+std::string Keeper::spare_digests(const std::string& agent, const Reference& object) const {
+  if (!collects_ || !users_.is_current() || !nodes_.contains(agent)) {
+    return "";
+  }
+  Uses uses{users_.present(), users_.ages(), uploaded_};
+  uses.present.merge(sources_.named_by_jobs());
+  uses.present.insert(object);
+  for (const auto& [copied, to] : copying_) {
+    uses.present.insert(copied);
+  }
+  std::vector<std::string> digests;
+  for (const Reference& one : spare_objects(nodes_.at(agent), object.name_space, uses)) {
+    digests.insert(digests.end(), digests.size() < digests_max ? 1 : 0, one.digest);
+  }
+  return fmt::format("{}", fmt::join(digests, ","));
+}
+
+// Returns the answer to an index without its lines "-DIGEST". What has made room for an upload is
+// not copied back, and expires on the other nodes.
+Bytes Keeper::note_removals(const std::string& agent, const Reference& object, ByteView answer,
+                            bool is_upload) {
+  std::vector<std::string_view> missing;
+  for (const std::string_view line : text::fields(answer, "\n")) {
+    if (!line.starts_with('-')) {
+      missing.push_back(line);
+      continue;
+    }
+    const Reference removed{object.name_space, std::string(line.substr(1))};
+    lane_.log().info("services", "{} has made room on the agent {}", removed.text(), agent);
+    if (nodes_.contains(agent)) {
+      nodes_[agent].objects.erase(removed);
+      nodes_[agent].accepted.erase(removed);
+    }
+    if (is_upload) {
+      given_up_.insert(removed);
+    }
+  }
+  return fmt::format("{}", fmt::join(missing, "\n"));
 }
 
 void Keeper::take(const services::forecast::Snapshot& snapshot) {
@@ -249,7 +299,16 @@ void Keeper::act() {
   }
   const bool collects_now = is_listed && users_.is_current() && lane_.now() >= collect_at_;
   named_by_jobs_ = collects_now ? sources_.named_by_jobs() : named_by_jobs_;
-  Needs needs = users_.needs();
+  if (!uploaded_.empty() || !given_up_.empty()) {
+    const std::set<Reference> present = users_.present();
+    const auto ages = users_.ages();
+    std::erase_if(uploaded_, [&](const auto& one) {
+      return present.contains(one.first) || lane_.now() - one.second >= unused_lifetime;
+    });
+    std::erase_if(given_up_,
+                  [&](const auto& one) { return present.contains(one) || !ages.contains(one); });
+  }
+  Needs needs = current_needs();
   for (const Reference& object : named_by_jobs_) {
     needs[object];
   }
@@ -477,12 +536,18 @@ void Keeper::put(const std::string& agent, const Reference& object, const std::s
                  Bytes body, std::uint64_t quota, const Answered& answered, bool is_awaited,
                  const std::string& beside) {
   unused_since_.erase(object);
+  const bool is_upload = quota != UINT64_MAX;
+  if (is_upload || is_awaited) {
+    uploaded_[object] = lane_.now();
+  }
+  const bool makes_room = chunk.empty() && (is_upload || is_awaited);
   ask(agent, "PUT",
-      fmt::format("{}&quota={}&awaited={}&beside={}", query_for(object, chunk), quota, is_awaited,
-                  beside),
+      fmt::format("{}&quota={}&awaited={}&beside={}&spare={}", query_for(object, chunk), quota,
+                  is_awaited, beside, makes_room ? spare_digests(agent, object) : ""),
       std::move(body),
-      [this, agent, object, chunk, quota, answered, is_awaited](const Result<Bytes>& answer) {
+      [this, agent, object, chunk, is_upload, answered, is_awaited](Result<Bytes> answer) {
         if (answer) {
+          answer = note_removals(agent, object, *answer, is_upload);
           if (chunk.empty() && answer->empty() && nodes_.contains(agent)) {
             nodes_[agent].objects.insert(object);
             if (is_awaited) {
@@ -490,7 +555,7 @@ void Keeper::put(const std::string& agent, const Reference& object, const std::s
             }
             wake();
           }
-        } else if (quota == UINT64_MAX || !is_senders_fault(answer.error())) {
+        } else if (!is_upload || !is_senders_fault(answer.error())) {
           note_failure(agent, object, answer.error());
           if (is_awaited && answer.error().code == ErrorCode::full && nodes_.contains(agent)) {
             nodes_[agent].rejected[object] = answer.error().message;

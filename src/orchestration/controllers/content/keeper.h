@@ -101,6 +101,10 @@ class Keeper {
                           const std::string& beside);
   void continue_copy(const std::shared_ptr<Transfer>& transfer);
   void collect(const Needs& needs);
+  Needs current_needs() const;
+  std::string spare_digests(const std::string& agent, const Reference& object) const;
+  Bytes note_removals(const std::string& agent, const Reference& object, ByteView answer,
+                      bool is_upload);
 
   ports::Lane& lane_;
   http::Client client_;
@@ -112,6 +116,8 @@ class Keeper {
   Nodes nodes_;
   std::map<std::string, Listing> listings_;
   std::map<Reference, Instant> unused_since_;
+  std::map<Reference, Instant> uploaded_;  // and not deployed since
+  std::set<Reference> given_up_;           // for an upload, although old versions name them
   std::set<std::pair<Reference, std::string>> copying_;  // with the agent that gets it
   std::vector<std::function<void()>> waiting_;           // for the listings
   std::map<std::uint64_t, std::unique_ptr<http::Call>> calls_;

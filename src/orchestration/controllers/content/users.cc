@@ -1,5 +1,7 @@
 #include "orchestration/controllers/content/users.h"
 
+#include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "orchestration/services/core/storage/bindings.h"
@@ -61,7 +63,12 @@ std::set<std::string> Users::review() {
 void Users::review(const Core::Entry& entry, std::set<std::string>* agents) {
   User& user = users_[entry.app.name];
   if (std::exchange(user.changed_ms, entry.app.changed_ms) != entry.app.changed_ms) {
-    user.past = references_in(history_of_(entry.app.name), namespace_of_app(entry.app));
+    const Bytes history = history_of_(entry.app.name);
+    std::map<std::size_t, Reference> by_position;
+    for (const Reference& object : references_in(history, namespace_of_app(entry.app))) {
+      by_position.emplace(history.find(object.text()), object);  // it begins with the newest
+    }
+    user.past.assign_range(by_position | std::views::values);
   }
   std::map<const App*, std::set<std::string>> versions = {{&entry.app, {}}};
   if (entry.former) {
@@ -86,6 +93,25 @@ void Users::review(const Core::Entry& entry, std::set<std::string>* agents) {
       user.present[object].insert(waiting.begin(), waiting.end());
     }
   }
+}
+
+std::set<Reference> Users::present() const {
+  std::set<Reference> objects;
+  for (const auto& [app, user] : users_) {
+    objects.insert_range(user.present | std::views::keys);
+  }
+  return objects;
+}
+
+std::map<Reference, std::size_t> Users::ages() const {
+  std::map<Reference, std::size_t> ages;
+  for (const auto& [app, user] : users_) {
+    for (std::size_t age = 0; age < user.past.size(); ++age) {
+      std::size_t& least = ages.try_emplace(user.past[age], age).first->second;
+      least = std::min(least, age);
+    }
+  }
+  return ages;
 }
 
 Needs Users::needs() const {

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "orchestration/content/replication.h"
 #include "orchestration/services/core/core.h"
@@ -29,11 +30,15 @@ class Users {
   std::set<std::string> review();
   bool is_current() const { return changed_.empty(); }
   Needs needs() const;
+  // What definitions in force and tasks name.
+  std::set<Reference> present() const;
+  // What kept versions name, each with the number of its app's objects that are newer.
+  std::map<Reference, std::size_t> ages() const;
 
  private:
   struct User {
     std::int64_t changed_ms = -1;
-    std::set<Reference> past;
+    std::vector<Reference> past;  // the newest first
     Needs present;
     std::set<std::string> launching;  // tasks
   };
