@@ -69,7 +69,7 @@ int connect_port_main(const std::vector<std::string>& arguments) {
   return exit_failed;
 }
 
-// BUNDLE PID NAME tty|pipes NAME=VALUE... -- COMMAND...
+// BUNDLE PID CGROUP tty|pipes NAME=VALUE... -- COMMAND...
 int debug_config_main(const std::vector<std::string>& arguments) {
   const auto dashes = std::ranges::find(arguments, "--");
   if (dashes == arguments.end() || dashes - arguments.begin() < 4) {

@@ -467,6 +467,12 @@ void OperatorApi::wait(const v1::ContainerID& id, bool nested, Caller caller) {
 }
 
 void OperatorApi::container_gone(const core::ContainerGone& gone) {
+  // Those outside its cgroup, such as a connection that is forwarded to a port of the node.
+  const std::string prefix = to_string(gone.container) + ".";
+  for (auto it = sessions_.lower_bound(prefix);
+       it != sessions_.end() && it->first.starts_with(prefix); ++it) {
+    it->second->end_soon();
+  }
   const auto root = roots_.find(to_string(gone.container));
   if (root == roots_.end()) {
     return;

@@ -68,6 +68,9 @@ struct CgroupLimits {
 
 // Below a container's group: what an OCI runtime makes for it.
 inline constexpr char runtime_group[] = "/task";
+// After a container's id, below the root: the group of its debug containers, which is outside its
+// limits and ends with it.
+inline constexpr char tools_group_suffix[] = ".tools";
 
 struct CgroupPlan {
   std::vector<std::string> directories;  // make each, then

@@ -134,7 +134,8 @@ Result<ports::ProcessSpec> plan_session(const Options& options, const Request& t
   spec.env = of_task->container ? of_task->process.env : of_command(task, wish.environment);
   spec.env[session_variable] = wish.id;
   spec.env[session_agent_variable] = task.key.agent_id;
-  if (spec.argv.front() == connect_command || spec.argv.front() == debug_command) {
+  const bool is_tool = spec.argv.front() == connect_command || spec.argv.front() == debug_command;
+  if (is_tool) {
     SYNOD_TRY_ASSIGN(spec.argv, tool_arguments(options, task, *of_task, wish, spec.argv));
     if (of_task->container) {
       return spec;  // the tool enters it by itself
@@ -154,7 +155,9 @@ Result<ports::ProcessSpec> plan_session(const Options& options, const Request& t
   }
   spec.mounts_of = options.is_root ? wish.beside : 0;
   spec.directory = of_task->sandbox;
-  spec.cgroups = of_task->cgroups.directories;
+  if (!is_tool) {  // a pool of forwarded connections would take the task's memory
+    spec.cgroups = of_task->cgroups.directories;
+  }
   spec.user = of_task->sandbox_owner;
   if (const std::string& user = wish.command.user(); !user.empty() && user != options.own_user) {
     if (!options.is_root || !options.switch_user) {

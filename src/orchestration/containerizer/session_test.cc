@@ -62,6 +62,16 @@ TEST(PlanSession, a_plain_task_is_joined_where_it_is) {
   EXPECT_FALSE(spec->terminal);
 }
 
+TEST(PlanSession, a_forwarded_connection_is_outside_the_limits_of_its_task) {
+  Beside beside;
+  beside.command.set_value(connect_command);
+  beside.command.set_arguments(1, "5432");
+  const auto spec = beside.make();
+  ASSERT_TRUE(spec);
+  EXPECT_TRUE(spec->cgroups.empty());
+  EXPECT_EQ(spec->user, "nobody");
+}
+
 TEST(PlanSession, the_token_of_a_command_executor_stays_with_it) {
   Beside beside;
   beside.environment["MESOS_EXECUTOR_AUTHENTICATION_TOKEN"] = "t";

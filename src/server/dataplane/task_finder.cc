@@ -16,6 +16,7 @@
 #include <limits>
 #include <vector>
 
+#include "orchestration/containerizer/cgroups.h"
 #include "platform/json/value.h"
 #include "platform/machine/posix/descriptor.h"
 #include "platform/machine/posix/proc.h"
@@ -100,11 +101,14 @@ fs::path cgroup_path(std::uint64_t id) {
 // Whoever may create cgroups can name one after a container, but cannot put its executor there.
 std::string container_of_cgroup(const fs::path& identities, std::uint64_t id) {
   for (fs::path group = cgroup_path(id); group.has_filename(); group = group.parent_path()) {
-    if (const auto task = running_task(identities / group.filename())) {
+    // That of a task's debug containers is beside the task's, or beside its pod's.
+    const bool is_of_tools = group.extension() == containerizer::tools_group_suffix;
+    if (const auto task =
+            running_task(identities / (is_of_tools ? group.stem() : group.filename()))) {
       const std::string lines =
           "\n" +
           machine::read_kernel_file(fmt::format("/proc/{}/cgroup", task->executor)).value_or("");
-      const std::string line = "\n0::" + group.string();
+      const std::string line = "\n0::" + (is_of_tools ? group.parent_path() : group).string();
       if (lines.contains(line + "\n") || lines.contains(line + "/")) {
         return task->container;
       }

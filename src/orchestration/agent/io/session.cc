@@ -182,6 +182,12 @@ void Session::signal(int number) {
   }
 }
 
+void Session::end_soon() {
+  if (!exited_) {
+    ports_.lane.after(reading_grace, scope_.wrap([this] { held_ ? end_soon() : sweep(); }));
+  }
+}
+
 // Its client has gone: it hears what a program hears whose terminal is closed.
 void Session::hang_up() {
   if (over_) {

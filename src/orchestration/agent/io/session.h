@@ -44,6 +44,8 @@ class Session {
 
   // SIGKILL reaches all its processes, any other signal the group of the first.
   void signal(int number);
+  // Kills it, after a moment in which it may hand on what its task said last.
+  void end_soon();
 
   std::int64_t pid() const { return child_ == nullptr ? 0 : child_->id().pid; }
   bool is_over() const { return over_; }

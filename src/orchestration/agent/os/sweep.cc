@@ -126,6 +126,52 @@ std::vector<std::int64_t> pids_of(const Sweep& sweep) {
   return pids;
 }
 
+bool sweep_own(ports::Disk& disk, ports::Processes& processes,
+               const containerizer::Cgroups& cgroups, const std::string& wanted) {
+  const std::string container_id = present_cgroup(disk, cgroups, wanted);
+  const containerizer::Destruction plan = containerizer::plan_destruction(cgroups, container_id);
+  for (const auto& write : plan.freeze) {
+    ignore(write_kernel_file(disk, write));
+  }
+  for (const auto& write : plan.kill) {
+    ignore(write_kernel_file(disk, write));
+  }
+  const Killed killed = kill_listed(disk, processes, plan.process_lists);
+  const auto made_by_runtime = runtime_cgroups(disk, cgroups, container_id);
+  for (const auto& write : plan.thaw) {
+    ignore(write_kernel_file(disk, write));
+  }
+  if (!made_by_runtime.empty()) {
+    const std::vector<std::string> first(made_by_runtime.begin(), made_by_runtime.end() - 1);
+    return !killed.any && sweep_nested(disk, processes, first) &&
+           sweep_nested(disk, processes, {made_by_runtime.back()});
+  }
+  if (killed.listed) {
+    return !killed.any &&
+           (remove_all(disk, plan.directories) || sweep_nested(disk, processes, plan.directories));
+  }
+  // Without cgroups every process of the machine is looked at.
+  const auto left =
+      processes.find_by_environment(containerizer::container_variable, last_part(container_id));
+  for (const auto& process : left) {
+    ignore(processes.signal(process.id, ports::signal_kill));
+  }
+  return left.empty();
+}
+
+// False if a debug container of it is left.
+bool sweep_tools(ports::Disk& disk, ports::Processes& processes,
+                 const containerizer::Cgroups& cgroups, const std::string& container_id) {
+  const std::string tools = last_part(container_id) + containerizer::tools_group_suffix;
+  const std::string in_v2 = containerizer::usage_directory(cgroups, tools);
+  if (!in_v2.empty()) {
+    return !disk.exists(in_v2).value_or(false) || sweep_nested(disk, processes, {in_v2});
+  }
+  return std::ranges::all_of(runtime_cgroups(disk, cgroups, tools), [&](const std::string& one) {
+    return sweep_nested(disk, processes, {one});
+  });
+}
+
 void sweep_again(const Sweep& sweep, int round,
                  const std::function<void(std::optional<Bytes>)>& done) {
   if (sweep_container(sweep.disk, sweep.processes, sweep.cgroups, sweep.container_id)) {
@@ -205,35 +251,8 @@ void remove_group(ports::Disk& disk, const containerizer::Cgroups& cgroups,
 
 bool sweep_container(ports::Disk& disk, ports::Processes& processes,
                      const containerizer::Cgroups& cgroups, const std::string& wanted) {
-  const std::string container_id = present_cgroup(disk, cgroups, wanted);
-  const containerizer::Destruction plan = containerizer::plan_destruction(cgroups, container_id);
-  for (const auto& write : plan.freeze) {
-    ignore(write_kernel_file(disk, write));
-  }
-  for (const auto& write : plan.kill) {
-    ignore(write_kernel_file(disk, write));
-  }
-  const Killed killed = kill_listed(disk, processes, plan.process_lists);
-  const auto made_by_runtime = runtime_cgroups(disk, cgroups, container_id);
-  for (const auto& write : plan.thaw) {
-    ignore(write_kernel_file(disk, write));
-  }
-  if (!made_by_runtime.empty()) {
-    const std::vector<std::string> first(made_by_runtime.begin(), made_by_runtime.end() - 1);
-    return !killed.any && sweep_nested(disk, processes, first) &&
-           sweep_nested(disk, processes, {made_by_runtime.back()});
-  }
-  if (killed.listed) {
-    return !killed.any &&
-           (remove_all(disk, plan.directories) || sweep_nested(disk, processes, plan.directories));
-  }
-  // Without cgroups every process of the machine is looked at.
-  const auto left =
-      processes.find_by_environment(containerizer::container_variable, last_part(container_id));
-  for (const auto& process : left) {
-    ignore(processes.signal(process.id, ports::signal_kill));
-  }
-  return left.empty();
+  const bool has_no_tools = sweep_tools(disk, processes, cgroups, wanted);
+  return sweep_own(disk, processes, cgroups, wanted) && has_no_tools;
 }
 
 }  // namespace synod::agent

@@ -39,10 +39,9 @@ Json debug_linux(const Json& target, const DebugOptions& options) {
           {{"type", type}, {"path", fmt::format("/proc/{}/ns/{}", options.pid, type)}}));
     }
   }
-  const std::string_view cgroup = target["cgroupsPath"].as_string();
   Json kernel = target;
   return kernel.set("namespaces", namespaces)
-      .set("cgroupsPath", fmt::format("{}/{}", cgroup.substr(0, cgroup.rfind('/')), options.name))
+      .set("cgroupsPath", options.cgroup)
       .set("sysctl", Json::object())
       .set("devices", Json::array());
 }

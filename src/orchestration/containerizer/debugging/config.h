@@ -12,8 +12,8 @@
 namespace synod::containerizer {
 
 struct DebugOptions {
-  std::string pid;   // of the target's first process
-  std::string name;  // of its cgroup, beside the target's
+  std::string pid;     // of the target's first process
+  std::string cgroup;  // its own, so that it takes none of the target's memory
   bool has_terminal = false;
   std::vector<std::string> environment;  // NAME=VALUE, over the target's
   std::vector<std::string> command;

@@ -15,9 +15,16 @@ if [ "$0" = connect ]; then
     /proc/self/fd/3 connect-port "$@" 3<"$program"
 fi
 
+# Each may use as much memory as the task. The lock ends with the runtime.
+for slot in 1 2 3 4 none; do
+  [ $slot != none ] || { echo 'the task has four debug containers already' >&2; exit 125; }
+  exec 9>"$bundle/debug.$slot"
+  if flock -n 9; then break; fi
+done
+
 # All of this is in a mount namespace that ends with the session.
-layers=$1
-shift
+cgroup=$1 layers=$2
+shift 2
 umask 022
 mkdir -p /run/synod-debug
 mount -t tmpfs -o mode=755,size=256m tmpfs /run/synod-debug
@@ -28,7 +35,7 @@ chmod 1777 upper upper/tmp
 for file in hosts resolv.conf; do
   head -c 1000000 "$bundle/$file" >"upper/etc/$file"
 done
-(umask 077 && "$program" debug-config "$bundle" "$pid" "debug-$$" "$@" >config.json)
+(umask 077 && "$program" debug-config "$bundle" "$pid" "$cgroup/debug-$$" "$@" >config.json)
 (cd "$bundle" && LIBMOUNT_FORCE_MOUNT2=always mount -t overlay overlay /run/synod-debug/rootfs \
   -o "nosuid,nodev,lowerdir=$layers,upperdir=/run/synod-debug/upper,workdir=/run/synod-debug/work")
 exec nsenter --target="$pid" --net "$runtime" --root=/run/synod-debug/state run "debug-$$"

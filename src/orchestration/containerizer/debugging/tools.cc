@@ -79,6 +79,7 @@ Result<std::vector<std::string>> tool_arguments(const Options& options, const Re
   }
   std::vector<std::string> argv = entering(options, task, "debug");
   argv.insert(argv.begin(), {"unshare", "--mount", "--propagation=slave"});
+  argv.push_back("/" + options.cgroups.root + "/" + task.key.container_id + tools_group_suffix);
   argv.insert(argv.end(), {session.debug_image, session.terminal ? "tty" : "pipes"});
   for (const auto& variable : session.command.environment().variables()) {
     argv.push_back(variable.name() + "=" + variable.value());
