@@ -6,10 +6,12 @@
 It needs root and images, and runs in a network of its own. Every check runs, whichever fails.
 """
 import argparse
+import contextlib
 import glob
 import json
 import os
 import shutil
+import socket
 import subprocess
 import sys
 
@@ -22,6 +24,14 @@ STAY = 'exec sleep 600'
 DATABASE = f'chown -R app:app /data && chmod 700 /data && exec {AS_APP} sh -c "{STAY}"'
 PERSISTENT = [{'containerPath': 'kept', 'mode': 'RW', 'persistent': {'size': 16}},
               {'containerPath': '/data', 'hostPath': 'kept', 'mode': 'RW'}]
+POOLED = '''import os, socket
+cache, pool = b'x' * (40 << 20), []
+listener = socket.create_server(('', int(os.environ['PORT0'])))
+print('started', flush=True)
+while True:
+    pool.append(listener.accept()[0])
+    pool[-1].send(b'!')
+'''
 PROJECT = f'''
 services:
   web:
@@ -139,6 +149,50 @@ class Teams:
             expect(team, self.inside(f'{team}/store', f'{AS_APP} sh -c "cat /data/f"; cat /named/f; stat -c %U /named'),
                    ['a', 'b', 'app' if team == 'rooted' else 'root'])
 
+    def check_the_user_of_an_image(self):
+        """Its volumes were written when it ran as the namespace's user, or are new."""
+        store = {'image': 'rootless', 'volumes': PERSISTENT, 'named': 'own:/named'}
+        self.run('acl', 'limit', '/own', 'userns=no')
+        self.app('/own/store', **store)
+        self.inside('own/store', 'umask 077; for at in /data /named; do mkdir $at/in; echo a >$at/in/f; done')
+        self.run('acl', 'limit', '/own', 'userns=yes')
+        self.run('restart', 'own/store')
+        expect('its files', self.inside('own/store', 'id -u; for at in /data /named; do echo b >>$at/in/f; '
+                                        'touch $at/g; cat $at/in/f; done'), ['1234', 'a', 'b', 'a', 'b'])
+        self.app('/shop/fresh', image='rootless', named='fresh:/named')
+        expect('a new volume', self.inside('shop/fresh', 'id -u; touch /named/f'), ['1234'])
+        self.app('/shop/high', image='high')
+        expect('a user that cannot be mapped', self.inside('shop/high', 'id -u'), ['70000'])
+        logs = self.run('logs', 'shop/high')
+        expect_in(logs.stdout + logs.stderr, 'above 65535')
+
+    def check_tools_take_no_memory_of_a_task(self):
+        self.app('/shop/small')
+        self.apply({'id': '/shop/pooled', 'mem': 64, 'cpus': 0.5, 'portDefinitions': [{'port': 5432}],
+                    'args': ['/usr/bin/python3', '-c', POOLED], 'taskKillGracePeriodSeconds': 0})
+        wait_for('the server', lambda: 'started' in self.run('logs', 'shop/pooled').stdout)
+        with contextlib.ExitStack() as pool:
+            forward = pool.enter_context(subprocess.Popen(
+                [self.c.synod, 'port-forward', 'shop/pooled', '15432:5432'], stdout=subprocess.PIPE,
+                env={**os.environ, 'SYNOD_DIR': self.c.directory}))
+            pool.callback(forward.terminate)
+            forward.stdout.readline()
+            greetings = [pool.enter_context(socket.create_connection(('127.0.0.1', 15432), 30)).recv(1)
+                         for _ in range(40)]
+            expect('the connections', greetings, [b'!'] * 40)
+        debug = ('debug', 'shop/small', '--image', 'box', '--', 'sh', '-c')
+        expect('a debug container', self.run(*debug, 'id -u').stdout, '0\n')
+        expect('it is limited', self.run(*debug, 'head -c 200000000 /dev/zero >/tmp/dump', check=False).returncode != 0,
+               True)
+        container = self.inside('shop/small', 'echo $SYNOD_CONTAINER')[0]
+        groups = self.run(*debug, 'cat /proc/self/cgroup').stdout
+        expect(f"it is in the task's cgroup: {groups}", f'/{container}/' in groups, False)
+        for name in 'pooled', 'small':
+            expect('failures', 'TASK_FAILED' in self.run('events', f'shop/{name}').stdout, False)
+        self.run('delete', 'shop/small')
+        wait_for('its cgroups to go', lambda: not [path for depth in ('*', '*/*') for path in glob.glob(
+            f'/sys/fs/cgroup/{depth}/{container}*')])
+
     def check_what_plain_tasks_reach(self):
         self.app('/shop/open', named='open:/www', volumes=[PERSISTENT[0], {**PERSISTENT[1], 'containerPath': '/tmp'}])
         self.inside('shop/open', f'{AS_APP} sh -c "touch /tmp/f"')
@@ -153,7 +207,7 @@ class Teams:
     def check_opting_out(self):
         plain = self.hub.write('plain', {'compose.yaml': f'''services:
           named: {{image: box, user: '70000', command: sh -c '{STAY}', stop_grace_period: 0s}}
-          rootless: {{image: rootless, command: sh -c '{STAY}', stop_grace_period: 0s}}'''})
+          rootless: {{image: rootless, user: '70000', command: sh -c '{STAY}', stop_grace_period: 0s}}'''})
         self.run('apply', plain, '--group=/shop/plain')
         for name in 'named', 'rootless':
             expect(name, self.inside(f'shop/plain/{name}', 'id -u'), ['70000'])
@@ -168,7 +222,7 @@ class Teams:
             self.app('/old/web')
             expect('its user', int(self.inside('old/web', 'id -u')[0]) > 70000, True)
             logs = self.run('logs', 'old/web')
-            expect_in(logs.stdout + logs.stderr, 'instead of root', 'Linux 5.19')
+            expect_in(logs.stdout + logs.stderr, 'instead of its own', 'Linux 5.19')
             failed = self.app('/old/root', user='root', check=False, backoffSeconds=0)
             expect_in(failed.stdout + failed.stderr, 'needs a user namespace')
             self.run('delete', 'old/root')
@@ -198,6 +252,7 @@ def push_images(hub):
              '/www/': '0:0:755', '/www/index.html': 'page', '/www/unmapped/': '70001:70001:755'}
     hub.push('box', image_of(files, Volumes={'/anonymous': {}}))
     hub.push('rootless', image_of(files, User='app'))
+    hub.push('high', image_of(files, User='100001'))
 
 
 def main() -> int:
@@ -224,7 +279,7 @@ def main() -> int:
                 try:
                     getattr(teams, name)()
                     print(f' {name}', flush=True)
-                except (Failed, subprocess.SubprocessError) as error:
+                except (Failed, ConnectionError, subprocess.SubprocessError) as error:
                     failed += 1
                     print(f'FAILED: {name}: {error}', flush=True)
     hub.close()

@@ -305,10 +305,16 @@ std::string cap_nofile(const Options& options, Container& container) {
 
 // A line of its preparation.
 std::string fallback_warning(const HostFiles& host, const Plan& plan) {
+  if (plan.container->userns == Container::Userns::none || plan.sandbox_owner.empty()) {
+    return "";
+  }
   const std::string warning =
       "synod: warning: the image starts as the user " + plan.sandbox_owner +
-      " instead of root, because this agent cannot create a user namespace: " + host.why_no_userns;
-  return host.why_no_userns.empty() ? "" : "printf '%s\\n' " + quoted(warning) + " >&2\n";
+      " instead of its own, because " +
+      (host.why_no_userns.empty()
+           ? "that is not in its /etc/passwd, or has an ID above 65535"
+           : "this agent cannot create a user namespace: " + host.why_no_userns);
+  return "printf '%s\\n' " + quoted(warning) + " >&2\n";
 }
 
 // Lines of its preparation. A container that was given what the profile denies has none.

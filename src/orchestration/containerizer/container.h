@@ -114,8 +114,8 @@ struct Container : ImageWish {
   // bridge: one of its own, with a way out (network.h).
   enum class Network { host, none, bridge };
   enum class Seccomp { unspecified, on, off };
-  // if_root: if its image starts as root. required: it names users or groups of the image.
-  enum class Userns { none, if_root, required };
+  // preferred: else it runs as its namespace's user. required: it names users or groups itself.
+  enum class Userns { none, preferred, required };
 
   // Of type DOCKER: what the task does not say the image does, its user included.
   bool is_docker = false;

@@ -175,7 +175,7 @@ Container::Userns userns_within(const Walls& walls, const std::string& user,
     return Container::Userns::none;
   }
   return identity_beyond(walls, user, container) ? Container::Userns::required
-                                                 : Container::Userns::if_root;
+                                                 : Container::Userns::preferred;
 }
 
 std::optional<std::string> why_beyond(const Walls& walls, const std::string& user,

@@ -56,7 +56,7 @@ TEST(Walls, OtherUsersNeedAUserNamespace) {
   Container container;
   EXPECT_EQ(userns_within(walls, "", container), Userns::none);
   walls.userns = walls.privileged = true;
-  EXPECT_EQ(userns_within(walls, "", container), Userns::if_root);
+  EXPECT_EQ(userns_within(walls, "", container), Userns::preferred);
   EXPECT_EQ(userns_within(walls, "root", container), Userns::required);
   EXPECT_FALSE(why_beyond(walls, "root", &container));
   EXPECT_TRUE(why_beyond(walls, "root", nullptr));

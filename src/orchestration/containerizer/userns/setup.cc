@@ -32,6 +32,16 @@ while [ $# -gt 0 ]; do
 done
 )sh";
 
+// If $1 belongs to the user $2, gives that user's files there to $3. chown takes the directory
+// itself last, so an interrupted call is repeated.
+constexpr char take_from_root_script[] = R"sh(
+take_from_root() {
+  [ "$(stat -L -c %u -- "$1")" = "$2" ] || return 0
+  if [ -d "$1" ]; then top=$1/; else top=$1; fi
+  chown -Rh --from="+$2" -- "+${3%:*}:+${3#*:}" "$top"
+}
+)sh";
+
 std::string userns_command(const Options& options, const IdMap& ids) {
   return quoted(options.program) + " userns " + std::to_string(ids.uid) + " " +
          std::to_string(ids.gid) + " " + std::to_string(ids.base());
@@ -159,6 +169,21 @@ std::string before_overlay(const Options& options, const IdMap& ids, const Image
   return lines + "\n";
 }
 
+// Whatever was written without a user namespace belongs to the container's root.
+std::string volumes_for_user(const IdMap& ids, const User& user, const Container& container) {
+  std::string lines;
+  for (std::size_t i = 0; i < container.mounts.size() && user.uid != 0; ++i) {
+    const Mount& mount = container.mounts[i];
+    if (!mount.read_only &&
+        (mount.is_named || mount.is_anonymous || mount.is_persistent || mount.is_owned)) {
+      lines += "must take_from_root " +
+               (mount.confined_to.empty() ? quoted(mount.source) : pinned_source(".", i)) + " " +
+               std::to_string(ids.uid) + " " + ids.host_owner(user.uid, user.gid) + "\n";
+    }
+  }
+  return lines.empty() ? "" : take_from_root_script + lines;
+}
+
 // These directories are closed to other teams, and so would be to the container's other users.
 std::string share_directories(const std::string& share, const User& user,
                               const Container& container, const Plan& plan) {
@@ -230,11 +255,11 @@ std::optional<IdMap> wanted_id_map(const Plan& plan, const ImageFiles& image,
   if (!plan.container || plan.container->userns == Container::Userns::none) {
     return std::nullopt;
   }
-  if (plan.container->userns == Container::Userns::if_root) {
+  if (plan.container->userns == Container::Userns::preferred) {
     const Json whole = json::parse(image.config).value_or({});
     const auto first =
         find_user(std::string(whole["config"]["User"].as_string()), image.passwd, image.group);
-    if (!first || first->uid != 0) {
+    if (!first || std::max(first->uid, first->gid) >= IdMap::count) {
       return std::nullopt;
     }
   }
@@ -273,8 +298,9 @@ Result<std::string> add_user_namespace(const Options& options, const IdMap& ids,
   plan.files.push_back(
       {directory + userns_file, before_overlay(options, ids, image, container, plan)});
   const std::string command = userns_command(options, ids);
-  std::string lines = share_directories(command + " share " + likely_users(ids, image, bundle.user),
-                                        bundle.user, container, plan);
+  std::string lines = volumes_for_user(ids, bundle.user, container);
+  lines += share_directories(command + " share " + likely_users(ids, image, bundle.user),
+                             bundle.user, container, plan);
   lines += std::string(unmapped_owners_sh) + "warn_of_unmapped_owners " +
            quoted(provisioner_directory(options.work_dir) + "/images/" + image.id + "/unmapped") +
            "\n";
