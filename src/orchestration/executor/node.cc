@@ -64,27 +64,6 @@ void tell_ports(const Options& options, v1::NetworkInfo& network) {
   }
 }
 
-// What it printed last: complaints first. `own` is what the executor has printed for it.
-std::vector<std::string> last_words(ports::Disk& disk, const std::string& sandbox,
-                                    const std::string& own) {
-  constexpr std::uint64_t tail_size = 4096;
-  for (const char* name : {"stderr", "stdout"}) {
-    const auto file = disk.open_beneath(sandbox, name);
-    const auto size = file ? (*file)->size() : Result<std::uint64_t>(file.error());
-    auto tail = size ? (*file)->read_at(*size - std::min(*size, tail_size), tail_size)
-                     : Result<Bytes>(size.error());
-    if (tail && tail->starts_with(own)) {
-      tail->erase(0, own.size());
-    }
-    std::vector<std::string> lines =
-        tail ? mesos::last_lines_in(*tail) : std::vector<std::string>();
-    if (!lines.empty()) {
-      return lines;
-    }
-  }
-  return {};
-}
-
 }  // namespace
 
 Node::Node(const Options& options, ports::Lane& lane, ports::Network& network,
@@ -517,8 +496,7 @@ void Node::ended(const ports::ExitStatus& status) {
 void Node::end(v1::TaskState state, const std::string& message, const ports::ExitStatus& status) {
   v1::TaskStatus last = make_status(state, message);
   if (state == v1::TASK_FAILED) {
-    mesos::set_last_lines(last_words(disk_, options_.sandbox, volume_warning(options_.image)),
-                          &last);
+    mesos::set_last_lines(output_.last_lines(volume_warning(options_.image)), &last);
   }
   phase_ = Phase::ended;
   stop_checks();

@@ -1,7 +1,10 @@
 #include "orchestration/executor/output.h"
 
+#include <algorithm>
 #include <sstream>
 #include <utility>
+
+#include "orchestration/mesos/last_line.h"
 
 namespace synod::executor {
 
@@ -134,7 +137,34 @@ void Output::complain(const std::string& text) { print(1, text + "\n"); }
 
 void Output::print(std::size_t which, ByteView bytes) {
   times_.note(which, bytes.size(), lane_.wall().millis);
+  printed_at_.at(which) = lane_.now();
   write(which, bytes);
+}
+
+std::vector<std::string> Output::last_lines(const std::string& own) const {
+  const auto lines_of = [this](const char* name, const std::string& left_out) {
+    constexpr std::uint64_t tail_size = 4096;
+    const auto file = disk_.open_beneath(options_.sandbox, name);
+    const std::uint64_t size = file ? (*file)->size().value_or(0) : 0;
+    const Bytes tail =
+        file ? (*file)->read_at(size - std::min(size, tail_size), tail_size).value_or("") : "";
+    return mesos::last_lines_in(
+        ByteView(tail).substr(tail.starts_with(left_out) ? left_out.size() : 0));
+  };
+  std::vector<std::string> earlier = lines_of("stdout", "");
+  std::vector<std::string> later = lines_of("stderr", own);
+  // Within a moment the order says nothing: programs flush their output after their last error.
+  if (printed_at_[0] > printed_at_[1] + Duration::millis(100)) {
+    earlier.swap(later);
+  }
+  const auto keep_last = [](std::vector<std::string>& lines, std::size_t most) {
+    lines.erase(lines.begin(),
+                lines.end() - static_cast<std::ptrdiff_t>(std::min(most, lines.size())));
+  };
+  keep_last(later, mesos::last_lines_max - std::min(earlier.size(), mesos::last_lines_max / 2));
+  keep_last(earlier, mesos::last_lines_max - later.size());
+  earlier.append_range(later);
+  return earlier;
 }
 
 void Output::write(std::size_t which, ByteView bytes) {

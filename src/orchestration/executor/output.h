@@ -59,6 +59,8 @@ class Output {
   // Calls when everything that was written by now is in the files: at once, unless a program is
   // just moving one.
   void settle(std::function<void()> then);
+  // Of both streams, for the status of a failed task. `own` is a first complaint that is left out.
+  std::vector<std::string> last_lines(const std::string& own) const;
 
  private:
   class Source;
@@ -82,6 +84,7 @@ class Output {
   ports::Processes& processes_;
   std::array<Target, 2> targets_;
   OutputTimes times_;
+  std::array<Instant, 2> printed_at_;
   std::vector<std::unique_ptr<Source>> sources_;
   std::function<void()> settled_;
   ports::Scope scope_;

@@ -72,6 +72,13 @@ TEST_F(OutputPipes, all_is_there_when_the_end_is_told) {
   EXPECT_EQ(text_of("stderr"), "wrong\n");
 }
 
+TEST_F(OutputPipes, the_last_lines_are_of_both_streams_and_end_with_the_later_one) {
+  run("seq 1 9 >&2; sleep 0.5; seq 11 19; echo FATAL");
+  real.on_lane([this] {
+    EXPECT_EQ(output->last_lines(""), (std::vector<std::string>{"8", "9", "18", "19", "FATAL"}));
+  });
+}
+
 TEST_F(OutputPipes, what_a_task_leaves_running_does_not_hold_its_end) {
   run("sleep 100 & echo $! >pid; echo said");
   EXPECT_EQ(at_the_end, "said\n");
