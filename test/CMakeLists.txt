@@ -189,7 +189,9 @@ synod_system_test(system_console 600 BUSY ${system}
 set_tests_properties(system_console PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_console_kinds 600 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/console/kinds.py" --synod $<TARGET_FILE:synod>)
-set_tests_properties(system_console_kinds PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_console_edits 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/console/edits.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_console_kinds system_console_edits PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_firefox 600 BUSY ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/console/firefox.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_firefox PROPERTIES SKIP_RETURN_CODE 77)

@@ -129,6 +129,19 @@ class Element:
     def click(self):
         self.run('function () { this.click(); }')
 
+    def double_click(self, between=lambda: None):
+        """With the mouse. `between` runs after the first click."""
+        x, y = self.run('function () { this.scrollIntoView({block: "center"}); const box = '
+                        'this.getBoundingClientRect(); return [box.x + box.width / 2, box.y + box.height / 2]; }')
+        for count in 1, 2:
+            for kind in 'mousePressed', 'mouseReleased':
+                self.page.call('Input.dispatchMouseEvent', type=kind, x=x, y=y, button='left', clickCount=count)
+            if count == 1:
+                between()
+
+    def value(self):
+        return self.run('function () { return this.value; }')
+
     def text(self):
         return self.run('function () { return this.innerText; }')
 

@@ -21,6 +21,7 @@ from cluster import Cluster, wait_for  # noqa: E402
 from checks import Checks  # noqa: E402
 import first_view  # noqa: E402
 import made_up  # noqa: E402
+import made_up_kinds  # noqa: E402
 from mock import MAY, Mock  # noqa: E402
 import other_sites  # noqa: E402
 from rights_checks import with_rights  # noqa: E402
@@ -160,13 +161,29 @@ def actions(page, mock):
 
 def a_trial_goes_on_or_back(page: Page, mock: Mock) -> None:
     for view in ('apps', 'deployments'):
-        for label, method, body in (('Promote to 50 %', 'PUT', '{"held":false}'), ('Roll back to v11', 'DELETE', '')):
+        for label, path, member in (('Promote to 50 %', '/v2/deployments/d3', 'held'),
+                                    ('Roll back to v11', '/v2/apps/shop/prices', 'version')):
             go(page, f'#/{view}/shop/prices')
             asked = len(mock.asked)
             page.find('button', f'^{label}$').click()
             wait_for('a request', lambda: len(mock.asked) > asked)
-            said = (mock.asked[-1][0], mock.asked[-1][1], mock.asked[-1][3])
-            require(f'{label}, in {view}', said == (method, '/v2/deployments/d3', body), said)
+            said = (mock.asked[-1][0], mock.asked[-1][1].partition('?')[0], *json.loads(mock.asked[-1][3]))
+            require(f'{label}, in {view}', said == ('PUT', path, member), said)
+
+
+def objects_are_listed(page: Page) -> None:
+    for kind, objects in made_up_kinds.OBJECTS.items():
+        go(page, f'#/objects/{kind}')
+        table = page.find('table', f'^{kind.title()}s$')
+        rows = table.run('function () { return [...this.tBodies].map((one) => one.innerText); }')
+        require('a row for each', len(rows) == len(objects), rows)
+        for one, row in zip(objects, rows):
+            texts = [one['name'], one['state'], one['summary'], *(
+                condition[part] for condition in one['conditions'] for part in ('cause', 'advice'))]
+            require('all is shown', all(text in row for text in texts), row)
+    go(page, '#/objects/backup')
+    page.find('link', '^auth$').click()
+    page.find('heading', '^auth ')
 
 
 def a_trial_is_measured(page: Page, mock: Mock) -> None:
@@ -469,6 +486,7 @@ def main():
             a_trial_is_measured(page, mock)
             calls_are_drawn(page, mock)
             a_folder_tells_of_itself(page)
+            objects_are_listed(page)
             last_words_stand_there(page)
             changes_move_nothing(page, mock)
             nobody_presses_its_buttons(page, mock)

@@ -114,6 +114,13 @@ def plan(rows, wanted):
             **({'where': {'text': 'capacity on a1, a2'}} if replaced or is_wanted > was else {})}
 
 
+def with_status(row):
+    level = (row['why'] or {}).get('level')
+    state = ('Degraded' if level == 'bad' else 'Progressing' if level or row['changing']
+             else 'Healthy' if row['instances'] else 'Stopped')
+    return {**row, 'status': {'state': state, 'reason': (row['why'] or {}).get('kind', '')}}
+
+
 def details(rows, name):
     row = rows['apps'].get(name)
     apps = []
@@ -123,5 +130,5 @@ def details(rows, name):
         if row['changing']:
             rollout = trial_of(instances, row) if 'canary' in row else rollout_of(instances)
         told = {'notes': notes_of(instances), 'versions': versions(row), 'rollout': rollout}
-        apps = [{**row, 'tasks': instances, **told}]
+        apps = [{**with_status(row), 'tasks': instances, **told}]
     return {'leader': '127.0.0.1:8080', 'subscribed': True, 'framework_id': FRAMEWORK, 'apps': apps}

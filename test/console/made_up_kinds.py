@@ -16,6 +16,25 @@ ANSWERS = {'/synod/v1/ensembles': {'ensembles': [ENSEMBLE]}, '/synod/v1/volumes'
            f'/synod/v1/agents/{AGENT}/synod/v1/volumes': {'volumes': STORED}}
 
 
+def listed(name: str, state: str, summary: str, *references: str, **condition: str) -> dict[str, Any]:
+    return {'name': name, 'path': '/shop', 'state': state, 'summary': summary, 'labels': {}, 'references': references,
+            'conditions': [{'severity': 'critical', **condition}] if condition else []}
+
+
+# In any state, by kind.
+OBJECTS = {
+    'route': [listed('shop/site', 'Degraded', 'shop.example.com', 'app/shop/old', code='RouteBackendMissing',
+                     cause='the route shop/site sends requests to shop/old, which does not exist',
+                     advice='Deploy it.')],
+    'backup': [listed('/', 'Saved', 'at 2026-12-20T03:00:00Z'),
+               listed('/auth', 'Failing', 'the repository is not mounted', 'app/auth', code='BackupFailing',
+                      cause='the backup of /auth has failed', advice='See synod backups status.')],
+    'replica': [listed('r1', 'Healthy', 'shop_files on a1 and a2'),
+                listed('r2', 'Degraded', f'{made_up.LONG_NAME} on a3 and a4', code='ReplicaDegraded',
+                       cause='a3 does not reach a4', advice='Open TCP port 17000.')],
+}
+
+
 def rows() -> dict[str, Any]:
     apps = [made_up.app(f'site/{name}', 1, project='site', mem_limit='unlimited') for name in ('web', 'db')]
     apps.append(made_up.app('site/migrate', 1, running=0, project='site', completed=1))

@@ -19,7 +19,7 @@ import urllib.parse
 import made_up
 import made_up_kinds
 import made_up_rights
-from details import definition, details, plan
+from details import definition, details, plan, with_status
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.append(f'{ROOT}/tools')
@@ -131,7 +131,7 @@ class Mock:
             'number': f'mock-{self.number}',
             'whole': whole,
             'now_at_ms': made_up.now(),
-            'set': rows,
+            'set': {**rows, 'apps': {name: with_status(row) for name, row in rows.get('apps', {}).items()}},
             'gone': gone or {},
         }
 
@@ -264,12 +264,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             removal = {'id': 'a3', 'kind': 'node removal', 'target': 'a3', 'by': 'ann', 'step': 'cordon'}
             removal['state'] = 'running'
             return 200, {'operations': [{**removal, 'waits_for': 'waiting for the volume move of db'}]}
-        if path == '/synod/v1/objects/route':
-            missing = {'code': 'RouteBackendMissing', 'severity': 'critical', 'kind': 'route', 'advice': 'Deploy it.',
-                       'cause': 'the route shop/site sends requests to shop/old, which does not exist'}
-            return 200, {'objects': [{'name': 'shop/site', 'path': '/shop/site', 'state': 'Degraded', 'labels': {},
-                                      'summary': 'shop.example.com', 'references': ['app/shop/old'],
-                                      'conditions': [missing]}]}
+        if path.startswith('/synod/v1/objects/'):
+            objects = made_up_kinds.OBJECTS.get(path.rpartition('/')[2], [])
+            return 200, {'objects': [one for one in objects if query.get('name', one['name']) == one['name']]}
         if path == '/synod/v1/ensembles':
             return 200, {'ensembles': []}
         if path.endswith('/files/browse'):

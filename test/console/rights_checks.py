@@ -149,8 +149,52 @@ class RightsChecks:
         page.find('button', '^Sign out$').click()
         page.find('heading', '^Sign in$', 60)
 
+    def signing_in(self) -> None:
+        """Wrong credentials show nothing, and right ones lead to the address that was opened."""
+        page = self.page
+        page.run('fetch("/synod/v1/login", {method: "DELETE", headers: {"X-Synod-Console": "1"}}).then(() => 0)')
+        page.open('about:blank')
+        page.open(f'{self.url}/#/apps/pay/db')
+        for name, password in ('pia', 'a guess'), ('olga', self.company.tokens['pia'] + 'x'):
+            page.find('textbox', '^Name$', 60).fill(name)
+            page.find('textbox', '^Password or token$').fill(password)
+            page.find('button', '^Sign in$').click()
+            page.wait('the refusal', 'document.querySelector("form [role=alert]").innerText && '
+                      '!document.querySelector("form button").disabled')
+            require('the name stays', page.find('textbox', '^Name$').value() == name)
+            require('nothing is shown', 'running' not in page.text(), page.text())
+        self.sign_in('pia')
+        page.find('heading', '^db 1 run', 60)
+
+    def lists_follow_permissions(self) -> None:
+        """Pia finds her route with its condition, and no other. She may not enter a task, nor drain its agent."""
+        page = self.page
+        for team, app in ('pay', 'gone'), ('shop', 'web'):
+            with tempfile.NamedTemporaryFile('w', suffix='.json') as file:
+                json.dump({'apiVersion': 'gateway.networking.k8s.io/v1', 'kind': 'HTTPRoute',
+                           'metadata': {'name': 'site', 'namespace': team},
+                           'spec': {'parentRefs': [{'name': 'external'}], 'hostnames': [f'{team}.example.com'],
+                                    'rules': [{'backendRefs': [{'name': app, 'port': 80}]}]}}, file)
+                file.flush()
+                self.company.olga.run('apply', file.name)
+        go(page, '#/')
+        page.find('searchbox', '^Search /').fill('example.com')
+        link = page.find('link', '^pay/site$')
+        require('her route alone is found', 'shop' not in page.text(), page.text())
+        link.click()
+        table = page.find('table', '^Routes$')
+        wait_for('its condition', lambda: all(text in table.text() for text in ('pay.example.com', 'does not exist')))
+        require('her route alone is listed', 'shop' not in page.text(), page.text())
+        go(page, '#/apps/pay/db')
+        page.find('link', '^db\\.1$').click()
+        page.find('tab', '^Terminal$').click()
+        page.says('not enter it')
+        require('no terminal', not page.run('!!document.querySelector("iframe")'))
+        go(page, '#/agents')
+        require('Drain is dashed', self.is_dashed('Drain'))
+
     def all(self) -> list[Callable[[], None]]:
-        return [self.check_12, self.check_13, self.another_signs_in]
+        return [self.check_12, self.check_13, self.another_signs_in, self.signing_in, self.lists_follow_permissions]
 
 
 @contextlib.contextmanager

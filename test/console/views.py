@@ -37,6 +37,8 @@ VIEWS = [
     ('paused', '#/jobs/month-end', 'until the new tax rates are in'),
     ('history', '#/history', '5 tasks were started elsewhere within 1.4 s'),
     ('objects', '#/objects/route', 'which does not exist'),
+    ('backups', '#/objects/backup', 'the repository is not mounted'),
+    ('replicas', '#/objects/replica', 'a3 does not reach a4'),
     ('you', '#/you', 'read definitions and logs'),
     ('log-in', '#/terminal/BCDF-GHJK', 'Is this your terminal?'),
 ]

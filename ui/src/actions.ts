@@ -2,9 +2,9 @@
 import { act, ask, pathOf, Refused } from './data/ask';
 import { drainPreview } from './data/drain';
 import { isCompleted } from './data/kinds';
-import { Agent, App, Job, Task, Version } from './data/shapes';
+import { Agent, App, Job, Rollout, Task, Version } from './data/shapes';
 import { Done, Question } from './parts/page';
-import { scalePreview } from './plan';
+import { Autoscale, beyondAutoscale, scalePreview } from './plan';
 import { goOn, to } from './route';
 import { lastOf, plural, stop } from './words';
 
@@ -48,10 +48,9 @@ export async function changeWithWayBack(method: string, name: string, path: stri
   }));
 }
 
-export const goBack = (name: string, deployment: string): Promise<Done> =>
-  change('DELETE', `/v2/deployments/${encodeURIComponent(deployment)}`, undefined, () => ({
-    text: `Rolling back ${name}`,
-  }));
+// This app alone. To undo the whole deployment would delete the apps that it has created, with their volumes.
+export const goBack = (name: string, rollout: Rollout): Promise<Done> =>
+  rollBack(name, rollout.from, 'its previous version');
 
 export const hold = (deployment: string, held: boolean): Promise<Done> =>
   change('PUT', `/v2/deployments/${encodeURIComponent(deployment)}`, { held }, () => ({
@@ -66,10 +65,14 @@ export function setInstances(name: string, from: number, instances: number): Pro
   }));
 }
 
-export function scaling(app: App): Question {
+export function scaling(app: App, autoscale?: Autoscale): Question {
   const words = (value: string) => {
     const more = Number(value) - app.instances;
     const of = `${plural(Math.abs(more), 'instance')} of ${app.cpus} CPUs and ${app.mem} MiB`;
+    const beyond = beyondAutoscale(autoscale, Number(value));
+    if (beyond && more !== 0) {
+      return beyond;
+    }
     return Number(value) < 0
       ? 'Must be 0 or more'
       : value === '' || more === 0
@@ -80,14 +83,21 @@ export function scaling(app: App): Question {
   };
   return {
     title: `Scale ${app.name}`,
-    text: `Desired now: ${plural(app.instances, 'instance')}.`,
+    text: `Desired now: ${plural(app.instances, 'instance')}.${autoscale ? ' The count holds until its autoscaler changes it.' : ''}`,
     go: 'Scale',
     fields: [
       { name: 'instances', label: 'Instances', kind: 'number', min: 0, value: String(app.instances), hint: words },
     ],
     preview: ({ instances }) =>
-      Number(instances) > app.instances ? scalePreview(app.name, Number(instances)) : Promise.resolve(''),
-    run: ({ instances }) => setInstances(app.name, app.instances, Number(instances)),
+      Number(instances) > app.instances && !beyondAutoscale(autoscale, Number(instances))
+        ? scalePreview(app.name, Number(instances))
+        : Promise.resolve(''),
+    run: async ({ instances }) => {
+      if (beyondAutoscale(autoscale, Number(instances))) {
+        throw new Error('Not scaled. Edit the app to change the limits of its autoscaler.');
+      }
+      return setInstances(app.name, app.instances, Number(instances));
+    },
   };
 }
 
@@ -113,9 +123,9 @@ export const tryNow = async (name: string): Promise<Done> => {
   return { text: `Retrying ${name} now` };
 };
 
-export function deleting(app: App, versions: number, users: string[], keeps: boolean): Question {
+export function deleting(app: App, versions: number, users: string[]): Question {
   const ends = app.running > 0 ? `${plural(app.running, 'running instance')} will be stopped. ` : '';
-  const data = keeps ? ' The data in its volumes is deleted permanently.' : '';
+  const data = app.keeps_volumes ? ' The data in its volumes is deleted permanently.' : '';
   const used = users.length > 0 ? ` It is a dependency of ${users.join(', ')}.` : '';
   const instead = app.global || isCompleted(app) ? '' : ' Use Stop to keep them.';
   return {
@@ -228,7 +238,7 @@ export async function stopRun(job: string, run: string): Promise<Done> {
 export function endingRun(job: Job, run: string, since: string): Question {
   return {
     title: `Stop the run of ${job.job.id}`,
-    text: `It started ${since} ago. The schedule is not affected.`,
+    text: `It was created ${since} ago. The schedule is not affected.`,
     go: 'Stop this run',
     danger: true,
     run: () => stopRun(job.job.id, run),

@@ -17,3 +17,4 @@ import './parts/status_test';
 import './plan_test';
 import './route_test';
 import './views/past_test';
+import './views/znodes_test';

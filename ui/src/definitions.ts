@@ -1,7 +1,7 @@
 // Apps and jobs as their schedulers take them: new ones, and changes of what is there.
 import { appPath, change, changeWithWayBack } from './actions';
-import { act } from './data/ask';
-import { Definition, differences } from './data/draft';
+import { act, ask } from './data/ask';
+import { Definition, differences, isObject, rebased } from './data/draft';
 import { Job } from './data/shapes';
 import { Done, Question } from './parts/page';
 import { whole } from './plan';
@@ -59,18 +59,17 @@ export function calledAt(name: string, definition: Definition | null): string {
   return ports.map((port) => `${host}:${port.servicePort ?? port.port}`).join(', ');
 }
 
-// Whether it has persistent volumes, which go with it.
-export function keepsData(definition: Definition | null): boolean {
-  const container = definition?.container as { volumes?: { persistent?: unknown }[] } | undefined;
-  return (container?.volumes ?? []).some((volume) => volume.persistent !== undefined);
-}
-
 export function parsed(text: string): Definition {
+  let value: unknown;
   try {
-    return JSON.parse(text) as Definition;
+    value = JSON.parse(text);
   } catch (error) {
     throw new Error(`Invalid JSON: ${(error as Error).message}`, { cause: error });
   }
+  if (!isObject(value) || Array.isArray(value)) {
+    throw new Error('A definition must be an object.');
+  }
+  return value as Definition;
 }
 
 const typed = (value: string) => [{ name: 'definition', label: 'Definition', kind: 'area' as const, value }];
@@ -95,19 +94,29 @@ const jobExample = `{
   "schedules": [{"id": "nightly", "cron": "0 3 * * *", "timezone": "UTC"}]
 }`;
 
-export function changingJob(job: Job): Question {
+export async function changingJob(job: Job): Promise<Question> {
+  const id = job.job.id;
+  const read = () => ask<Definition>(`/v1/jobs/${encodeURIComponent(id)}?embed=schedules`);
+  const base = await read();
+  const edited = (text: string) => {
+    const definition = parsed(text);
+    if ((definition.id ?? id) !== id) {
+      throw new Error('id cannot be changed: create a new job instead.');
+    }
+    return definition;
+  };
   return {
-    title: `Edit ${job.job.id}`,
+    title: `Edit ${id}`,
     text: 'Applies from the next run. Omitted fields are reset to their defaults.',
-    go: `Edit ${job.job.id}`,
-    fields: typed(JSON.stringify(job.job, null, 2)),
+    go: `Edit ${id}`,
+    fields: typed(JSON.stringify(base, null, 2)),
     preview: async ({ definition }) => ({
-      differs: differences(job.job, parsed(definition)),
+      differs: differences(base, edited(definition)),
       follows: [job.runs.length > 0 ? 'The current run is not affected.' : 'Applies from the next run.'],
     }),
     run: async ({ definition }) => {
-      await act('PUT', `/v0/scheduled-jobs/${encodeURIComponent(job.job.id)}`, parsed(definition));
-      return { text: `Updated ${job.job.id}` };
+      await act('PUT', `/v0/scheduled-jobs/${encodeURIComponent(id)}`, rebased(base, edited(definition), await read()));
+      return { text: `Updated ${id}` };
     },
   };
 }

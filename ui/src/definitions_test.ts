@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { calledAt, definitionOf, keepsData, parsed } from './definitions';
+import { calledAt, definitionOf, parsed } from './definitions';
 
 test('of a definition only what somebody chose is shown', () => {
   const told = {
@@ -42,12 +42,9 @@ test('an app is called by its name and the ports that never change', () => {
   assert.equal(calledAt('db', null), '');
 });
 
-test('only persistent volumes go with their app', () => {
-  assert.equal(keepsData({ container: { volumes: [{ persistent: { size: 10 } }] } }), true);
-  assert.equal(keepsData({ container: { volumes: [{ hostPath: '/srv' }] } }), false);
-  assert.equal(keepsData(null), false);
-});
-
 test('what is no JSON is said to be none', () => {
   assert.throws(() => parsed('{"cpus": }'), /Invalid JSON/);
+  for (const text of ['null', '[]', '3']) {
+    assert.throws(() => parsed(text), /must be an object/);
+  }
 });

@@ -5,6 +5,7 @@ import { follow } from './data/feed';
 import { need, withEnsembles } from './data/listed';
 import { Store } from './data/store';
 import { Dialog, Notice } from './parts/dialog';
+import { keepFocusIn } from './parts/focus';
 import { Elsewhere, Head, stateSaid } from './parts/head';
 import { desk, store, useRedraw } from './parts/page';
 import { Place, placeOf, tabOf } from './route';
@@ -91,7 +92,7 @@ function titled(title: string, troubled: number): string {
 
 // Names in the order in which they are read; j and k go through them.
 function step(by: 1 | -1): void {
-  const rows = [...document.querySelectorAll<HTMLElement>('main .item')];
+  const rows = [...document.querySelectorAll<HTMLElement>('main .item')].filter((row) => !row.closest('[hidden]'));
   const at = rows.findIndex((row) => row.contains(document.activeElement));
   const next = rows[at < 0 ? (by > 0 ? 0 : rows.length - 1) : at + by];
   next?.querySelector<HTMLElement>('.name, a, button')?.focus();
@@ -110,7 +111,7 @@ function keys(event: KeyboardEvent, find: (text: string) => void): void {
     step(1);
   } else if (target === input && event.key === 'Enter') {
     document.querySelector<HTMLElement>('main .found a')?.click();
-  } else if (target.matches('input, textarea')) {
+  } else if (target.matches('input, select, textarea')) {
     return;
   } else if (event.key === '/') {
     event.preventDefault();
@@ -182,11 +183,9 @@ function Console() {
       </div>
       <main id="main" tabIndex={-1} aria-busy={store.line === 'loading'}>
         {store.signIn && <SignIn store={store} />}
-        {/* Hidden and not gone: what was typed outlives a log-in that has ended. */}
-        <div hidden={store.signIn !== ''}>
-          {store.heardAt > 0 &&
-            (text ? <Found store={store} text={text} /> : <View store={store} place={place} />)}
-        </div>
+        {!store.signIn && store.heardAt > 0 && text && <Found store={store} text={text} />}
+        {/* Hidden and not gone: what was typed outlives a search, and a log-in that has ended. */}
+        <div hidden={store.signIn !== '' || text !== ''}>{store.heardAt > 0 && <View store={store} place={place} />}</div>
       </main>
       <footer>
         <span>
@@ -202,4 +201,5 @@ function Console() {
 
 goBack();
 render(<Console />, document.getElementById('page')!);
+keepFocusIn(document.getElementById('page')!);
 void follow(store);

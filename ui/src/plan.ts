@@ -28,6 +28,20 @@ export interface Outcome {
   go: string;
 }
 
+export interface Autoscale {
+  min: number;
+  max: number;
+  cpuPercent?: number;
+  memoryPercent?: number;
+  requestsPerSecond?: number;
+}
+
+// '' if the count can last. A stopped app is not autoscaled.
+export const beyondAutoscale = (auto: Autoscale | undefined, count: number): string =>
+  auto && count > 0 && (count < auto.min || count > auto.max)
+    ? `Its autoscaler keeps ${auto.min} to ${auto.max} instances, so ${count} would not last.`
+    : '';
+
 // What is taken out is gone: absent members get their defaults.
 export const whole = '?partialUpdate=false';
 
@@ -109,12 +123,16 @@ export async function outcomeOf(name: string, draft: Definition, app: WholeApp |
   if (!name && (!draft.id || !(draft.cmd || draft.args || draft.container))) {
     return { ...none, follows: ['Enter a name, and a command or an image.'] };
   }
+  if (name && String(draft.id ?? name).replace(/^\//, '') !== name) {
+    return { ...none, refused: 'id cannot be changed: create a new app instead.' };
+  }
   try {
     const wanted = name ? { ...draft, id: `/${name}` } : draft;
     const plan = await planOf(wanted, whole);
     if (!name && plan.action !== 'create') {
       return { ...none, refused: 'An app with this name already exists.' };
     }
+    const beyond = beyondAutoscale(draft.autoscale as Autoscale | undefined, plan.instances.after);
     const again = plan.fields.map((field) => againSaid(field, app?.versions ?? []));
     return {
       differs: plan.fields.map(({ path, before, after }) => ({
@@ -122,7 +140,7 @@ export async function outcomeOf(name: string, draft: Definition, app: WholeApp |
         before: plan.action === 'create' ? '' : said(before),
         after: said(after),
       })),
-      follows: [...followsOf(plan, app && isCompleted(app)), placementSaid(plan), ...again].filter(Boolean),
+      follows: [...followsOf(plan, app && isCompleted(app)), beyond, placementSaid(plan), ...again].filter(Boolean),
       refused: '',
       go: goSaid(plan),
     };

@@ -39,7 +39,8 @@ export const to = {
   agent: (id: string) => `#/agents/${encodeURIComponent(id)}`,
   // Of somebody who logs in there.
   terminal: (code: string) => `#/terminal/${encodeURIComponent(code)}`,
-  job: (id: string) => `#/jobs/${encodeURIComponent(id)}`,
+  // The scheduler takes "shop/nightly" for "shop.nightly".
+  job: (id: string) => `#/jobs/${encodeURIComponent(id.replace(/^\//, '').replaceAll('/', '.'))}`,
   znode: (path: string) => `#/coordination${path === '/' ? '' : encode(path)}`,
   history: (text = '', half = '') => {
     const query = new URLSearchParams({ ...(text && { text }), ...(half && { half }) }).toString();
@@ -134,25 +135,34 @@ export function tabOf(place: Place): Tab {
 export function linkTo(link: Link): string {
   switch (link.kind) {
     case 'app':
-      return to.app(link.name);
+      // Its name may be that of an instance.
+      return to.app(link.id);
     case 'deployment':
-      return to.deployment(link.name);
+      return to.deployment(link.id);
+    case 'project':
+      return to.project(link.id);
     case 'agent':
+    case 'node':
       return to.agent(link.id);
     case 'task':
       // Its framework may be left out: the view looks for it.
       return to.task('', link.id);
     case 'job':
-      return to.job(link.id.replace(/\//g, '.'));
+      return to.job(link.id);
     case 'route':
     case 'certificate':
     case 'ensemble':
     case 'operation':
+    case 'volume':
+    case 'replica':
+    case 'backup':
       return to.objects(link.kind);
     case 'znode':
       return to.znode(link.id);
     case 'coordinator':
       return to.znode('/');
+    case 'cluster':
+      return to.objects('condition');
     default:
       return to.agents;
   }

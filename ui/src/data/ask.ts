@@ -48,6 +48,7 @@ const faults: Record<string, string> = {
   'error.minLength': 'is too short',
   'error.maxLength': 'is too long',
   'error.unknown.enum.literal': 'is not one of the allowed values',
+  'error.pattern': 'has an invalid format',
 };
 
 interface Detail {
@@ -57,13 +58,19 @@ interface Detail {
 
 const isDetail = (one: unknown): one is Detail => typeof one === 'object' && one !== null && 'errors' in one;
 
-// "cpus is too small, mem must be a number"
+// "/healthChecks(0)/path" -> "healthChecks.0.path"
+const dotted = (path: string) => path.split(/[/()]+/).filter(Boolean).join('.');
+
+// "cpus is too small, health is not supported". Some faults speak of the field, others are whole sentences.
 const detailsSaid = (details: Detail[]) =>
   details
-    .flatMap(({ path, errors }) => {
-      const field = path?.split('/').pop() ?? '';
-      return (errors ?? []).map((error) => (faults[error] && field ? `${field} ${faults[error]}` : error));
-    })
+    .flatMap(({ path, errors }) =>
+      (errors ?? []).map((error) => {
+        const field = dotted(path ?? '');
+        const isWhole = /^(the|an?|its|there|no) /.test(error);
+        return `${field && field + (isWhole ? ': ' : ' ')}${faults[error] ?? error}`;
+      }),
+    )
     .join(', ');
 
 // What an answer says in words: its text, or the message in its JSON.

@@ -107,7 +107,7 @@ test('refusals are told in their own words', () => {
   assert.equal(wordsOf('{"message": "App is locked"}', 409), 'App is locked');
   assert.equal(wordsOf('{"message": "bad", "details": [{"path": "/cpus"}]}', 422), 'bad ([{"path":"/cpus"}])');
   const details = [{ path: '/web/cpus', errors: ['error.min'] }, { path: '/web/cmd', errors: ['is empty'] }];
-  assert.equal(wordsOf(JSON.stringify({ message: 'Invalid JSON', details }), 422), 'cpus is too small, is empty');
+  assert.equal(wordsOf(JSON.stringify({ message: 'Invalid JSON', details }), 422), 'web.cpus is too small, web.cmd is empty');
   assert.equal(wordsOf('No leader elected\n', 503), 'No leader elected');
   assert.equal(wordsOf('', 500), 'HTTP status 500');
 });

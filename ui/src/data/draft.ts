@@ -2,6 +2,9 @@
 
 export type Definition = Record<string, unknown>;
 
+export const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+export const same = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+
 export interface Variable {
   name: string;
   value: string;
@@ -14,7 +17,7 @@ export interface Variable {
 export function variablesOf(now: Definition, draft: Definition): Variable[] {
   const text = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value));
   const had = (now.env ?? {}) as Record<string, unknown>;
-  const has = (draft.env ?? {}) as Record<string, unknown>;
+  const has = (isObject(draft.env) ? draft.env : {}) as Record<string, unknown>;
   const known = Object.entries(had).map(([name, value]) => ({
     name,
     value: text(has[name] ?? value),
@@ -62,7 +65,6 @@ export interface Merged {
 
 // My changes of `base` on top of what others made of it.
 export function merged(base: Definition, mine: Definition, theirs: Definition): Merged {
-  const same = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
   const result: Merged = { draft: theirs, quicker: [], both: [] };
   for (const [name, path] of new Map([...fieldsOf(base), ...fieldsOf(mine), ...fieldsOf(theirs)])) {
     const [was, my, their] = [base, mine, theirs].map((one) => fieldOf(one, path));
@@ -85,7 +87,25 @@ export interface Difference {
   after: string;
 }
 
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+// My changes of `base` on top of theirs, however deep. Fails where both have changed one value.
+export function rebased(base: unknown, mine: unknown, theirs: unknown, path: string[] = []): unknown {
+  if (same(base, mine) || same(mine, theirs)) {
+    return theirs;
+  }
+  if (same(base, theirs)) {
+    return mine;
+  }
+  const all = [base, mine, theirs];
+  if (all.every((one): one is unknown[] => Array.isArray(one)) && all.every((one) => one.length === all[0].length)) {
+    return all[0].map((_, at) => rebased(all[0][at], all[1][at], all[2][at], [...path, String(at)]));
+  }
+  if ([base, mine, theirs].every((one) => isObject(one) && !Array.isArray(one))) {
+    const [was, my, their] = [base, mine, theirs] as Definition[];
+    const names = Object.keys({ ...their, ...my });
+    return Object.fromEntries(names.map((name) => [name, rebased(was[name], my[name], their[name], [...path, name])]));
+  }
+  throw new Error(`Somebody has changed ${path.join('.')} meanwhile, to ${JSON.stringify(theirs) ?? 'nothing'}.`);
+}
 
 // Member by member, however deep: "schedules.0.cron".
 export function differences(before: unknown, after: unknown, path = ''): Difference[] {

@@ -1,6 +1,7 @@
 // The rows of the list of apps. The members of an ensemble are one row, and so are the services of a Compose project.
+import { store } from '../parts/page';
 import { severityOf } from '../parts/status';
-import { App, Ensemble, Why } from './shapes';
+import { App, Condition, Ensemble, Why } from './shapes';
 
 export interface Listed extends App {
   // Absent for a single app. `worst` is the part whose status and reason the row shows.
@@ -12,18 +13,10 @@ export function need(app: Listed): 0 | 1 | 2 {
   if (app.of) {
     return need(app.of.worst);
   }
-  if (app.status) {
-    // One that is down, and will not come up by waiting, is not in progress.
-    const severity = severityOf(app.status);
-    return severity === 1 && app.running === 0 && app.why?.level === 'bad' ? 0 : severity;
-  }
-  if (app.why) {
-    return app.why.level === 'bad' ? 0 : 1;
-  }
-  if (app.changing) {
-    return 1;
-  }
-  return app.why === null || app.running >= app.instances ? 2 : 0;
+  // Progressing and Pending do not say whether anybody is affected; a condition does.
+  const severity = app.status ? severityOf(app.status) : 1;
+  const isAboutIt = (one: Condition) => one.kind === 'app' && one.object === app.name;
+  return severity === 1 && store.facts.health?.conditions?.some(isAboutIt) ? 0 : severity;
 }
 
 export const sumOf = (apps: App[], value: (app: App) => number | undefined): number =>

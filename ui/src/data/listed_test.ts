@@ -18,7 +18,7 @@ test('the services of a project are one row, and other apps of its group are not
 });
 
 test('a project with a service that is down is unhealthy, although others run', () => {
-  const db = service('a/db', 'Pending', { why: { level: 'bad' } as App['why'] });
+  const db = service('a/db', 'Failed');
   const [row] = withProjects([service('a/web', 'Healthy'), db]);
   assert.equal(need(row), 0);
   assert.equal(row.of?.worst, db);

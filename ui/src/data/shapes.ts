@@ -344,6 +344,7 @@ export interface Condition {
   code: string;
   severity: 'critical' | 'warning' | 'info';
   kind: string;
+  object: string;
   cause: string;
   advice: string;
 }

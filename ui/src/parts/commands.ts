@@ -40,7 +40,11 @@ export function takeRecords(bytes: Uint8Array): { records: string[]; rest: Uint8
 }
 
 // Bash where there is one: it knows arrows and Tab.
-const best_shell = { shell: true, value: 'if command -v bash >/dev/null; then exec bash; else exec sh; fi' };
+const best_shell = {
+  shell: true,
+  value: 'if command -v bash >/dev/null; then exec bash; else exec sh; fi',
+  environment: { variables: [{ name: 'TERM', value: 'xterm-256color' }] },
+};
 
 export interface Size {
   columns: number;

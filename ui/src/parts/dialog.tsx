@@ -2,7 +2,7 @@
 import { Fragment, h } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { inWords } from '../data/ask';
-import { desk, Field, Preview, Question } from './page';
+import { desk, Field, isRepeated, Preview, Question } from './page';
 
 const preview_after_ms = 250;
 
@@ -82,11 +82,16 @@ function Follows({ preview }: { preview: string | Preview }) {
   );
 }
 
+// What was typed outlives the dialog, which goes while a log-in has ended.
+const typed = new WeakMap<Question, Record<string, string>>();
+
 export function Dialog({ question }: { question: Question }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const leave = useRef<HTMLButtonElement>(null);
   const first = Object.fromEntries((question.fields ?? []).map((field) => [field.name, field.value]));
-  const [values, setValues] = useState<Record<string, string>>(first);
+  const [values, setValues] = useState(typed.get(question) ?? first);
+  typed.set(question, values);
+  const hasText = question.fields?.some((field) => field.kind === 'area' && values[field.name] !== field.value);
   const [state, setState] = useState({ busy: false, trouble: '' });
   // At once: what is typed right after the click shall arrive in it.
   useLayoutEffect(() => {
@@ -96,7 +101,8 @@ export function Dialog({ question }: { question: Question }) {
     if (question.danger && !question.fields?.length) {
       leave.current?.focus();
     }
-    return () => before?.focus?.();
+    // The page is inert until the dialog has gone.
+    return () => queueMicrotask(() => before?.focus?.());
   }, []);
   const preview = usePreview(question, values);
   const other = question.other;
@@ -117,6 +123,8 @@ export function Dialog({ question }: { question: Question }) {
       class={question.fields?.some((f) => f.kind === 'area') ? 'wide' : ''}
       aria-labelledby="ask-what"
       onClose={() => desk.ask(null)}
+      // Only Cancel discards an edited text.
+      onKeyDown={(event) => event.key === 'Escape' && hasText && event.preventDefault()}
     >
       <form onSubmit={(event) => void run(event)}>
         <h2 id="ask-what">{question.title}</h2>
@@ -168,7 +176,7 @@ export function Notice() {
         <Fragment>
           <span>{notice.text}</span>
           {offer && (
-            <button type="button" onClick={() => void desk.run(offer.label, offer.run)}>
+            <button type="button" onClick={(event) => isRepeated(event) || void desk.run(offer.label, offer.run)}>
               {offer.label}
             </button>
           )}

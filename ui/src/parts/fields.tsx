@@ -1,7 +1,7 @@
 // The fields of an app that people change most. What they leave alone stays as it is.
 import { ComponentChildren, Fragment, h } from 'preact';
 import { useState } from 'preact/hooks';
-import { Definition, fieldOf, Variable, variablesOf, withField } from '../data/draft';
+import { Definition, fieldOf, same, Variable, variablesOf, withField } from '../data/draft';
 
 interface Props {
   // As it is wanted by now; empty for a new app.
@@ -22,7 +22,7 @@ interface NumberProps {
 // What is typed stays as typed while it says the same: "0." is on its way to "0.5".
 function NumberField({ id, label, value, step, changed, set }: NumberProps) {
   const [text, setText] = useState(String(value ?? ''));
-  const same = text === '' ? value === undefined : Number(text) === value;
+  const isCurrent = text === '' ? value === undefined : Number(text) === value;
   const type = (typed: string) => {
     setText(typed);
     set(typed === '' ? undefined : Number(typed));
@@ -35,13 +35,11 @@ function NumberField({ id, label, value, step, changed, set }: NumberProps) {
       min={0}
       step={step}
       class={changed ? 'changed' : ''}
-      value={same ? text : String(value ?? '')}
+      value={isCurrent ? text : String(value ?? '')}
       onInput={(event) => type(event.currentTarget.value)}
     />
   );
 }
-
-const unlike = (a: unknown, b: unknown) => JSON.stringify(a) !== JSON.stringify(b);
 
 type Ports = { port?: number }[];
 
@@ -138,6 +136,41 @@ function Variables({ now, draft, set }: Props) {
   );
 }
 
+// The first one. Further checks, and this one's times, stay as they are.
+function HealthCheck({ draft, set }: Props) {
+  const [check, ...others] = (Array.isArray(draft.healthChecks) ? draft.healthChecks : []) as (Definition | undefined)[];
+  const protocol = check ? String(check.protocol ?? 'HTTP') : '';
+  const put = (next: Definition | undefined) => {
+    const all = next ? [next, ...others] : others;
+    set(withField(draft, ['healthChecks'], all.length > 0 ? all : undefined));
+  };
+  const choose = (next: string) => {
+    const ofOthers = ['path', 'command', ...(next === 'COMMAND' ? ['port', 'portIndex', 'ipProtocol'] : [])];
+    const kept = Object.entries(check ?? {}).filter(([name]) => !ofOthers.includes(name));
+    const own = next === 'COMMAND' ? { command: { value: '' } } : next.includes('HTTP') ? { path: check?.path ?? '/' } : {};
+    put(next ? { ...Object.fromEntries(kept), protocol: next, ...own } : undefined);
+  };
+  const field = protocol === 'COMMAND' ? ['command', 'value'] : protocol.includes('HTTP') ? ['path'] : null;
+  return (
+    <div class="check">
+      <select id="f-health" value={protocol} onChange={(event) => choose(event.currentTarget.value)}>
+        {[...new Set(['', 'HTTP', 'TCP', 'COMMAND', protocol])].map((one) => (
+          <option value={one}>{one || 'none'}</option>
+        ))}
+      </select>
+      {check && field && (
+        <input
+          type="text"
+          class="mono"
+          aria-label={`${field[0] === 'path' ? 'Path' : 'Command'} of the health check`}
+          value={String(fieldOf(check, field) ?? '')}
+          onInput={(event) => put(withField(check, field, event.currentTarget.value))}
+        />
+      )}
+    </div>
+  );
+}
+
 const Row = ({ id, label, children }: { id?: string; label: string; children: ComponentChildren }) => (
   <Fragment>
     {id ? <label for={id}>{label}</label> : <span>{label}</span>}
@@ -147,7 +180,7 @@ const Row = ({ id, label, children }: { id?: string; label: string; children: Co
 
 export function FieldsOf({ now, draft, set }: Props) {
   const isNew = Object.keys(now).length === 0;
-  const changed = (...path: string[]) => !isNew && unlike(fieldOf(now, path), fieldOf(draft, path));
+  const changed = (...path: string[]) => !isNew && !same(fieldOf(now, path), fieldOf(draft, path));
   const text = (...path: string[]) => String(fieldOf(draft, path) ?? '');
   const number = (name: string, more: { id?: string; label?: string; step?: number }) => (
     <NumberField
@@ -214,6 +247,9 @@ export function FieldsOf({ now, draft, set }: Props) {
           />
         </Row>
       )}
+      <Row id="f-health" label="Health check">
+        <HealthCheck now={now} draft={draft} set={set} />
+      </Row>
       <Row label="Environment">
         <Variables now={now} draft={draft} set={set} />
       </Row>

@@ -14,8 +14,7 @@ export const onlyScales = (version: Version) => version.changes.length === 1 && 
 
 // How many it had when it was stopped; 0 if it was not, or nobody knows.
 export function stoppedAt(app: { instances: number; versions?: Version[] }): number {
-  const last = app.versions?.[0];
-  const change = last && scaled(last);
+  const change = app.versions?.map(scaled).find(Boolean);
   return app.instances === 0 && change ? Number(change.from) || 0 : 0;
 }
 
@@ -50,10 +49,10 @@ function WayBack({ app, versions }: { app: WholeApp; versions: Version[] }) {
   const change = scaled(last);
   if (change && onlyScales(last)) {
     const from = Number(change.from);
-    const label = app.instances === 0 ? `Start ${plural(from, 'instance')}` : `Scale back to ${plural(from, 'instance')}`;
-    return from === 0 || app.global ? null : (
+    // A stopped app has Start among its actions.
+    return from === 0 || app.instances === 0 || app.global ? null : (
       <Act
-        label={label}
+        label={`Scale back to ${plural(from, 'instance')}`}
         right="change_apps"
         at={placeOfApp(app.name)}
         text={`Scales to ${plural(from, 'instance')}, as before ${fully(last.at_ms)}`}

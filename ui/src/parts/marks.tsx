@@ -5,7 +5,7 @@ import { App, Link, Why } from '../data/shapes';
 import { linkTo, to } from '../route';
 import { age, lastOf, stop } from '../words';
 import { namesIn } from './names';
-import { desk, Done, Question, Right, whyNot } from './page';
+import { desk, Done, isRepeated, Question, Right, whyNot } from './page';
 import { refuse } from './refusal';
 
 // A sentence in which each name that is known is a link; names that do not occur follow it.
@@ -131,13 +131,16 @@ interface Action {
 
 export function Act({ label, right, at, text, now, question, small }: Action) {
   const not = whyNot(right, at);
-  const click = () => {
+  const click = (event: MouseEvent) => {
+    if (isRepeated(event)) {
+      return;
+    }
     if (not) {
       void refuse(label, right, at);
     } else if (now) {
-      void desk.run(label, now);
+      void desk.run(label, now, `${at} ${text}`);
     } else if (question) {
-      Promise.resolve(question()).then(
+      (async () => question())().then(
         (asked) => desk.ask(asked),
         (error) => desk.say({ text: `${label}: ${inWords(error)}`, bad: true }),
       );

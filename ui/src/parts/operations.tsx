@@ -14,9 +14,10 @@ interface Operation {
   state: 'running' | 'succeeded' | 'failed';
 }
 
-export function Operations() {
+// `targets`: only those of the object that has these names.
+export function Operations({ targets }: { targets?: string[] }) {
   const all = useAsked<{ operations: Operation[] }>('/synod/v1/operations', 0, 3000).value?.operations ?? [];
-  const running = all.filter((one) => one.state === 'running');
+  const running = all.filter((one) => one.state === 'running' && (targets?.includes(one.target) ?? true));
   if (running.length === 0) {
     return null;
   }

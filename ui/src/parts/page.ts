@@ -51,6 +51,7 @@ class Desk {
   question: Question | null = null;
   notice: Done | null = null;
   listener: () => void = () => {};
+  private running = new Set<string>();
 
   ask(question: Question | null): void {
     this.question = question;
@@ -62,18 +63,27 @@ class Desk {
     this.listener();
   }
 
-  // Does it at once; what goes wrong is said where what goes well is.
-  async run(what: string, work: () => Promise<Done>): Promise<void> {
+  // Does it at once, unless the same is under way; what goes wrong is said where what goes well is.
+  async run(what: string, work: () => Promise<Done>, subject = ''): Promise<void> {
+    const key = `${what} ${subject}`;
+    if (this.running.has(key)) {
+      return;
+    }
+    this.running.add(key);
     this.say({ text: `${what} …` });
     try {
       this.say(await work());
     } catch (error) {
       this.say({ text: `${what}: ${inWords(error)}`, bad: true });
     }
+    this.running.delete(key);
   }
 }
 
 export const desk = new Desk();
+
+// The second click of a double click. By then the action may be over, or another button in its place.
+export const isRepeated = (event: MouseEvent): boolean => event.detail > 1;
 
 // Who did it. Where nobody signs in, this page is known to itself by the address that the masters see.
 export function whoSaid(by: string | undefined): string {

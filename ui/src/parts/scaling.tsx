@@ -1,14 +1,7 @@
 // What bounds an app's count, as terms of a list.
 import { Fragment, h } from 'preact';
+import { Autoscale } from '../plan';
 import { plural } from '../words';
-
-interface Autoscale {
-  min: number;
-  max: number;
-  cpuPercent?: number;
-  memoryPercent?: number;
-  requestsPerSecond?: number;
-}
 
 export function Scaling({ definition }: { definition: Record<string, unknown> | null }) {
   const least = Number(definition?.minAvailable ?? 0);

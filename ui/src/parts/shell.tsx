@@ -1,5 +1,6 @@
 // A terminal beside a task: in its container, or in its folder.
 import { h } from 'preact';
+import { useRef } from 'preact/hooks';
 import { lacks, placeOfApp } from '../data/rights';
 import { Waiting } from './marks';
 import { Source } from './reader';
@@ -20,11 +21,12 @@ export function TerminalIn({ source, name, app, runs }: Props) {
   const agent = useAsked<{ tasks: { id: string; framework_id: string; container_id: string }[] }>(
     runs ? `${base}/synod/v1/agent?${one}` : '',
   );
-  const container = agent.value?.tasks.find(
-    (task) => task.id === source.task && task.framework_id === source.framework,
-  )?.container_id;
+  const found = agent.value?.tasks.find((task) => task.id === source.task && task.framework_id === source.framework);
   const not = (app && lacks(store.me, 'enter', placeOfApp(app))) || whyNot('read_output');
-  if (!runs || not) {
+  // Once it is open it stays, and says itself why its shell has ended.
+  const opened = useRef('');
+  const container = (opened.current ||= (runs && !not && found?.container_id) || '');
+  if (!container && (!runs || not)) {
     return <p class="nothing">{not || `No terminal: ${name} is not running.`}</p>;
   }
   if (!container) {

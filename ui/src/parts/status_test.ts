@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { need } from '../data/listed';
-import { App, Job, Version } from '../data/shapes';
+import { App, Health, Job, Version } from '../data/shapes';
 import { jobOfTask } from '../data/store';
 import { running } from '../views/overview';
+import { store } from './page';
 import { statusOf } from './versions';
 
 const app = (state: string) => ({ running: 2, instances: 2, why: null, status: { state } }) as App;
@@ -13,11 +14,12 @@ test('the scheduler decides whether an app is healthy, whatever is running right
   assert.deepEqual(states.map(app).map(need), [0, 0, 1, 1, 1, 2, 2]);
 });
 
-test('an app that is down and cannot be placed is unhealthy', () => {
-  const down = { ...app('Pending'), running: 0, why: { level: 'bad' } } as App;
-  assert.equal(need(down), 0);
-  assert.equal(need({ ...down, why: { level: 'waits' } } as App), 1);
-  assert.equal(need({ ...down, running: 1 }), 1);
+test('an app that waits is unhealthy once the server has a condition for it', () => {
+  const down = { ...app('Pending'), name: 'web', running: 0, why: { level: 'bad' } } as App;
+  assert.equal(need(down), 1);
+  store.facts = { health: { conditions: [{ kind: 'app', object: 'web', severity: 'critical' }] } as Health };
+  assert.deepEqual([down, { ...down, name: 'db' }].map(need), [0, 1]);
+  store.facts = {};
 });
 
 test('a version that is marked failed is not shown as having no failure', () => {

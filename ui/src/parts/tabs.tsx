@@ -1,9 +1,21 @@
 // Panels of which one is seen; arrows move between their heads.
 import { ComponentChildren, h } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
+import { desk } from './page';
 
-export function Tabs({ label, panels }: { label: string; panels: [string, () => ComponentChildren][] }) {
-  const [open, setOpen] = useState(0);
+interface Props {
+  label: string;
+  panels: [string, () => ComponentChildren][];
+  // Why the open panel cannot be left now.
+  locked?: string;
+  // The panel that is only hidden when it is left.
+  kept?: string;
+}
+
+export function Tabs({ label, panels, locked, kept }: Props) {
+  const [open, show] = useState(0);
+  const seen = useRef(new Set<string>()).current.add(panels[open][0]);
+  const setOpen = (at: number) => (locked && at !== open ? desk.say({ text: locked }) : show(at));
   const move = (event: KeyboardEvent) => {
     const step = { ArrowRight: 1, ArrowLeft: panels.length - 1 }[event.key];
     if (step) {
@@ -27,9 +39,14 @@ export function Tabs({ label, panels }: { label: string; panels: [string, () => 
           </button>
         ))}
       </div>
-      <div role="tabpanel" aria-label={panels[open][0]} key={panels[open][0]}>
-        {panels[open][1]()}
-      </div>
+      {panels.map(
+        ([name, draw], at) =>
+          (at === open || (name === kept && seen.has(name))) && (
+            <div role="tabpanel" aria-label={name} key={name} hidden={at !== open}>
+              {draw()}
+            </div>
+          ),
+      )}
     </section>
   );
 }

@@ -62,7 +62,7 @@ export function TrialPanel({ app, now, children }: { app: WholeApp; now: number;
             right="change_apps"
             at={placeOfApp(app.name)}
             text={back.text}
-            now={() => goBack(app.name, rollout.deployment)}
+            now={() => goBack(app.name, rollout)}
           />
           <small>{back.text}</small>
         </div>

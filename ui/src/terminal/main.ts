@@ -34,23 +34,46 @@ function sizeNow(): Size {
 
 const first = sizeNow();
 terminal.resize(first.columns, first.rows);
-const shell = new Shell(
-  `/synod/v1/agents/${encodeURIComponent(agent)}/api/v1?${new URLSearchParams({ task, framework }).toString()}`,
-  container,
-  (text) => terminal.write(text),
-  (why) => terminal.write(`\r\n\x1b[2m${why}.\x1b[0m\r\n`),
-  first,
-);
-terminal.onData((text) => shell.type(text));
+// null once it has ended, as at a failover of the master. Its directory and variables are gone, so the user starts the next.
+let shell: Shell | null = null;
+const note = (text: string) => terminal.write(`\r\n\x1b[2m${text}\x1b[0m\r\n`);
+
+function begin(): void {
+  const own: Shell = new Shell(
+    `/synod/v1/agents/${encodeURIComponent(agent)}/api/v1?${new URLSearchParams({ task, framework }).toString()}`,
+    container,
+    (text) => terminal.write(text),
+    (why) => {
+      if (shell === own) {
+        shell = null;
+        own.close();
+        note(`${why}. Press Enter for a new shell.`);
+      }
+    },
+    { columns: terminal.cols, rows: terminal.rows },
+  );
+  shell = own;
+}
+
+begin();
+terminal.onData((text) => {
+  if (shell) {
+    shell.type(text);
+  } else if (text === '\r') {
+    note('This is a new shell.');
+    begin();
+  }
+});
 
 let timer = 0;
 addEventListener('resize', () => {
   clearTimeout(timer);
   timer = window.setTimeout(() => {
     const size = sizeNow();
-    if (size.columns !== terminal.cols || size.rows !== terminal.rows) {
+    // It has no width while another tab is open.
+    if (box.clientWidth > 0 && (size.columns !== terminal.cols || size.rows !== terminal.rows)) {
       terminal.resize(size.columns, size.rows);
-      shell.resize(size);
+      shell?.resize(size);
     }
   }, 200);
 });
@@ -65,5 +88,5 @@ terminal.attachCustomKeyEventHandler((event) => {
   }
   return false;
 });
-addEventListener('pagehide', () => shell.close());
+addEventListener('pagehide', () => shell?.close());
 terminal.focus();

@@ -3,7 +3,9 @@ import { Fragment, h } from 'preact';
 import { draining, endDrain, forgetting, stoppingTasks } from '../actions';
 import { Agent, Framework, Task } from '../data/shapes';
 import { lives, Store } from '../data/store';
+import { ConditionsOf } from '../parts/conditions';
 import { Act, Bar, Because, Hand, Instances, Name, Share } from '../parts/marks';
+import { Operations } from '../parts/operations';
 import { Ranked } from '../parts/order';
 import { useAsked } from '../parts/page';
 import { Column, plain, Table } from '../parts/table';
@@ -296,6 +298,7 @@ export function AgentView({ store, id }: { store: Store; id: string }) {
             </span>
           </h1>
           {reasonOf(agent, now)}
+          <ConditionsOf kind="node" name={agent.name} stamp={agent.state} />
         </div>
         <div class="acts">
           <Actions agent={agent} store={store} />
@@ -303,6 +306,7 @@ export function AgentView({ store, id }: { store: Store; id: string }) {
       </div>
       <div class="cols">
         <div class="stack">
+          <Operations targets={[agent.name, agent.id]} />
           {tasks.length > 0 ? <Tasks store={store} tasks={tasks} /> : <p class="nothing sheet">No tasks are running here.</p>}
         </div>
         <div>

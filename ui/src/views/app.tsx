@@ -4,11 +4,12 @@ import { useState } from 'preact/hooks';
 import { deleting, restart, scaling, setInstances, tryNow } from '../actions';
 import { pathOf } from '../data/ask';
 import { isCompleted, limitSaid, memoryLimitOf, memorySaid } from '../data/kinds';
-import { need, projectOf } from '../data/listed';
+import { projectOf } from '../data/listed';
 import { placeOfApp } from '../data/rights';
 import { App, Instance, WholeApp } from '../data/shapes';
 import { Store } from '../data/store';
-import { calledAt, definitionOf, keepsData } from '../definitions';
+import { calledAt, definitionOf } from '../definitions';
+import { ConditionsOf } from '../parts/conditions';
 import { Lanes, Mark } from '../parts/lanes';
 import { Act, Because, Crumb, Hand, Instances, Waiting, Way } from '../parts/marks';
 import { Ranked } from '../parts/order';
@@ -25,8 +26,9 @@ import { Storage } from '../parts/storage';
 import { Column, Table } from '../parts/table';
 import { TrialPanel } from '../parts/trial';
 import { Versions } from '../parts/versions';
+import { Autoscale } from '../plan';
 import { to } from '../route';
-import { amount, capital, lastOf, mebibytes, plural, since, when } from '../words';
+import { amount, capital, lastOf, mebibytes, plural, since } from '../words';
 import { running, servicesId } from './overview';
 import { marksOf } from './past';
 
@@ -240,9 +242,9 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
   );
 }
 
-type ActionsOf = { app: WholeApp; users: string[]; keeps: boolean };
+type ActionsOf = { app: WholeApp; users: string[]; autoscale?: Autoscale };
 
-function Actions({ app, users, keeps }: ActionsOf) {
+function Actions({ app, users, autoscale }: ActionsOf) {
   const before = stoppedAt(app);
   const tries = app.tasks.some((task) => (task.next_try_at_ms ?? 0) > 0) || app.why?.kind === 'fails';
   return (
@@ -269,39 +271,33 @@ function Actions({ app, users, keeps }: ActionsOf) {
           right="change_apps"
           at={placeOfApp(app.name)}
           text={`Change the number of instances (now ${app.instances})`}
-          question={() => scaling(app)}
+          question={() => scaling(app, autoscale)}
         />
       )}
-      {app.instances > 0 ? (
-        <Fragment>
-          <Act
-            label={isCompleted(app) ? 'Run again' : 'Restart'}
-            right="change_apps"
-            at={placeOfApp(app.name)}
-            text="Replaces every instance, as an update does"
-            now={() => restart(app)}
-          />
-          {!app.global && !isCompleted(app) && (
-            <Act
-              label="Stop"
-              right="change_apps"
-              at={placeOfApp(app.name)}
-              text="Stops all instances; keeps the definition and its versions"
-              now={() => setInstances(app.name, app.instances, 0)}
-            />
-          )}
-        </Fragment>
-      ) : (
-        // Else the last change has the way back.
-        before === 0 && !app.global && (
-          <Act
-            label="Start 1 instance"
-            right="change_apps"
-            at={placeOfApp(app.name)}
-            text="The number of instances before it was stopped is unknown"
-            now={() => setInstances(app.name, 0, 1)}
-          />
-        )
+      {app.instances > 0 && (
+        <Act
+          label={isCompleted(app) ? 'Run again' : 'Restart'}
+          right="change_apps"
+          at={placeOfApp(app.name)}
+          text="Replaces every instance, as an update does"
+          now={() => restart(app)}
+        />
+      )}
+      {/* One button, which so keeps the focus. */}
+      {!app.global && (app.instances === 0 || !isCompleted(app)) && (
+        <Act
+          label={app.instances > 0 ? 'Stop' : `Start ${plural(before || 1, 'instance')}`}
+          right="change_apps"
+          at={placeOfApp(app.name)}
+          text={
+            app.instances > 0
+              ? 'Stops all instances; keeps the definition and its versions'
+              : before > 0
+                ? 'As many as it had when it was stopped'
+                : 'The number of instances before it was stopped is unknown'
+          }
+          now={() => setInstances(app.name, app.instances, app.instances > 0 ? 0 : before || 1)}
+        />
       )}
       <More>
         <Act
@@ -309,7 +305,7 @@ function Actions({ app, users, keeps }: ActionsOf) {
           right="change_apps"
           at={placeOfApp(app.name)}
           text="Deletes the app and all its versions"
-          question={() => deleting(app, app.versions?.length ?? 1, users, keeps)}
+          question={() => deleting(app, app.versions?.length ?? 1, users)}
         />
       </More>
     </div>
@@ -356,7 +352,8 @@ export function AppView({ store, name }: { store: Store; name: string }) {
   const marks = marksOf(app, from, now);
   const unknown = marks.find((mark) => mark.kind === 'unknown');
   const framework = servicesId(store);
-  const why = row?.why ?? app.why;
+  // Of the same answer as the heading: the row may be of another moment.
+  const why = app.why;
   return (
     <Fragment>
       <Crumb name={name} />
@@ -375,13 +372,11 @@ export function AppView({ store, name }: { store: Store; name: string }) {
               )}
             </Because>
           )}
-          {!app.status && !why && need(app) === 2 && app.instances > 0 && (
-            <p class="soft">Healthy{app.since_at_ms ? ` since ${when(app.since_at_ms, now)}` : ''}.</p>
-          )}
+          <ConditionsOf kind="app" name={name} stamp={row?.status?.state} />
           <DeploymentOutcome app={app} />
           <LastChange app={app} now={now} />
         </div>
-        <Actions app={app} users={usersOf(name, store)} keeps={keepsData(more.value?.app ?? null)} />
+        <Actions app={app} users={usersOf(name, store)} autoscale={more.value?.app.autoscale as Autoscale} />
       </div>
       <TrialPanel app={app} now={now}>
         <a class="link" href={to.deployment(name)}>

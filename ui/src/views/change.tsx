@@ -2,17 +2,17 @@
 import { ComponentChildren, Fragment, h } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ask, inWords, pathOf } from '../data/ask';
-import { Definition, merged, Merged, withField } from '../data/draft';
+import { Definition, merged, Merged, same, withField } from '../data/draft';
 import { placeOfApp } from '../data/rights';
 import { App, WholeApp } from '../data/shapes';
 import { Store } from '../data/store';
-import { definitionOf, example, parsed, send, start } from '../definitions';
+import { definitionOf, example, send, start } from '../definitions';
 import { Crumb, Waiting } from '../parts/marks';
+import { DefinitionText } from '../parts/definition_text';
 import { FieldsOf } from '../parts/fields';
 import { desk, useAsked, whoSaid, whyNot } from '../parts/page';
 import { refuse } from '../parts/refusal';
 import { Tabs } from '../parts/tabs';
-import { YamlText } from '../parts/yaml_text';
 import { Outcome, outcomeOf } from '../plan';
 import { goOn, to } from '../route';
 import { lastOf, when } from '../words';
@@ -33,34 +33,6 @@ function useOutcome(name: string, draft: Definition, app: WholeApp | undefined):
     };
   }, [name, draft]);
   return told;
-}
-
-function Text({ draft, set }: { draft: Definition; set: (draft: Definition) => void }) {
-  const [text, setText] = useState(JSON.stringify(draft, null, 2));
-  const [wrong, setWrong] = useState('');
-  const type = (typed: string) => {
-    setText(typed);
-    try {
-      set(parsed(typed));
-      setWrong('');
-    } catch (error) {
-      setWrong(inWords(error));
-    }
-  };
-  return (
-    <div class="pad">
-      <textarea
-        rows={20}
-        aria-label="Definition"
-        spellcheck={false}
-        value={text}
-        onInput={(event) => type(event.currentTarget.value)}
-      />
-      <p class={wrong ? 'trouble' : 'soft'} role="status">
-        {wrong || 'Fields that you remove are reset to their defaults, as the preview shows.'}
-      </p>
-    </div>
-  );
 }
 
 function Differs({ outcome, isNew }: { outcome: Outcome | null; isNew: boolean }) {
@@ -149,7 +121,9 @@ function Comes({ isNew, outcome, leave, at, go, unread, children }: Side) {
 
 const onlyPath = (path: string[]) => path[path.length - 1];
 
-function Quicker({ by, merge, take }: { by: string; merge: Merged; take: (path: string[], value: unknown) => void }) {
+type Others = { by: string; merge: Merged; take: (path: string[], value: unknown) => void; unread: boolean };
+
+function Quicker({ by, merge, take, unread }: Others) {
   const text = (value: unknown) => (value === undefined ? 'removed' : typeof value === 'string' ? value : JSON.stringify(value));
   return (
     <div class="quicker" role="status">
@@ -159,7 +133,7 @@ function Quicker({ by, merge, take }: { by: string; merge: Merged; take: (path: 
       {merge.both.map(({ path, mine, theirs }) => (
         <p>
           You both changed {onlyPath(path)}: yours is <ins>{text(mine)}</ins>, theirs <del>{text(theirs)}</del>{' '}
-          <button type="button" class="link" onClick={() => take(path, theirs)}>
+          <button type="button" class="link" disabled={unread} onClick={() => take(path, theirs)}>
             Use theirs
           </button>
         </p>
@@ -174,49 +148,66 @@ function useDraft(name: string, row: App | undefined) {
   const [draft, setDraft] = useState<Definition>({});
   const [merge, setMerge] = useState<Merged | null>(null);
   const [trouble, setTrouble] = useState('');
+  // Counts the changes of the draft that a typed text knows nothing of.
+  const [taken, setTaken] = useState(0);
   const latest = useRef({ base, draft });
   latest.current = { base, draft };
+  const read = async () => definitionOf((await ask<{ app: Definition }>(`/v2/apps/${pathOf(name)}`)).app);
+  const moveOnto = (now: Definition): Merged => {
+    const { base: was, draft: mine } = latest.current;
+    const result = was ? merged(was, mine, now) : { draft: now, quicker: [], both: [] };
+    if (!same(was, now)) {
+      setBase(now);
+      setDraft(result.draft);
+      setMerge(result);
+    }
+    return result;
+  };
+  // An autoscaler changes the count without a new version.
   useEffect(() => {
     let over = false;
-    ask<{ app: Definition }>(`/v2/apps/${pathOf(name)}`).then(
-      ({ app }) => {
-        const { base: was, draft: mine } = latest.current;
-        const now = definitionOf(app);
-        if (over || JSON.stringify(now) === JSON.stringify(was)) {
-          return;
-        }
-        const result = was ? merged(was, mine, now) : null;
-        setBase(now);
-        setDraft(result?.draft ?? now);
-        setMerge(result);
-      },
+    read().then(
+      (now) => over || moveOnto(now),
       (error) => setTrouble(inWords(error)),
     );
     return () => {
       over = true;
     };
-  }, [name, row?.changed_at_ms]);
+  }, [name, row?.changed_at_ms, row?.instances]);
   const take = (path: string[], value: unknown) => {
     setDraft(withField(draft, path, value));
     setMerge((old) => old && { ...old, both: old.both.filter((one) => one.path !== path) });
+    setTaken(taken + 1);
   };
-  return { base, draft, setDraft, merge, take, trouble };
+  // The page may not have heard of the last change yet.
+  const current = async () => {
+    const result = moveOnto(await read());
+    if (result.both.length > 0) {
+      throw new Error('Not applied: somebody has just changed the same fields.');
+    }
+    return result.draft;
+  };
+  return { base, draft, setDraft, merge, take, taken, current, trouble };
 }
 
 interface Sheet {
   now: Definition;
   draft: Definition;
   set: (draft: Definition) => void;
+  unread: boolean;
   setUnread: (unread: boolean) => void;
+  // The text is written anew when it changes.
+  stamp?: number;
 }
 
-const Editor = ({ now, draft, set, setUnread }: Sheet) => (
+const Editor = ({ unread, stamp, ...sheet }: Sheet) => (
   <Tabs
     label="Editor"
+    locked={unread ? 'Correct the text first' : ''}
     panels={[
-      ['Form', () => <FieldsOf now={now} draft={draft} set={set} />],
-      ['YAML', () => <YamlText draft={draft} set={set} setUnread={setUnread} />],
-      ['JSON', () => <Text draft={draft} set={set} />],
+      ['Form', () => <FieldsOf {...sheet} />],
+      ['YAML', () => <DefinitionText key={stamp} format="YAML" {...sheet} />],
+      ['JSON', () => <DefinitionText key={stamp} format="JSON" {...sheet} />],
     ]}
   />
 );
@@ -225,13 +216,13 @@ export function Change({ store, name }: { store: Store; name: string }) {
   const row = store.rows.apps.get(name);
   const asked = useAsked<{ apps: WholeApp[] }>(`/synod/v1/services?app=${encodeURIComponent(name)}`, row?.changed_at_ms);
   const app = asked.value?.apps.find((one) => one.name === name);
-  const { base, draft, setDraft, merge, take, trouble } = useDraft(name, row);
+  const { base, draft, setDraft, merge, take, taken, current, trouble } = useDraft(name, row);
   const [unread, setUnread] = useState(false);
   const outcome = useOutcome(name, draft, app);
   const last = app?.versions?.[0];
   const by = last ? `, by ${whoSaid(last.by)} at ${when(last.at_ms, store.now())}` : '';
   const go = async () => {
-    desk.say(await send(name, draft));
+    desk.say(await send(name, await current()));
     goOn(to.change(name), to.app(name));
   };
   return (
@@ -246,10 +237,10 @@ export function Change({ store, name }: { store: Store; name: string }) {
         <Waiting what="its definition" trouble={trouble} />
       ) : (
         <div class="cols even">
-          <Editor now={base} draft={draft} set={setDraft} setUnread={setUnread} />
+          <Editor now={base} draft={draft} set={setDraft} stamp={taken} unread={unread} setUnread={setUnread} />
           <Comes isNew={false} outcome={outcome} leave={to.app(name)} at={placeOfApp(name)} go={go} unread={unread}>
             {merge && merge.quicker.length > 0 && (
-              <Quicker by={last?.by ? whoSaid(last.by) : 'Somebody'} merge={merge} take={take} />
+              <Quicker by={last?.by ? whoSaid(last.by) : 'Somebody'} merge={merge} take={take} unread={unread} />
             )}
           </Comes>
         </div>
@@ -257,6 +248,8 @@ export function Change({ store, name }: { store: Store; name: string }) {
     </Fragment>
   );
 }
+
+const nothing: Definition = {};
 
 export function NewApp() {
   const [draft, setDraft] = useState<Definition>(example);
@@ -273,7 +266,7 @@ export function NewApp() {
         </div>
       </div>
       <div class="cols even">
-        <Editor now={{}} draft={draft} set={setDraft} setUnread={setUnread} />
+        <Editor now={nothing} draft={draft} set={setDraft} unread={unread} setUnread={setUnread} />
         <Comes isNew outcome={outcome} leave={to.overview} go={go} unread={unread} />
       </div>
     </Fragment>

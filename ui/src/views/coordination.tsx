@@ -134,12 +134,7 @@ function Detail({ path, stamp, now }: { path: string; stamp: unknown; now: numbe
             label="Edit"
             right="change_znodes"
             text={`Edits its data, if it is still at version ${node.stat.version}`}
-            question={() => {
-              if (node.encoding !== 'text' || node.cut) {
-                throw new Error('its data is binary, or too large to edit here');
-              }
-              return editing(node);
-            }}
+            question={() => editing(node)}
           />
           <Act label="New child" right="change_znodes" text="Creates a child znode" question={() => creatingBelow(node)} />
           {path !== '/' && (

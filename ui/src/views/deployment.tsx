@@ -173,13 +173,16 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
               }
               now={() => hold(rollout.deployment, !rollout.held)}
             />
-            <Act
-              label="Roll back"
-              right="change_apps"
-              at={placeOfApp(app.name)}
-              text={`Replaces ${plural(rollout.done, 'new instance')} with the previous version`}
-              now={() => goBack(name, rollout.deployment)}
-            />
+            {/* A first deployment has no previous version. */}
+            {rollout.from && (
+              <Act
+                label="Roll back"
+                right="change_apps"
+                at={placeOfApp(app.name)}
+                text={`Replaces ${plural(rollout.done, 'new instance')} with the previous version`}
+                now={() => goBack(name, rollout)}
+              />
+            )}
           </div>
         )}
       </div>

@@ -1,11 +1,15 @@
 // What has the word that was typed in its name, whatever it is.
 import { Fragment, h } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import { expectedOf, isCompleted } from '../data/kinds';
 import { lives, Store } from '../data/store';
+import { StatefulApp, volumesOf } from '../data/volumes';
 import { compare } from '../parts/order';
+import { useAsked } from '../parts/page';
 import { to } from '../route';
 import { plural, stateOf } from '../words';
 import { wordOf } from './overview';
+import { knownPaths } from './znodes';
 
 interface Hit {
   key: string;
@@ -16,7 +20,32 @@ interface Hit {
 
 const shown = 40;
 
-export function search(store: Store, text: string): [string, Hit[]][] {
+// What the page does not keep, and so asks for when a search begins.
+interface Others {
+  routes: Hit[];
+  volumes: Hit[];
+  paths: string[];
+}
+
+function useOthers(store: Store): Others & { hasAllPaths: boolean } {
+  const routes = useAsked<{ objects: { name: string; summary: string }[] }>('/synod/v1/objects/route').value?.objects;
+  const stateful = useAsked<{ apps: StatefulApp[] }>('/synod/v1/volumes').value?.apps;
+  const [tree, setTree] = useState({ paths: [] as string[], isWhole: true });
+  useEffect(() => void knownPaths().then(setTree), []);
+  return {
+    routes: (routes ?? []).map(({ name, summary }) => ({ key: name, name, href: to.objects('route'), said: summary })),
+    volumes: volumesOf(stateful ?? [], store.rows.agents, new Map()).map(({ name, app, instance }) => ({
+      key: `${name} ${app} ${instance}`,
+      name,
+      href: to.volumes,
+      said: `${app}.${instance}`,
+    })),
+    paths: tree.paths,
+    hasAllPaths: tree.isWhole,
+  };
+}
+
+export function search(store: Store, text: string, others: Others = { routes: [], volumes: [], paths: [] }): [string, Hit[]][] {
   const word = text.trim().toLowerCase();
   const has = (...names: string[]) => names.some((name) => name.toLowerCase().includes(word));
   const apps = [...store.rows.apps.values()]
@@ -42,14 +71,20 @@ export function search(store: Store, text: string): [string, Hit[]][] {
   const jobs = [...store.rows.jobs.keys()]
     .filter((id) => has(id))
     .map((id) => ({ key: id, name: id, href: to.job(id), said: '' }));
-  const znodes = word.startsWith('/')
-    ? [{ key: text, name: text.trim(), href: to.znode(text.trim()), said: 'open this path' }]
-    : [];
+  const typed = word.startsWith('/') ? [text.trim()] : [];
+  const znodes = [...new Set([...typed, ...others.paths.filter((path) => has(path))])].map((path) => ({
+    key: path,
+    name: path,
+    href: to.znode(path),
+    said: typed.includes(path) ? 'open this path' : '',
+  }));
   const all: [string, Hit[]][] = [
     ['Apps', apps],
     ['Jobs', jobs],
     ['Agents', agents],
     ['Tasks', tasks],
+    ['Routes', others.routes.filter((hit) => has(hit.name, hit.said))],
+    ['Volumes', others.volumes.filter((hit) => has(hit.name))],
     ['Znodes', znodes],
   ];
   // What begins with it comes first.
@@ -59,7 +94,8 @@ export function search(store: Store, text: string): [string, Hit[]][] {
 }
 
 export function Found({ store, text }: { store: Store; text: string }) {
-  const found = search(store, text);
+  const others = useOthers(store);
+  const found = search(store, text, others);
   return (
     <Fragment>
       <h1>
@@ -94,6 +130,7 @@ export function Found({ store, text }: { store: Store; text: string }) {
             </ul>
           </section>
         ))}
+        {!others.hasAllPaths && <p class="soft">Not all znodes were searched. Type a whole path to open it.</p>}
         <p>
           <a class="link" href={to.history(text)}>
             Search the events

@@ -5,6 +5,7 @@ import { placeOfJob } from '../data/rights';
 import { Job, Run } from '../data/shapes';
 import { Store } from '../data/store';
 import { changingJob, creatingJob } from '../definitions';
+import { ConditionsOf } from '../parts/conditions';
 import { Act, Name } from '../parts/marks';
 import { More } from '../parts/menu';
 import { Ranked } from '../parts/order';
@@ -22,10 +23,13 @@ export function pastRuns(job: Job): Run[] {
   return [...job.succeeded, ...job.failed].sort((a, b) => b.finished_ms - a.finished_ms);
 }
 
+// One that has not started waits for capacity, a quota or its image.
+const stateSaid = (run: Run) => (run.started ? 'running' : 'waiting');
+
 export function nextSaid(job: Job, now: number): string {
   const run = job.runs[0];
   if (run) {
-    return `running, ${age(now - run.created_ms)}`;
+    return `${stateSaid(run)}, ${age(now - run.created_ms)}`;
   }
   if (isPaused(job)) {
     return 'paused';
@@ -108,7 +112,7 @@ function Action({ job, now, small }: { job: Job; now: number; small?: boolean })
       label="Stop run"
       right="change_apps"
       at={placeOfJob(job.job.id)}
-      text={`Stops the run that started ${age(now - run.created_ms)} ago`}
+      text={`Stops the run of ${age(now - run.created_ms)} ago`}
       question={() => endingRun(job, run.id, age(now - run.created_ms))}
     />
   ) : (
@@ -132,7 +136,7 @@ export function Jobs({ store }: { store: Store }) {
   const now = store.now();
   const jobs = [...store.rows.jobs.values()];
   const failed = jobs.filter(hasFailed).length;
-  const running = jobs.filter((job) => job.runs.length > 0).length;
+  const running = jobs.filter((job) => job.runs.some((run) => run.started)).length;
   const next = jobs.filter((job) => job.next_ms > now).sort((a, b) => a.next_ms - b.next_ms)[0];
   const columns: Column<Job>[] = [
     { head: 'Job', value: (job) => job.job.id, width: '17%' },
@@ -236,6 +240,7 @@ export function JobView({ store, id }: { store: Store; id: string }) {
             </span>
           </h1>
           {reasonOf(job, now)}
+          <ConditionsOf kind="job" name={id} stamp={job} />
           {job.job.description && <p class="soft">{job.job.description}</p>}
         </div>
         <div class="acts">
@@ -287,7 +292,7 @@ export function JobView({ store, id }: { store: Store; id: string }) {
               return [
                 <time title={fully(one.created_ms)}>{moment(one.created_ms, now)}</time>,
                 one.finished_ms === 0 ? (
-                  'running'
+                  stateSaid(one)
                 ) : one.succeeded ? (
                   'succeeded'
                 ) : (

@@ -6,7 +6,7 @@ import { ConditionLine } from '../parts/conditions';
 import { Act, Hand, Waiting } from '../parts/marks';
 import { useAsked } from '../parts/page';
 import { plain, Table } from '../parts/table';
-import { to } from '../route';
+import { linkTo, to } from '../route';
 import { capital } from '../words';
 
 interface Listed {
@@ -64,7 +64,7 @@ function Details({ kind, one }: { kind: string; one: Listed }) {
         return (
           <Fragment key={reference}>
             {' '}
-            <a class="link" href={other === 'app' ? to.app(name) : to.objects(other)}>
+            <a class="link" href={linkTo({ kind: other, id: name, name })}>
               {name}
             </a>
           </Fragment>

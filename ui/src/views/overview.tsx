@@ -156,36 +156,17 @@ function Folders({ apps, chosen }: { apps: App[]; chosen: string }) {
   );
 }
 
+// The heading speaks of apps alone.
 function Besides({ store }: { store: Store }) {
-  const failed = [...store.rows.jobs.values()].filter(hasFailed).length;
-  const troubled = [...store.rows.agents.values()].filter((agent) => isTroubled(agent));
-  const parts = [
-    failed > 0 && (
-      <a class="link" href={to.jobs}>
-        {failed === 1 ? 'one job' : `${inLetters(failed)} jobs`} failed
-      </a>
-    ),
-    troubled.length === 1 && (
-      <a class="link" href={to.agent(troubled[0].id)}>
-        {troubled[0].name} {wordOf(troubled[0])}
-      </a>
-    ),
-    troubled.length > 1 && (
-      <a class="link" href={to.agents}>
-        {inLetters(troubled.length)} agents need attention
-      </a>
-    ),
-  ].filter(Boolean);
-  return parts.length === 0 ? null : (
+  const others = store.facts.health?.conditions?.filter((one) => one.kind !== 'app' && one.severity !== 'info') ?? [];
+  return others.length === 0 ? null : (
     <Fragment>
       {' '}
       Also:{' '}
-      {parts.map((part, at) => (
-        <Fragment>
-          {at > 0 ? ', ' : ''}
-          {part}
-        </Fragment>
-      ))}
+      <a class="link" href={to.objects('condition')}>
+        {others[0].cause}
+        {others.length > 1 && `, and ${plural(others.length - 1, 'more condition')}`}
+      </a>
       .
     </Fragment>
   );
@@ -357,13 +338,14 @@ const ToVolumes = () => (
   </a>
 );
 
-function Nothing({ agents }: { agents: Agent[] }) {
+function Nothing({ store, agents }: { store: Store; agents: Agent[] }) {
   const sum = (name: 'cpus' | 'mem') => agents.reduce((all, agent) => all + agent.total[name], 0);
   return (
     <Fragment>
       <h1>No apps yet</h1>
       <p class="soft">
-        {plural(agents.length, 'agent')}: {amount(sum('cpus'))} CPUs, {mebibytes(sum('mem'))}. Run this, or press New app:
+        {plural(agents.length, 'agent')}: {amount(sum('cpus'))} CPUs, {mebibytes(sum('mem'))}.
+        <Besides store={store} /> Run this, or press New app:
       </p>
       <p>
         <code>synod run --name web --instances 2 --ports 1 -- 'exec python3 -m http.server $PORT0'</code>
@@ -391,7 +373,7 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
   const running = apps.reduce((sum, app) => sum + Math.min(app.running, expectedOf(app)), 0);
   const completed = sumOf(apps, (app) => app.completed);
   if (apps.length === 0 && tasks === 0 && others.length === 0 && !trouble) {
-    return <Nothing agents={agents} />;
+    return <Nothing store={store} agents={agents} />;
   }
   const inside = apps.filter((app) => !folder || folderOf(app.name) === folder);
   // Who sees one folder alone has none to pick.

@@ -281,6 +281,7 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
         <Tabs
           key={task.id}
           label={`Inside ${task.name}`}
+          kept="Terminal"
           panels={[
             [
               'Logs',

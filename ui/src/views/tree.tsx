@@ -1,6 +1,6 @@
 // Znodes as a tree: arrows move and open, Enter looks at one.
 import { h } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { inWords } from '../data/ask';
 import { to } from '../route';
 import { Child, join, readZnode, wayTo } from './znodes';
@@ -32,13 +32,24 @@ function linesOf(folders: Map<string, Folder>, open: Set<string>, path: string, 
 export function Tree({ path, stamp }: { path: string; stamp: unknown }) {
   const [folders, setFolders] = useState(new Map<string, Folder>());
   const [open, setOpen] = useState(new Set(wayTo(path)));
-  const load = async (at: string, after = '') => {
+  // By path: how many pages of children are wanted, and the numbers of the last reading that began and that was shown.
+  const readings = useRef(new Map<string, { pages: number; begun: number; shown: number }>()).current;
+  const load = async (at: string, morePages = 0) => {
+    const reading = readings.get(at) ?? { pages: 1, begun: 0, shown: 0 };
+    readings.set(at, reading);
+    reading.pages += morePages;
+    const number = ++reading.begun;
     try {
-      const node = await readZnode(at, after);
-      setFolders((old) => {
-        const before = after ? (old.get(at)?.children ?? []) : [];
-        return new Map(old).set(at, { children: [...before, ...node.children], next: node.next, trouble: '' });
-      });
+      const folder: Folder = { children: [], next: '', trouble: '' };
+      for (let page = 0; page < reading.pages && (page === 0 || folder.next); ++page) {
+        const node = await readZnode(at, folder.next);
+        folder.children.push(...node.children);
+        folder.next = node.next;
+      }
+      if (number > reading.shown) {
+        reading.shown = number;
+        setFolders((old) => new Map(old).set(at, folder));
+      }
     } catch (error) {
       setFolders((old) =>
         new Map(old).set(at, { children: old.get(at)?.children ?? [], next: '', trouble: inWords(error) }),
@@ -94,7 +105,7 @@ export function Tree({ path, stamp }: { path: string; stamp: unknown }) {
             class="link"
             key={`${line.path} more`}
             style={{ '--d': line.depth }}
-            onClick={() => void load(line.path, line.more)}
+            onClick={() => void load(line.path, 1)}
           >
             more
           </button>

@@ -74,6 +74,7 @@ export function Volumes({ store }: { store: Store }) {
             cells={(one) => [
               <span class="cut" title={one.name}>
                 {one.name}
+                <small class="only-phone">{one.app && `${one.app}.${one.instance}, `}on {one.agent}</small>
               </span>,
               one.type,
               one.app ? <Name href={to.app(one.app)}>{`${one.app}.${one.instance}`}</Name> : '-',

@@ -40,6 +40,28 @@ export const pathOfZnode = (path: string, more: Record<string, string> = {}) =>
 
 export const readZnode = (path: string, after = '') => ask<Znode>(pathOfZnode(path, after ? { after } : {}));
 
+const searched_max = 50;
+
+// The paths nearest to the root, as far as a few requests reach. `isWhole`: there are no others.
+export async function knownPaths(): Promise<{ paths: string[]; isWhole: boolean }> {
+  const paths: string[] = [];
+  const pages = [['/', '']];
+  let isWhole = true;
+  for (const [at, [path, after]] of pages.entries()) {
+    if (at === searched_max) {
+      return { paths, isWhole: false };
+    }
+    const node = await readZnode(path, after).catch(() => null);
+    isWhole &&= node !== null;
+    for (const child of node?.children ?? []) {
+      paths.push(join(path, child.name));
+      pages.push(...(child.children > 0 ? [[join(path, child.name), '']] : []));
+    }
+    pages.push(...(node?.next ? [[path, node.next]] : []));
+  }
+  return { paths, isWhole };
+}
+
 export const join = (path: string, name: string) => (path === '/' ? `/${name}` : `${path}/${name}`);
 export const parentOf = (path: string) => path.replace(/\/[^/]*$/, '') || '/';
 
@@ -49,7 +71,20 @@ export function wayTo(path: string): string[] {
   return ['/', ...names.map((_, at) => `/${names.slice(0, at + 1).join('/')}`)];
 }
 
+// A text area ends all lines with LF. Each gets the end that it had, and a new one that of the first line.
+export function withLineEndsOf(before: string, edited: string): string {
+  const ends = new Map<string, string[]>();
+  for (const [, line, end] of before.matchAll(/([^\r\n]*)(\r\n|\r|\n|$)/g)) {
+    ends.set(line, [...(ends.get(line) ?? []), end]);
+  }
+  const usual = /\r\n|\r|\n/.exec(before)?.[0] ?? '\n';
+  return edited === before ? before : edited.replace(/([^\n]*)\n/g, (_, line: string) => line + (ends.get(line)?.shift() || usual));
+}
+
 export function editing(node: Znode): Question {
+  if (node.encoding !== 'text' || node.cut) {
+    throw new Error(`its data is ${node.cut ? 'larger than 64 KiB' : 'binary'}; use synod zk set`);
+  }
   return {
     title: `Edit ${node.path}`,
     text: `Saved only if the znode is still at version ${node.stat.version}.`,
@@ -60,11 +95,11 @@ export function editing(node: Znode): Question {
         label: 'Data',
         kind: 'area',
         value: node.data,
-        hint: (data) => bytes(new TextEncoder().encode(data).length),
+        hint: (data) => bytes(new TextEncoder().encode(withLineEndsOf(node.data, data)).length),
       },
     ],
     run: async ({ data }): Promise<Done> => {
-      await put('PUT', pathOfZnode(node.path, { version: String(node.stat.version) }), data);
+      await put('PUT', pathOfZnode(node.path, { version: String(node.stat.version) }), withLineEndsOf(node.data, data));
       return { text: `${node.path} is saved` };
     },
   };
