@@ -77,7 +77,7 @@ def a_job_is_created_and_edited(checks):
     editor.fill(text.replace('shop.nightly', 'shop.other'))
     page.press('Escape')
     press_in_dialog(page)
-    page.wait('the refusal', '/id cannot be changed/.test(document.querySelector("dialog [role=alert]")?.innerText)', 15)
+    page.wait('the refusal', '/id cannot be changed/.test(document.querySelector("dialog .trouble")?.innerText)', 15)
     checks.ask('PUT', '/v1/jobs/shop.nightly/schedules/night', {**job['schedules'][0], 'enabled': False})
     editor.fill(text.replace('0 3 * * *', '0 4 * * *'))
     press_in_dialog(page)
@@ -131,7 +131,8 @@ def znodes_keep_their_bytes(checks):
 
     def create(*items):
         page.run(f"""Promise.all({json.dumps(items)}.map(([path, body]) => fetch(`/synod/v1/znodes?path=${{path}}`,
-            {{method: 'POST', body, headers: {{'X-Synod-Console': '1', 'Content-Type': 'application/octet-stream'}}}})))""")
+            {{method: 'POST', body,
+              headers: {{'X-Synod-Console': '1', 'Content-Type': 'application/octet-stream'}}}})))""")
     create(('/crlf', 'a=1\r\nb=2\r\n'), ('/large', 'x' * 100_000), ('/many', ''))
     create(*((f'/many/child-{i:03}', '') for i in range(150)))
     go(page, '#/coordination/crlf')

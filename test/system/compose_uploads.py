@@ -246,7 +246,10 @@ def old_versions_give_way_to_the_quota(day: Day) -> None:
 
 
 def unused_copies_give_way_on_a_full_disk(day: Day) -> None:
-    compose = day.compose('edits', 'services: {a: {image: box, volumes: ["./src:/src:ro"], stop_grace_period: 0s}}')
+    compose = day.compose('edits', '''services:
+      a: {image: box, volumes: ["./src:/src:ro"], stop_grace_period: 0s}
+      b: {image: box, volumes: ["./still:/still:ro"], stop_grace_period: 0s}''')
+    day.hub.write('edits', {'still/index': 'kept'})
     with open(f'{compose.directory}/src/assets', 'wb') as file:
         file.write(os.urandom(3_000_000))
     with small_store(day, 0), small_store(day, 1):
@@ -255,6 +258,7 @@ def unused_copies_give_way_on_a_full_disk(day: Day) -> None:
             compose('up', '-d', '--portable')
             expect('its files', day.inside('edits/a', 'cat /src/index; echo; wc -c </src/assets'),
                    [str(edit), '3000000'])
+        expect('the files that were mounted all the time', day.inside('edits/b', 'cat /still/index'), ['kept'])
         compose('down')
 
 
