@@ -54,15 +54,34 @@ std::set<std::string> Catalog::needs(const std::string& name) const {
   return found;
 }
 
-std::set<std::string> Catalog::all_needs(const std::string& name) const {
-  std::set<std::string> found;
-  std::vector<std::string> open = {name};
+Catalog::Awaited Catalog::awaited_by(const App& app, const std::set<std::string>& changing) const {
+  Awaited found;
+  const auto changes = [&changing](const std::string& name) { return changing.contains(name); };
+  std::set<std::string> seen;
+  std::vector<std::string> open = {app.name};
   while (!open.empty()) {
     const std::string next = std::move(open.back());
     open.pop_back();
-    for (const std::string& other : needs(next)) {
-      if (found.insert(other).second) {
-        open.push_back(other);
+    for (const std::string& need : needs(next)) {
+      ++found.followed;
+      const bool has_condition = next == app.name && app.conditions.contains(need);
+      if (!has_condition && !seen.insert(need).second) {
+        continue;
+      }
+      if (is_app(need) && changes(need)) {
+        found.apps.insert(need);
+        continue;
+      }
+      const auto end = end_below(changing, need);
+      for (auto other = begin_below(changing, need); other != end; ++other, ++found.followed) {
+        found.apps.insert(found.apps.end(), *other);
+      }
+      if (has_condition) {
+        found.followed += static_cast<std::size_t>(  // it waits for the others too
+            std::distance(begin_below(apps_, need), end_below(apps_, need)));
+      } else if (is_app(need) ||
+                 !std::all_of(begin_below(apps_, need), end_below(apps_, need), changes)) {
+        open.push_back(need);
       }
     }
   }

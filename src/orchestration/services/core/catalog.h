@@ -40,8 +40,14 @@ class Catalog {
 
   // The names that what is called so depends on, and where there are apps.
   std::set<std::string> needs(const std::string& name) const;
-  // The same, and what these depend on in turn.
-  std::set<std::string> all_needs(const std::string& name) const;
+
+  struct Awaited {
+    std::set<std::string> apps;
+    std::size_t followed = 0;  // dependencies, to find them
+  };
+  // The apps of `changing` that this one depends on, directly or through apps that do not change.
+  // They wait for their own dependencies, and so does one on which it has a condition.
+  Awaited awaited_by(const App& app, const std::set<std::string>& changing) const;
 
   friend bool operator==(const Catalog&, const Catalog&) = default;
 

@@ -105,21 +105,33 @@ class Pair {
     if (graph.has_circle()) {
       return;
     }
+    std::set<std::string> changing;
+    for (const auto& [name, item] : items) {
+      if (item.is_app && prng_.chance(2, 3)) {
+        changing.insert(name);
+      }
+    }
     Depths depths(catalog_);
     for (const auto& [name, item] : items) {
       if (!item.is_app) {
         continue;
       }
       EXPECT_EQ(depths.of(name), graph.depth(name)) << name;
-      std::set<std::string> needed;
-      for (const std::string& need : catalog_.all_needs(name)) {
-        for (const auto& [other, that] : items) {
-          if (that.is_app && is_within(other, need)) {
-            needed.insert(other);
+      // Whoever waits for those, and they for theirs, has waited for all that change.
+      std::set<std::string> awaited;
+      for (std::vector<std::string> open = {name}; !open.empty();) {
+        App next;
+        next.name = open.back();
+        open.pop_back();
+        for (const std::string& other : catalog_.awaited_by(next, changing).apps) {
+          if (awaited.insert(other).second) {
+            open.push_back(other);
           }
         }
       }
-      EXPECT_EQ(needed, graph.all_of(name)) << name;
+      std::set<std::string> needed = graph.all_of(name);
+      std::erase_if(needed, [&](const std::string& other) { return !changing.contains(other); });
+      EXPECT_EQ(awaited, needed) << name;
     }
   }
 

@@ -96,7 +96,10 @@ void Core::take(Deploy& wish, Instant now, Effects& effects) {
 void Core::take_more(Instant now, Effects& effects) {
   Taking& taking = *taking_;
   if (taking.draft != nullptr) {
-    if (!taking.draft->look()) {
+    const std::size_t followed = taking.draft->followed();
+    if (taking.draft->look()) {
+      work_left_ -= static_cast<std::int64_t>(taking.draft->followed() - followed);
+    } else {
       begin(taking, effects);
     }
     return;
@@ -121,6 +124,9 @@ void Core::begin(Taking& taking, Effects& effects) {
   }
   draft.keep_catalog();
   Plan plan = std::move(draft.plan());
+  if (plan.left.size() > 1) {
+    taking.changing = plan.left;
+  }
   const std::set<std::string> locked = draft.locked();
   const std::uint64_t asked = draft.change().request;
   const bool needs_intent = size_of(draft.change()) > 1 || is_intended(draft.change());
@@ -247,15 +253,15 @@ void Core::take_up_intent(const Intent& intent,
   });
   newest_ms_ = std::max(newest_ms_, rest->at_ms);
   rest->request = of_intents | ++intents_made_;
+  Taking taking;
   if (const auto plan = plans_.find(rest->id); plan != plans_.end()) {
-    std::set<std::string> planned;
     for (const auto& step : plan->second.steps) {
       for (const Action& action : step) {
-        planned.insert(action.app);
+        taking.changing.insert(action.app);
       }
     }
     each_name(*rest, [&](const std::string& name) {
-      if (!planned.contains(name)) {
+      if (!taking.changing.contains(name)) {
         return;  // it may stay in another deployment
       }
       plan->second.left.insert(name);
@@ -264,7 +270,6 @@ void Core::take_up_intent(const Intent& intent,
       }
     });
   }
-  Taking taking;
   taking.request = rest->request;
   taking.change = std::move(rest);
   undone_.push_back(std::move(taking));

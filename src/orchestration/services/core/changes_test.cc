@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "orchestration/services/core/core.h"
@@ -220,6 +221,39 @@ TEST(ServicesChanges, of_many_apps_are_refused_whole) {
   EXPECT_NE(leader.answers[0], "");
   EXPECT_TRUE(leader.core.apps().empty());
   EXPECT_TRUE(kept.records.empty());
+}
+
+// Stopped apps "g<layer>/<number>", each of which depends on all of the next layer.
+Deploy layers(const Core& core, int depth, int width) {
+  Deploy all = change(core, "layers");
+  for (int i = 0; i < depth * width; ++i) {
+    App& one = all.apps.emplace_back(
+        app("g" + std::to_string(i / width) + "/" + std::to_string(i % width), "x"));
+    one.instances = 0;
+    one.dependencies = {"g" + std::to_string(i / width + 1)};
+  }
+  return all;
+}
+
+TEST(ServicesChanges, with_too_many_dependencies_are_refused) {
+  for (const auto& [depth, width, refusal] :
+       {std::tuple(200, 1, ""), std::tuple(20, 10, ""), std::tuple(300, 1, "levels"),
+        std::tuple(2, 750, "more than 500000 dependencies")}) {
+    SCOPED_TRACE(std::to_string(depth) + " layers of " + std::to_string(width));
+    Core core;
+    Effects effects;
+    core.step(Shelf().lead("t"), effects);
+    core.step(layers(core, depth, width), effects);
+    std::string refused;
+    for (const Effect& effect : effects) {
+      if (const auto* reply = std::get_if<Reply>(&effect)) {
+        refused = reply->error;
+      }
+    }
+    EXPECT_TRUE(refused.contains(refusal)) << refused;
+    EXPECT_EQ(core.apps().size(), *refusal == '\0' ? std::size_t(depth * width) : 0U);
+    EXPECT_EQ(core.plans().size(), 0U) << "nothing is left waiting";
+  }
 }
 
 // Twenty thousand instances are made, and taken away again, some at a time.

@@ -245,7 +245,8 @@ class Core {
     std::shared_ptr<Draft> draft;          // while it is looked at
     std::shared_ptr<const Deploy> change;  // while it is done
     std::uint64_t request = 0;
-    std::size_t next = 0;  // of its apps
+    std::size_t next = 0;            // of its apps
+    std::set<std::string> changing;  // the apps of its plan, if there are several
   };
   struct OpenIntent {
     std::shared_ptr<const Deploy> change;

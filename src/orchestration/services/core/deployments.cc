@@ -271,7 +271,7 @@ void Core::restart(const std::string& name, const Deploy& event, Instant now, Ef
 }
 
 // The app is part of the deployment from now on, if that has something to do with it. It waits for
-// those in it that it depends on.
+// the nearest in it that it depends on.
 void Core::join(Entry& entry, const std::string& id) {
   const auto found = plans_.find(id);
   if (found == plans_.end() || !found->second.left.contains(entry.app.name)) {
@@ -284,26 +284,17 @@ void Core::join(Entry& entry, const std::string& id) {
   if (entry.removed) {
     return;
   }
-  std::set<std::string> needs;
-  if (entry.app.conditions.empty()) {
-    needs = catalog_.all_needs(entry.app.name);
-  } else {
-    // What a dependency with a condition depends on in turn is its own affair.
-    for (const std::string& need : catalog_.needs(entry.app.name)) {
-      needs.insert(need);
-      if (!entry.app.conditions.contains(need)) {
-        needs.merge(catalog_.all_needs(need));
-      }
-    }
+  if (!entry.app.conditions.empty()) {
     wait_for_conditions(entry, was_waiting);
   }
-  for (const std::string& need : needs) {
-    if (plan.left.contains(need)) {
-      wait_for(entry, need);
-    }
-    const auto end = end_below(plan.left, need);
-    for (auto other = begin_below(plan.left, need); other != end; ++other) {
-      wait_for(entry, *other);
+  if (taking_->changing.empty()) {
+    return;
+  }
+  const Catalog::Awaited awaited = catalog_.awaited_by(entry.app, taking_->changing);
+  work_left_ -= static_cast<std::int64_t>(awaited.followed);
+  for (const std::string& other : awaited.apps) {
+    if (plan.left.contains(other)) {
+      wait_for(entry, other);
     }
   }
 }

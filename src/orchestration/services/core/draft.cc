@@ -8,6 +8,14 @@
 #include "orchestration/services/core/words.h"
 
 namespace synod::services::core {
+namespace {
+
+// Each app stores those that it waits for, and the end of each level is an event with the whole
+// plan: both grow with the square of the apps.
+constexpr std::size_t deployment_dependencies_max = 500'000;
+constexpr std::size_t deployment_levels_max = 250;
+
+}  // namespace
 
 Draft::Draft(const Core& core, Deploy change, Looks looks)
     : core_(core),
@@ -39,6 +47,7 @@ const std::vector<Draft::Part>& Draft::parts() {
       {&Draft::removed, &Draft::plan_removed},
       {&Draft::apps, &Draft::plan_app},
       {&Draft::restarted, &Draft::plan_restarted},
+      {&Draft::ordered, &Draft::order},
       {&Draft::once, &Draft::plan_whole},
   };
   return parts;
@@ -296,6 +305,19 @@ void Draft::go_on_with(const Plan& under_way, const std::string& name) {
 void Draft::plan_restarted(std::size_t index) {
   if (!stays_in_its_deployment(change_.restarted[index])) {
     add(Action::Kind::restart, change_.restarted[index]);
+  }
+}
+
+void Draft::order(std::size_t index) {
+  const App& app =
+      index < apps() ? change_.apps[index] : core_.apps_.at(change_.restarted[index - apps()]).app;
+  followed_ += plan_.left.contains(app.name) ? catalog_.awaited_by(app, plan_.left).followed : 0;
+  if (by_depth_.size() > deployment_levels_max) {
+    refuse("the dependencies of these apps have more than " +
+           std::to_string(deployment_levels_max) + " levels: deploy fewer apps at once");
+  } else if (followed_ > deployment_dependencies_max) {
+    refuse("these apps have more than " + std::to_string(deployment_dependencies_max) +
+           " dependencies in all: deploy fewer apps at once");
   }
 }
 

@@ -41,6 +41,8 @@ class Draft {
   // Ports that are to be "any" have a number that nobody else has.
   Deploy& change() { return change_; }
   Plan& plan() { return plan_; }
+  // Dependencies, to order its apps.
+  std::size_t followed() const { return followed_; }
   // The core's catalog becomes what it is after the change.
   void keep_catalog();
 
@@ -56,6 +58,7 @@ class Draft {
   std::size_t removed() const { return change_.removed.size(); }
   std::size_t restarted() const { return change_.restarted.size(); }
   std::size_t groups() const { return change_.groups.size(); }
+  std::size_t ordered() const { return plan_.left.size() > 1 ? apps() + restarted() : 0; }
   std::size_t once() const { return 1; }
   // Runs of jobs wait where they are too many.
   bool counts() const { return !core_.quotas_.empty() && !change_.passing; }
@@ -85,6 +88,7 @@ class Draft {
   void plan_removed(std::size_t index);
   void plan_app(std::size_t index);
   void plan_restarted(std::size_t index);
+  void order(std::size_t index);
   void plan_whole(std::size_t index);
   void add(Action::Kind kind, const std::string& name);
   void go_on_with(const Plan& under_way, const std::string& name);
@@ -109,6 +113,7 @@ class Draft {
   std::vector<Action> stops_;
   std::vector<Action> starts_;
   std::map<std::size_t, std::vector<Action>> by_depth_;
+  std::size_t followed_ = 0;
 };
 
 }  // namespace synod::services::core
