@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <map>
 #include <set>
 
 #include "cli/client/named.h"
@@ -116,15 +118,69 @@ Status complete_job(Spec* job) {
   return {};
 }
 
-bool waits_for(const Spec& spec, const Spec& other) {
-  return &spec != &other && spec.is_job == other.is_job &&
-         std::ranges::any_of(spec.json["dependencies"].items(), [&](const Json& item) {
-           const std::string_view id = dependency_id(item);
-           return spec.is_job ? job_id_of(std::string(id)) == job_id_of(other.name())
-                              : services::core::is_within(other.name(),
-                                                          services::core::absolute_name(id, ""));
-         });
-}
+// Specs in the order of their dependencies. A dependency names a job, or an app or a group: all
+// specs that go by that name.
+class DependencyOrder {
+ public:
+  explicit DependencyOrder(const std::vector<Spec>& specs) : nodes_(specs.size()) {
+    for (std::size_t i = 0; i < specs.size(); ++i) {
+      const bool is_job = specs[i].is_job;
+      std::string name = is_job ? job_id_of(specs[i].name()) : specs[i].name();
+      for (bool is_last = false; !is_last; name = services::core::group_of(name)) {
+        nodes_[i].names.push_back(&names_[{is_job, name}]);
+        ++nodes_[i].names.back()->left;
+        is_last = is_job || name.empty();
+      }
+    }
+    for (std::size_t i = 0; i < specs.size(); ++i) {
+      for (const Json& item : specs[i].json["dependencies"].items()) {
+        const std::string id(dependency_id(item));
+        const bool is_job = specs[i].is_job;
+        wait(i, names_[{is_job, is_job ? job_id_of(id) : services::core::absolute_name(id, "")}]);
+      }
+      order_.emplace(nodes_[i].waits != 0, i);
+    }
+  }
+
+  // The first that waits for no other or, in a circle, the first of all.
+  std::size_t take() {
+    const std::size_t next = order_.extract(order_.begin()).value().second;
+    for (Name* name : nodes_[next].names) {
+      if (--name->left > 1) {
+        continue;
+      }
+      for (const std::size_t other : name->awaited_by.at(name->left)) {
+        if (--nodes_[other].waits == 0 && order_.erase({true, other}) != 0) {
+          order_.emplace(false, other);
+        }
+      }
+    }
+    return next;
+  }
+
+ private:
+  struct Name {
+    std::size_t left = 0;  // specs
+    // Until none is left; and until one is, by those that go by the name themselves.
+    std::array<std::vector<std::size_t>, 2> awaited_by;
+  };
+  struct Node {
+    std::vector<Name*> names;
+    std::size_t waits = 0;
+  };
+
+  void wait(std::size_t index, Name& name) {
+    const std::size_t own = std::ranges::contains(nodes_[index].names, &name) ? 1 : 0;
+    if (name.left > own) {
+      name.awaited_by.at(own).push_back(index);
+      ++nodes_[index].waits;
+    }
+  }
+
+  std::vector<Node> nodes_;
+  std::map<std::pair<bool, std::string>, Name> names_;  // by whether it is of a job
+  std::set<std::pair<bool, std::size_t>> order_;        // by whether it waits
+};
 
 class Gatherer {
  public:
@@ -358,17 +414,9 @@ Result<std::vector<Spec>> jobs_in(const std::shared_ptr<const SpecFile>& file) {
 }
 
 std::vector<Spec> in_dependency_order(std::vector<Spec> specs) {
-  std::vector<Spec> sorted;
-  while (!specs.empty()) {
-    auto next = std::ranges::find_if(specs, [&specs](const Spec& spec) {
-      return spec.json["dependencies"].items().empty() ||
-             std::ranges::none_of(specs,
-                                  [&spec](const Spec& other) { return waits_for(spec, other); });
-    });
-    next = next == specs.end() ? specs.begin() : next;
-    sorted.push_back(std::move(*next));
-    specs.erase(next);
-  }
+  DependencyOrder order(specs);
+  std::vector<Spec> sorted(specs.size());
+  std::ranges::generate(sorted, [&] { return std::move(specs[order.take()]); });
   return sorted;
 }
 

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <random>
 
 #include "platform/yaml/yaml.h"
@@ -228,6 +229,51 @@ TEST(Apps, know_their_lines_whatever_their_order) {
   EXPECT_EQ(apps->back().location_of({"cpu"}), "f.yaml:5");
   EXPECT_EQ(apps_of_text("id: shop\napps: []\ngrups: [1]"),
             "f.yaml:3: grups is not supported beside apps and groups; did you mean \"groups\"?");
+}
+
+Spec spec_of(const std::string& id, const std::vector<std::string>& dependencies) {
+  Spec spec;
+  spec.json = Json::object(
+      {{"id", id}, {"dependencies", Json::Array(dependencies.begin(), dependencies.end())}});
+  return spec;
+}
+
+TEST(Apps, the_first_that_waits_for_no_other_comes_next) {
+  const std::vector<std::string> names = {"/a/1", "/a/2", "/a/b/1", "/a-1",
+                                          "/b",   "/c/1", "/a",     "/c"};
+  for (unsigned seed = 0; seed < 500; ++seed) {
+    std::mt19937 random(seed);
+    std::vector<Spec> left;
+    for (std::size_t i = 0; i < 6; ++i) {
+      std::vector<std::string> dependencies(random() % 3);
+      std::ranges::generate(dependencies, [&] { return names[random() % names.size()]; });
+      left.push_back(spec_of(names[i], dependencies));
+    }
+    std::ranges::shuffle(left, random);
+    const auto is_free = [&left](const Spec& spec) {
+      return std::ranges::none_of(left, [&](const Spec& other) {
+        return &other != &spec &&
+               std::ranges::any_of(spec.json["dependencies"].items(), [&](const Json& id) {
+                 return ("/" + other.name() + "/").starts_with(std::string(id.as_string()) + "/");
+               });
+      });
+    };
+    for (const Spec& spec : in_dependency_order(left)) {
+      auto next = std::ranges::find_if(left, is_free);
+      next = next == left.end() ? left.begin() : next;  // a circle
+      ASSERT_EQ(spec.name(), next->name()) << "seed " << seed;
+      left.erase(next);
+    }
+    EXPECT_TRUE(left.empty());
+  }
+}
+
+TEST(Apps, a_long_chain_is_ordered_at_once) {
+  std::vector<Spec> chain(20'000);
+  for (std::size_t i = 0; i < chain.size(); ++i) {
+    chain[i] = spec_of("/a" + std::to_string(i), {"/a" + std::to_string(i + 1)});
+  }
+  EXPECT_EQ(in_dependency_order(std::move(chain)).front().name(), "a19999");
 }
 
 TEST(Apps, sizes_may_have_units) {
