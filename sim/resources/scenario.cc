@@ -154,7 +154,12 @@ class Run {
       user_->finish();
     }
     const Instant deadline = world_.now() + recovery_max;
+    Instant retry_at = world_.now() + Duration::seconds(10);
     while (!is_settled() && world_.now() < deadline) {
+      if (user_ != nullptr && user_->done() && world_.now() >= retry_at) {
+        user_->finish();  // what never restarts has failed if its agent was given up meanwhile
+        retry_at = world_.now() + Duration::seconds(10);
+      }
       world_.run_for(look_interval);
     }
     if (!is_settled()) {

@@ -320,7 +320,8 @@ bool Core::takes_back(const Update& event, Effects& effects) {
   // ended, which is seen to once it is known.
   const bool is_current =
       instance.version == entry.app.version || is_bound_to_home(ran(entry, instance));
-  if (!instance.task_id.empty() || is_over(instance.phase) || entry.removed || !is_current ||
+  const bool has_ended = is_over(instance.phase) && !runs_at_most_once(entry.app);
+  if (!instance.task_id.empty() || has_ended || entry.removed || !is_current ||
       instance.agent_id != event.agent_id) {
     return false;
   }

@@ -285,7 +285,8 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
     abandon_volumes(entry, instance);
   }
   const bool is_final = !asked && is_lost_for_good(entry.app, instance, event);
-  if (begin_doubt(entry.app, event, instance)) {
+  if (begin_doubt(entry.app, event, instance) || (is_final && event.agent_gone)) {
+    instance.lost_task = event.task_id;  // it may come back with its agent
     lost_[event.task_id] = {entry.app.name, instance.index};
   }
   if (!instance.home.empty()) {

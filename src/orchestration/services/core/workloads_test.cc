@@ -62,7 +62,7 @@ TEST_F(Workloads, a_global_app_names_the_agent_without_room_until_that_is_gone) 
 
 TEST_F(Workloads, no_fault_of_its_machine_repeats_what_runs_at_most_once) {
   int count = 0;
-  for (const char* label : {"compose.oneoff", "compose.once", "other"}) {
+  for (const char* label : {"compose.oneoff", "compose.once", "compose.project", "other"}) {
     for (const Keeps keeps : {Keeps::nothing, Keeps::volumes}) {
       for (const bool is_lost_first : {false, true}) {
         App one = app("app" + std::to_string(++count));
@@ -84,10 +84,33 @@ TEST_F(Workloads, no_fault_of_its_machine_repeats_what_runs_at_most_once) {
         pass(5);
         fail_over();
         pass(5);
-        EXPECT_EQ(launches_[one.name].size(), one.labels.contains("other") ? 2U : 1U) << one.name;
+        // Compose's default is "never" too, but most such services are servers.
+        EXPECT_EQ(launches_[one.name].size(), one.labels.contains("compose.project") ? 2U : 1U)
+            << one.name;
       }
     }
   }
+}
+
+TEST_F(Workloads, what_never_restarts_fails_with_its_node_and_runs_on_if_that_returns) {
+  deploy({once("migrate", "ok")});
+  pass(3);
+  const std::string agent = where("migrate").substr(2);
+  lose(agent);
+  pass(3);
+  EXPECT_EQ(outcome("migrate"), "failed RestartLimitReached");
+  come_back(agent);
+  step(Update{now_, launches_["migrate"].front().task_id, agent, TaskState::running, "u", "", ""});
+  pass(3);
+  EXPECT_EQ(where("migrate") + ", " + state("migrate"),
+            "1@" + agent + ", Progressing RunningToCompletion");
+  lose(agent);
+  fail_over();
+  pass(3);
+  EXPECT_EQ(launches_["migrate"].size(), 1U);
+  deploy({once("migrate", "ok")});
+  pass(3);
+  EXPECT_EQ(launches_["migrate"].size(), 2U) << "a second apply starts it";
 }
 
 TEST_F(Workloads, a_global_app_keeps_to_its_quota) {

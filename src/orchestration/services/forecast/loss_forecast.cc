@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orchestration/services/core/eviction/at_most_once.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/storage/bindings.h"
@@ -282,6 +283,9 @@ std::optional<LossForecast::Verdict> LossForecast::without_placement(
   if (app.keeps == core::Keeps::volumes && !instance.home.empty() &&
       !is_replaced_empty(entry, lost())) {
     return Verdict{Fate::bound, "its volumes are on " + instance.agent_name};
+  }
+  if (core::runs_at_most_once(app)) {
+    return Verdict{Fate::bound, "its restart policy allows no second run"};
   }
   if (app.stable_identity && app.stops_after == Duration()) {
     return Verdict{Fate::bound, "it has a stable identity, and no stopAfterSeconds"};
