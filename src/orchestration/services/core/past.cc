@@ -48,8 +48,13 @@ void bring_back(const Core& core, const std::string& name, std::int64_t at_ms, D
   const auto now = core.apps().find(name);
   if (then) {
     change->apps.push_back(std::move(*then));
-  } else if (now != core.apps().end() && !now->second.removed) {
+  } else if (now == core.apps().end() || now->second.removed) {
+    return;
+  } else if (now->second.app.volumes.empty()) {
     change->removed.push_back(name);
+  } else {
+    // Its persistent volumes would be deleted with it.
+    change->apps.emplace_back(now->second.app).instances = 0;
   }
 }
 
