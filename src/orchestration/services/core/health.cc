@@ -202,6 +202,19 @@ std::uint32_t recent_crashes(const Core::Entry& entry, const Instance& instance)
   return instance.crashes.version_ms == app.configured_ms ? instance.crashes.count : 0;
 }
 
+const Instance* crashed_when_ready(const Core::Entry& entry) {
+  if (entry.status.restarts == 0 || !entry.former || Core::is_relocating(entry)) {
+    return nullptr;
+  }
+  for (const auto& [index, instance] : entry.instances) {
+    if (instance.crashes.was_ready && instance.crashes.version_ms == entry.app.configured_ms &&
+        instance.phase != Phase::finished && entry.places.contains(place_of(index))) {
+      return &instance;
+    }
+  }
+  return nullptr;
+}
+
 Census census_of(const Core::Entry& entry) {
   Census census;
   census.desired = entry.removed ? 0 : entry.app.instances;
@@ -327,6 +340,11 @@ Cause waiting_for(const Core::Entry& entry, const Census& census) {
     return {reasons::starting, "looking for matching nodes"};
   }
   const std::string progress = progress_text(entry, census);
+  if (const Instance* crashed = crashed_when_ready(entry)) {
+    return {reasons::rolling_update, progress + "; no more are replaced until " +
+                                         instance_name(entry, *crashed) +
+                                         " has recovered from its crash"};
+  }
   if (census.unready == 0 && census.counted < census.updated &&
       entry.app.min_healthy > Duration()) {
     return {reasons::min_healthy_time,

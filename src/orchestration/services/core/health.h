@@ -37,6 +37,10 @@ inline constexpr std::uint32_t crash_loop_min = 2;
 // Those of another version than the one that it runs, or will run next, do not count.
 std::uint32_t recent_crashes(const Core::Entry& entry, const Instance& instance);
 
+// An instance of the version being rolled out that has crashed although it was ready, and has not
+// recovered yet; else null. Being ready then proves nothing, and no old instance is stopped for it.
+const Instance* crashed_when_ready(const Core::Entry& entry);
+
 Health health_of(const Core::Entry& entry, const Census& census);
 // What a deployment of the app waits for, failures aside.
 Cause waiting_for(const Core::Entry& entry, const Census& census);

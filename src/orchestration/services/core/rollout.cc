@@ -13,6 +13,7 @@
 #include "orchestration/services/core/eviction/drain.h"
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/failover/primary.h"
+#include "orchestration/services/core/health.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/replacements/checks.h"
@@ -115,8 +116,8 @@ Pace pace_of(const Core::Entry& entry) {
   return {one_less, in_turn, serving_min, most};
 }
 
-// The eviction rule and the check of replacements, for one look at a rollout. An app without a
-// minAvailable is not counted.
+// The eviction rule, the check of replacements and the new version's crashes, for one look at a
+// rollout. An app without a minAvailable is not counted.
 class Allowance {
  public:
   // `unchecked`: gets the tasks to ask about; null: nobody would answer.
@@ -124,7 +125,8 @@ class Allowance {
       : entry_(entry),
         unchecked_(unchecked),
         now_(now),
-        purpose_(Core::is_relocating(entry) ? Purpose::required : Purpose::own_update) {
+        purpose_(Core::is_relocating(entry) ? Purpose::required : Purpose::own_update),
+        has_crashed_(crashed_when_ready(entry) != nullptr) {
     if (entry.app.min_available != 0) {
       left_.emplace(core, entry, nominated_victims(core));
     }
@@ -132,6 +134,9 @@ class Allowance {
 
   // False: it must keep running.
   bool take(const Instance& old, bool is_replaced) {
+    if (has_crashed_ && !old.must_move && serves(entry_, old)) {
+      return false;
+    }
     const bool may_stop = (!left_ || old.is_forced_out || left_->allows(old, purpose_)) &&
                           (is_replaced || may_stop_first(old));
     if (left_ && may_stop) {
@@ -157,6 +162,7 @@ class Allowance {
   Core::Unchecked* unchecked_;
   Instant now_;
   Purpose purpose_;
+  bool has_crashed_;
   std::optional<Availability> left_;
 };
 

@@ -262,10 +262,14 @@ void Core::record_end(Entry& entry, Instance& instance, const Update& event, Dur
   }
   // Longer than it has just run, or one that fails every other minute is healthy in between.
   const Duration span = lived > crash_loop_life_max ? Duration() : lived * 2;
-  crashes = {count, ran(entry, instance).configured_ms,
+  const bool was_ready = instance.proven || instance.check_results.first_success_ms != 0 ||
+                         (count > 1 && crashes.was_ready);
+  crashes = {count,
+             ran(entry, instance).configured_ms,
              std::max(span, recovers_after(entry.app, instance.failures + 1)),
              shortened(instance.last),
-             shortened(event.last_lines.substr(event.last_lines.rfind('\n') + 1))};
+             shortened(event.last_lines.substr(event.last_lines.rfind('\n') + 1)),
+             was_ready};
   mark(entry, instance.index);
   for (AppDeployment& deployment : entry.status.deployments) {
     // Of an instance that ran before the deployment, it says nothing about the deployment.

@@ -322,6 +322,7 @@ struct Crashes {
   Duration forgotten_after;     // of running
   std::string cause;            // of the last one
   std::string last_line;
+  bool was_ready = false;  // before one of them
 
   friend bool operator==(const Crashes&, const Crashes&) = default;
 };

@@ -128,17 +128,24 @@ core::AppStatus status_from_json(const Json& json) {
 }
 
 Json crashes_to_json(const core::Crashes& crashes) {
-  return Json::object({{"count", crashes.count},
-                       {"version", crashes.version_ms},
-                       {"span", crashes.forgotten_after.millis()},
-                       {"cause", crashes.cause},
-                       {"last_line", crashes.last_line}});
+  Json json = Json::object({{"count", crashes.count},
+                            {"version", crashes.version_ms},
+                            {"span", crashes.forgotten_after.millis()},
+                            {"cause", crashes.cause},
+                            {"last_line", crashes.last_line}});
+  if (crashes.was_ready) {
+    json.set("was_ready", true);
+  }
+  return json;
 }
 
 core::Crashes crashes_from_json(const Json& json) {
-  return {static_cast<std::uint32_t>(json["count"].as_int()), json["version"].as_int(),
-          Duration::millis(json["span"].as_int()), stored_text(json, "cause"),
-          stored_text(json, "last_line")};
+  return {static_cast<std::uint32_t>(json["count"].as_int()),
+          json["version"].as_int(),
+          Duration::millis(json["span"].as_int()),
+          stored_text(json, "cause"),
+          stored_text(json, "last_line"),
+          json["was_ready"].as_bool()};
 }
 
 }  // namespace synod::services
