@@ -65,11 +65,16 @@ std::string why_hopeless(const Core::Entry& other, std::optional<Condition> cond
   if (condition == Condition::completed && !is_single_run(other.app)) {
     return start + " never completes: its restart policy is always";
   }
-  if (!other.failed_dependency.empty()) {
-    return start + " cannot start, because " + other.failed_dependency;
+  if (const std::string& why = other.failed_dependency; !why.empty()) {
+    constexpr std::string_view because = " cannot start, because ";
+    const std::size_t link = why.find(because);  // of a chain, only its ends are named
+    return start + std::string(because) + why.substr(link == why.npos ? 0 : link + because.size());
   }
-  if (!condition && !other.app.keeps_result) {
-    return "";  // as in Marathon, it is waited for
+  if ((!condition && !other.app.keeps_result) || has_failed_pull(other)) {
+    const std::vector<AppDeployment>& all = other.status.deployments;
+    const bool has_failed = !all.empty() && all.back().state == DeploymentState::failed &&
+                            all.back().cause.reason != reasons::dependency_failed;
+    return has_failed ? start + " failed: " + all.back().cause.message : "";
   }
   for (const auto& [index, instance] : other.instances) {
     if (instance.phase == Phase::failed && instance.version == other.app.version) {
@@ -363,7 +368,8 @@ void Core::notify_dependants(const std::string& app) {
     return;
   }
   const Entry& entry = apps_.at(app);
-  const bool may_fail = entry.app.keeps_result || !entry.failed_dependency.empty();
+  const bool may_fail =
+      entry.app.keeps_result || !entry.failed_dependency.empty() || !is_deploying(entry.status);
   std::erase_if(awaited->second, [&](const std::string& name) {
     const auto other = apps_.find(name);
     if (other == apps_.end() || !other->second.after.contains(app)) {

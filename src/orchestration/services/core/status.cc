@@ -126,8 +126,10 @@ bool counts_towards_deadline(const Core::Entry& entry, const Census& census) {
   const bool in_canary_step = Core::canary_share(entry) && entry.canary_since;
   const bool only_stops = census.stopping != 0 && census.unready == 0;
   const bool works = entry.app.completes && census.unready == 0;
+  // A pull that hangs is repeated without end.
+  const bool first_pull = census.pulling != nullptr && census.pulling->losses == 0;
   return !entry.removed && !entry.on_hold && !entry.waits() && !in_canary_step && !works &&
-         census.pulling == nullptr && !only_stops && !suspended_health(entry);
+         !first_pull && !only_stops && !suspended_health(entry);
 }
 
 // A new instance has failed, and the app asks to be rolled back without waiting for the deadline.
@@ -397,13 +399,15 @@ std::optional<Instant> Core::assess_deployment(Entry& entry, const Census& censu
   if (!subscribed_) {
     return now + deadline_respite;
   }
-  if (census.unready == 0 && !replacement_obstacle(entry)) {
+  const bool is_idle = census.unready == 0 && !replacement_obstacle(entry);
+  if (is_idle && (census.counted < census.updated || entry.discovers_until)) {
     return std::nullopt;  // an instance is about to count, or to fail: either brings it here again
   }
+  const char* stuck = is_idle && entry.former ? ", and none can be started or replaced" : "";
   return fail_deployment(entry,
                          {reasons::progress_deadline_exceeded,
                           "no progress for " + in_words(progress_deadline_of(entry.app)) + ": " +
-                              health_of(entry, census).cause.message},
+                              health_of(entry, census).cause.message + stuck},
                          now, effects);
 }
 

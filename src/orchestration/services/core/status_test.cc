@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -65,6 +66,7 @@ class StatusRig {
       lead.plans.push_back(plan);
     }
     lead.at_ms = wall();
+    lead.checks_replacements = checks_replacements;
     step(lead);
     if (report) {
       step(Subscribed{now});
@@ -84,8 +86,9 @@ class StatusRig {
                     wall()});
       }
       for (const auto& [id, task] : std::map(tasks_)) {
-        if (task.command.starts_with("crash ") &&
+        if (task.command.starts_with("crash ") && crashes_left > 0 &&
             now - task.started >= Duration::seconds(std::stoi(task.command.substr(6)))) {
+          --crashes_left;
           end(id, TaskState::failed);
         }
       }
@@ -210,6 +213,8 @@ class StatusRig {
   Core core{PlantedTaskBug::none, past_};
   Instant now = Instant::from_millis(1);
   bool has_capacity = true;
+  bool checks_replacements = false;  // which nobody answers
+  int crashes_left = INT32_MAX;
 };
 
 class AppStatusTest : public testing::Test, public StatusRig {
@@ -326,6 +331,98 @@ TEST_F(AppStatusTest, a_pause_an_image_pull_and_a_dependency_stop_the_deadline) 
   pass(60);
   EXPECT_EQ(outcome(both, "db") + ", " + state("db"), "running, Progressing PullingImage");
   EXPECT_EQ(outcome(both) + ", " + state(), "running, Progressing WaitingForDependency");
+}
+
+TEST_F(AppStatusTest, a_rollout_that_starts_nothing_meets_the_deadline) {
+  checks_replacements = true;
+  fail_over();
+  serve();
+  App next = with_deadline("ok 2", 10);
+  next.stops_first = true;
+  const std::string id = deploy(next);
+  pass(11);
+  EXPECT_EQ(outcome(id), "failed ProgressDeadlineExceeded");
+  EXPECT_EQ(running("ok"), 1);
+}
+
+TEST_F(AppStatusTest, only_the_first_attempt_to_pull_stops_the_deadline) {
+  App hanging = with_deadline("pull", 30);
+  hanging.container = "image";
+  const std::string id = deploy(hanging);
+  pass(620);
+  EXPECT_EQ(outcome(id), "running");
+  pass(20);
+  EXPECT_EQ(outcome(id), "failed ProgressDeadlineExceeded");
+  EXPECT_TRUE(deployment(id).cause.message.contains("is pulling its image"));
+}
+
+TEST_F(AppStatusTest, a_chain_waits_link_by_link_and_fails_with_its_last_one) {
+  std::vector<App> chain(5, with_deadline("ok", 10));
+  for (std::size_t i = 0; i < chain.size(); ++i) {
+    chain[i].name = "a" + std::to_string(i);
+    chain[i].dependencies = {"a" + std::to_string(i + 1)};
+  }
+  deploy(chain[1]);
+  pass(1);
+  chain.back().command = "503";
+  const std::string id = deploy(chain);
+  EXPECT_EQ(entry("a0").after, std::set<std::string>{"a2"}) << "a1 does not change";
+  pass(11);
+  EXPECT_EQ(outcome(id, "a0"), "failed DependencyFailed");
+  EXPECT_EQ(deployment(id, "a0").cause.message,
+            "its dependency a2 cannot start, because its dependency a4 failed: " +
+                deployment(id, "a4").cause.message);
+  EXPECT_EQ(running("ok"), 1);
+  chain.back().command = "ok";
+  deploy(chain);
+  pass(5);
+  EXPECT_EQ(state("a0"), "Healthy Ready");
+}
+
+TEST_F(AppStatusTest, after_a_crash_of_a_ready_new_instance_no_old_one_is_stopped) {
+  for (const bool in_turn : {false, true}) {
+    SCOPED_TRACE(in_turn ? "in turn" : "with a surge");
+    App good = app("ok", 4);
+    good.health_checks.clear();
+    good.lingers = Duration::seconds(2);
+    good.stops_first = in_turn;
+    deploy(good);
+    pass(60);
+    App bad = good;
+    bad.command = "crash 6";
+    bad.progress_deadline = Duration::seconds(60);
+    crashes_left = INT32_MAX;
+    const std::string id = deploy(bad);
+    pass(12);
+    const long old = running("ok");
+    ASSERT_GE(old, 2);
+    for (int sample = 1; sample <= 400; ++sample) {
+      if (sample % 150 == 0) {
+        fail_over();
+      }
+      pass(Duration::millis(250));
+      const Census census = census_of(entry());
+      ASSERT_EQ(census.ready - census.updated, old) << "sample " << sample;
+    }
+    EXPECT_EQ(outcome(id), "failed ProgressDeadlineExceeded");
+    crashes_left = 0;
+    pass(200);
+    EXPECT_EQ(running("crash 6"), 4) << "it has recovered";
+    EXPECT_EQ(state(), "Healthy Ready");
+  }
+}
+
+TEST_F(AppStatusTest, undoing_a_first_deployment_deletes_no_volume) {
+  App db = app("503");
+  db.name = "db";
+  db.volumes.emplace_back();
+  const std::string id = deploy({db, app("503")});
+  pass(1);
+  submit(undo(core, core.plans().at(id)));
+  pass(1);
+  EXPECT_FALSE(core.apps().contains("web"));
+  ASSERT_TRUE(core.apps().contains("db"));
+  EXPECT_EQ(outcome(id, "db") + ", " + state("db"), "rolled_back Cancelled, Stopped ScaledToZero");
 }
 
 TEST_F(AppStatusTest, an_init_step_is_not_called_a_pull) {
@@ -503,6 +600,10 @@ App random_app(Prng& prng) {
   app.serving_min_milli = prng.chance(1, 2) ? 1000 : 500;
   app.restarts_max = prng.chance(1, 5) ? 2 : restarts_without_end;
   app.canary_time = Duration::seconds(5);
+  app.stops_first = prng.chance(1, 4);
+  app.min_available = prng.chance(1, 4) ? app.instances : 0;
+  app.lingers = Duration::seconds(prng.chance(1, 2) ? 2 : 0);
+  app.layer = prng.chance(1, 3) ? app.command : "";
   if (prng.chance(1, 4)) {
     app.canary = {50};
   }
@@ -516,6 +617,7 @@ TEST(AppStatusProperty, failures_are_never_healthy_and_deployments_end) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Prng prng(seed);
     StatusRig rig;
+    rig.checks_replacements = seed % 4 == 0;
     std::map<std::string, DeploymentState> ended;
     for (int act = 0; act < 12; ++act) {
       if (act == 0 || prng.chance(2, 3)) {
