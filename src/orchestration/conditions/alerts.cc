@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "orchestration/conditions/catalog.h"
@@ -13,6 +14,11 @@ namespace synod::conditions {
 namespace {
 
 constexpr std::size_t alert_cause_size_max = 400;
+
+// The cluster is too large to be one object: its conditions have nothing to do with each other.
+std::string object_key(const Condition& one) {
+  return one.kind == "cluster" || one.object.empty() ? one.key() : one.kind + " " + one.object;
+}
 
 json::Value alert_json(const Alert& alert, const WallTime* ended) {
   using Json = json::Value;
@@ -40,14 +46,17 @@ Alerts Debouncer::next(const Alerts& told, const Observed& observed, Duration de
   const auto were_present = std::exchange(present_since_, {});
   const auto were_absent = std::exchange(absent_since_, {});
   Conditions due;
+  std::set<std::string> present;
   for (const Condition& one : observed.conditions) {
-    if (age(were_present, present_since_, one.key()) >= delay && one.severity != Severity::info) {
+    present.insert(one.key());
+    if (one.severity != Severity::info &&
+        age(were_present, present_since_, object_key(one)) >= delay) {
       due.push_back(one);
     }
   }
   Alerts next;
   for (const auto& [key, alert] : told) {
-    if (present_since_.contains(key) ||
+    if (present.contains(key) ||
         (!observed.has_app_scheduler && needs_app_scheduler(alert.condition)) ||
         age(were_absent, absent_since_, key) < delay) {
       next.emplace(key, alert);
@@ -59,7 +68,7 @@ Alerts Debouncer::next(const Alerts& told, const Observed& observed, Duration de
       const std::size_t space = one.cause.rfind(' ', alert_cause_size_max);
       one.cause = one.cause.substr(0, space == std::string::npos ? 0 : space) + " ...";
     }
-    const Duration lasted = observed.now - present_since_.at(one.key());
+    const Duration lasted = observed.now - present_since_.at(object_key(one));
     if (next.size() < alerts_max || one.kind == "cluster") {
       next.try_emplace(one.key(), Alert{one, WallTime{observed.wall.millis - lasted.millis()}});
     }

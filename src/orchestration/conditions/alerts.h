@@ -1,7 +1,7 @@
 // Which conditions a webhook is told of, and in what form.
 //
-// Invariants  A1 An alert begins once its condition has lasted for the delay, and ends once it has
-//                been absent for as long.
+// Invariants  A1 An alert begins once its object has had conditions for the delay, under whatever
+//                codes, and ends once its own has been absent for as long.
 //             A2 A condition that cannot be observed does not end.
 // Source      Alertmanager's webhook payload, version 4.
 // Threads     plain values.
@@ -41,8 +41,8 @@ class Debouncer {
   std::int64_t left_out() const { return left_out_; }
 
  private:
-  std::map<std::string, Instant> present_since_;
-  std::map<std::string, Instant> absent_since_;
+  std::map<std::string, Instant> present_since_;  // by object
+  std::map<std::string, Instant> absent_since_;   // by key
   std::int64_t left_out_ = 0;
 };
 

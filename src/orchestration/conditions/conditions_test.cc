@@ -117,5 +117,23 @@ TEST(Alerts, ignore_flapping_and_do_not_end_unobserved) {
   EXPECT_FALSE(at(931, {}));
 }
 
+TEST(Alerts, the_delay_counts_for_an_object_whatever_its_code) {
+  const auto first_alert = [](const Condition& usual, const Condition& other) {
+    Debouncer debouncer;
+    for (int second = 0; second < 600; second += 2) {
+      const Debouncer::Observed observed{
+          {second % 16 == 0 ? other : usual}, true, Instant() + Duration::seconds(second), {}};
+      if (!debouncer.next({}, observed, Duration::seconds(30)).empty()) {
+        return second;
+      }
+    }
+    return -1;
+  };
+  EXPECT_EQ(first_alert(make("AppUnhealthy", "", "web"), make("AppDown", "", "web")), 30);
+  EXPECT_EQ(first_alert(make("AppUnhealthy", "", "web"), make("AppDown", "", "db")), -1);
+  EXPECT_EQ(first_alert(make("DiskLow", "", "h1"), make("NodeUpgrading", "", "h1")), -1);
+  EXPECT_EQ(first_alert(make("NoAgents", ""), make("StateFull", "")), -1);
+}
+
 }  // namespace
 }  // namespace synod::conditions
