@@ -10,6 +10,7 @@ using enum Severity;
 
 // Those without advice come with their own.
 constexpr Type types[] = {
+    {"QuorumLost", "cluster", critical, true, "On a control plane node, see: synod status"},
     {"CoordinatorDown", "cluster", warning, true,
      "Start the coordinator, or remove its node: synod nodes"},
     {"MasterDown", "cluster", warning, true, "Start it, or remove its node: synod nodes"},

@@ -17,6 +17,7 @@
 #include "platform/machine/crypto/certificate_facts.h"
 #include "server/config/content.h"
 #include "server/config/expiry.h"
+#include "server/config/secret_file.h"
 #include "server/node/cluster_ca.h"
 #include "server/node/issuer.h"
 #include "server/node/node_file.h"
@@ -61,6 +62,16 @@ http::Response begin_leaving(nodes::NodeRound& round, const std::string& host,
       true);
 }
 
+// Only its owner reads it: the URL may hold a secret.
+health::KeptFile webhook_file(const master::Options& options) {
+  const auto directory = options.flags.find("work_dir");
+  if (directory == options.flags.end() || directory->second.empty()) {
+    return {"", [](const std::string&) { return Status(); }};
+  }
+  const std::string path = directory->second + "/webhook.json";
+  return {read_secret(path), [path](const std::string& text) { return write_secret(path, text); }};
+}
+
 }  // namespace
 
 void add_node_controller(ports::Network& network, master::Options* options) {
@@ -75,7 +86,7 @@ void add_node_controller(ports::Network& network, master::Options* options) {
     });
   });
   options->extensions.emplace_back([&network, copy](const master::ExtensionHost& host) {
-    return health::make_extension(host, network, *copy);
+    return health::make_extension(host, network, *copy, webhook_file(*copy));
   });
 }
 

@@ -1,7 +1,6 @@
 #include "orchestration/controllers/health/extension.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
+#include <utility>
 
 #include "orchestration/controllers/health/cpu_usage.h"
 #include "orchestration/controllers/health/objects.h"
@@ -14,33 +13,16 @@
 namespace synod::health {
 namespace {
 
-// Empty while any coordinator serves.
-std::string quorum_trouble(const std::vector<master::CoordinatorView>& servers) {
-  std::vector<std::string> silent;
-  for (const master::CoordinatorView& one : servers) {
-    if (one.state == "unreachable") {
-      silent.push_back(to_string(one.endpoint));
-    } else if (one.state != "electing" && one.state != "read-only") {
-      return "";
-    }
-  }
-  return silent.empty() ? "the coordinators respond, but have formed no quorum. Check their logs"
-                        : fmt::format(
-                              "the coordinators have no quorum: no response from {}. Start those "
-                              "nodes. If they are lost for good, "
-                              "run `synod cluster recover` on a surviving control plane node",
-                              fmt::join(silent, ", "));
-}
-
 class HealthExtension final : public master::Extension {
  public:
   HealthExtension(const master::ExtensionHost& host, ports::Network& network,
-                  const master::Options& options)
+                  const master::Options& options, KeptFile kept)
       : host_(host),
         sources_(host),
         watch_(host, network, sources_),
         webhook_(host, network, options),
-        coordinators_(host.lane, network, options.zk) {
+        coordinators_(host.lane, network, options.zk),
+        alarm_(host, network, options, coordinators_, std::move(kept)) {
     serve_objects(host_, sources_);
     serve_targets(host_);
     serve_cpu_usage(host_);
@@ -71,14 +53,15 @@ class HealthExtension final : public master::Extension {
   Watch watch_;
   Webhook webhook_;
   master::Coordinators coordinators_;
+  QuorumAlarm alarm_;
 };
 
 }  // namespace
 
 std::shared_ptr<master::Extension> make_extension(const master::ExtensionHost& host,
                                                   ports::Network& network,
-                                                  const master::Options& options) {
-  return std::make_shared<HealthExtension>(host, network, options);
+                                                  const master::Options& options, KeptFile kept) {
+  return std::make_shared<HealthExtension>(host, network, options, std::move(kept));
 }
 
 }  // namespace synod::health

@@ -10,10 +10,8 @@
 namespace synod::health {
 namespace {
 
-constexpr char alerts_node[] = "alerts";
 constexpr std::size_t waiting_max = 100;
 constexpr std::int64_t default_delay_s = 30;
-constexpr Duration retry_interval = Duration::seconds(10);
 
 std::string why_invalid(const json::Value& body) {
   for (const auto& [name, value] : body.members()) {
@@ -34,19 +32,10 @@ std::string why_invalid(const json::Value& body) {
 
 }  // namespace
 
-json::Value Webhook::Record::json() const {
-  json::Value firing = json::Value::array();
-  for (const auto& [key, alert] : told) {
-    firing.push(to_json(alert.condition).set("since_at_ms", alert.since.millis));
-  }
-  return json::Value::object(
-      {{"format", 1}, {"url", url}, {"delay_s", delay_s}, {"firing", firing}});
-}
-
 Webhook::Webhook(const master::ExtensionHost& host, ports::Network& network,
                  const master::Options& options)
     : host_(host),
-      network_(network),
+      receiver_(host.lane, network),
       store_(host.lane, host.session,
              {options.zk.path + rights::records_path, election::private_acl_for(options.zk)}),
       runner_({host.lane, store_, host.is_leading}, alerts_node, *this) {
@@ -97,17 +86,11 @@ void Webhook::observe(const std::string& /*subject*/, ports::Scope& scope,
           return done(Error{ErrorCode::unsupported, "the webhook's record has an unknown format"});
         }
         if (record_.url != record["url"].as_string()) {
-          call_.reset();
+          receiver_.reset();
           accepted_.reset();
-          failure_.clear();
-          retry_at_ = {};
           debouncer_ = {};
         }
-        record_ = {std::string(record["url"].as_string()), record["delay_s"].as_int()};
-        for (const json::Value& one : record["firing"].items()) {
-          const conditions::Condition condition = conditions::condition_from(one);
-          record_.told[condition.key()] = {condition, WallTime{one["since_at_ms"].as_int()}};
-        }
+        record_ = Record::from(record);
         version_ = stored->version;
         std::ranges::move(std::exchange(waiting_, {}), std::back_inserter(taken_));
         record_.url.empty() ? done({}) : host_.assess(take);
@@ -136,47 +119,30 @@ operations::Decision Webhook::decide(const std::string& /*subject*/,
   }
   decision.stored = [this, next] {
     for (const Request& one : std::exchange(taken_, {})) {
-      one.reply(http::json_response(200, json::to_string(next.json().set(
-                                             "failure", next.url == record_.url ? failure_ : ""))));
+      one.reply(http::json_response(
+          200,
+          json::to_string(next.json().set("failure", next.url == record_.url ? failure() : ""))));
     }
   };
   return decision;
 }
 
 void Webhook::notify() {
-  const auto url = http::parse_url(record_.url);
-  if (!observed_ || !url) {
+  if (!observed_) {
     return;
   }
   const conditions::Alerts told = accepted_.value_or(record_.told);
   const conditions::Alerts next =
       debouncer_.next(told, *observed_, Duration::seconds(record_.delay_s));
   // After a failure even an empty list is sent: only that shows whether the receiver is back.
-  if ((next == told && failure_.empty()) || call_ != nullptr || host_.lane.now() < retry_at_) {
-    return;
+  if ((next != told || !failure().empty()) && receiver_.is_ready()) {
+    receiver_.post(record_.url,
+                   conditions::notification(told, next, host_.lane.wall(), debouncer_.left_out()),
+                   [this, next] {
+                     accepted_ = next;
+                     runner_.wake(alerts_node);
+                   });
   }
-  http::Request request;
-  request.method = "POST";
-  request.target = url->target;
-  request.headers.set("Content-Type", "application/json");
-  request.body = json::to_string(
-      conditions::notification(told, next, host_.lane.wall(), debouncer_.left_out()));
-  http::ClientOptions options;
-  options.tls.by_system = url->tls;
-  options.tls.peer_host = url->tls ? url->endpoint.host : "";
-  client_ = std::make_unique<http::Client>(host_.lane, network_, options);
-  call_ = client_->request(
-      url->endpoint, std::move(request), {}, [this, next](const Result<http::Response>& answer) {
-        const auto ended = std::move(call_);
-        if (answer && answer->status / 100 == 2) {
-          failure_.clear();
-          accepted_ = next;
-          return runner_.wake(alerts_node);
-        }
-        failure_ =
-            answer ? "HTTP status " + std::to_string(answer->status) : answer.error().message;
-        retry_at_ = host_.lane.now() + retry_interval;
-      });
 }
 
 void Webhook::on_failure(const std::string& /*subject*/, const Error& error) {

@@ -6,16 +6,14 @@
 // Threads    Confined to the Lane of the master's HTTP server.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "orchestration/conditions/alerts.h"
+#include "orchestration/controllers/health/receiver.h"
 #include "orchestration/master/model/extension.h"
 #include "orchestration/master/model/options.h"
 #include "orchestration/operations/runner.h"
-#include "platform/http/client.h"
 
 namespace synod::health {
 
@@ -25,17 +23,11 @@ class Webhook final : public operations::Controller {
           const master::Options& options);
 
   // Of the last delivery; empty if it was accepted.
-  const std::string& failure() const { return failure_; }
+  const std::string& failure() const { return receiver_.failure(); }
   std::vector<operations::Summary> summaries() const override { return {}; }
 
  private:
-  struct Record {
-    std::string url;  // empty: disabled
-    std::int64_t delay_s = 0;
-    conditions::Alerts told = {};
-
-    json::Value json() const;
-  };
+  using Record = WebhookRecord;
   struct Request {
     std::optional<Record> wanted;
     std::function<void(http::Response)> reply;
@@ -50,18 +42,14 @@ class Webhook final : public operations::Controller {
   void notify();
 
   const master::ExtensionHost host_;
-  ports::Network& network_;
+  Receiver receiver_;
   Record record_;
   std::optional<std::int32_t> version_;
   std::optional<conditions::Debouncer::Observed> observed_;
   conditions::Debouncer debouncer_;
   std::optional<conditions::Alerts> accepted_;  // from this leader
-  std::string failure_;
-  Instant retry_at_;
   std::vector<Request> waiting_;
   std::vector<Request> taken_;  // by the round under way
-  std::unique_ptr<http::Client> client_;
-  std::unique_ptr<http::Call> call_;
   operations::ZnodeStore store_;
   operations::Runner runner_;
 };
