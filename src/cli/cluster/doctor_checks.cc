@@ -58,8 +58,8 @@ class Checklist {
     for (const json::Value& notice : facts_.notices.items()) {
       // Nothing can be done for a removed node that is gone for good.
       if (!is_about(notice, "certificate_") && !is_about(notice, "root_") &&
-          !is_about(notice, "node_removed")) {
-        add_notice(is_about(notice, "backup") ? "backup" : "security", notice);
+          !is_about(notice, "node_removed") && !is_about(notice, "backup")) {
+        add_notice("security", notice);
       }
     }
     for (const std::string& why : facts_.unanswered) {
@@ -323,6 +323,12 @@ class Checklist {
   }
 
   void check_backup() {
+    for (const json::Value& one : facts_.view["health"]["conditions"].items()) {
+      if (one["kind"] == "backup") {
+        add("backup", std::string(one["cause"].as_string()),
+            std::string(one["advice"].as_string()));
+      }
+    }
     if (facts_.nodes["managed"].as_bool()) {
       return check_backup_copies();
     }

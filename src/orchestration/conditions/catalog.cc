@@ -70,6 +70,7 @@ constexpr Type types[] = {
     {"VolumeUnavailable", "volume", warning, false,
      "Start that node, or restore the volume on another one."},
     {"BackupFailing", "backup", warning, false, "See: synod backups status"},
+    {"BackupMissing", "backup", warning, false, "See: synod backups status"},
     {"ApplyFailed", "operation", warning, false, "Correct the files, and apply them again."},
     {"UpgradeHalted", "operation", warning, false,
      "Run it again, undo it with `synod cluster upgrade --rollback`, or dismiss it with --cancel."},

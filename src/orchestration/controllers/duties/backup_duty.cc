@@ -71,6 +71,38 @@ std::string busy_host(const BackupSchedule& schedule) {
                                                            : job->second.host;
 }
 
+// They are for those who see the whole cluster: the texts may quote the output of an app.
+std::vector<master::Problem> backup_problems(const json::Value& record, WallTime now) {
+  if (record["paused"].as_bool()) {
+    return {{"BackupFailing",
+             "scheduled backups are paused, because the cluster was restored. Once its volumes "
+             "are restored: synod backups enable",
+             "schedule", "/"}};
+  }
+  const BackupSchedule schedule = schedule_from(record);
+  std::vector<master::Problem> all;
+  const auto add = [&](const std::string& object, const std::string& what, const std::string& why,
+                       const char* code = "BackupFailing") {
+    if (schedule.is_enabled && !why.empty()) {
+      all.push_back({code, what + " " + why, object, "/"});
+    }
+  };
+  add("/", "the backup of the cluster", problem_of(schedule, schedule.cluster, now, ""));
+  for (const auto& [id, app] : schedule.apps) {
+    add(id, "the backup of " + id, problem_of(schedule, app, now, id));
+  }
+  add("retention", "old backups were not removed:", schedule.retention_problem);
+  for (const auto& [host, problem] : schedule.node_problems) {
+    add(host, "the last backup on " + host + " failed:",
+        problem == schedule.cluster.problem ? "" : problem);
+  }
+  add("verification", "the backups were not verified:", schedule.verify_problem);
+  for (const auto& [path, what] : unprotected_data(schedule)) {
+    add(path, path + " has data without a backup:", what, "BackupMissing");
+  }
+  return all;
+}
+
 }  // namespace
 
 BackupDuty::BackupDuty(const master::ExtensionHost& host, const master::Options& options,
@@ -374,46 +406,13 @@ std::vector<operations::Summary> BackupDuty::summaries() const {
   return all;
 }
 
-std::vector<BackupDuty::Warning> BackupDuty::warnings() const {
-  if (record()["paused"].as_bool()) {
-    return {{"backup", "scheduled backups are paused, because the cluster was restored",
-             "once its volumes are restored: synod backups enable"}};
+// Each request for the status asks, and the record may be large.
+std::vector<master::Problem> BackupDuty::problems() const {
+  if (lane().now() >= problems_until_) {
+    problems_until_ = lane().now() + Duration::seconds(1);
+    problems_ = backup_problems(record(), lane().wall());
   }
-  const BackupSchedule schedule = schedule_from(record());
-  std::vector<std::string> texts;
-  const auto check = [&](const std::string& what, const BackupItem& item) {
-    if (const std::string problem = problem_of(schedule, item, lane().wall(), what);
-        !problem.empty()) {
-      texts.push_back(fmt::format("the backup of {} {}", what, problem));
-    }
-  };
-  check("the cluster", schedule.cluster);
-  for (const auto& [id, app] : schedule.apps) {
-    check(id, app);
-  }
-  if (schedule.is_enabled && !schedule.retention_problem.empty()) {
-    texts.push_back("old backups were not removed: " + schedule.retention_problem);
-  }
-  for (const auto& [host, problem] : schedule.node_problems) {
-    if (schedule.is_enabled && problem != schedule.cluster.problem) {
-      texts.push_back(fmt::format("the last backup on {} failed: {}", host, problem));
-    }
-  }
-  if (schedule.is_enabled && !schedule.verify_problem.empty()) {
-    texts.push_back("the backups were not verified: " + schedule.verify_problem);
-  }
-  for (const auto& [path, what] : unprotected_data(schedule)) {
-    if (schedule.is_enabled) {
-      texts.push_back(fmt::format("{} has data without a backup: {}", path, what));
-    }
-  }
-  if (texts.empty()) {
-    return {};
-  }
-  return {
-      {"backup",
-       texts.front() + (texts.size() == 1 ? "" : fmt::format(" (and {} more)", texts.size() - 1)),
-       "synod backups status"}};
+  return problems_;
 }
 
 std::string BackupDuty::metrics() const {

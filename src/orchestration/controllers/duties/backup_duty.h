@@ -15,7 +15,7 @@ class BackupDuty final : public Duty {
              const nodes::Controller& nodes);
 
   std::vector<operations::Summary> summaries() const override;
-  std::vector<Warning> warnings() const override;
+  std::vector<master::Problem> problems() const override;
   std::string metrics() const override;
 
  private:
@@ -36,6 +36,8 @@ class BackupDuty final : public Duty {
   std::map<std::string, Instant> heard_at_;      // by the hosts of jobs
   std::map<std::int64_t, json::Value> results_;  // of requested jobs; too large for the record
   std::optional<Instant> waits_since_;
+  mutable std::vector<master::Problem> problems_;
+  mutable Instant problems_until_;
 };
 
 }  // namespace synod::duties

@@ -170,8 +170,7 @@ Condition condition_of(const Extension::Warning& warning) {
   for (const std::string_view word : text::fields(warning.id, "_")) {
     code += text::to_upper(word.substr(0, 1)).append(word.substr(1));
   }
-  Condition condition =
-      conditions::make(code == "Backup" ? "BackupFailing" : code, warning.text, "", "/");
+  Condition condition = conditions::make(code, warning.text, "", "/");
   condition.degrades = false;
   condition.advice = warning.step;
   return condition;
