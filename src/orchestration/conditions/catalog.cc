@@ -56,6 +56,8 @@ constexpr Type types[] = {
     {"JobBlocked", "job", warning, false, "See: synod job ls"},
     {"RouteBackendMissing", "route", critical, true,
      "Deploy that app, or change the route: synod ingress routes"},
+    {"CertificateExpired", "certificate", critical, true,
+     "Replace it. See: synod ingress certificates"},
     {"CertificateProblem", "certificate", warning, false, "See: synod ingress certificates"},
     {"CertificateExpiry", "certificate", warning, false, ""},
     {"CertificateRenewal", "certificate", warning, false, ""},
@@ -95,8 +97,9 @@ Condition make(std::string_view code, std::string cause, std::string object, std
 
 bool needs_app_scheduler(const Condition& condition) {
   return condition.path.size() > 1 || condition.code == "ApplyFailed" ||
-         condition.code == "CertificateProblem" || condition.code == "OverlayBroken" ||
-         condition.code == "PortBlocked" || condition.code == "NodesAwaited";
+         condition.code == "CertificateProblem" || condition.code == "CertificateExpired" ||
+         condition.code == "OverlayBroken" || condition.code == "PortBlocked" ||
+         condition.code == "NodesAwaited";
 }
 
 }  // namespace synod::conditions

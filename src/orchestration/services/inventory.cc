@@ -106,9 +106,16 @@ Objects certificate_objects(const Inventory& from) {
       one.path += *apps->second.begin();
     }
     if (const auto held = view.certificates.find(state.secret); held != view.certificates.end()) {
-      one.summary = "expires on " + text::utc_date(held->second.expires);
+      one.summary =
+          (state.is_expired ? "expired on " : "expires on ") + text::utc_date(held->second.expires);
     }
-    if (!state.problem.empty()) {
+    if (state.is_expired) {
+      one.state = "Expired";
+      add_condition(
+          one, "CertificateExpired",
+          fmt::format("the certificate of {} {}{}", host, one.summary,
+                      state.is_due && !state.problem.empty() ? ": " + state.problem : ""));
+    } else if (!state.problem.empty()) {
       add_condition(one, "CertificateProblem", host + ": " + state.problem);
     }
     all.push_back(std::move(one));

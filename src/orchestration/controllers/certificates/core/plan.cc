@@ -190,6 +190,8 @@ class Planner {
     if (state.problem.empty() && !state.secret.empty() && !state.is_due && !has_successor) {
       state.problem = expiry_problem(view_.certificates.at(state.secret));
     }
+    state.is_expired = !state.secret.empty() && !routed_name_of(host).empty() &&
+                       has_passed(view_.certificates.at(state.secret).expires);
     return state;
   }
 

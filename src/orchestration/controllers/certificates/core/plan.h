@@ -74,6 +74,7 @@ struct HostState {
   std::string secret;   // that is presented; empty: none
   bool is_due = false;  // it needs an order
   std::string problem;
+  bool is_expired = false;  // what is presented, and the host is routed: its clients fail
 };
 
 struct Plan {

@@ -63,6 +63,20 @@ TEST(CertificatePlan, acme_takes_over_when_a_users_certificate_expires) {
   EXPECT_THAT(plan_of(view).hosts.at("shop.test").problem, HasSubstr("expires"));
 }
 
+TEST(CertificatePlan, a_routed_host_is_down_from_the_expiry_of_its_certificate) {
+  for (const char* secret : {"/ingress-tls/own", "/ingress-acme/new/shop.test"}) {
+    View view = with_issuer();
+    view.certificates[secret] = {{"shop.test", "unrouted.test"}, day(-1), day(29)};
+    view.now = {day(29).millis - 1};
+    EXPECT_FALSE(plan_of(view).hosts.at("shop.test").is_expired);
+    EXPECT_EQ(plan_of(view).until, day(29));
+    view.now = day(29);
+    for (const auto& [host, state] : plan_of(view).hosts) {
+      EXPECT_EQ(state.is_expired, host == "shop.test") << secret << " " << host;
+    }
+  }
+}
+
 TEST(CertificatePlan, a_full_folder_makes_room_before_it_orders) {
   View view = with_issuer();
   for (int i = 0; i < 997; ++i) {
