@@ -142,6 +142,12 @@ std::optional<ArpSocket> arp_of_configured_address() {
   return std::nullopt;
 }
 
+// Enabled, or started: systemd keeps a unit's runtime directory while that runs.
+bool is_ingress_unit_wanted() {
+  return ::access("/etc/systemd/system/multi-user.target.wants/synod-ingress.service", F_OK) == 0 ||
+         ::access("/run/synod-ingress", F_OK) == 0;
+}
+
 bool is_own_gateway(const std::string& address) {
   const std::string wanted = fmt::format("{:08X}", ::inet_addr(address.c_str()));
   std::ifstream routes("/proc/net/route");
@@ -215,6 +221,7 @@ class NodeIngress final : public NodeDuty {
     json::Value all = json::Value::object(
         {{"units", node_.has_units},
          {"keepalived", is_installed("keepalived")},
+         {"enabled", node_.has_units && is_ingress_unit_wanted()},
          {"serves", is_recently_touched("/run/synod-ingress/listening", node_.lane.wall())},
          {"problem", failure_.empty() ? obstacle_ : failure_}});
     json::Value networks = json::Value::array();

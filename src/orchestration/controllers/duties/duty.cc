@@ -98,6 +98,11 @@ json::Value Duty::report_of(const std::string& host) const {
                                                                               : json::Value();
 }
 
+json::Value Duty::last_report_of(const std::string& host) const {
+  const auto found = reports_.find(host);
+  return found == reports_.end() ? json::Value() : found->second.second;
+}
+
 void Duty::observe(const std::string& /*subject*/, ports::Scope& scope,
                    const std::function<void(Status)>& done) {
   using Record = operations::VersionedStore::Record;

@@ -50,6 +50,8 @@ class Duty : public operations::Controller, public master::Extension {
   const json::Value& record() const { return record_; }
   // Null unless it is recent.
   json::Value report_of(const std::string& host) const;
+  // However old it is; null if this leader has none.
+  json::Value last_report_of(const std::string& host) const;
 
  private:
   using Reply = nodes::Controller::Reply;

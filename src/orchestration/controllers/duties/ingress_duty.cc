@@ -195,19 +195,25 @@ json::Value IngressDuty::document(const nodes::NodeRound& round, const access::P
   }
   const IngressNodes nodes = nodes_of(round);
   json::Value listed = json::Value::array();
+  json::Value others = json::Value::array();  // that their operators have started
   for (const auto& [host, node] : nodes) {
-    if (setting.hosts.contains(host)) {
+    const json::Value last = last_report_of(host);
+    const bool is_chosen = setting.hosts.contains(host);
+    if (is_chosen ||
+        (!node.is_leaving && (last["enabled"].as_bool() || last["serves"].as_bool()))) {
       const char* state = !node.report ? "unknown" : node.report->serves ? "up" : "down";
-      listed.push(
-          json::Value::object({{"name", node.name},
-                               {"host", host},
-                               {"state", state},
-                               {"holds_address", node.report && node.report->holds_address}}));
+      (is_chosen ? listed : others)
+          .push(
+              json::Value::object({{"name", node.name},
+                                   {"host", host},
+                                   {"state", state},
+                                   {"holds_address", node.report && node.report->holds_address}}));
     }
   }
   return all.set("attribute", setting.attribute)
       .set("keys", setting.is_exclusive ? "chosen" : "all")
       .set("nodes", std::move(listed))
+      .set("other_nodes", std::move(others))
       .set("problem", ingress_problem(setting, nodes));
 }
 

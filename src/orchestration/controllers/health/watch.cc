@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace synod::health {
 namespace {
@@ -34,8 +35,16 @@ void Watch::tick() {
 }
 
 void Watch::check_ingress(const json::Value& status) {
+  const auto were_down = std::exchange(rounds_down_, {});
+  json::Value::Array all = status["nodes"].items();
+  for (const json::Value& node : status["other_nodes"].items()) {
+    all.push_back(node);
+    if (const std::string name(node["name"].as_string()); node["state"].as_string() == "down") {
+      rounds_down_[name] = were_down.contains(name) ? were_down.at(name) + 1 : 1;
+    }
+  }
   std::set<std::string> serving;
-  for (const json::Value& node : status["nodes"].items()) {
+  for (const json::Value& node : all) {
     if (node["state"].as_string() != "up") {
       continue;
     }
@@ -58,7 +67,7 @@ void Watch::check_ingress(const json::Value& status) {
   for (auto& [key, lost] : lost_probes_) {
     lost = serving.contains(key.first) ? lost : 0;
   }
-  ingresses_ = status["nodes"].items().size();
+  ingresses_ = all.size();
   rounds_without_ingress_ = ingresses_ != 0 && serving.empty() ? rounds_without_ingress_ + 1 : 0;
 }
 
@@ -91,6 +100,14 @@ std::vector<master::Problem> Watch::problems() const {
   std::vector<master::Problem> all = of_volumes_;
   if (rounds_without_ingress_ >= rounds_until_reported) {
     all.push_back({"IngressDown", fmt::format("0 of {} ingresses serve", ingresses_)});
+  }
+  for (const auto& [name, rounds] : rounds_down_) {
+    if (rounds >= rounds_until_reported) {
+      all.push_back(
+          {"IngressDegraded",
+           fmt::format("the ingress of {} is down (there: journalctl -u synod-ingress)", name),
+           name});
+    }
   }
   for (const auto& [key, lost] : lost_probes_) {
     if (lost >= rounds_until_reported) {

@@ -28,6 +28,7 @@ class Watch {
   nodes::Prober prober_;
   std::size_t ingresses_ = 0;
   int rounds_without_ingress_ = 0;
+  std::map<std::string, int> rounds_down_;  // by node, of those that the ingress duty does not run
   // By node and port, once it was reached: a firewall may admit only a load balancer.
   std::map<std::pair<std::string, std::uint16_t>, int> lost_probes_;
   std::vector<master::Problem> of_volumes_;
