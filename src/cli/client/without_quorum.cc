@@ -60,6 +60,19 @@ std::string slow_flushes(const std::vector<std::unique_ptr<WordQuestion>>& quest
   return slowest < slow_ms ? "" : fmt::format(" (disk flushes take up to {} ms)", slowest);
 }
 
+// A coordinator whose certificate begins after this machine's time is not silent.
+bool is_of_own_clock(std::string_view error) { return error.contains("this machine's clock"); }
+
+std::string why_none_responds(const std::vector<std::unique_ptr<WordQuestion>>& questions) {
+  for (const auto& question : questions) {
+    if (question != nullptr && question->answer() && !question->answer()->has_value() &&
+        is_of_own_clock(question->answer()->error().message)) {
+      return question->answer()->error().message;
+    }
+  }
+  return fmt::format("none of {} coordinators responds", questions.size());
+}
+
 // "web.1" of "web.1.5f3a1c22-7"; other frameworks' ids as they are.
 std::string instance_in(const std::string& task) {
   const std::size_t last = task.rfind('.');
@@ -117,7 +130,7 @@ std::optional<std::string> quorum_trouble(Session& session, const Target& target
     *any_responds = silent < all;
   }
   if (silent == all) {
-    return fmt::format("none of {} coordinators responds", all);
+    return why_none_responds(questions);
   }
   const std::size_t responding = all - silent;
   const std::string count = fmt::format("{} of {} coordinators {}", responding, all,
@@ -176,6 +189,9 @@ std::optional<int> tell_lost_quorum(Session& session, const Target& target,
   const auto trouble = quorum_trouble(session, target, &any_responds);
   if (!trouble || (target.file && !may_recover(session, target))) {
     return std::nullopt;
+  }
+  if (is_of_own_clock(*trouble)) {
+    return fail(command, Error{ErrorCode::unreachable, *trouble}, "timedatectl set-ntp true");
   }
   stdio::println(
       " Attention: {}. No master can be elected: no task is started or replaced. Running tasks "

@@ -11,6 +11,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -18,6 +19,7 @@
 #include <tuple>
 #include <utility>
 
+#include "platform/base/text/utc.h"
 #include "platform/machine/crypto/key_store.h"
 #include "platform/machine/crypto/open_connections.h"
 #include "platform/machine/crypto/result_cache.h"
@@ -436,6 +438,11 @@ class OpenSslTransport final : public TlsTransport {
     if (const long verdict = SSL_get_verify_result(ssl_);
         verdict != X509_V_OK && (SSL_get_verify_mode(ssl_) & SSL_VERIFY_PEER) != 0) {
       error.message += std::string(": ") + X509_verify_cert_error_string(verdict);
+      if (verdict == X509_V_ERR_CERT_NOT_YET_VALID) {
+        error.message += ": this machine's clock, at " +
+                         text::utc_seconds(WallTime{std::time(nullptr) * 1000}) +
+                         ", is before its start";
+      }
     }
     return IoResult{IoResult::Kind::failed, 0, std::move(error)};
   }
