@@ -1,5 +1,5 @@
 """The conditions that alerts_machines.py leaves out make a real Prometheus fire: of the control plane, of backups
-and of certificates. Together they cause every critical one."""
+and of certificates. With alerts_webhook.py they cause every critical one."""
 import os
 import re
 import sys
@@ -18,7 +18,8 @@ def every_critical_code_is_caused() -> None:
         with open(os.path.join(prometheus.ROOT, path), encoding='utf-8') as f:
             return f.read()
     codes = re.findall(r'"(\w+)", "\w+", critical', read('src/orchestration/conditions/catalog.cc'))
-    tests = 'test/system/alerts_machines.py', 'test/system/replicated_volumes.py', __file__
+    tests = [*(f'test/system/{name}.py' for name in ('alerts_machines', 'alerts_webhook', 'replicated_volumes')),
+             __file__]
     caused = ' '.join(re.findall(r"fires\(('.*)", ''.join(map(read, tests))))
     demand(codes and not (missing := [code for code in codes if f"{code}'" not in caused]), missing)
 
@@ -69,7 +70,7 @@ def test(rig: Any, check: Any) -> None:
     node.shell(f'mount --bind {NODE_FILE} {NODE_FILE}')
     faults.clock(rig, 'h1', str(25 * DAY))
     node.shell('systemctl restart synod-services synod-agent')
-    fires('CertificateProblem')
+    fires('CertificateExpired')
     fires('CertificateExpiry')
     fires('CertificateRenewal')
     faults.clock(rig, 'h1', str(31 * DAY))
