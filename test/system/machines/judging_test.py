@@ -13,6 +13,7 @@ from machines.days.heartbeats import Heartbeats, Process
 from machines.days.register import Register
 from machines.expected_failures import EXPECTED, IN_RANDOM_DAYS
 from machines.software import HERE
+from machines.webhook import Webhook
 
 
 def violations(steps, codes, removed=()):
@@ -120,6 +121,21 @@ class Judging(unittest.TestCase):
                                  '{"UNIT": "synod-agent.service", "EXIT_STATUS": "6"}\n')
         judges.no_server_has_crashed(day)
         day.report.assert_called_once_with('crash', f'synod-agent.service on {node} ended with SIGABRT')
+
+    def test_an_outage_needs_a_notice_in_time(self):
+        def is_missed(*notifications):
+            day = mock.Mock(webhook=Webhook(), outages={-1000: 'refused'})
+            for second, group, status, code, name in notifications:
+                day.webhook.take({'groupKey': group, 'status': status, 'alerts': [
+                    {'status': status, 'labels': {'alertname': code, 'object': name}}]}, second - 1000)
+            judges.webhook_was_told(day)
+            return day.report.called
+        self.assertFalse(is_missed((20, 'a', 'firing', 'AppDown', 'shop/web'), (40, 'a', 'resolved', 'AppDown', '')))
+        self.assertFalse(is_missed((-9, 'a', 'firing', 'MasterDown', ''), (-5, 'b', 'resolved', 'QuorumLost', '')))
+        self.assertTrue(is_missed((-9, 'a', 'firing', 'MasterDown', ''), (-5, 'a', 'resolved', 'MasterDown', '')))
+        self.assertTrue(is_missed((100, 'a', 'firing', 'AppDown', 'shop/web')))
+        self.assertTrue(is_missed((5, 'a', 'firing', 'AppDown', judges.CRASHING_APP),
+                                  (6, 'a', 'firing', 'JobFailed', 'shop.job')))
 
     def test_a_backup_that_succeeds_has_saved_something(self):
         for succeeds in False, True:

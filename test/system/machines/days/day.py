@@ -14,6 +14,7 @@ from machines.days.commands import COMMANDS
 from machines.days.features import FEATURE_OF, FEATURES
 from machines.days.heartbeats import Heartbeats
 from machines.days.register import Register
+from machines.webhook import Webhook
 
 COMMAND_SECONDS = 75  # then the operator interrupts it
 CONVERGENCE_SECONDS = 150
@@ -38,6 +39,8 @@ class Day:
         self.afterwards = []  # what is typed at the end of the round, and by whom
         self.command_seconds = COMMAND_SECONDS
         self.given_up_since, self.has_restored = {}, False  # the first by store
+        self.webhook, self.masters_off_at = Webhook(), -math.inf
+        self.outages = {}  # not judged yet: a client's error, by when it began
 
     def note(self, text):
         self.log.append(f'{time.strftime("%T")} {text.strip()}'.replace('\n', '\n' + 12 * ' '))
@@ -121,6 +124,7 @@ class Day:
         self.super_user = self.rig[1].read('/etc/synod/joined.super').strip()
         self.prometheus = prometheus.Prometheus(self.rig, 10) if self.judges_alerts else None
         self.heartbeats.listen()
+        self.rig.synod(f'alerts enable {self.webhook.listen(self.rig)} --delay {judges.WEBHOOK_DELAY_SECONDS}s')
         self.zookeeper = ZooKeeper(self.rig)
         workloads.deploy(self.rig)
         self.settings = {'web': Register(3), 'db': Register(1), 'version': Register('0'),
@@ -133,7 +137,8 @@ class Day:
         for name in features:
             self.features[name] = FEATURES[name](self)
             eventually(lambda: judges.clients_work(self, 0))
-        self.watchers = [Client(lambda _: judges.status_tells_the_truth(self))]
+        self.watchers = [Client(lambda _: judges.status_tells_the_truth(self)),
+                         Client(lambda _: judges.note_outages(self))]
         if self.prometheus:
             eventually(lambda: demand(self.prometheus.query('master_elected == 1'), 'no master is scraped'), 120)
             self.watchers.append(Client(lambda _: judges.somebody_is_told(self)))
@@ -225,6 +230,7 @@ class Day:
         self.may_be_down.clear()
         self.wait('writes', lambda: judges.no_write_is_lost(self), 60)
         judges.no_server_has_crashed(self)
+        judges.webhook_was_told(self)
         self.note('settled')
 
     def repeat(self, verb, words):

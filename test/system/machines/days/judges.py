@@ -10,17 +10,22 @@ from machines.checks import demand, eventually
 from machines.days import workloads
 
 OUTAGE_SECONDS = 30
+WEBHOOK_DELAY_SECONDS = 2
+NOTIFIED_OUTAGE_SECONDS = OUTAGE_SECONDS + WEBHOOK_DELAY_SECONDS + 3  # the master looks every two seconds
+NOTICE_SECONDS = 120 - 30 + WEBHOOK_DELAY_SECONDS  # two minutes with the default delay
+CRASHING_APP = 'shop/loop'  # on purpose, and without clients
 CRASH_SIGNALS = (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, signal.SIGILL, signal.SIGFPE)
 # These say nothing of an outage, or go on firing long after one.
 UNRELATED_ALERTS = {'SynodNodeLossNotSurvived', 'SynodAppOnOneNode', 'SynodCapacityLow', 'SynodFrequentElections',
                     'SynodAppRestartingOften', 'SynodDeploymentRolledBack', 'SynodJobFailed', 'SynodBackupOld',
                     'SynodCertificateExpiring', 'SynodCertificateNotRenewed', 'ApplyFailed'}
+UNRELATED_CONDITIONS = {'ApplyFailed', 'JobFailed', 'BackupFailing', 'BackupMissing', 'UpgradeHalted'}
 
 
-def outages(day):
+def outages(day, seconds=OUTAGE_SECONDS):
     return {client for (service, node), client in day.clients.items()
             if service not in day.may_be_down and node not in day.leaving
-            and (client.failing_since or time.monotonic()) < time.monotonic() - OUTAGE_SECONDS}
+            and (client.failing_since or time.monotonic()) < time.monotonic() - seconds}
 
 
 def await_next_attempts(clients):
@@ -40,6 +45,31 @@ def somebody_is_told(day):
         day.note(f'alerts: {sorted(alerts)}')
         for client in set() if alerts else before & outages(day):
             day.report('alert', f'none, though for {OUTAGE_SECONDS} s {client.errors[-1]}')
+
+
+def note_outages(day):
+    """Their time counts only while a master's machine runs."""
+    if not any(node.is_on() and not node.stalled for node in day.rig.nodes[:3]):
+        day.masters_off_at = time.monotonic()
+    elif time.monotonic() > day.masters_off_at + NOTIFIED_OUTAGE_SECONDS:
+        before = outages(day, NOTIFIED_OUTAGE_SECONDS)
+        await_next_attempts(before)
+        for client in before & outages(day, NOTIFIED_OUTAGE_SECONDS):
+            if since := client.failing_since:
+                day.outages.setdefault(max(since, day.masters_off_at), client.errors[-1])
+
+
+def webhook_was_told(day):
+    def told(since):
+        codes = {code for code, name in day.webhook.during(since, since + NOTICE_SECONDS) if name != CRASHING_APP}
+        return sorted(codes - UNRELATED_CONDITIONS)
+    while day.outages:
+        since, error = day.outages.popitem()
+        with contextlib.suppress(Failed):
+            wait_for('the webhook', lambda: told(since), since + NOTICE_SECONDS - time.monotonic(), 1)
+        day.note(f'webhook: {told(since)} for {error}')
+        if not told(since):
+            day.report('webhook', f'no notice, though for {NOTIFIED_OUTAGE_SECONDS} s {error}')
 
 
 def status_tells_the_truth(day):

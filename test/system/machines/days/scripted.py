@@ -17,5 +17,6 @@ DAYS = {
     'shop': 'shop, backups: 0 drain @replica; 30 churn; 35 repair | 0 save; 5 repair | 0 power-cut @primary; 55 repair',
     'old-data': 'archive, backups: 0 move-archive @vacant; 3 crash @scheduler services; 8 repair | '
                 '0 save; 15 power-cut @archive; 25 repair',
+    'releases': 'releases: 0 release 1; 0 crash-loop; 1 repair | 0 power-cut h1,h2; 45 repair',
     'upgrade': 'locks, upgrades: 0 upgrade; 1 apply 1; 20 crash @master master; 25 repair',
 }
