@@ -2,7 +2,7 @@
 #include "cli/duties/ingress_setting.h"
 
 #include "cli/apps/ingress_hosts.h"
-#include "cli/upgrade/fitness.h"
+#include "cli/upgrade/preflight.h"
 #include "server/config/catalog.h"
 
 namespace synod::cli {

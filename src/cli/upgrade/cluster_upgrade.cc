@@ -8,7 +8,7 @@
 
 #include "cli/client/json_summary.h"
 #include "cli/client/waiting.h"
-#include "cli/upgrade/fitness.h"
+#include "cli/upgrade/preflight.h"
 #include "orchestration/controllers/upgrade/record.h"
 #include "platform/access/digest.h"
 #include "server/calls/rights_client.h"
@@ -186,6 +186,8 @@ class UpgradeCommand {
 
 void add_upgrade_flags(Flags& flags, UpgradeFlags* upgrade) {
   flags.number("batch", &upgrade->batch, "upgrade: workers at a time; 0 is a tenth of the nodes");
+  flags.toggle("check", &upgrade->check,
+               "upgrade: only list what the release of this program changes for the cluster");
   flags.toggle("cancel", &upgrade->cancel, "upgrade: begin no further installation");
   flags.toggle("canary", &upgrade->canary, "upgrade: stop after one node");
   flags.toggle("rollback", &upgrade->rollback,
@@ -197,9 +199,9 @@ void add_upgrade_flags(Flags& flags, UpgradeFlags* upgrade) {
 std::optional<int> upgrade_cluster(const Flags& parsed, const std::vector<std::string>& words,
                                    const TargetOptions& options, UpgradeFlags flags) {
   const bool upgrades = words.front() == "upgrade";
-  for (const char* flag :
-       upgrades ? std::vector{"auth", "keep", "ip", "base-port", "yes"}
-                : std::vector{"batch", "cancel", "canary", "rollback", "detach", "timeout"}) {
+  for (const char* flag : upgrades ? std::vector{"auth", "keep", "ip", "base-port", "yes"}
+                                   : std::vector{"batch", "check", "cancel", "canary", "rollback",
+                                                 "detach", "timeout"}) {
     if (parsed.given().contains(flag)) {
       return fail("cluster", {ErrorCode::invalid_argument,
                               fmt::format("--{} does not apply to {}", flag, words.front())});
@@ -211,6 +213,11 @@ std::optional<int> upgrade_cluster(const Flags& parsed, const std::vector<std::s
   flags.file = words.size() > 1 ? words.back() : "";
   summarize_as(options.output);
   const bool begins = !flags.file.empty() || flags.rollback;
+  if (flags.check && (begins || flags.cancel || options.output == "json")) {
+    return fail("cluster", {ErrorCode::invalid_argument,
+                            "--check takes no FILE, --rollback, --cancel or --output; run it with "
+                            "the new release's program"});
+  }
   if (begins ? flags.cancel : flags.batch != 0 || flags.canary) {
     return fail("cluster",
                 {ErrorCode::invalid_argument, begins ? "--cancel takes no FILE and no --rollback"
@@ -220,6 +227,10 @@ std::optional<int> upgrade_cluster(const Flags& parsed, const std::vector<std::s
   auto package = flags.file.empty() ? Bytes() : read_package(flags.file);
   Session session;
   const auto target = package ? find_target(session, options) : package.error();
+  if (target && flags.check) {
+    const Status listed = print_changed_defaults(session, *target);
+    return listed ? exit_success : fail("cluster", listed.error());
+  }
   return target ? UpgradeCommand(session, *target, flags, *std::move(package)).run()
                 : fail("cluster", target.error());
 }

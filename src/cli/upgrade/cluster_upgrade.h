@@ -11,6 +11,7 @@ namespace synod::cli {
 struct UpgradeFlags {
   std::string file;        // empty: follow the last upgrade
   std::int64_t batch = 0;  // 0: the master chooses
+  bool check = false;
   bool cancel = false;
   bool rollback = false;
   bool canary = false;

@@ -113,6 +113,25 @@ def an_old_executor_is_named(rig, page, package):
     rig[2].shell('systemctl stop old')
 
 
+def the_preflight_halts(rig, package):
+    def halts(*words):
+        said = ' '.join(rig.synod(f'cluster upgrade {package}', code=1, timeout=400).split())
+        demand(all(word in said for word in words) and ': installing' not in said, said)
+    rig[2].shell('echo MESOS_HOOKS=audit >>/etc/synod/synod.conf')
+    halts(f'{rig[2]}: ', '--hooks')
+    rig[2].shell('sed -i /MESOS_HOOKS/d /etc/synod/synod.conf')
+    if not rig.software.old_package:
+        return
+    rig.synod("job run unlucky --cron '0 3 13 * 5' -- true")
+    rig.synod('acl limit /shop host_paths+=/srv/logs')
+    rig.apply({'id': '/shop/logger', 'cmd': 'sleep 600', 'instances': 0, 'container': {
+        'docker': {'image': 'busybox'}, 'volumes': [{'hostPath': '/srv/logs', 'containerPath': '/logs'}]}})
+    halts('preflight.txt', '(3)')
+    listed = rig[1].read('/var/lib/synod/preflight.txt')
+    checked = rig.laptop.shell(f'dpkg-deb -x {package} new; new/usr/bin/synod cluster upgrade --check')
+    demand('/shop/logger' in listed and 'unlucky' in listed and listed.split() == checked.split(), listed + checked)
+
+
 def a_node_that_starts_no_task_goes_back(rig, node):
     """The release makes the sandboxes of this node read-only. The nodes before it keep the release."""
     change = "sed -i '/^ExecStart=/i ReadOnlyPaths=-/srv/broken' p/usr/lib/systemd/system/synod-agent.service"
@@ -141,9 +160,12 @@ def there_and_back(rig, page, check):
     shutil.copy(rig.software.package, f'{rig.laptop.root}/root/synod_new.deb')
     old, ran, package = versions(rig)[0], tasks(rig), release(rig.laptop, 91)
     check('an executor from before 0.8.0 stops the upgrade', an_old_executor_is_named, rig, page, package)
+    check('the preflight halts the upgrade', the_preflight_halts, rig, package)
     for node in rig.nodes:
         check(f'{node} goes back if it starts no task', a_node_that_starts_no_task_goes_back, rig, node)
     check('the upgrade restarts no task', leads_to, page.command('synod cluster upgrade FILE', FILE=package), '91')
+    if rig.software.old_package:
+        demand('13 * +5' in (job := rig.synod('inspect unlucky')), job)
     check('nor does its rollback', leads_to, page.command('synod cluster upgrade --rollback'), old)
 
 
