@@ -38,24 +38,14 @@ void each_name(const Deploy& change, const Look& look) {
 
 }  // namespace
 
-void Core::on(const Deploy& event, Effects& effects) {
-  (void)effects;
+void Core::on(const Deploy& event, Effects& /*effects*/) {
   newest_ms_ = std::max(newest_ms_, event.at_ms);
   wall_ahead_ms_ = event.at_ms - event.now.millis();
   wishes_.emplace_back(event);
 }
-void Core::on(const Abandon& event, Effects& effects) {
-  (void)effects;
-  wishes_.emplace_back(event);
-}
-void Core::on(const Hold& event, Effects& effects) {
-  (void)effects;
-  wishes_.emplace_back(event);
-}
-void Core::on(const Leave& event, Effects& effects) {
-  (void)effects;
-  wishes_.emplace_back(event);
-}
+void Core::on(const Abandon& event, Effects& /*effects*/) { wishes_.emplace_back(event); }
+void Core::on(const Hold& event, Effects& /*effects*/) { wishes_.emplace_back(event); }
+void Core::on(const Leave& event, Effects& /*effects*/) { wishes_.emplace_back(event); }
 
 void Core::take_wishes(Instant now, Effects& effects) {
   while (work_left_ > 0 && (taking_ || !undone_.empty() || !wishes_.empty())) {

@@ -224,8 +224,7 @@ void Core::step(const Event& event, Effects& effects) {
   }
 }
 
-void Core::on(const Learn& event, Effects& effects) {
-  (void)effects;
+void Core::on(const Learn& event, Effects& /*effects*/) {
   if (!learning_) {
     plant(std::exchange(*this, Core(planted_, *past_, sizes_, matches_, work_max_)).planted_bug_);
     learning_ = true;
