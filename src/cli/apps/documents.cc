@@ -374,7 +374,7 @@ Result<std::vector<Json>> parse_documents(std::string text, const std::string& n
 }
 
 Result<std::shared_ptr<const SpecFile>> read_spec_file(const std::string& path) {
-  SYNOD_TRY_ASSIGN(const std::string text, read_content(path));
+  SYNOD_TRY_ASSIGN(const std::string text, read_content(path, limits::document_size));
   auto documents = parse_documents(text, path);
   if (!documents) {
     return with_context(path, documents.error());
