@@ -17,7 +17,7 @@ import sys
 import threading
 from collections.abc import Iterator
 
-from cluster import Cluster, wait_for, why_no_images
+from cluster import Cluster, Failed, wait_for, why_no_images
 from compose_daily import Day
 from compose_rig import Hub, busybox_files, expect, expect_in, image_of
 from conditions import kill_leader
@@ -245,6 +245,22 @@ def old_versions_give_way_to_the_quota(day: Day) -> None:
     compose('down')
 
 
+def the_last_stable_version_outlasts_failed_ones(day: Day) -> None:
+    text = 'services: {a: {image: box, volumes: ["./file:/file:ro"], stop_grace_period: 0s, restart: always%s}}'
+    for megabytes in range(30, 34):  # three of them fit
+        compose = day.compose('tries', text % ('' if megabytes == 30 else ', command: [sh, -c, "exit 1"]'))
+        with open(f'{compose.directory}/file', 'wb') as file:
+            file.write(os.urandom(megabytes * 1000_000))
+        with contextlib.suppress(Failed):
+            compose('up', '--wait', '--wait-timeout', '30' if megabytes == 30 else '6', '--portable')
+        state = 'Healthy' if megabytes == 30 else 'CrashLoop'
+        wait_for(state, lambda state=state: state in day.c.run('explain', 'tries/a', '-o', 'json', check=False).stdout,
+                 60, 0.3)
+    day.c.run('rollback', 'tries/a')
+    expect('the size', day.inside('tries/a', 'stat -c %s /file'), ['30000000'])
+    compose('down')
+
+
 def unused_copies_give_way_on_a_full_disk(day: Day) -> None:
     compose = day.compose('edits', '''services:
       a: {image: box, volumes: ["./src:/src:ro"], stop_grace_period: 0s}
@@ -282,7 +298,7 @@ def main() -> int:
                        a_rollback_stops_nothing_before_its_files_fit,
                        a_replica_leaves_a_node_without_room_for_its_files, files_must_fit_together,
                        a_container_leaves_a_node_that_has_filled, old_versions_give_way_to_the_quota,
-                       unused_copies_give_way_on_a_full_disk)
+                       the_last_stable_version_outlasts_failed_ones, unused_copies_give_way_on_a_full_disk)
     finally:
         hub.close()
     return 0

@@ -4,6 +4,7 @@
 #include <ranges>
 #include <utility>
 
+#include "orchestration/services/core/past.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/storage/replicated.h"
 
@@ -73,6 +74,15 @@ void Users::review(const Core::Entry& entry, std::set<std::string>* agents) {
   std::map<const App*, std::set<std::string>> versions = {{&entry.app, {}}};
   if (entry.former) {
     versions[&*entry.former];
+  }
+  // Until this version has proved itself, a rollback needs that one.
+  const auto* mark = services::core::mark_of(entry.status, entry.app.configured_ms);
+  const std::optional<App> stable =
+      user.past.empty() || (mark != nullptr && mark->is_stable)
+          ? std::nullopt
+          : services::core::last_stable_version(core_, entry.app.name);
+  if (stable) {
+    versions[&*stable];
   }
   const std::set<std::string> before = std::exchange(user.launching, {});
   for (const auto& [index, instance] : entry.instances) {
