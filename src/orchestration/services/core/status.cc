@@ -128,8 +128,12 @@ bool counts_towards_deadline(const Core::Entry& entry, const Census& census) {
   const bool works = entry.app.completes && census.unready == 0;
   // A pull that hangs is repeated without end.
   const bool first_pull = census.pulling != nullptr && census.pulling->losses == 0;
+  // After one crash the rollout waits for a time of its own, until that is forgotten.
+  const Instance* crashed = crashed_when_ready(entry);
+  const bool recovers =
+      crashed != nullptr && crashed->crashes.count == 1 && Core::is_good(entry, *crashed);
   return !entry.removed && !entry.on_hold && !entry.waits() && !in_canary_step && !works &&
-         !first_pull && !only_stops && !suspended_health(entry);
+         !recovers && !first_pull && !only_stops && !suspended_health(entry);
 }
 
 // A new instance has failed, and the app asks to be rolled back without waiting for the deadline.

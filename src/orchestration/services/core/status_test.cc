@@ -379,6 +379,23 @@ TEST_F(AppStatusTest, a_chain_waits_link_by_link_and_fails_with_its_last_one) {
   EXPECT_EQ(state("a0"), "Healthy Ready");
 }
 
+TEST_F(AppStatusTest, one_crash_of_a_new_instance_does_not_use_up_a_short_deadline) {
+  App good = app("ok", 4);
+  good.health_checks.clear();
+  good.lingers = Duration::seconds(2);
+  good.stops_first = true;
+  deploy(good);
+  pass(60);
+  App unlucky = good;
+  unlucky.command = "crash 6";
+  unlucky.progress_deadline = Duration::seconds(15);
+  crashes_left = 1;
+  const std::string id = deploy(unlucky);
+  pass(700);
+  EXPECT_EQ(running("crash 6"), 4);
+  EXPECT_TRUE(outcome(id).starts_with("succeeded")) << outcome(id);
+}
+
 TEST_F(AppStatusTest, after_a_crash_of_a_ready_new_instance_no_old_one_is_stopped) {
   for (const bool in_turn : {false, true}) {
     SCOPED_TRACE(in_turn ? "in turn" : "with a surge");
