@@ -6,6 +6,7 @@
 
 #include "network/names/core/label_faults.h"
 #include "orchestration/services/core/past.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/names_feed.h"
 #include "orchestration/services/spec/pods.h"
 #include "platform/base/nearest.h"
@@ -72,6 +73,12 @@ Faults ineffective_settings(const core::App& app) {
     if (const std::string wrong = wrong_with_data_label(label, value); !wrong.empty()) {
       faults.push_back({"/labels(" + label + ")", wrong});
     }
+  }
+  if (app.autoscale && core::writes_to(app, volumes::Kind::directory)) {
+    faults.push_back(
+        {"/autoscale",
+         "cannot be set for an app that writes to a host path, unless it has the label "
+         "storage.shared"});
   }
   for (const core::Port& port : app.ports) {
     add_misplaced_labels(port.labels, "a port", &faults);

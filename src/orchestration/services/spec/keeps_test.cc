@@ -112,6 +112,15 @@ TEST(Keeps, a_single_writer_stays_with_its_host_path) {
   }
 }
 
+TEST(Keeps, a_stored_autoscaled_app_with_a_host_path_can_still_be_changed) {
+  for (const char* instances : {"0", "1", "2"}) {
+    EXPECT_TRUE(read_app(R"(,"instances":)" + std::string(instances) +
+                         R"(,"autoscale":{"max":4,"cpuPercent":50},"container":{"docker":)"
+                         R"({"image":"a"},"volumes":[{"containerPath":"/d","hostPath":"/log"}]})")
+                    .autoscale);
+  }
+}
+
 TEST(Keeps, an_app_that_is_replaced_when_it_is_silent_still_loads_with_a_host_path) {
   EXPECT_EQ(read_app(R"(,"unreachableStrategy":{"replaceAfterSeconds":5},"container":{"docker":)"
                      R"({"image":"a"},"volumes":[{"containerPath":"/d","hostPath":"/log"}]})")

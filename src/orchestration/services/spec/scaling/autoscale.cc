@@ -68,11 +68,8 @@ void check_autoscale(const core::App& app, Faults* faults) {
     faults->push_back({"/autoscale", "cannot be combined with the mode global"});
   } else if (!core::is_service(app)) {
     faults->push_back({"/autoscale", "cannot be set for an app that runs to completion"});
-  } else if (core::writes_to(app, volumes::Kind::directory)) {
-    faults->push_back({"/autoscale",
-                       "cannot be set for an app that writes to a host path, unless it has the "
-                       "label storage.shared"});
-  } else if (app.keeps == core::Keeps::volumes) {
+  } else if (!app.volumes.empty() || core::writes_to(app, volumes::Kind::named) ||
+             core::writes_to(app, volumes::Kind::anonymous)) {
     faults->push_back({"/autoscale", "cannot be set for an app that is bound to its volumes"});
   } else if (app.autoscale->min < app.min_available) {
     faults->push_back({"/autoscale/min", "must not be less than minAvailable"});
