@@ -10,6 +10,7 @@
 
 #include "orchestration/conditions/alerts.h"
 #include "platform/http/client.h"
+#include "platform/ports/lane.h"
 
 namespace synod::health {
 
