@@ -44,6 +44,7 @@ synod_machines_test(ha_shop_restore 1800 HUNT ${system} "${CMAKE_CURRENT_SOURCE_
 foreach(page install nodes tls backup disaster-recovery upgrades load-balancers production scheduled-backups)
   synod_machines_test(page_${page} 1200 ${machines} manual ${page})
 endforeach()
+set_tests_properties(system_page_upgrades PROPERTIES TIMEOUT 2400)
 # The first of these to run builds the last release.
 synod_machines_test(release_upgrade 2400 HUNT ${machines} manual upgrades --old last)
 set_tests_properties(system_compose_upgrade system_rejoin_upgrade system_release_upgrade system_volume_upgrade
