@@ -1,5 +1,5 @@
 # Fuzz targets: one file each. All of them together in fuzz_test, which every build replays; each of
-# them alone with libFuzzer in the fuzz preset (target `fuzzers`).
+# them alone with libFuzzer in the preset libfuzzer (target `fuzzers`).
 file(GLOB targets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc")
 set(links_backup_files synod_cli)
 set(links_compose_file synod_compose)

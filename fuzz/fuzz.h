@@ -2,8 +2,8 @@
 // claims.
 //
 // A target is one file, `<name>_fuzz.cc`, with one SYNOD_FUZZ_TARGET. It is built twice: with clang
-// and libFuzzer into `fuzz_<name>` (preset fuzz), and with every other target into fuzz_test, which
-// runs the seeds, the corpus and some mutations of both in every `./dev test`.
+// and libFuzzer into `fuzz_<name>` (preset libfuzzer), and with every other target into fuzz_test,
+// which runs the seeds, the corpus and some mutations of both in every `./dev test`.
 //
 // Claims are checked with SYNOD_CHECK, which is on in every build: decoding what was encoded gives
 // the same, and the like.
