@@ -7,6 +7,7 @@ import resource
 import sys
 
 from cluster import Cluster, Failed, wait_for
+from command_memory import commands_have_their_own_memory
 from dataplane_clients import app_file, demand
 from image_registry import Image, shell_files
 
@@ -70,8 +71,13 @@ def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (4096, 4096))
     with Cluster(sys.argv[1], coordinators=1, masters=1, agents=1, services=1) as cluster:
         image = f'{cluster.directory}/image'
-        Image({}, [shell_files('perl', 'sleep', 'cat')]).write_layout(image)
-        for check in limits_are_seen_inside, all_processes_end_at_the_memory_limit, doctor_is_content_after_ulimit:
+        Image({}, [shell_files('perl', 'sleep', 'cat', 'mknod')]).write_layout(image)
+        for check in (
+            limits_are_seen_inside,
+            all_processes_end_at_the_memory_limit,
+            commands_have_their_own_memory,
+            doctor_is_content_after_ulimit,
+        ):
             try:
                 check(cluster, image)
             except Failed:

@@ -20,6 +20,7 @@ int cluster_main(const std::vector<std::string>& arguments);
 int complete_main(const std::vector<std::string>& arguments);
 int completion_main(const std::vector<std::string>& arguments);
 int compose_main(const std::vector<std::string>& arguments);
+int move_command_main(const std::vector<std::string>& arguments);
 int connect_port_main(const std::vector<std::string>& arguments);
 int context_main(const std::vector<std::string>& arguments);
 int coordinator_main(const std::vector<std::string>& arguments);
@@ -171,6 +172,7 @@ constexpr Command all_commands[] = {
     {"master", master_main},
     {"mirror", mirror_main},
     {"mount-share", mount_share_main},
+    {"move-command", move_command_main},
     {"names", names_main},
     {"restart-in-turn", restart_in_turn_main},
     {"node-backup", node_backup_main},

@@ -7,6 +7,9 @@
 #include "orchestration/agent/io/session_input.h"
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/operator_parts.h"
+#include "orchestration/agent/os/kernel_file.h"
+#include "orchestration/agent/runner/limits.h"
+#include "orchestration/containerizer/debugging/command_cgroup.h"
 #include "orchestration/containerizer/images/reference.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/session.h"
@@ -19,6 +22,20 @@ namespace {
 
 namespace v1 = ::mesos::v1;
 using OperatorResponse = v1::agent::Response;
+
+// The first command makes it, and it is swept with its task.
+Status make_command_cgroup(ports::Disk& disk, const containerizer::CgroupPlan& plan) {
+  if (plan.directories.empty() || disk.exists(plan.directories.back()).value_or(false)) {
+    return {};
+  }
+  SYNOD_TRY(disk.make_passing_directories(plan.directories.back()));
+  for (const containerizer::FileWrite& write : plan.writes) {
+    if (const Status written = write_kernel_file(disk, write); !written) {
+      return disk.remove(plan.directories.back()).and_then([&] { return written; });
+    }
+  }
+  return {};
+}
 
 // Ended sessions whose end may still be asked for.
 constexpr std::size_t ended_sessions_max = 200;
@@ -181,22 +198,28 @@ void OperatorApi::launch_session(const Call& call, Caller caller) {
                 containerizer::userns_file
           : "";
   auto kept = std::make_shared<Kept>(Kept{call, std::move(caller)});  // tasks are copyable
-  auto back = scope_.wrap(
-      [this, kept](bool is_allowed, const std::map<std::string, std::string>& environment) {
-        if (!is_allowed) {
-          return kept->caller.say(403,
-                                  "LAUNCH_NESTED_CONTAINER_SESSION is denied: a command beside a "
-                                  "task runs as the task's user");
-        }
-        spawn_session(kept->call, std::move(kept->caller), environment);
-      });
+  auto back = scope_.wrap([this, kept](bool is_allowed, const Status& has_cgroup,
+                                       const std::map<std::string, std::string>& environment) {
+    if (!has_cgroup) {
+      return kept->caller.say(500, "The command has no cgroup: " + has_cgroup.error().message);
+    }
+    if (!is_allowed) {
+      return kept->caller.say(403,
+                              "LAUNCH_NESTED_CONTAINER_SESSION is denied: a command beside a "
+                              "task runs as the task's user");
+    }
+    spawn_session(kept->call, std::move(kept->caller), environment);
+  });
+  const containerizer::Options& options = node_.launcher_->options();
+  const auto cgroup = containerizer::plan_command_cgroup(
+      options.cgroups, to_string(executor->container), limits_of(options, *node_.core_, *executor));
   node_.ports_.files_lane.post(
       [lane = &node_.ports_.lane, disk = &node_.ports_.disk, processes = &node_.ports_.processes,
-       container = to_string(executor->container), pid, needed_file, back] {
+       container = to_string(executor->container), pid, needed_file, cgroup, back] {
         const bool is_allowed = needed_file.empty() || disk->exists(needed_file).value_or(false);
-        lane->post([back, is_allowed,
+        lane->post([back, is_allowed, has_cgroup = make_command_cgroup(*disk, cgroup),
                     environment = environment_of(*disk, *processes, pid, container)]() mutable {
-          back(is_allowed, environment);
+          back(is_allowed, has_cgroup, environment);
         });
       });
 }

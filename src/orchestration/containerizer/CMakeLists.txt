@@ -4,7 +4,7 @@ add_subdirectory(seccomp)
 synod_folder(containerizer LINKS synod_containerizer_images synod_containerizer_seccomp synod_resources synod_translate synod_access synod_json
   synod_content synod_mesos synod_ports synod_base)
 target_sources(synod_containerizer PRIVATE userns/setup.cc shares/mounting.cc shares/share.cc)
-target_sources(synod_containerizer PRIVATE debugging/config.cc debugging/tools.cc)
+target_sources(synod_containerizer PRIVATE debugging/command_cgroup.cc debugging/config.cc debugging/tools.cc)
 include("${PROJECT_SOURCE_DIR}/cmake/shell_scripts.cmake")
 synod_shell_scripts(synod_containerizer host_firewall.sh fill_volume.sh mount_share.sh keep_layer.sh lend_tar.sh apparmor.sh outer_network.sh
   forward_probe.sh share_network.sh unmapped_owners.sh hand_over.sh)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/containerizer/debugging/command_cgroup.h"
 #include "orchestration/containerizer/debugging/tools.h"
 #include "orchestration/containerizer/lend_tar.sh.h"
 #include "orchestration/containerizer/userns/setup.h"
@@ -61,6 +62,31 @@ std::map<std::string, std::string> of_command(const Request& task,
   return environment;
 }
 
+// Under v1 the command stays in the task's other groups.
+std::vector<std::string> cgroups_of_command(const Cgroups& cgroups, const Request& task,
+                                            const Plan& of_task) {
+  std::vector<std::string> directories = of_task.cgroups.directories;
+  if (cgroups.memory) {
+    directories.back() =
+        memory_directory(cgroups, task.key.container_id + tools_group_suffix + commands_group);
+  }
+  return directories;
+}
+
+// A runtime starts commands only in the container's cgroup or below. So it is given one below,
+// which `move-command` empties into that of the commands.
+void leave_cgroup(const Options& options, const Request& task, std::vector<std::string>& argv) {
+  constexpr char entry[] = "entering";
+  const Cgroups& cgroups = options.cgroups;
+  argv.push_back(std::string("--cgroup=") +
+                 (cgroups.version == CgroupVersion::v1 ? "memory:" : "") + entry);
+  argv.insert(
+      argv.begin(),
+      {options.program, "move-command",
+       memory_directory(cgroups, cgroup_name(task.key) + runtime_group) + "/" + entry,
+       memory_directory(cgroups, task.key.container_id + tools_group_suffix + commands_group)});
+}
+
 // By the runtime, which stays in front of it: what it reads and writes, its size and its exit
 // status go through. Outside of the task's groups, for its memory is not the task's.
 Status enter_container(const Options& options, const Request& task, const SessionWish& wish,
@@ -76,15 +102,19 @@ Status enter_container(const Options& options, const Request& task, const Sessio
     spec.argv = {argv[0], argv[1], "kill", container, std::to_string(*number)};
     return {};
   }
+  const bool is_the_task = spec.argv.front() == held_command;
   if (spec.argv.front() == tar_command) {
     argv.insert(argv.begin(), {"/bin/sh", "-c", lend_tar_sh, bundle});
     if (std::ranges::contains(spec.argv, "-")) {  // a held container lasts while data flows
       argv.push_back("--pid-file=" + bundle + "/main.pid");
     }
-  } else if (spec.argv.front() == held_command) {
+  } else if (is_the_task) {
     argv.insert(argv.begin(), {"/bin/sh", bundle + "/main"});  // which adds the arguments
     argv.push_back("--pid-file=" + bundle + "/main.pid");
     spec.argv.clear();
+  }
+  if (options.cgroups.memory && !is_the_task) {
+    leave_cgroup(options, task, argv);
   }
   if (wish.terminal) {
     argv.emplace_back("--tty");
@@ -155,8 +185,8 @@ Result<ports::ProcessSpec> plan_session(const Options& options, const Request& t
   }
   spec.mounts_of = options.is_root ? wish.beside : 0;
   spec.directory = of_task->sandbox;
-  if (!is_tool) {  // a pool of forwarded connections would take the task's memory
-    spec.cgroups = of_task->cgroups.directories;
+  if (!is_tool) {  // a pool of forwarded connections would take the commands' memory
+    spec.cgroups = cgroups_of_command(options.cgroups, task, *of_task);
   }
   spec.user = of_task->sandbox_owner;
   if (const std::string& user = wish.command.user(); !user.empty() && user != options.own_user) {

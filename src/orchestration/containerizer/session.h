@@ -1,5 +1,5 @@
-// A command beside a task that runs already: in its sandbox, with its user, environment and control
-// groups; or in its container, if it has one.
+// A command beside a task that runs already: in its sandbox, with its user and environment; or in
+// its container, if it has one. Its cgroup (debugging/command_cgroup.h) must have been made.
 //
 // Source   Mesos 1.11, docs/nested-container-and-task-group.md (LAUNCH_NESTED_CONTAINER_SESSION);
 //          runc-exec(8).

@@ -57,6 +57,14 @@ void TaskCgroups::note(const std::vector<ports::RunningProcess>& processes) {
       const std::size_t at = (cgroup + "/").find(name + "/");
       if (at != std::string::npos) {
         directories_.insert(cgroup.substr(0, at + name.size()));
+        // That of its tools is beside its own, or beside its pod's.
+        for (const std::size_t end : {at, cgroup.rfind('/', at - 1)}) {
+          const std::string tools =
+              cgroup.substr(0, end) + name + containerizer::tools_group_suffix;
+          if (machine::read_kernel_file(tools + "/cgroup.procs")) {
+            directories_.insert(tools);
+          }
+        }
       }
     }
   }

@@ -231,7 +231,7 @@ void DiskGuard::add_container(const core::Executor& executor) {
   if (!executor.spec.walls.empty() && !containers_.contains(name)) {
     const std::string app = path_of_executor(executor.spec);
     containers_[name] = {executor.container, access::top_of(app), app,
-                         cgroup_of(host_.options, host_.core, executor), ports_.lane.now()};
+                         cgroups_of(host_.options, host_.core, executor), ports_.lane.now()};
     add_writer(name, containers_[name].name_space,
                written_paths(host_.options, host_.core, executor));
   }
@@ -276,10 +276,10 @@ void DiskGuard::update_writers() {
 
 // A disk that does not change costs one statvfs.
 void DiskGuard::sample() {
-  std::map<std::string, std::string> cgroups;
+  std::map<std::string, std::vector<std::string>> cgroups;
   const bool counts = is_near_reserve(space_);
   for (auto it = containers_.begin(); counts && it != containers_.end(); ++it) {
-    cgroups[it->first] = it->second.cgroup;
+    cgroups[it->first] = it->second.cgroups;
   }
   ports::submit(
       ports_.lane, ports_.journal_lane,
@@ -289,8 +289,8 @@ void DiskGuard::sample() {
         Sample made{lane->now(), disk->space(work_dir).value_or(last)};
         if (counts && (awaits_end || has_changed(made.space, counted))) {
           auto& written = made.written.emplace();
-          for (const auto& [container, cgroup] : cgroups) {
-            if (auto writes = writes_of(*disk, *processes, cgroup)) {
+          for (const auto& [container, its] : cgroups) {
+            if (auto writes = writes_of(*disk, *processes, its)) {
               written[container] = *std::move(writes);
             }
           }

@@ -57,7 +57,7 @@ class DiskGuard {
     core::ContainerId id;
     std::string name_space;
     std::string app;
-    std::string cgroup;
+    std::vector<std::string> cgroups;
     Instant seen_at;
   };
   struct App {

@@ -1,13 +1,16 @@
 #include "orchestration/agent/disk/writers.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
+#include <ranges>
 
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/os/kernel_file.h"
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/containerizer/compose_service.h"
 #include "orchestration/containerizer/confinement.h"
+#include "orchestration/containerizer/debugging/command_cgroup.h"
 #include "platform/access/limits.h"
 #include "platform/base/text/strings.h"
 
@@ -53,12 +56,20 @@ std::string path_of_executor(const core::ExecutorSpec& executor) {
   return walls ? walls->place : "";
 }
 
-std::string cgroup_of(const containerizer::Options& options, const core::Core& core,
-                      const core::Executor& executor) {
-  const auto plan = containerizer::plan_destruction(
-      options.cgroups,
-      cgroup_name(sandbox_key(core.agent_id(), executor.spec, executor.container)));
-  return plan.directories.empty() ? "" : plan.directories.front();
+std::vector<std::string> cgroups_of(const containerizer::Options& options, const core::Core& core,
+                                    const core::Executor& executor) {
+  const auto key = sandbox_key(core.agent_id(), executor.spec, executor.container);
+  const auto plan = containerizer::plan_destruction(options.cgroups, cgroup_name(key));
+  if (plan.directories.empty()) {
+    return {};
+  }
+  if (options.cgroups.version == containerizer::CgroupVersion::v1) {
+    return {plan.directories.front()};
+  }
+  return {plan.directories.front(),
+          containerizer::usage_directory(options.cgroups, key.container_id +
+                                                              containerizer::tools_group_suffix +
+                                                              containerizer::commands_group)};
 }
 
 std::vector<DiskLedger::Path> written_paths(const containerizer::Options& options,
@@ -70,8 +81,10 @@ std::vector<DiskLedger::Path> written_paths(const containerizer::Options& option
       {key.parent.empty() ? containerizer::sandbox_directory(options.work_dir, key)
                           : containerizer::parent_directory(options.work_dir, key),
        is_new},
-      {containerizer::bundle_directory(options.work_dir, key.container_id), is_new},
-      {"open:" + cgroup_of(options, core, executor), is_new}};
+      {containerizer::bundle_directory(options.work_dir, key.container_id), is_new}};
+  for (const std::string& cgroup : cgroups_of(options, core, executor)) {
+    paths.push_back({"open:" + cgroup, is_new});
+  }
   const ExecutorMessages messages(core, executor);
   ::mesos::v1::FrameworkInfo framework;
   if (const auto it = core.frameworks().find(executor.spec.key.framework);
@@ -116,10 +129,11 @@ void add_sizes(std::string_view output, DiskLedger::Sizes& sizes) {
 }
 
 std::optional<Writes> writes_of(ports::Disk& disk, ports::Processes& processes,
-                                const std::string& cgroup) {
+                                const std::vector<std::string>& cgroups) {
   constexpr std::string_view field = "\nwrite_bytes: ";
   std::optional<Writes> writes;
-  for (const char* below : {"", containerizer::runtime_group}) {
+  for (const auto& [cgroup, below] :
+       std::views::cartesian_product(cgroups, std::array{"", containerizer::runtime_group})) {
     for (const std::int64_t pid : containerizer::parse_process_list(
              read_kernel_file(disk, cgroup + below + "/cgroup.procs").value_or(""))) {
       const Bytes io = read_kernel_file(disk, "/proc/" + std::to_string(pid) + "/io").value_or("");

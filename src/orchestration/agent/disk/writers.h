@@ -13,9 +13,9 @@ namespace synod::agent {
 
 // "/shop/db"; empty without access control.
 std::string path_of_executor(const core::ExecutorSpec& executor);
-// A directory; empty without cgroups.
-std::string cgroup_of(const containerizer::Options& options, const core::Core& core,
-                      const core::Executor& executor);
+// The directories that list its processes, and those of the commands beside it.
+std::vector<std::string> cgroups_of(const containerizer::Options& options, const core::Core& core,
+                                    const core::Executor& executor);
 // As measure_directories.sh takes them.
 std::vector<DiskLedger::Path> written_paths(const containerizer::Options& options,
                                             const core::Core& core, const core::Executor& executor);
@@ -28,6 +28,6 @@ struct Writes {
 // By its processes and the children that they have waited for, to any disk; nullopt if it has no
 // processes. A journal Lane's business.
 std::optional<Writes> writes_of(ports::Disk& disk, ports::Processes& processes,
-                                const std::string& cgroup);
+                                const std::vector<std::string>& cgroups);
 
 }  // namespace synod::agent

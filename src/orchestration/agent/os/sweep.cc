@@ -159,16 +159,16 @@ bool sweep_own(ports::Disk& disk, ports::Processes& processes,
   return left.empty();
 }
 
-// False if a debug container of it is left.
+// False if a command or a debug container of it is left.
 bool sweep_tools(ports::Disk& disk, ports::Processes& processes,
                  const containerizer::Cgroups& cgroups, const std::string& container_id) {
   const std::string tools = last_part(container_id) + containerizer::tools_group_suffix;
-  const std::string in_v2 = containerizer::usage_directory(cgroups, tools);
-  if (!in_v2.empty()) {
-    return !disk.exists(in_v2).value_or(false) || sweep_nested(disk, processes, {in_v2});
+  std::vector<std::string> groups = runtime_cgroups(disk, cgroups, tools);
+  if (groups.empty()) {
+    groups = containerizer::plan_destruction(cgroups, tools).directories;
   }
-  return std::ranges::all_of(runtime_cgroups(disk, cgroups, tools), [&](const std::string& one) {
-    return sweep_nested(disk, processes, {one});
+  return std::ranges::all_of(groups, [&](const std::string& one) {
+    return !disk.exists(one).value_or(false) || sweep_nested(disk, processes, {one});
   });
 }
 
