@@ -41,7 +41,7 @@ synod_machines_test(task_coordinators 1200 HUNT ${system} "${CMAKE_CURRENT_SOURC
 synod_machines_test(ha_shop 3600 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/ha_shop.py")
 synod_machines_test(backup_faults 1800 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/backup_faults.py")
 synod_machines_test(ha_shop_restore 1800 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/ha_shop_restore.py")
-foreach(page install nodes tls backup disaster-recovery upgrades load-balancers production scheduled-backups)
+foreach(page install nodes tls backup disaster-recovery upgrades load-balancers production scheduled-backups readme)
   synod_machines_test(page_${page} 1200 ${machines} manual ${page})
 endforeach()
 set_tests_properties(system_page_upgrades PROPERTIES TIMEOUT 2400)

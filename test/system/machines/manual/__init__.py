@@ -5,7 +5,7 @@ from machines.manual.page import Page
 from machines.sandbox import save_journals
 
 PAGES = ('install', 'nodes', 'tls', 'backup', 'disaster-recovery', 'upgrades', 'load-balancers', 'production',
-         'scheduled-backups')
+         'scheduled-backups', 'readme')
 
 
 def test(name, rig, check):

@@ -9,7 +9,7 @@ from machines.software import SOURCES
 
 class Page:
     def __init__(self, name):
-        self.name, self.text = name, (SOURCES / f'docs/{name}.md').read_text()
+        self.name, self.text = name, (SOURCES / ('README.md' if name == 'readme' else f'docs/{name}.md')).read_text()
         lines = (re.sub(r'(^|\s)#.*', '', line) for block in self.blocks('sh')
                  for line in block.replace('\\\n', '').splitlines())
         self.commands = [' '.join(line.split()) for line in lines if line.strip()]
