@@ -37,11 +37,18 @@ if(SYNOD_TESTS)
 endif()
 
 if(SYNOD_FUZZERS)
+  # The commands' libraries depend on the whole program, so these two take only the files that they test.
+  set(links_backup_files synod_access synod_ports)
+  set(sources_backup_files cli/data/backup_file.cc cli/data/new_file.cc cli/data/tar_stream.cc cli/data/volume_file.cc
+    cli/duties/volume_changes.cc)
+  set(links_file_variables synod_base)
+  set(sources_file_variables cli/apply/variables.cc)
   add_custom_target(fuzzers)
   foreach(source IN LISTS targets)
     get_filename_component(name "${source}" NAME)
     string(REPLACE "_fuzz.cc" "" name "${name}")
-    add_executable(fuzz_${name} "${source}")
+    list(TRANSFORM sources_${name} PREPEND "${PROJECT_SOURCE_DIR}/src/")
+    add_executable(fuzz_${name} "${source}" ${sources_${name}})
     target_link_libraries(fuzz_${name} PRIVATE ${links_${name}} synod_options)
     target_include_directories(fuzz_${name} PRIVATE "${PROJECT_SOURCE_DIR}/src"
       "${PROJECT_SOURCE_DIR}")
