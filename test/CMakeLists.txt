@@ -347,6 +347,8 @@ set_tests_properties(system_namespace_limits PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_command_memory 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/command_memory.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_command_memory PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_restored_credentials 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/restored_credentials.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_quotas 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/quotas.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_quota_of_role 240 ${system}

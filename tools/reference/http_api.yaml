@@ -948,6 +948,8 @@ groups:
         at: {master: own /}
         does: Rotate the key that signs logins
         body: {now: boolean Ends all logins at once.}
+      POST /synod/v1/rights/confirm:
+        {at: {master: own /}, does: Accept the credentials of a restored backup, gives: {200: Empty}}
       POST /synod/v1/rights/state:
         at: {master: own /}
         does: Turn access control on or off, or start audit mode

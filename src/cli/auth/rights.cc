@@ -20,6 +20,7 @@
 #include "server/config/flags.h"
 #include "server/config/typed.h"
 #include "server/session/cluster_view.h"
+#include "server/session/own_socket.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
@@ -71,6 +72,7 @@ class RightsCommand {
            : verb == "may"                     ? may()
            : verb == "rehearsed"               ? rehearsed()
            : verb == "provider"                ? set_provider()
+           : verb == "confirm"                 ? confirm()
            : verb == "limit"
                ? set_limits(session_, target_, flags_.words, flags_.target.output == "json")
            : verb.empty() ? list()
@@ -104,6 +106,7 @@ class RightsCommand {
   int rehearsed();
   int set_state(const std::string& state);
   int set_provider();
+  int confirm();
 
   Session& session_;
   const RightsFlags& flags_;
@@ -322,6 +325,14 @@ int RightsCommand::set_provider() {
   return exit_success;
 }
 
+int RightsCommand::confirm() {
+  if (const auto code = told(ask("POST", "/confirm", Json::object({})))) {
+    return *code;
+  }
+  stdio::println(" the tokens, passwords and certificates of the restored backup are accepted");
+  return exit_success;
+}
+
 int RightsCommand::set_state(const std::string& state) {
   if (flags_.from_registry) {
     const Status opened = open_rights_record(session_, target_, flags_.target.zk, flags_.local);
@@ -435,7 +446,9 @@ int rights_main(const std::vector<std::string>& arguments) {
   if (rights.words.empty() || rights.words.front() == "who") {
     session.display_as(rights.target.output);
   }
-  const auto target = find_target(session, rights.target);
+  // Nobody's login counts before that, so root on a master's node needs none.
+  const bool confirms = !rights.words.empty() && rights.words.front() == "confirm";
+  const auto target = (confirms ? find_target_or_socket : find_target)(session, rights.target);
   if (!target) {
     return fail("rights", target.error());
   }

@@ -4,6 +4,8 @@
 
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "orchestration/rights/keeper.h"
+#include "platform/access/records.h"
+#include "platform/access/validity.h"
 
 namespace synod::cli {
 namespace {
@@ -83,6 +85,32 @@ Status replace_data(znode::State& state, const std::string& node, const Bytes& d
   return written != nullptr && written->data() == data
              ? Status()
              : Error{ErrorCode::internal, node + " cannot be changed in the state"};
+}
+
+Result<bool> suspend_credentials(znode::State& state, const std::string& path, WallTime now) {
+  const std::string rights = path + rights::records_path + "/";
+  access::Book book;
+  std::vector<std::string> records = {"state", access::revoked_certificates_node};
+  for (const std::string& hash : child_names(state, rights + "tokens")) {
+    records.push_back("tokens/" + hash);
+  }
+  for (const std::string& record : records) {
+    if (const znode::Node* node = state.tree().find(rights + record)) {
+      static_cast<void>(access::take_record(&book, record, node->data()));  // as servers do
+    }
+  }
+  if (book.state != access::State::on) {
+    return false;
+  }
+  // The old cluster's clocks may have been ahead of this one.
+  std::int64_t newest_ms = now.millis;
+  for (const auto& [hash, token] : book.tokens) {
+    newest_ms = std::max(newest_ms, token.made_ms);
+  }
+  book.revoked_certificates[access::restored_credentials] = newest_ms / 1000;
+  SYNOD_TRY(replace_data(state, rights + access::revoked_certificates_node,
+                         access::record_of_revoked(book.revoked_certificates), now));
+  return true;
 }
 
 Status forget_agents(znode::State& state, const std::string& path, WallTime now) {

@@ -35,6 +35,9 @@ StoredCluster stored_cluster(const znode::State& state, const std::string& path)
 // A node that is missing is created with its parent's ACL. Leaves a session open.
 Status replace_data(znode::State& state, const std::string& node, const Bytes& data, WallTime now);
 
+// Users' credentials count only after `synod acl confirm`. False: access control is not on.
+Result<bool> suspend_credentials(znode::State& state, const std::string& path, WallTime now);
+
 // Masters then wait for no agent, and report its tasks as lost at once. Leaves a session open.
 Status forget_agents(znode::State& state, const std::string& path, WallTime now);
 

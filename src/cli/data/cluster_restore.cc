@@ -24,6 +24,7 @@
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
+#include "server/node/node_file.h"
 #include "server/processes/join_plan.h"
 #include "server/processes/join_start.h"
 #include "server/processes/set_aside.h"
@@ -117,6 +118,8 @@ class ClusterRestore {
     replayed.state = std::move(backup_.state);
     SYNOD_TRY(await_nodes(replayed.state, masters_path(), session_.lane().wall()));
     SYNOD_TRY(forget_agents(replayed.state, masters_path(), session_.lane().wall()));
+    SYNOD_TRY_ASSIGN(const bool is_suspended,
+                     suspend_credentials(replayed.state, masters_path(), session_.lane().wall()));
     coordinator::Refounding founding = found_anew(session_.machine(), replayed, members);
     for (std::size_t i = 0; i < members.size(); ++i) {
       founding.node = members[i];
@@ -129,9 +132,16 @@ class ClusterRestore {
         "restore APP FILE\n"
         " keep     the state of workers that survived; no task starts on a local volume yet\n"
         " confirm  once they all have joined, as an administrator: synod node set --all-returned\n"
-        " lacks    the data of managed ensembles; `synod status` says what to do with each\n"
-        " repeat   every revocation of a user, token or certificate since the backup",
+        " lacks    the data of managed ensembles; `synod status` says what to do with each",
         contents);
+    if (is_suspended) {
+      const std::string master = " --master " + NodePaths(units_ ? "" : directory_).master_socket;
+      stdio::println(
+          " refused  are all users' credentials, since the backup lacks later revocations\n"
+          " repeat   those here, such as: synod token revoke ID{0}\n"
+          " accept   the others: synod acl confirm{0}",
+          master);
+    }
     std::fflush(stdout);
     return {};
   }
@@ -216,8 +226,11 @@ class ClusterRestore {
     }
     SYNOD_TRY_ASSIGN(const std::string address, own_address(tls));
     // The removal of an earlier node at this address would take the restored one.
-    if (std::erase_if(nodes.records.operations,
-                      [&address](const auto& one) { return one.second.host == address; }) != 0) {
+    const auto removals = std::erase_if(nodes.records.operations, [&address](const auto& one) {
+      return one.second.host == address;
+    });
+    // Join tokens may have been revoked since. `join` prints new ones.
+    if (!std::exchange(nodes.tokens, {}).empty() || removals != 0) {
       SYNOD_TRY(replace_data(backup_.state, nodes_path, nodes::encode_nodes(nodes),
                              session_.lane().wall()));
     }

@@ -111,6 +111,7 @@ void Api::serve(http::Router& router) {
   on("GET", "/synod/v1/rights", {Right::see, Where::behind}, &Api::tell);
   on("POST", "/synod/v1/rights/state", {Right::own, Where::root}, &Api::set_state);
   on("POST", "/synod/v1/rights/key", {Right::own, Where::root}, &Api::rotate_key);
+  on("POST", "/synod/v1/rights/confirm", {Right::own, Where::root}, &Api::confirm_credentials);
   on("POST", "/synod/v1/rights/grant", {Right::own, Where::behind}, &Api::grant);
   on("POST", "/synod/v1/rights/revoke", {Right::own, Where::behind}, &Api::revoke);
   on("POST", "/synod/v1/rights/limits", {Right::see, Where::behind}, &Api::set_limits);
@@ -588,6 +589,10 @@ void Api::rotate_key(const http::Request& request, http::Responder responder) {
   obey({id_of_request(request)}, to_rotate_key(random.take(), grace_ms, asker_of(request)),
        std::move(responder),
        json::to_string(Value::object({{"former_valid_until", now_ms() + grace_ms}})));
+}
+
+void Api::confirm_credentials(const http::Request& request, http::Responder responder) {
+  obey({id_of_request(request)}, to_confirm_credentials(), std::move(responder), done());
 }
 
 void Api::end_token(const http::Request& request, http::Responder responder) {

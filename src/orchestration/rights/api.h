@@ -74,6 +74,7 @@ class Api {
   void drop_name(const http::Request& request, http::Responder responder);
   void list_tokens(const http::Request& request, http::Responder responder);
   void make_token(const http::Request& request, http::Responder responder);
+  void confirm_credentials(const http::Request& request, http::Responder responder);
   void rotate_key(const http::Request& request, http::Responder responder);
   void end_token(const http::Request& request, http::Responder responder);
 

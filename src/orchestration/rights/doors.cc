@@ -418,6 +418,9 @@ Result<Who, std::string> Doors::by_authorization(std::string_view text) const {
     Who who = named(shown->name);
     who.proof = "password";
     who.authentication = by_account(shown->name);
+    if (auto ended = why_ended(who)) {
+      return std::unexpected(*std::move(ended));
+    }
     return who;
   }
   return std::unexpected("\"Authorization\" must begin with Bearer, Basic or token=");
@@ -455,6 +458,10 @@ Result<Who, http::Response> Doors::who(const http::Request& request) const {
     who.authentication = {.since_ms = std::int64_t{request.peer.certificate_issued_s} * 1000,
                           .until_ms = std::int64_t{request.peer.certificate_expires_s} * 1000,
                           .certificate = who.name};
+  }
+  if (const auto why = access::why_unconfirmed(*book_, who.authentication);
+      why && !http::user_credential_of(request).empty()) {
+    return nobody_known(request, *why);
   }
   return who;
 }

@@ -637,6 +637,16 @@ Plan to_revoke_certificates(std::string name, std::int64_t second) {
   };
 }
 
+Plan to_confirm_credentials() {
+  return [](const Book& book) -> Result<Writes> {
+    auto revoked = book.revoked_certificates;
+    if (revoked.erase(access::restored_credentials) == 0) {
+      return Writes();
+    }
+    return Writes{{access::revoked_certificates_node, access::record_of_revoked(revoked)}};
+  };
+}
+
 Plan to_end_token(std::string id, Asker asker) {
   return [=](const Book& book) -> Result<Writes> {
     const auto it = book.tokens.lower_bound(id);

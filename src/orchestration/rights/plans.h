@@ -53,6 +53,8 @@ Plan to_forget(std::string name, Asker asker);
 Plan to_add_token(std::string hash, access::Token token, Asker asker);
 // Ends what certificates of this name, issued up to that second, have created or would create.
 Plan to_revoke_certificates(std::string name, std::int64_t second);
+// The credentials of a restored backup count again.
+Plan to_confirm_credentials();
 // Whether it belongs to a service account within the asker's paths, who may list and revoke it.
 bool is_team_token(const Asker& asker, const access::Book& book, const access::Token& token);
 // Replaces Book::key (platform/access/cluster_key.h).

@@ -57,6 +57,24 @@ std::string fingerprint_of(const Name& name) {
   return to_hex(sha256(name.subject + "\n" + salt_of(name.password))).substr(0, 16);
 }
 
+std::optional<std::string> why_unconfirmed(const Book& book, const Authentication& shown) {
+  const auto restore = book.revoked_certificates.find(restored_credentials);
+  if (restore == book.revoked_certificates.end()) {
+    return std::nullopt;
+  }
+  const auto token = book.tokens.find(shown.token);
+  // Nothing records when a password was set.
+  const bool is_restored = token != book.tokens.end()
+                               ? token->second.made_ms / 1000 <= restore->second
+                           : !shown.certificate.empty() ? shown.since_ms / 1000 <= restore->second
+                                                        : !shown.account.empty();
+  if (!is_restored) {
+    return std::nullopt;
+  }
+  return "The cluster was restored from a backup, so its credentials count only once an "
+         "administrator has confirmed them. As root on the restored node: synod acl confirm";
+}
+
 bool is_revoked(const Book& book, const Authentication& shown) {
   const Authentication* link = &shown;
   // Bounded, since damaged records could form a cycle.
@@ -81,6 +99,9 @@ std::optional<std::string> why_invalid(const Book& book, const Authentication& s
   // Handshakes check its expiry: a connection outlasts the renewal of a node's certificate.
   if (!shown.certificate.empty()) {
     return is_revoked(book, shown) ? std::optional("This certificate was revoked") : std::nullopt;
+  }
+  if (auto unconfirmed = why_unconfirmed(book, shown)) {
+    return unconfirmed;
   }
   const bool has_expired = shown.until_ms != 0 && shown.until_ms <= now_ms;
   std::optional<std::string> why;

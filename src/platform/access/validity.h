@@ -19,6 +19,13 @@ inline constexpr std::int64_t recent_login_ms = 10LL * 60 * 1000;
 // Changes with the password or the provider subject, and not when a password is hashed again.
 std::string fingerprint_of(const Name& name);
 
+// A backup lacks the revocations that were made after it. So a restore adds this entry to
+// Book::revoked_certificates, where it stands for users' credentials of every kind up to its
+// second, until an administrator confirms them.
+inline constexpr char restored_credentials[] = "all of a restored backup";
+// nullopt: it is no such credential. Otherwise a sentence for its holder.
+std::optional<std::string> why_unconfirmed(const Book& book, const Authentication& shown);
+
 // Whether it, or any credential that it descends from, was deleted, changed or logged out.
 bool is_revoked(const Book& book, const Authentication& shown);
 // nullopt: it is valid. Otherwise a sentence for its holder.

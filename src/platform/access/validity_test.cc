@@ -46,6 +46,21 @@ TEST_F(Validity, a_certificate_is_the_parent_of_its_tokens) {
   EXPECT_FALSE(why_invalid(book, other, login_ms)) << "issued after the revocation";
 }
 
+TEST_F(Validity, a_restore_suspends_the_credentials_that_are_older) {
+  const Authentication token = create("a", session, login_ms);
+  const Authentication older{.since_ms = login_ms, .certificate = "bob"};
+  const Authentication newer{.since_ms = login_ms + 1000, .certificate = "bob"};
+  book.revoked_certificates[restored_credentials] = login_ms / 1000;
+  EXPECT_TRUE(why_invalid(book, token, login_ms));
+  EXPECT_TRUE(why_invalid(book, session, login_ms));
+  EXPECT_TRUE(why_unconfirmed(book, older));
+  EXPECT_FALSE(why_unconfirmed(book, newer));
+  EXPECT_FALSE(why_invalid(book, {.task = "web.1"}, login_ms));
+  EXPECT_FALSE(is_revoked(book, token)) << "its descendants would be deleted";
+  book.revoked_certificates.clear();
+  EXPECT_FALSE(why_invalid(book, token, login_ms));
+}
+
 TEST_F(Validity, a_recent_login_creates_tokens_as_its_password_does) {
   const Authentication token = create("a", session, login_ms + recent_login_ms - 1);
   EXPECT_EQ(expiry_of(book, token), far_ms);

@@ -256,6 +256,8 @@ constexpr VerbInfo verbs_of_rights[] = {
     {"rehearse", "", "turn audit mode on: record what would be denied, deny nothing",
      "synod acl rehearse"},
     {"rehearsed", "", "list what audit mode would have denied", "synod acl rehearsed"},
+    {"confirm", "", "accept the tokens, passwords and certificates of a restored backup",
+     "synod acl confirm"},
     {"provider", "FILE", "configure single sign-on (OIDC) from a file; `none` removes it",
      "synod acl provider oidc.json"},
 };

@@ -50,7 +50,7 @@ bool is_revoked_in(const znode::Tree& tree, const std::string& rights,
   if (!shown.account.empty()) {
     read_record(tree, rights, "names/" + shown.account, &book);
   }
-  return access::is_revoked(book, shown);
+  return access::is_revoked(book, shown) || access::why_unconfirmed(book, shown);
 }
 
 // Whether a master would still issue it. Its `task_of` is "PLACE/:NAME", or "PLACE/:/APP".
@@ -119,6 +119,7 @@ std::optional<std::vector<zkwire::Id>> rights_identities(const znode::Tree& tree
   }
   access::Book book;
   read_token(tree, rights, hash, &book);
+  read_record(tree, rights, access::revoked_certificates_node, &book);
   // One with `only` is narrower than its name, which ACLs of nodes cannot tell.
   if (access::why_invalid(book, {.token = hash}, now.millis) || book.tokens.at(hash).only) {
     return std::nullopt;
