@@ -8,6 +8,6 @@ target_sources(synod_containerizer PRIVATE debugging/config.cc debugging/tools.c
 include("${PROJECT_SOURCE_DIR}/cmake/shell_scripts.cmake")
 synod_shell_scripts(synod_containerizer host_firewall.sh fill_volume.sh mount_share.sh keep_layer.sh lend_tar.sh apparmor.sh outer_network.sh
   forward_probe.sh share_network.sh unmapped_owners.sh hand_over.sh)
-target_sources(synod_containerizer PRIVATE content/mounting.cc)
-synod_shell_scripts(synod_containerizer content_sum.sh read_object.sh unpack_content.sh)
+target_sources(synod_containerizer PRIVATE content/mounting.cc volumes/mount_points.cc)
+synod_shell_scripts(synod_containerizer content_sum.sh read_object.sh unpack_content.sh volumes/mount_points.sh)
 synod_shell_scripts(synod_containerizer debugging/enter_task.sh)

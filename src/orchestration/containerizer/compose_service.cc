@@ -14,6 +14,7 @@
 #include "orchestration/containerizer/share_network.sh.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "orchestration/containerizer/volumes/alias.h"
+#include "orchestration/containerizer/volumes/mount_points.h"
 #include "orchestration/containerizer/volumes/superseded.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
@@ -49,7 +50,7 @@ std::string place_of_service(const Request& request, const mesos::VolumeLabels& 
 // A writer whose scheduler does not require the current copy makes this one current again.
 std::string superseded_lines(const Options& options, const Mount& mount,
                              const std::set<std::string>& existing) {
-  if (!mount.is_named && (!is_of_host(mount) || mount.file)) {
+  if (!mount.is_named && (!is_of_host(mount) || mount.file || mount.is_anonymous)) {
     return "";
   }
   const std::string name = mount.is_named ? mount.source.substr(mount.source.rfind('/') + 1)
@@ -117,17 +118,16 @@ Status add_service_network(const Options& options, const Request& request, Plan&
 
 std::string require_data(const Options& options, const Request& request, Container& container) {
   std::set<std::string> existing;
-  for (const auto& label :
-       (request.tasks.empty() ? ::mesos::v1::TaskInfo::default_instance() : request.tasks.front())
-           .labels()
-           .labels()) {
+  const auto& task =
+      request.tasks.empty() ? ::mesos::v1::TaskInfo::default_instance() : request.tasks.front();
+  for (const auto& label : task.labels().labels()) {
     if (label.key() == text::existing_data_label) {
       existing.insert(
           access::place_of_app(label.value()).substr(label.value().starts_with('/') ? 0 : 1));
     }
   }
   use_aliases(options, existing, container);
-  std::string lines;
+  std::string lines = mount_point_lines("require_mount", options.work_dir, task, container);
   for (Mount& mount : container.mounts) {
     const std::string source = quoted(std::as_const(mount.source));
     const std::string name = mount.source.substr(mount.source.rfind('/') + 1);
