@@ -148,12 +148,12 @@ class Story:
 
     def an_anonymous_volume_ties_its_service_to_a_machine(self) -> None:
         kept = self.write('kept', 'services: {db: {image: $IMAGE-db, volumes: [/data]}, loose: {image: $IMAGE-db}}')
-        said = self.synod('apply', kept)
-        expect('the warnings', re.findall(r'(\w+) may restart on another machine', said), ['loose'])
-        self.synod('exec', 'kept/db', '--', 'sh', '-c', 'touch /data/rows')
-        for _ in range(3):
-            self.synod('restart', 'kept/db')
-            expect('its files', self.synod('exec', 'kept/db', '--', 'sh', '-c', 'ls /data').split(), ['rows'])
+        self.synod('apply', kept)
+        for app in 'kept/db', 'kept/loose':
+            self.synod('exec', app, '--', 'sh', '-c', 'touch /data/rows')
+            for _ in range(2):
+                self.synod('restart', app)
+                expect('its files', self.synod('exec', app, '--', 'sh', '-c', 'ls /data').split(), ['rows'])
         expect('volumes that were removed', self.synod('down', '-f', kept, '-v').count('was removed'), 2)
 
     def compose(self, directory: str, *words: str, on: int = 1) -> str:

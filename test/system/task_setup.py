@@ -376,8 +376,8 @@ class Containers(Apps):
         user, *rest = self.printed('shop/boxed')
         demand(user != '0', 'the init step ran as root')
         expect(rest, [user, 'mine', '0'])
-        errors = text_of(self.sandboxes('shop/boxed')[0] + '/stderr')
-        demand('VOLUME /data, /out is deleted when this task ends' in errors, f'no warning: {errors}')
+        listed = self.olga.run('volume', 'ls', 'shop/boxed').stdout
+        demand('shop_boxed.1.anonymous.data-' in listed, listed)
         self.submit('shop/fails', container=self.boxed(docker={'image': image}), cmd='echo its reason; exit 1')
         self.explains('shop/fails', 'last log line: its reason')
         expect(self.printed('shop/plain'), [user] * 3)

@@ -630,6 +630,8 @@ groups:
         does: Assign the volumes of a stopped instance to an agent, or give them up
         note: Naming an agent needs `own` on `/`. Persistent volumes on the former agent are set aside, unless `delete_old` is true.
         body: {instance!: integer, agent_id: string, agent: string, delete_old: boolean}
+      POST /synod/v1/volumes:
+        {internal: true, at: {agent: read /}, does: Keep the temporary volumes of running tasks, body: json}
       PUT /synod/v1/volumes:
         {internal: true, at: {agent: read /}, does: Note that another agent has a newer or an older copy of a volume, body: json}
       DELETE /synod/v1/volumes:

@@ -63,6 +63,13 @@ std::vector<DefaultChange> changes_for_app(const json::Value& app) {
       add(fmt::format("it will no longer fail over to a node without its {}. {}", claim.name,
                       label_advice));
     }
+    if (claim.kind == volumes::Kind::directory && claim.writes &&
+        !read->labels.contains("backup.mode")) {
+      add(
+          fmt::format("scheduled backups will include or report {}, unless it has the label "
+                      "backup.mode=off",
+                      claim.name));
+    }
   }
   // Only agents read images.
   if (!read->container.empty() && read->user.empty() &&
@@ -75,6 +82,21 @@ std::vector<DefaultChange> changes_for_app(const json::Value& app) {
     add("memoryPercent will count shared pages once, so it may scale later");
   }
   return changes;
+}
+
+// Only agents read images, so one row stands for all apps.
+std::vector<DefaultChange> changes_for_images(const json::Value& apps) {
+  const bool may_apply = std::ranges::any_of(apps.items(), [](const json::Value& app) {
+    return !app["container"]["docker"]["image"].as_string().empty() &&
+           app["labels"][text::image_volumes_label].is_null();
+  });
+  if (!may_apply) {
+    return {};
+  }
+  return {
+      {"an image's VOLUME will be kept and backed up, and its instance will wait for its node. "
+       "Running tasks keep their data from their agent's upgrade on. For caches add the label "
+       "storage.image_volumes=disposable"}};
 }
 
 std::vector<DefaultChange> changes_for_job(const json::Value& job) {

@@ -28,7 +28,8 @@ TEST(ChangedDefaults, NameTheAppsThatWillBehaveDifferentlyAndNoOthers) {
   const std::string scales = R"(,"autoscale":{"max":4,"memoryPercent":70})";
   EXPECT_THAT(texts_for_app(""), IsEmpty());
   EXPECT_THAT(texts_for_app(mounts("RO")), IsEmpty());
-  EXPECT_THAT(texts_for_app(mounts("RW")), ElementsAre(HasSubstr("without its /srv/db")));
+  EXPECT_THAT(texts_for_app(mounts("RW")),
+              ElementsAre(HasSubstr("without its /srv/db"), HasSubstr("backup.mode=off")));
   EXPECT_THAT(texts_for_app(mounts("RW") + R"(,"labels":{"storage.shared":"true"})"), IsEmpty());
   EXPECT_THAT(texts_for_app(mounts("RO").substr(mounts("RO").find(R"(,"container")"))),
               ElementsAre(HasSubstr("its image's USER")));
@@ -36,6 +37,16 @@ TEST(ChangedDefaults, NameTheAppsThatWillBehaveDifferentlyAndNoOthers) {
   EXPECT_THAT(texts_for_app(mounts("RW") + scales), testing::Contains(HasSubstr("cannot be set")));
   EXPECT_THAT(texts_for_app(R"(,"labels":{"discovery.caller":"/pay"})"),
               ElementsAre(HasSubstr("discovery.caller")));
+}
+
+TEST(ChangedDefaults, OneRowStandsForAllImages) {
+  const auto rows = [](const std::string& app) {
+    return changes_for_images(*json::parse("[" + app + "," + app + "]")).size();
+  };
+  const std::string image = R"({"container":{"docker":{"image":"a"}})";
+  EXPECT_EQ(rows(R"({"cmd":"x"})"), 0U);
+  EXPECT_EQ(rows(image + "}"), 1U);
+  EXPECT_EQ(rows(image + R"(,"labels":{"storage.image_volumes":"disposable"}})"), 0U);
 }
 
 TEST(ChangedDefaults, AScheduleKeepsItsMeaning) {

@@ -54,6 +54,7 @@ Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Targ
   for (const json::Value& app : apps["apps"].items()) {
     changes.append_range(changes_for_app(app));
   }
+  changes.append_range(changes_for_images(apps["apps"]));
   request.target = "/v1/jobs?embed=schedules";
   SYNOD_TRY_ASSIGN(const json::Value jobs, ask_scheduler(session, target, request));
   for (const json::Value& job : jobs.items()) {

@@ -15,3 +15,5 @@ synod_folder(agent LINKS synod_containerizer_images synod_agent_model synod_agen
   synod_translate synod_containerizer synod_election synod_http synod_access synod_mesos synod_mesosclient synod_json synod_storage
   synod_ports synod_base synod_agent_disk
   TEST_LINKS synod_sim synod_executor synod_machine)
+include("${PROJECT_SOURCE_DIR}/cmake/shell_scripts.cmake")
+synod_shell_scripts(synod_agent adopt_volume.sh)

@@ -11,6 +11,7 @@
 #include "orchestration/agent/os/file_systems.h"
 #include "orchestration/agent/replicas/replica_api.h"
 #include "orchestration/agent/runner/limits.h"
+#include "orchestration/agent/volume_adoption.h"
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/paths.h"
@@ -333,6 +334,12 @@ void Views::add_volume_routes() {
       node_.ports_.lane, node_.ports_.processes, node_.ports_.disk, node_.ports_.network, host,
       node_.options_.replica_volume_group, [this] { return node_.advertised_.host; });
   replicas_->serve(router_);
+  const auto adoption = std::make_shared<VolumeAdoption>(node_.ports_.lane, node_.ports_.processes,
+                                                         node_.ports_.disk, host);
+  router_.add("POST", "/synod/v1/volumes", {access::Right::read, access::Where::root},
+              [this, adoption](const http::Request& request, http::Responder responder) {
+                adoption->adopt(*node_.core_, request, std::move(responder));
+              });
   host.admit_upload = [this](const std::string& name_space, const std::string& upload,
                              const std::string& volume) {
     const std::string root = node_.options_.work_dir + "/";

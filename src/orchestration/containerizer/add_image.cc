@@ -64,8 +64,8 @@ std::map<std::string, std::string> told_to_executor(const Options& options, cons
 
 // As docker does for a path that is not there; below the sandbox they are the task's own. What
 // a namespace or a project claims, or what is confined, is made by the container's preparation.
-void make_sources(const Container& container, const std::string& bundle, bool has_owner,
-                  Plan& plan) {
+void make_sources(const Container& container, const std::string& bundle,
+                  const mesos::VolumeLabels& labels, Plan& plan) {
   for (const char* name : {"upper", "work", "rootfs"}) {
     plan.directories.push_back(bundle + "/" + name);
   }
@@ -74,6 +74,7 @@ void make_sources(const Container& container, const std::string& bundle, bool ha
     if (mount.file || mount.is_anonymous || mount.tree) {
       continue;
     }
+    const bool has_owner = labels.has_owner(mount.source.substr(mount.source.rfind('/') + 1));
     if (mount.image) {
       for (const char* name : {"/upper", "/work"}) {
         plan.directories.push_back(volume_changes(bundle, i) + name);
@@ -441,8 +442,8 @@ Status add_image(const Options& options, const Request& request, const ImageFile
       is_command ? request.tasks.front().command() : request.executor.command();
   const mesos::VolumeLabels volumes =
       is_command ? mesos::volume_labels_of(request.tasks.front()) : mesos::VolumeLabels();
-  const auto required = require_data(options, request, container) + cap_nofile(options, container);
   SYNOD_TRY(add_setup(options, request, image, volumes, directory, plan));
+  const auto required = require_data(options, request, container) + cap_nofile(options, container);
   hide_cluster_directory(options.work_dir, &container);
   locate_content(options.work_dir, container);
   add_passwd_entry(image, around, plan);
@@ -455,7 +456,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   if (bundle.user.uid != 0) {
     container.persistent_owner = owner_on_host(container, bundle.user);
   }
-  make_sources(container, directory, !volumes.app.empty(), plan);
+  make_sources(container, directory, volumes, plan);
   std::string images = image.id;
   for (const std::string& id : plan.volume_images) {
     images += "\n" + id;

@@ -135,10 +135,10 @@ done
 std::string owned_volumes(const Container& container, const PreparationPlace& place) {
   std::string lines;
   for (const Mount& mount : container.mounts) {
-    if (!mount.is_named || place.volumes.app.empty()) {
+    const std::string name = mount.source.substr(mount.source.rfind('/') + 1);
+    if (!mount.is_named || !place.volumes.has_owner(name)) {
       continue;
     }
-    const std::string name = mount.source.substr(mount.source.rfind('/') + 1);
     const std::string which = quoted(place.work_dir) + " " + quoted(name) + " ";
     const auto former = place.volumes.former_names.find(name);
     if (former != place.volumes.former_names.end() && !container.volumes_namespace.empty()) {
@@ -146,9 +146,9 @@ std::string owned_volumes(const Container& container, const PreparationPlace& pl
                quoted(container.volumes_namespace) + "\n";
     }
     lines += "record_owner " + which + quoted(place.volumes.owner_of(name)) + " " +
-             quoted(access::top_of(place.volumes.app)) +
+             quoted(access::top_of(place.volumes.holder)) +
              (place.volumes.is_own_name(name) ? " 1\n" : " ''\n");
-    if (place.volumes.is_anonymous(name)) {
+    if (place.volumes.is_anonymous(name) && !place.volumes.app.empty()) {
       lines += "record_project " + which + quoted(place.volumes.project) + "\n";
     }
     if (container.volumes_namespace.empty()) {  // else `claim` makes it

@@ -190,9 +190,11 @@ Status add_anonymous_volumes(const Options& options, const json::Value& config,
                              const mesos::VolumeLabels& labels, const std::string& bundle,
                              Plan& plan) {
   Container& container = *plan.container;
+  const bool keeps_declared = !labels.instance.empty() && !labels.disposes_of_image_volumes;
   std::set<std::string> declared;
   for (const auto& [path, ignored] : config["Volumes"].members()) {
-    if (const auto relative = path_below("/", path); relative && container.is_docker) {
+    if (const auto relative = path_below("/", path);
+        relative && (container.is_docker || keeps_declared)) {
       declared.insert("/" + *relative);
     }
   }
@@ -201,25 +203,29 @@ Status add_anonymous_volumes(const Options& options, const json::Value& config,
                                            std::to_string(anonymous_volumes_max) +
                                            " anonymous volumes, those of its image included"};
   }
-  const bool are_kept = !labels.instance.empty();
+  const auto append = [&plan](const char* variable, const char* comma, const std::string& item) {
+    std::string& list = plan.process.env[variable];
+    list += (list.empty() ? "" : comma) + item;
+  };
+  // Outside Compose, to ask for an anonymous volume is to ask for a temporary one.
+  const bool keeps_asked = !labels.instance.empty() && !labels.app.empty();
+  const std::size_t asked = container.anonymous_volumes.size();
   for (const std::string& path : declared) {
     if (!is_in_a_mount(container, path) && !is_of_the_agent(options, path)) {
       container.anonymous_volumes.emplace_back().target = path;
-      if (!are_kept) {
-        std::string& unmounted = plan.process.env["SYNOD_IMAGE_VOLUMES"];
-        unmounted += (unmounted.empty() ? "" : ", ") + path;
+      if (!keeps_declared && !labels.disposes_of_image_volumes) {
+        append("SYNOD_IMAGE_VOLUMES", ", ", path);
       }
     }
   }
   std::vector<Mount> volumes = std::exchange(container.anonymous_volumes, {});
-  if (are_kept && labels.may_overlap && !volumes.empty()) {
-    plan.process.env["SYNOD_REPORT_VOLUMES"] = "1";
-  }
   for (std::size_t i = 0; i < volumes.size(); ++i) {
-    if (are_kept) {
-      const std::string path = "/" + path_below("/", volumes[i].target).value_or("");
-      volumes[i].source = volume_directory(options.work_dir, labels.anonymous_name(path));
+    if (i < asked ? keeps_asked : keeps_declared) {
+      const std::string name =
+          labels.anonymous_name("/" + path_below("/", volumes[i].target).value_or(""));
+      volumes[i].source = volume_directory(options.work_dir, name);
       volumes[i].is_named = true;
+      append("SYNOD_KEPT_VOLUMES", ",", name);
       continue;
     }
     volumes[i].source = bundle + private_directory + "/volume-" + std::to_string(i);

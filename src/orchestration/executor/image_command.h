@@ -42,7 +42,7 @@ struct ImageCommandOptions {
   ports::ListenForTerminal listen_for_terminal = {};  // needed if the output is a terminal's
   std::string exposed = {};                           // the image's ports
   bool is_held = false;                               // a session runs its command
-  bool reports_volumes = false;                       // no successor may start beside it
+  std::string kept_volumes = {};                      // the names of its anonymous volumes, "A,B"
 };
 
 // The line that precedes the command's own errors; empty if there is none.

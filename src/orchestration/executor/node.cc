@@ -555,8 +555,8 @@ v1::TaskStatus Node::make_status(v1::TaskState state, const std::string& message
     status.mutable_container_status()->set_executor_pid(static_cast<std::uint32_t>(command_->pid));
   }
   describe_container(status);
-  if (options_.image.reports_volumes) {
-    mesos::report_volumes(&status);
+  if (!options_.image.kept_volumes.empty()) {
+    mesos::report_volumes(options_.image.kept_volumes, &status);
   }
   return status;
 }

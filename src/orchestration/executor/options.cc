@@ -42,7 +42,7 @@ ImageCommandOptions image_from_environment(const std::map<std::string, std::stri
   image.stop_signal = signal_from(text("SYNOD_STOP_SIGNAL"));
   image.exposed = text("SYNOD_EXPOSED");
   image.is_held = !text("SYNOD_HOLD").empty();
-  image.reports_volumes = !text("SYNOD_REPORT_VOLUMES").empty();
+  image.kept_volumes = text("SYNOD_KEPT_VOLUMES");
   image.connects = text("SYNOD_NETWORK") == "bridge";
   return image;
 }

@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "orchestration/mesos/v1.h"
 #include "platform/base/checksum.h"
+#include "platform/base/text/data_paths.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::mesos {
@@ -14,6 +16,8 @@ namespace {
 constexpr char volumes_app_label[] = "synod.volumes.app";
 constexpr char volumes_instance_label[] = "synod.volumes.instance";
 constexpr char overlapping_instance_label[] = "synod.volumes.overlapping_instance";
+constexpr char holder_label[] = "synod.volumes.holder";
+constexpr char holder_instance_label[] = "synod.volumes.holder_instance";
 constexpr char has_volumes_label[] = "synod.volumes.anonymous";
 constexpr char anonymous_mark[] = ".anonymous.";
 
@@ -39,6 +43,12 @@ std::map<std::string, std::string> former_names_in(std::string_view list) {
   return names;
 }
 
+void add_label(const char* key, const std::string& value, ::mesos::v1::Labels* labels) {
+  ::mesos::v1::Label& label = *labels->add_labels();
+  label.set_key(key);
+  label.set_value(value);
+}
+
 }  // namespace
 
 bool VolumeLabels::is_anonymous(const std::string& volume) const {
@@ -54,8 +64,9 @@ std::string VolumeLabels::anonymous_name(const std::string& path) const {
 }
 
 std::string VolumeLabels::owner_of(const std::string& volume) const {
-  const std::size_t slash = app.rfind('/');
-  return app.substr(0, slash) + (is_anonymous(volume) ? ":" + app.substr(slash + 1) : "");
+  const std::size_t slash = holder.rfind('/');
+  return holder.substr(0, std::max<std::size_t>(slash, 1)) +
+         (is_anonymous(volume) ? ":" + holder.substr(slash + 1) : "");
 }
 
 bool VolumeLabels::is_own_name(const std::string& volume) const {
@@ -64,16 +75,17 @@ bool VolumeLabels::is_own_name(const std::string& volume) const {
 
 void add_volume_labels(const std::string& app, const std::string& instance, bool may_overlap,
                        ::mesos::v1::TaskInfo* task) {
-  const auto add = [task](const char* key, const std::string& value) {
-    ::mesos::v1::Label& label = *task->mutable_labels()->add_labels();
-    label.set_key(key);
-    label.set_value(value);
-  };
-  add(volumes_app_label, app);
-  add(volumes_instance_label, may_overlap ? "" : instance);
+  add_label(volumes_app_label, app, task->mutable_labels());
+  add_label(volumes_instance_label, may_overlap ? "" : instance, task->mutable_labels());
   if (may_overlap) {
-    add(overlapping_instance_label, instance);
+    add_label(overlapping_instance_label, instance, task->mutable_labels());
   }
+}
+
+void add_holder_labels(const std::string& app, const std::string& instance,
+                       ::mesos::v1::TaskInfo* task) {
+  add_label(holder_label, app, task->mutable_labels());
+  add_label(holder_instance_label, instance, task->mutable_labels());
 }
 
 // The last one counts: the scheduler adds its own behind those of the app.
@@ -81,8 +93,14 @@ VolumeLabels volume_labels_of(const ::mesos::v1::TaskInfo& task) {
   VolumeLabels labels;
   for (const ::mesos::v1::Label& label : task.labels().labels()) {
     if (label.key() == volumes_app_label) {
-      labels.app = label.value();
-    } else if (label.key() == volumes_instance_label || label.key() == overlapping_instance_label) {
+      labels.app = labels.holder = label.value();
+    } else if (label.key() == holder_label) {
+      labels.app.clear();
+      labels.holder = label.value();
+    } else if (label.key() == text::image_volumes_label) {
+      labels.disposes_of_image_volumes = label.value() == text::disposable_paths;
+    } else if (label.key() == volumes_instance_label || label.key() == overlapping_instance_label ||
+               label.key() == holder_instance_label) {
       labels.may_overlap = label.key() == overlapping_instance_label;
       labels.instance = is_volume_name(label.value()) ? label.value() : "";
     } else if (label.key() == "compose.project") {
@@ -91,15 +109,31 @@ VolumeLabels volume_labels_of(const ::mesos::v1::TaskInfo& task) {
       labels.former_names = former_names_in(label.value());
     }
   }
-  return labels.app.starts_with('/') ? labels : VolumeLabels();
+  if (!labels.holder.starts_with('/')) {
+    labels.app = labels.holder = labels.instance = "";
+  }
+  return labels;
 }
 
-void report_volumes(::mesos::v1::TaskStatus* status) {
+void report_volumes(const std::string& names, ::mesos::v1::TaskStatus* status) {
   ::mesos::v1::ContainerStatus& container = *status->mutable_container_status();
   if (container.network_infos().empty()) {
     container.add_network_infos()->set_name(host_network_name);
   }
-  container.mutable_network_infos(0)->mutable_labels()->add_labels()->set_key(has_volumes_label);
+  add_label(has_volumes_label, names, container.mutable_network_infos(0)->mutable_labels());
+}
+
+std::vector<std::string> reported_volumes(const ::mesos::v1::TaskStatus& status) {
+  std::vector<std::string> names;
+  for (const auto& network : status.container_status().network_infos()) {
+    for (const ::mesos::v1::Label& label : network.labels().labels()) {
+      if (label.key() == has_volumes_label) {
+        names.append_range(text::fields(label.value(), ",") | std::views::filter(is_volume_name) |
+                           std::ranges::to<std::vector<std::string>>());
+      }
+    }
+  }
+  return names;
 }
 
 bool may_have_volumes(const ::mesos::v1::TaskStatus& status) {

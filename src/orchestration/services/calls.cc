@@ -309,6 +309,7 @@ core::Update update_from(const v1::TaskStatus& status, Instant now) {
   }
   update.primary_since_ms = mesos::primary_since_of(status);
   update.may_have_volumes = mesos::may_have_volumes(status);
+  update.volumes = mesos::reported_volumes(status);
   update.last_lines = mesos::last_lines_of(status);
   return update;
 }

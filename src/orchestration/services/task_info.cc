@@ -13,6 +13,7 @@
 #include "orchestration/mesos/volume_labels.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/app_secrets.h"
 #include "orchestration/services/spec/app_setup.h"
@@ -320,6 +321,9 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
   }
   if (app.labels.contains("compose.project")) {
     name_its_files(app, launch, task);
+  } else if (core::keeps_image_volumes(app)) {
+    mesos::add_holder_labels("/" + app.name, core::as_word(core::holder_of(app, launch.index).name),
+                             task);
   }
   for (const std::string& name : launch.existing) {
     add_labels({{text::existing_data_label, name}}, task->mutable_labels());

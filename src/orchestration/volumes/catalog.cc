@@ -91,6 +91,7 @@ void Catalog::use(const User& user, Claims claims, const Node& node, State evide
     if (!claim.writes && !volume.is_live()) {
       continue;
     }
+    volume.kind = claim.kind == Kind::anonymous ? claim.kind : volume.kind;
     volume.state = volume.is_live() ? std::max(volume.state, evidence) : evidence;
     volume.expires_ms = 0;
     if (claim.writes && evidence == State::creating && volume.name_space.empty()) {
@@ -219,8 +220,7 @@ void Catalog::on(const Listed& listed) {
     }
   }
   for (const Volume* known : on_node(listed.node.id)) {
-    const bool is_missed =
-        known->state == State::current && known->kind == Kind::named && !known->users.empty();
+    const bool is_missed = known->state == State::current && !known->users.empty();
     if (!settled.contains(known->name) && known->kind != Kind::directory &&
         known->state != State::creating && !is_missed) {
       erase(known->key());
@@ -233,14 +233,14 @@ void Catalog::adopt(Volume found, const Node& node) {
     Volume volume = *known;
     volume.state = volume.state == State::unverified ? State::current : volume.state;
     volume.name_space = found.name_space.empty() ? volume.name_space : found.name_space;
-    volume.owner = found.owner.kind == Owner::Kind::nobody ? volume.owner : found.owner;
+    if (found.owner.kind != Owner::Kind::nobody && volume.kind != Kind::anonymous) {
+      volume.owner = found.owner;
+    }
     return put(std::move(volume));
   }
-  const bool is_superseded =
-      found.kind == Kind::named && std::ranges::any_of(named(found.name), [&](const Volume* other) {
-        return other->state == State::current && !other->users.empty() &&
-               may_be_same(*other, found);
-      });
+  const bool is_superseded = std::ranges::any_of(named(found.name), [&](const Volume* other) {
+    return other->state == State::current && !other->users.empty() && may_be_same(*other, found);
+  });
   found.node = node;
   found.state = is_superseded ? State::set_aside : found.state;
   put(std::move(found));
@@ -362,7 +362,9 @@ void Catalog::put(Volume volume) {
   ++counts_[volume.name_space];
   if (known != nullptr) {
     --counts_[known->name_space];
+    index_anonymous(*known, false);
   }
+  index_anonymous(volume, true);
   nodes_by_name_[volume.name].insert(volume.node.id);
   volumes_[volume.key()] = volume;
   const std::string id = volume.id;
@@ -374,8 +376,23 @@ void Catalog::erase(const Key& key) {
     const Volume& volume = gone.mapped();
     changes_[volume.id] = std::nullopt;
     --counts_[volume.name_space];
+    index_anonymous(volume, false);
     if (auto& nodes = nodes_by_name_[volume.name]; nodes.erase(volume.node.id), nodes.empty()) {
       nodes_by_name_.erase(volume.name);
+    }
+  }
+}
+
+void Catalog::index_anonymous(const Volume& volume, bool is_added) {
+  if (volume.kind != Kind::anonymous) {
+    return;
+  }
+  for (const std::string& user : volume.users) {
+    std::set<Key>& keys = anonymous_by_user_[user];
+    if (is_added) {
+      keys.insert(volume.key());
+    } else if (keys.erase(volume.key()), keys.empty()) {
+      anonymous_by_user_.erase(user);
     }
   }
 }
@@ -412,6 +429,36 @@ Catalog::Found Catalog::owned_by(const Owner& owner) const {
     }
   }
   return found;
+}
+
+Catalog::Found Catalog::anonymous_of(const std::string& user) const {
+  Found found;
+  if (const auto keys = anonymous_by_user_.find(user); keys != anonymous_by_user_.end()) {
+    for (const Key& key : keys->second) {
+      found.push_back(find(key));
+    }
+  }
+  return found;
+}
+
+Catalog::Found Catalog::anonymous_of_app(const std::string& app) const {
+  Found found;
+  const std::string prefix = app + ".";
+  for (auto it = anonymous_by_user_.lower_bound(prefix);
+       it != anonymous_by_user_.end() && it->first.starts_with(prefix); ++it) {
+    if (app_of(it->first) == app) {
+      found.append_range(anonymous_of(it->first));
+    }
+  }
+  return found;
+}
+
+std::set<std::string> Catalog::apps_with_anonymous() const {
+  std::set<std::string> apps;
+  for (const auto& [user, keys] : anonymous_by_user_) {
+    apps.insert(app_of(user));
+  }
+  return apps;
 }
 
 bool Catalog::has_node(const std::string& node) const {

@@ -54,6 +54,10 @@ class Catalog {
   Found named(const std::string& name) const;
   Found on_node(const std::string& node) const;
   Found owned_by(const Owner& owner) const;
+  // The anonymous volumes of a user, "shop/db.1", and of all users of an app, in any state.
+  Found anonymous_of(const std::string& user) const;
+  Found anonymous_of_app(const std::string& app) const;
+  std::set<std::string> apps_with_anonymous() const;
   bool has_node(const std::string& node) const;
   bool is_reachable(const std::string& node) const { return !absent_.contains(node); }
   bool is_full(const std::string& name_space) const;
@@ -83,10 +87,12 @@ class Catalog {
   void leave_other_copies(const std::string& user, const Volume& used);
   void put(Volume volume);
   void erase(const Key& key);
+  void index_anonymous(const Volume& volume, bool is_added);
   void note_operation(const Key& key);
 
   std::map<Key, Volume> volumes_;
   std::map<std::string, std::set<std::string>> nodes_by_name_;
+  std::map<std::string, std::set<Key>> anonymous_by_user_;
   std::map<std::string, std::size_t> counts_;  // by namespace
   std::set<std::string> absent_;               // nodes with volumes that cannot be reached
   std::map<std::string, Node> described_;

@@ -13,8 +13,8 @@ namespace synod::volumes {
 // The catalog records the first three.
 enum class Kind : std::uint8_t {
   named,
-  anonymous,   // of one Compose container
-  directory,   // a bind mount of a Compose service, which Synod never deletes
+  anonymous,   // of one instance, such as its image's VOLUME
+  directory,   // a host path that an app writes to, which Synod never deletes
   persistent,  // its record is its instance's reservation
   host_path,   // any other bind mount
   share,       // on a file server

@@ -5,6 +5,7 @@
 #include "orchestration/compose/translate.h"
 #include "orchestration/controllers/projects/core/planning_json.h"
 #include "orchestration/operations/local_call.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/spec/app_json.h"
 #include "platform/access/limits.h"
@@ -100,7 +101,9 @@ class PlacementRoute {
       }
       job.state.apps.push_back(services::app_to_json(entry.app));
       for (const auto& [index, instance] : entry.instances) {
-        if (services::core::Core::ran(entry, instance).keeps == services::core::Keeps::volumes) {
+        // `up` takes the volumes of an image along, so these give it no home.
+        if (services::core::declared_keeps(services::core::Core::ran(entry, instance)) ==
+            services::core::Keeps::volumes) {
           job.state.homes["/" + name][services::core::place_of(index)] =
               instance.home.empty() ? instance.agent_id : instance.home;
         }

@@ -87,11 +87,13 @@ volumes::Volume adopted(const StoredVolume& stored) {
   }
   const std::size_t colon = stored.owner.find(':');
   const std::string group = stored.owner.substr(0, colon).substr(1);
-  volume.owner = {volumes::Owner::Kind::project, group};
-  if (volume.name_space.empty()) {
-    volume.name_space = volumes::namespace_of("/" + group + "/");
+  if (!group.empty()) {
+    volume.owner = {volumes::Owner::Kind::project, group};
   }
-  const std::string app = group + "/" + stored.owner.substr(colon + 1);
+  const std::string app = (group.empty() ? "" : group + "/") + stored.owner.substr(colon + 1);
+  if (volume.name_space.empty()) {
+    volume.name_space = group.empty() ? "/" : volumes::namespace_of("/" + group + "/");
+  }
   if (colon != std::string::npos && volume.name.size() > app.size()) {
     const auto instance =
         static_cast<std::uint32_t>(std::strtoul(&volume.name[app.size() + 1], nullptr, 10));

@@ -4,6 +4,7 @@
 
 #include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/storage/replicated.h"
 #include "platform/access/limits.h"
 
@@ -160,15 +161,13 @@ std::vector<Mounter> all_mounters(const core::Core& core,
     }
   }
   locate_by_pins(core, agents, &all);
-  std::multimap<volumes::Key, AppVolume> anonymous;  // by node and user
-  for (const auto& [key, volume] : core.volumes().all()) {
-    if (volume.kind == volumes::Kind::anonymous && !volume.users.empty()) {
-      anonymous.emplace(volumes::Key{key.node, *volume.users.begin()}, app_volume_of(volume));
-    }
-  }
   for (Mounter& one : all) {
-    for (auto [it, end] = anonymous.equal_range({one.agent_id, one.name()}); it != end; ++it) {
-      one.volumes.push_back(it->second);
+    const std::string user = core::holder_of(core.apps().at(one.app).app, one.instance).name;
+    for (const volumes::Volume* volume : core.volumes().anonymous_of(user)) {
+      if (volume->node.id == one.agent_id && volume->state != volumes::State::deleting) {
+        one.volumes.push_back(app_volume_of(*volume));
+        one.volumes.back().mounted_by = one.name();
+      }
     }
   }
   return all;

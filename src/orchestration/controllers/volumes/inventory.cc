@@ -4,6 +4,7 @@
 
 #include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 
 namespace synod::services::volume_ops {
 namespace {
@@ -11,6 +12,17 @@ namespace {
 constexpr Duration inventory_delay = Duration::millis(500);
 constexpr Duration inventory_retry = Duration::seconds(5);
 constexpr Duration pause_per_agent = Duration::millis(30);
+
+// An agent records an app's anonymous volume as it does a Compose service's.
+volumes::Volume with_app_as_owner(const core::Core& core, volumes::Volume volume) {
+  const auto entry = volume.users.empty()
+                         ? core.apps().end()
+                         : core.apps().find(volumes::app_of(*volume.users.begin()));
+  if (entry != core.apps().end()) {
+    volume.owner = core::user_of(entry->second.app, 1).owner;
+  }
+  return volume;
+}
 
 }  // namespace
 
@@ -24,17 +36,54 @@ void Inventory::hear(const core::Event& event) {
     is_due = std::ranges::any_of(
         offers->offers, [this](const core::Offer& one) { return !listed_.contains(one.agent_id); });
   } else if (const auto* update = std::get_if<core::Update>(&event)) {
-    // An image's VOLUME is known only to the agent.
     const auto [entry, instance] = core_.look_up(update->task_id);
-    is_due = update->may_have_volumes && entry != nullptr && !entry->app.layer.empty() &&
-             instance->phase == core::Phase::running && instance->since == update->now;
+    const bool has_started = entry != nullptr && !entry->app.container.empty() &&
+                             instance->phase == core::Phase::running &&
+                             instance->since == update->now;
+    // The executors of 0.8.0 do not name their volumes.
+    is_due = has_started && update->may_have_volumes && update->volumes.empty() &&
+             !entry->app.layer.empty();
     if (is_due) {
       listed_.erase(update->agent_id);
+    }
+    if (has_started && adopting_.insert(update->agent_id).second) {
+      adopt_running_volumes(update->agent_id, inventory_delay);
     }
   }
   if (is_due) {
     schedule(inventory_delay);
   }
+}
+
+// Once for each agent and leader. An agent of 0.8.0 rejects it, until it is upgraded.
+void Inventory::adopt_running_volumes(const std::string& agent, Duration delay) {
+  lane_.after(delay, scope_.wrap([this, agent] {
+    json::Value holders = json::Value::object();
+    for (const auto& [task, ports] : core_.occupancy().tasks_on(agent)) {
+      const auto [entry, instance] = core_.look_up(std::string(task));
+      if (entry == nullptr || entry->app.container.empty()) {
+        continue;
+      }
+      const std::string user = core::holder_of(entry->app, instance->index).name;
+      const bool keeps =
+          core::keeps_image_volumes(entry->app) && !entry->app.labels.contains(core::project_label);
+      holders.append_member(std::string(task),
+                            json::Value::object({{"app", "/" + entry->app.name},
+                                                 {"instance", keeps ? core::as_word(user) : ""}}));
+    }
+    if (holders.members().empty()) {
+      adopting_.erase(agent);
+      return;
+    }
+    agents_.ask(agent, "POST", "", json::to_string(holders), [this, agent](const auto& answer) {
+      if (!answer) {
+        adopt_running_volumes(agent, inventory_retry);
+      } else if (*answer != "{}") {
+        listed_.erase(agent);
+        schedule(Duration());
+      }
+    });
+  }));
 }
 
 void Inventory::look(const std::function<void(Result<Facts>)>& done) {
@@ -84,7 +133,7 @@ void Inventory::list(Facts facts, const std::set<std::string>& ids,
       volumes::Listed listed{{agent.id, agent.name}, as_of, {}};
       for (const StoredVolume& stored : *agent.volumes) {
         if (is_named(stored)) {
-          listed.found.push_back(adopted(stored));
+          listed.found.push_back(with_app_as_owner(core_, adopted(stored)));
         }
       }
       if (!listed.found.empty() || !core_.volumes().all().empty()) {

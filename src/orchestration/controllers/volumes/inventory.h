@@ -33,6 +33,7 @@ class Inventory {
 
  private:
   void schedule(Duration delay);
+  void adopt_running_volumes(const std::string& agent, Duration delay);
   void round();
   std::set<std::string> agents_in_doubt(const Facts& facts) const;
   void adopt_pinned_directories(const Facts& facts);
@@ -45,6 +46,7 @@ class Inventory {
   SupersededCopies superseded_;
   std::set<std::string> listed_;  // agents that have been asked, and have no new volumes
   std::set<std::string> answered_;
+  std::set<std::string> adopting_;  // agents that do so, or have done so
   std::set<volumes::Key> deleting_;
   bool is_scheduled_ = false;
   bool has_adopted_ = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/containerizer/volumes/superseded.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 
 namespace synod::services::volume_ops {
 namespace {
@@ -19,7 +20,7 @@ void SupersededCopies::hear(const core::ChangeVolumes& event) {
     const auto* placed = std::get_if<volumes::Placed>(&change);
     const volumes::Volume* current =
         placed == nullptr ? nullptr : catalog.find(placed->volume.key());
-    if (current == nullptr || current->kind == volumes::Kind::anonymous) {
+    if (current == nullptr) {
       continue;
     }
     untold_.erase(current->key());
@@ -148,13 +149,15 @@ bool is_taken_for_current(const volumes::Catalog& catalog, const volumes::Key& k
 
 void require_current_copies(const volumes::Catalog& catalog, core::Accept* accept) {
   for (core::AppLaunch& launch : accept->apps) {
-    for (const volumes::Claim& claim : launch.app.claims) {
-      if (!is_taken_for_current(catalog, {accept->agent_id, claim.name})) {
-        continue;
-      }
-      for (core::TaskLaunch& task : launch.tasks) {
-        task.existing.push_back(containerizer::current_copy_mark + claim.name);
-      }
+    for (core::TaskLaunch& task : launch.tasks) {
+      const auto require = [&](const std::string& name) {
+        if (is_taken_for_current(catalog, {accept->agent_id, name})) {
+          task.existing.push_back(containerizer::current_copy_mark + name);
+        }
+      };
+      std::ranges::for_each(launch.app.claims, require, &volumes::Claim::name);
+      std::ranges::for_each(catalog.anonymous_of(core::holder_of(launch.app, task.index).name),
+                            require, &volumes::Volume::name);
     }
   }
 }

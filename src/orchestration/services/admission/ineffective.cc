@@ -29,6 +29,7 @@ constexpr DataLabel data_labels[] = {
     {"backup.keys"},
     {"storage.shared", "true, false, disposable"},
     {"storage.disposable"},
+    {"storage.image_volumes", "keep, disposable"},
     {"deployment.revert_on_failure", "true, false"},
 };
 

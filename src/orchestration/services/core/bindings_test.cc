@@ -29,6 +29,16 @@ class VolumeBindings : public Workloads {
     made.claims = {{volumes::Kind::directory, "/mnt/db"}};
     return made;
   }
+  App database(const std::string& name) {
+    App made = app(name);
+    images_with_volume_.insert(made.container = "database");
+    return made;
+  }
+  static App spread(App made, std::uint32_t instances) {
+    made.instances = instances;
+    made.constraints = {{"name", Constraint::Operator::unique, ""}};
+    return made;
+  }
   static App on(const std::string& agent, App made) {
     made.constraints = {{"name", Constraint::Operator::is, agent}};
     return made;
@@ -68,19 +78,147 @@ TEST_F(VolumeBindings, a_client_cannot_start_a_service_on_a_superseded_copy) {
   EXPECT_EQ(where("shop/db"), "1@a3");
 }
 
-TEST_F(VolumeBindings, constraints_win_with_a_warning) {
-  start(on("a3", writer("db")));
-  erase("db");
-  EXPECT_THAT(volume_warnings(core_, writer("db")), testing::IsEmpty());
-  EXPECT_THAT(volume_warnings(core_, on("a1", writer("db"))),
+TEST_F(VolumeBindings, constraints_win_with_a_warning_unless_the_data_is_the_apps_own) {
+  for (const App& own : {writer("db"), database("sql")}) {
+    start(on("a3", own));
+    erase(own.name);
+    start(on("a1", own));
+    EXPECT_THAT(std::exchange(refusal_, ""), testing::HasSubstr("synod volume move"));
+    EXPECT_EQ(where(own.name), "");
+  }
+  EXPECT_THAT(volume_warnings(core_, writer("other")), testing::IsEmpty());
+  EXPECT_THAT(volume_warnings(core_, on("a1", writer("other"))),
               testing::ElementsAre(testing::HasSubstr("data on a3")));
-  start(on("a1", writer("db")));
-  EXPECT_EQ(where("db"), "1@a1");
+  start(on("a1", writer("other")));
+  EXPECT_EQ(where("other"), "1@a1");
+}
+
+TEST_F(VolumeBindings, replicas_share_a_volume_unless_they_have_one_each) {
+  App db = writer("db");
+  start(db);
+  const std::string home = where("db").substr(2);
+  db.instances = 2;
+  start(db);
+  EXPECT_EQ(where("db"), "1@" + home + " 2@" + home);
+  start(spread(writer("each", "own"), 2));
+  App more = writer("each", "own");
+  more.instances = 3;
+  start(more);
+  EXPECT_EQ(core_.volumes().named("own").size(), 3U);
+}
+
+TEST_F(VolumeBindings, an_images_volume_ties_its_app_without_changing_it) {
+  start(database("db"));
+  const App first = core_.apps().at("db").app;
+  const std::string home = where("db");
+  start(database("db"));
+  EXPECT_EQ(core_.apps().at("db").app, first);
+  fail_over();
+  deploy({}, {"db"});
+  pass(10);
+  EXPECT_EQ(where("db"), home);
+  EXPECT_EQ(most_["db"], 1U);
+  App scaled = database("db");
+  scaled.autoscale = Autoscale{.max = 2, .cpu_percent = 50};
+  start(scaled);
+  EXPECT_THAT(refusal_, testing::HasSubstr("storage.image_volumes=disposable"));
+  drain(home.substr(2));
+  EXPECT_EQ(where("db"), "");
+  App cache = database("db");
+  cache.labels["storage.image_volumes"] = "disposable";
+  images_with_volume_.clear();
+  start(cache);
+  EXPECT_NE(where("db"), "");
+}
+
+TEST_F(VolumeBindings, an_image_that_gains_a_volume_is_rolled_out_and_then_tied) {
+  App three = app("db");
+  three.container = "plain";
+  three.instances = 3;
+  start(three);
+  three.container = database("db").container;
+  start(three);
+  pass(30);
+  EXPECT_EQ(outcome("db"), "succeeded");
+  const std::string before = where("db");
+  for (const std::uint32_t instances : {1U, 3U}) {
+    three.instances = instances;
+    start(on("a1", app("filler" + std::to_string(instances))));
+    start(three);
+    fail_over();
+  }
+  EXPECT_EQ(where("db"), before);
+}
+
+TEST_F(VolumeBindings, a_listing_ties_a_task_that_reports_no_volumes) {
+  const App db = database("db");
+  images_with_volume_.clear();
+  start(db);
+  const std::string home = where("db").substr(2);
+  const std::string other = home == "a1" ? "a2" : "a1";
+  for (const std::string& node : {other, home}) {  // the first is from before a rollback
+    change(volumes::Listed{{node, node},
+                           core_.volumes().revision(),
+                           {{.kind = volumes::Kind::anonymous,
+                             .name = "db.1.anonymous.data",
+                             .state = volumes::State::current,
+                             .users = {"db.1"}}}});
+  }
+  erase("db");
+  start(db);
+  EXPECT_EQ(where("db"), "1@" + home);
+}
+
+TEST_F(VolumeBindings, a_service_that_fails_over_with_replicated_volumes_is_not_tied) {
+  App web = database("blog/web");
+  App db = writer("blog/db");
+  web.colocated = db.colocated = true;
+  deploy({web, db});
+  pass(3);
+  EXPECT_EQ(core_.apps().at("blog/web").app.keeps, Keeps::volumes);
+  change(volumes::Replicated{{{"/blog", "data"}, {{"a1", "a1"}, {"a2", "a2"}, true}}});
+  EXPECT_EQ(core_.apps().at("blog/web").app.keeps, Keeps::nothing);
+  EXPECT_EQ(core_.apps().at("blog/web").instances.at(1).home, "");
+}
+
+TEST_F(VolumeBindings, an_app_that_an_earlier_release_has_moved_stays_with_its_newer_directory) {
+  App plain = with_directory(1);
+  plain.labels.clear();
+  start(plain);
+  const std::string newer = where("stack/db").substr(2);
+  const std::string older = newer == "a1" ? "a2" : "a1";
+  Instance& stored = records_.at("stack/db").instances.front();
+  stored.home = stored.home_name = older;
+  volumes_.begin()->second.node = {older, older};
+  next_catalog_.is_outdated = true;
+  for (int leader = 0; leader < 2; ++leader) {
+    fail_over();
+    pass(3);
+    EXPECT_EQ(where("stack/db"), "1@" + newer);
+  }
+  erase("stack/db");
+  start(plain);
+  EXPECT_EQ(where("stack/db"), "1@" + newer);
+}
+
+TEST_F(VolumeBindings, an_instance_follows_its_volume_to_a_reinstalled_node) {
+  start(writer("db"));
+  const std::string name = where("db").substr(2);
+  lose(name);
+  join("new").agent_name = name;
+  change(volumes::NodesSeen{{{name, false}, {"new", true}}});
+  const auto list = [&](std::vector<volumes::Volume> found) {
+    change(volumes::Listed{{"new", name}, core_.volumes().revision(), std::move(found)});
+    pass(3);
+    return launches_["db"].size();
+  };
+  EXPECT_EQ(list({}), 1U);
+  EXPECT_EQ(list({{.name = "data", .state = volumes::State::current}}), 2U);
+  EXPECT_THAT(where("db"), testing::HasSubstr("1@new"));
 }
 
 TEST_F(VolumeBindings, replicas_spread_and_each_returns_to_its_own_copy) {
-  App three = writer("db");
-  three.instances = 3;
+  const App three = spread(writer("db"), 3);
   start(three);
   const std::string before = where("db");
   EXPECT_EQ(core_.volumes().all().size(), 3U);
@@ -193,6 +331,7 @@ TEST_F(VolumeBindings, the_records_of_a_leader_without_a_catalog_win) {
   start(on("a1", writer("db")));
   const auto outdated = volumes_;
   erase("db");
+  change(volumes::Marked{{"a1", "data"}, std::nullopt});
   start(on("a2", writer("db")));
   volumes_ = outdated;
   next_catalog_.is_outdated = true;
@@ -279,30 +418,34 @@ TEST_F(VolumeBindings, a_reader_waits_with_its_writer_for_the_restore_of_a_lost_
   EXPECT_EQ(where("web"), "1@a2");
 }
 
-// Two writers and a reader for each of two volumes, against a model of the disks.
+// Against a model of the disks. A named volume has two writers and a reader, and a host path or an
+// image's volume one writer.
 class VolumeHistory : public VolumeBindings {
  public:
   VolumeHistory(std::uint64_t seed, volumes::PlantedBug bug) : prng_(seed) {
     next_catalog_.planted = bug;
     fail_over();
+    for (const char* name : {"v0", "v1"}) {
+      draw_mount(name);
+    }
     on_launch_ = [this](const App& one, const TaskLaunch& task, const std::string& agent) {
-      const volumes::Claim& claim = one.claims.front();
-      if (!newest_.contains(claim.name)) {
-        if (claim.writes) {
-          newest_[claim.name] = agent;
+      const std::string& volume = volume_of_.at(one.name);
+      if (!newest_.contains(volume)) {
+        if (one.claims.empty() || one.claims.front().writes) {
+          newest_[volume] = agent;
         }
-      } else if (newest_[claim.name] != agent) {
+      } else if (newest_[volume] != agent) {
         finding_ = one.name + " starts without its data";
-      } else if (task.existing.empty() && confirmed_.contains(claim.name)) {
+      } else if (task.existing.empty() && confirmed_.contains(volume) && !volume.starts_with('/')) {
         finding_ = one.name + " may create its volume again";
       }
-      disks_[agent].insert(claim.name);
+      disks_[agent].insert(volume);
     };
   }
 
   std::string run() {
     for (int i = 0; i < 40 && finding_.empty(); ++i) {
-      act("v" + std::to_string(prng_.below(2)), "a" + std::to_string(1 + prng_.below(3)));
+      act(mounts_.at(prng_.below(2)), "a" + std::to_string(1 + prng_.below(3)));
       pass(1);
       for (const auto& [name, agent] : newest_) {
         confirmed_.insert(name);
@@ -311,41 +454,87 @@ class VolumeHistory : public VolumeBindings {
           finding_ = name + " is not at risk on " + agent;
         }
       }
+      for (const auto& [name, most] : most_) {
+        if (most > 1 && !name.ends_with("-r")) {
+          finding_ = name + " has written twice at once";
+        }
+      }
     }
     return finding_;
   }
 
  private:
+  struct Mount {
+    volumes::Volume volume;  // as an operation or a listing has it
+    std::vector<App> users;
+  };
+
   void TestBody() override {}
 
-  void act(const std::string& volume, const std::string& agent) {
-    const std::array users = {writer(volume + "-a", volume), writer(volume + "-b", volume),
-                              reader(volume + "-r", volume)};
-    const App& one = users.at(prng_.below(users.size()));
+  void draw_mount(const std::string& name) {
+    using enum volumes::Kind;
+    Mount mount{{.kind = std::array{named, anonymous, directory}.at(prng_.below(3)),
+                 .name = name,
+                 .state = volumes::State::current},
+                {writer(name + "-a", name), writer(name + "-b", name), reader(name + "-r", name)}};
+    if (mount.volume.kind != named) {
+      const bool is_path = mount.volume.kind == directory;
+      mount.volume.name = is_path ? "/" + name : name + ".1.anonymous.data";
+      mount.volume.users = {name + ".1"};
+      mount.users = {is_path ? app(name) : database(name)};
+      if (is_path) {
+        mount.users[0].claims = {{directory, mount.volume.name}};
+        mount.users[0].keeps = Keeps::volumes;
+      }
+    }
+    for (const App& user : mount.users) {
+      volume_of_[user.name] = mount.volume.name;
+    }
+    mounts_.push_back(std::move(mount));
+  }
+
+  void restore_on(const std::string& agent, const Mount& mount) {
+    for (const App& user : mount.users) {
+      erase(user.name);
+    }
+    volumes::Volume placed = mount.volume;
+    placed.node = {agent, agent};
+    disks_[agent].insert(placed.name);  // the old files stay
+    change(volumes::Placed{placed, std::exchange(newest_[placed.name], agent)});
+  }
+
+  void list(const std::string& agent) {
     volumes::Listed listed{{agent, agent}, core_.volumes().revision(), {}};
-    switch (prng_.below(9)) {
+    for (const Mount& mount : mounts_) {
+      if (mount.volume.kind != volumes::Kind::directory &&
+          disks_[agent].contains(mount.volume.name)) {
+        listed.found.push_back(mount.volume);
+      }
+    }
+    change(listed);
+  }
+
+  void act(const Mount& mount, const std::string& agent) {
+    App one = mount.users.at(prng_.below(mount.users.size()));
+    switch (prng_.below(13)) {
       case 0: return erase(one.name);
       case 1: return fail_over();
       case 2: return reboot(agent);
-      case 3: return deploy({users[0], users[1]});
+      case 3: return deploy(mount.users);
       case 4: return static_cast<void>(agents_.erase(agent) != 0 || join(agent).id.empty());
-      case 5:  // a restore elsewhere, which leaves the old files
-        for (const App& user : users) {
-          erase(user.name);
-        }
-        disks_[agent].insert(volume);
-        return change(volumes::Placed{{.name = volume, .node = {agent, agent}},
-                                      std::exchange(newest_[volume], agent)});
-      case 6:
-        for (const std::string& name : disks_[agent]) {
-          listed.found.push_back({.name = name, .state = volumes::State::current});
-        }
-        return change(listed);
-      default: return deploy({one});
+      case 5: return restore_on(agent, mount);
+      case 6: return list(agent);
+      case 7: return drain(agent);
+      case 8: one.instances = 0; break;
+      case 9: one.env["RELEASE"] = std::to_string(prng_.below(100)); break;
+      default: break;
     }
+    deploy({one});
   }
 
   Prng prng_;
+  std::vector<Mount> mounts_;
+  std::map<std::string, std::string> volume_of_;        // by app
   std::map<std::string, std::string> newest_;           // agents, by volume
   std::set<std::string> confirmed_;                     // volumes
   std::map<std::string, std::set<std::string>> disks_;  // volumes, by agent
@@ -353,7 +542,7 @@ class VolumeHistory : public VolumeBindings {
 };
 
 TEST(VolumeHistories, every_start_finds_the_newest_data) {
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     ASSERT_EQ(VolumeHistory(seed, volumes::PlantedBug::none).run(), "") << "seed " << seed;
   }
 }
@@ -363,7 +552,7 @@ TEST(VolumeHistories, planted_bugs_are_found) {
   for (const auto bug : {claim_ignores_volume, missing_copy_recreated, idle_volume_not_at_risk,
                          stale_copy_attached}) {
     std::string finding;
-    for (std::uint64_t seed = 1; seed <= 20 && finding.empty(); ++seed) {
+    for (std::uint64_t seed = 1; seed <= 100 && finding.empty(); ++seed) {
       finding = VolumeHistory(seed, bug).run();
     }
     EXPECT_NE(finding, "") << "bug " << static_cast<int>(bug);

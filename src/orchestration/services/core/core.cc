@@ -6,6 +6,7 @@
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/failover/lost_nodes.h"
 #include "orchestration/services/core/failover/primary.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 #include "platform/base/checksum.h"
@@ -243,7 +244,13 @@ void Core::on(const Lead& event, Effects& effects) {
   checks_replacements_ = event.checks_replacements;
   fencing_token_ = event.epoch << 32;
   wall_ahead_ms_ = event.at_ms - event.now.millis();
-  load_volumes(event, apps_, volumes_);
+  for (const auto& [name, index] : load_volumes(event, apps_, volumes_)) {
+    mark(apps_.at(name), index);
+    store(apps_.at(name));
+  }
+  for (auto& [name, entry] : apps_) {
+    follow_image_volumes(*this, entry);
+  }
   take_up(event, effects);
   for (const Place& nominee : nominees_) {
     mark_victims(nominee);

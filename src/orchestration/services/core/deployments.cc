@@ -10,6 +10,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/storage/homes.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 
@@ -233,6 +234,7 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   await_image(is_new ? nullptr : &before, &entry);
   adopt_requested_home(*this, is_new, &entry);
   keep_agents_of_containers(*this, is_new ? nullptr : &before, &entry);
+  follow_image_volumes(*this, entry);
   waive_conditions(event, &entry);
   review_suspensions(is_new ? nullptr : &before, entry);
   entry.failed_dependency.clear();

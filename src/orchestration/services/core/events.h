@@ -84,7 +84,8 @@ struct Update {
   // Lost, on an agent that is not registered: no master has renewed its leases for so long.
   std::optional<Duration> lease_age = {};
   std::optional<std::int64_t> primary_since_ms = {};  // 0: its primary check fails
-  bool lacks_room = false;  // never began, and its agent has rejected its files
+  bool lacks_room = false;                // never began, and its agent has rejected its files
+  std::vector<std::string> volumes = {};  // the names of its anonymous ones, if it reports them
 };
 // The master gave the agent up. What ran there may be lost, whoever was told of it.
 struct AgentLost {

@@ -316,6 +316,14 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
       plan_question(entry, instance) < instance.alarm) {
     watch(entry, instance);  // the setting may be newer than the instance
   }
+  if (const volumes::Node* node = successor_of_home(*this, entry.app, instance)) {
+    strays_.add(entry.app, instance.lost_task, instance.home);
+    lost_.erase(std::exchange(instance.lost_task, ""));
+    instance.home = instance.agent_id = node->id;
+    mark(entry, instance.index);
+    store(entry);
+    offers_.want_again();
+  }
   const bool suspended = is_suspended(entry, instance.index);
   const bool surplus = !entry.places.contains(place_of(instance.index)) ||
                        (is_next(instance.index) && (!entry.former || entry.waits() || suspended));

@@ -17,6 +17,7 @@
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/replacements/checks.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 
 namespace synod::services::core {
 namespace {
@@ -203,9 +204,7 @@ bool runs_the_same(App a, const App& b) {
   }
   a.applied_fields = b.applied_fields;
   a.canary_override = b.canary_override;
-  if (a.instances != b.instances) {
-    a.keeps = b.keeps;  // only a single instance stays with its host paths
-  }
+  a.keeps = b.keeps;  // it also depends on the number of instances, and on the catalog
   a.instances = b.instances;
   a.dependencies = b.dependencies;
   a.conditions = b.conditions;
@@ -278,6 +277,7 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   }
   inherit_bookkeeping(before, is_new, &entry.app);
   inherit_digest(before, &entry);
+  entry.app.keeps = keeps_of(*this, entry.app);
   if (!is_new && entry.app == before) {
     return;
   }

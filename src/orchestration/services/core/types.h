@@ -134,7 +134,7 @@ struct App {
   bool ports_required = false;
   bool bridged = false;                // its containers have a network behind the machine's
   std::string named_network;           // as text, if that network was asked for by a name
-  Keeps keeps = Keeps::nothing;        // as its container says
+  Keeps keeps = Keeps::nothing;        // as its container says, or its image (image_volumes.h)
   std::vector<volumes::Claim> claims;  // its mounts, but for persistent volumes
   std::string layer;  // the key under which a Compose service's own files outlive a restart
   std::vector<Volume> volumes;  // of each instance

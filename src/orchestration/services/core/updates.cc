@@ -11,6 +11,7 @@
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/storage/homes.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/words.h"
 
 namespace synod::services::core {
@@ -158,6 +159,7 @@ void Core::on(const Update& event, Effects& effects) {
   }
   if (instance != nullptr && event.state == TaskState::running) {
     instance->may_have_volumes = event.may_have_volumes;
+    confirm_image_volumes(*this, *entry, *instance, event.volumes, volumes_);
     confirm_volumes(*this, *entry, *instance, volumes_);
     if (std::exchange(instance->home_is_new, false)) {  // also if it is to end: it may have written
       mark(*entry, instance->index);

@@ -6,6 +6,8 @@
 #include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/homes.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/storage/replicated.h"
 
 namespace synod::services::core {
@@ -24,6 +26,19 @@ void apply_and_count(const volumes::Change& change, volumes::Catalog* catalog, Q
     count_replicas(*all, 1, quotas);
   }
   catalog->apply(change);
+}
+
+bool has_successor_of_home(const Core& core, const Core::Entry& entry) {
+  return entry.app.keeps == Keeps::volumes &&
+         std::ranges::any_of(entry.instances, [&](const auto& one) {
+           return successor_of_home(core, entry.app, one.second) != nullptr;
+         });
+}
+
+bool may_change_homes(const volumes::Change& change) {
+  return std::holds_alternative<volumes::Listed>(change) ||
+         std::holds_alternative<volumes::Placed>(change) ||
+         std::holds_alternative<volumes::Replicated>(change);
 }
 
 struct Reservation {
@@ -117,6 +132,13 @@ bool has_volumes(const Core::Entry& entry, const Instance& instance) {
 void Core::on(const ChangeVolumes& event, Effects& /*effects*/) {
   for (const volumes::Change& change : event.changes) {
     apply_and_count(change, &volumes_, &quotas_);
+  }
+  if (std::ranges::any_of(event.changes, may_change_homes)) {
+    for (auto& [name, entry] : apps_) {
+      if (review_image_volumes(*this, entry, volumes_) || has_successor_of_home(*this, entry)) {
+        wait_anew(entry);
+      }
+    }
   }
   offers_.want_again(!queue_.empty());
 }
@@ -312,10 +334,13 @@ std::string why_not_these_volumes(const Core& core, const App& app) {
       known->second.app.volumes.empty()) {
     return app.name + " would start without its data: keep `replicas: 2` on its persistent volumes";
   }
-  return has_others
-             ? "the persistent volumes of " + app.name +
-                   " cannot be changed: delete the app first, or give the new one another name"
-             : "";
+  if (has_others) {
+    return "the persistent volumes of " + app.name +
+           " cannot be changed: delete the app first, or give the new one another name";
+  }
+  return known == core.apps().end() || known->second.removed
+             ? why_starts_empty(core, app)
+             : why_drops_image_volumes(core, known->second.app, app);
 }
 
 }  // namespace synod::services::core

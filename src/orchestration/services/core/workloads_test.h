@@ -12,6 +12,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/health.h"
+#include "orchestration/services/core/names.h"
 
 namespace synod::services::core {
 
@@ -207,8 +208,9 @@ class Workloads : public testing::Test {
   std::map<std::string, volumes::Volume> volumes_;  // as stored
   volumes::Stored next_catalog_;
   std::function<void(const App&, const TaskLaunch&, const std::string& agent)> on_launch_;
-  std::set<std::string> unfit_;    // agents on which launches fail
-  bool tells_lease_ages_ = false;  // which a master of 0.6.0 does not
+  std::set<std::string> images_with_volume_;  // by App::container
+  std::set<std::string> unfit_;               // agents on which launches fail
+  bool tells_lease_ages_ = false;             // which a master of 0.6.0 does not
 
  private:
   struct Task {
@@ -217,6 +219,7 @@ class Workloads : public testing::Test {
     std::string agent;
     TaskLaunch launch;
     Instant started;
+    std::vector<std::string> volumes = {};
   };
 
   std::int64_t wall() const { return 1'000'000 + now_.millis(); }
@@ -257,6 +260,7 @@ class Workloads : public testing::Test {
     } else if (task.command != "sick") {
       update.healthy = true;
     }
+    update.volumes = task.volumes;
     step(update);
   }
 
@@ -265,6 +269,9 @@ class Workloads : public testing::Test {
       const std::string& name = launch.app.name;
       for (const TaskLaunch& task : launch.tasks) {
         tasks_[task.task_id] = {name, launch.app.command, accept.agent_id, task, now_};
+        if (images_with_volume_.contains(launch.app.container)) {
+          tasks_[task.task_id].volumes = {as_word(task.name) + ".anonymous.data"};
+        }
         launches_[name].push_back(task);
         if (on_launch_) {
           on_launch_(launch.app, task, accept.agent_id);

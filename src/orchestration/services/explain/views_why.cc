@@ -69,7 +69,7 @@ std::string way_to_give_up(const core::App& app, const core::Instance& instance)
                    instance.home_name + " --yes"
              : "start elsewhere from a scheduled backup: synod backups restore " + app.name +
                    " --lost --yes. Or from a file: synod volume restore " + name +
-                   " FILE. Or discard the data: synod volume rm " + name + " --yes";
+                   " FILE --yes. Or discard the data: synod volume rm " + name + " --yes";
 }
 
 const std::string& name_of_home(const core::Instance& instance) {
@@ -128,7 +128,12 @@ std::optional<Why> why_home_rejected(const Entry& entry, const core::Instance& i
                                      const std::vector<placement::RejectedNode>& nodes) {
   const auto home = std::ranges::find(nodes, instance.home, &placement::RejectedNode::id);
   if (home == nodes.end()) {
-    return why_home_unavailable(entry, instance);
+    Why why = why_home_unavailable(entry, instance);
+    if (std::ranges::contains(nodes, instance.home_name, &placement::RejectedNode::name)) {
+      why.text = "its volumes are on an earlier node named " + instance.home_name + " (" +
+                 instance.home + "), and not on the one that has this name now";
+    }
+    return why;
   }
   if (std::holds_alternative<placement::VolumesNotOffered>(home->rejection) ||
       std::holds_alternative<placement::WrongAgent>(home->rejection) ||
@@ -221,9 +226,6 @@ std::optional<Why> why_by_catalog(const Entry& entry, core::Instance instance,
   const core::Core& scheduler = *around.scheduler;
   if (const std::string why = core::why_awaits_nodes(scheduler, entry, instance); !why.empty()) {
     return Why{"no_offer", false, why, "starts after that"};
-  }
-  if (entry.app.claims.empty()) {
-    return std::nullopt;
   }
   const volumes::Volume* volume = core::bound_volume(scheduler, entry, instance);
   if (const std::string& node = volume == nullptr ? instance.home : volume->node.id;

@@ -4,6 +4,7 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/app_limits.h"
 #include "orchestration/services/spec/app_parts.h"
@@ -381,21 +382,12 @@ class AppReader {
     using volumes::Kind;
     app_.layer = app_.labels.contains(core::project_label) ? layer_key_of(app_.container) : "";
     app_.claims = claims_of(app_);
-    const bool is_tied = !app_.volumes.empty() || core::writes_to(app_, Kind::named) ||
-                         core::writes_to(app_, Kind::anonymous);
-    const bool writes = std::ranges::any_of(app_.claims, &volumes::Claim::writes);
-    app_.keeps = is_tied  ? core::Keeps::volumes
-                 : writes ? core::Keeps::folders
-                          : core::Keeps::nothing;
     app_.writes_network_volume = core::writes_to(app_, Kind::share);
-    if (app_.keeps == core::Keeps::volumes && !had_volumes &&
-        json_.find("taskKillGracePeriodSeconds") == nullptr) {
+    app_.keeps = core::declared_keeps(app_);
+    const bool has_volumes = !app_.volumes.empty() || core::writes_to(app_, Kind::named) ||
+                             core::writes_to(app_, Kind::anonymous);
+    if (has_volumes && !had_volumes && json_.find("taskKillGracePeriodSeconds") == nullptr) {
       app_.kill_grace = std::max(app_.kill_grace, stateful_kill_grace);
-    }
-    // A single writer stays with its host paths, unless a pin or a lease decides where it runs.
-    if (app_.instances <= 1 && !app_.global && !app_.writes_network_volume &&
-        !app_.labels.contains(core::pin_label) && core::writes_to(app_, Kind::directory)) {
-      app_.keeps = core::Keeps::volumes;
     }
   }
 

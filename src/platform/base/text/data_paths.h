@@ -15,6 +15,9 @@ inline bool may_leave_paths(std::string_view label) {
   return label == "true" || label == disposable_paths;
 }
 
+// "disposable" on an app: what its tasks write to their image's VOLUME ends with them.
+inline constexpr char image_volumes_label[] = "storage.image_volumes";
+
 // On a task: once for each named volume or host path that its agent must not create.
 inline constexpr char existing_data_label[] = "synod.volumes.existing";
 

@@ -4,6 +4,8 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/storage/image_volumes.h"
+#include "orchestration/services/core/storage/replicated.h"
 #include "orchestration/services/placement/filters.h"
 #include "platform/base/text/data_paths.h"
 
@@ -193,6 +195,24 @@ void adopt_volumes(const Core::Entry& entry, const std::set<volumes::Key>& curre
   }
 }
 
+// An earlier release ties fewer apps. When it leads again it moves them, and leaves `home` as it
+// is.
+bool has_moved_from_home(const App& app, const Instance& instance) {
+  return app.volumes.empty() && !instance.home.empty() && !instance.agent_id.empty() &&
+         instance.agent_id != instance.home;
+}
+
+// Replicas share a named volume, unless they ask for one each, or already have several.
+bool has_volume_each(const Core& core, const App& app) {
+  const auto has_several = [&](const volumes::Claim& claim) {
+    return std::ranges::count_if(core.volumes().named(claim.name), [&](const volumes::Volume* one) {
+             return one->is_live() && std::ranges::contains(one->users, app.name, volumes::app_of);
+           }) > 1;
+  };
+  return limits_instances_per_node(app) || !app.volumes.empty() || app.stable_identity ||
+         app.labels.contains(project_label) || std::ranges::any_of(app.claims, has_several);
+}
+
 // Earlier releases forgot where a stopped app had written to its host paths.
 bool is_untraced(const Core::Entry& entry, const volumes::Catalog& catalog) {
   const App& app = entry.app;
@@ -258,7 +278,7 @@ bool writes_to(const App& app, volumes::Kind kind) {
 
 const volumes::Volume* bound_volume(const Core& core, const App& app, std::uint32_t index) {
   if (app.claims.empty() || app.global || has_pin(app)) {
-    return nullptr;
+    return image_volume_of(core, app, index);
   }
   const auto found = core.apps().find(app.name);
   const Core::Entry* entry = found == core.apps().end() ? nullptr : &found->second;
@@ -274,10 +294,11 @@ const volumes::Volume* bound_volume(const Core& core, const App& app, std::uint3
       .user = user_of(app, index),
       .claims = claims,
       .allows = allows,
-      .has_siblings = has_siblings,
+      .has_siblings = has_siblings && has_volume_each(core, app),
       .takes_over = entry == nullptr || !entry->without_volumes.contains(place_of(index)),
       .follows_as_reader = !spreads && !(has_siblings && app.keeps == Keeps::volumes)};
   const volumes::Volume* bound = volumes::bind(core.volumes(), binding);
+  bound = bound == nullptr ? image_volume_of(core, app, index) : bound;
   return bound == nullptr && binding.follows_as_reader ? lost_input(core, binding) : bound;
 }
 
@@ -290,7 +311,8 @@ const volumes::Volume* bound_volume(const Core& core, const Core::Entry& entry,
 
 bool has_own_volume(const Core& core, const App& app) {
   const volumes::Volume* volume = bound_volume(core, app, 1);
-  return volume != nullptr && volume->users.contains(user_of(app, 1).name);
+  return volume != nullptr && volume->kind != volumes::Kind::anonymous &&
+         volume->users.contains(user_of(app, 1).name);
 }
 
 const volumes::Volume* directory_of(const Core& core, const App& app) {
@@ -314,6 +336,9 @@ std::set<std::string> locked_nodes(const Core& core, const App& app) {
   std::set<std::string> nodes;
   for (const volumes::Claim& claim : recorded_claims(app)) {
     nodes.merge(core.volumes().locked_nodes(claim.name));
+  }
+  for (const volumes::Volume* one : core.volumes().anonymous_of_app(app.name)) {
+    nodes.merge(core.volumes().locked_nodes(one->name));
   }
   return nodes;
 }
@@ -343,7 +368,41 @@ std::vector<std::string> existing_data(const Core& core, const Core::Entry& entr
       names.push_back(claim.name);
     }
   }
+  for (const auto* one : core.volumes().anonymous_of(holder_of(app, instance.index).name)) {
+    if (one->node.id == instance.agent_id && volumes::must_exist(core.volumes(), one->key())) {
+      names.push_back(one->name);
+    }
+  }
   return names;
+}
+
+std::string why_starts_empty(const Core& core, const App& app) {
+  if (app.global || has_pin(app) || app.name.starts_with(run_prefix) ||
+      fails_over_with_replicas(core, app)) {
+    return "";
+  }
+  std::vector<volumes::Catalog::Found> written;  // the copies of each volume
+  for (const std::string& name : named_volumes_of(app)) {
+    written.push_back(live_copies(core, app, name));
+  }
+  if (const volumes::Volume* own = image_volume_of(core, app, 1)) {
+    written.push_back({own});
+  }
+  for (const volumes::Catalog::Found& copies : written) {
+    const auto own = std::ranges::find_if(copies, [&app](const volumes::Volume* one) {
+      return std::ranges::contains(one->users, app.name, volumes::app_of);
+    });
+    if (own != copies.end() && std::ranges::none_of(copies, [&](const volumes::Volume* one) {
+          return constraints_allow(core, app, one->node);
+        })) {
+      const volumes::Volume& data = **own;
+      return "/" + app.name + " would start without its data, because its constraints exclude " +
+             data.node.name + ". First run `synod volume move " + data.name +
+             " NODE`, or discard the data: `synod volume rm " + data.name + " --agent " +
+             data.node.name + " --yes`";
+    }
+  }
+  return "";
 }
 
 std::vector<std::string> volume_warnings(const Core& core, const App& app) {
@@ -388,6 +447,10 @@ std::vector<std::string> volume_warnings(const Core& core, const App& app) {
     } else if (copies.empty() && core.volumes().is_full(volumes::namespace_of(user.place))) {
       warnings.push_back(claim.name + " is not tracked, because its namespace has " +
                          std::to_string(volumes::per_namespace_max) + " volumes");
+    } else if (claim.kind == volumes::Kind::named && claim.writes && app.instances > 1 &&
+               !app.global && !has_volume_each(core, app)) {
+      warnings.push_back("its instances share the volume " + claim.name +
+                         " on one node; for one each, add the constraint hostname:UNIQUE");
     }
   }
   return warnings;
@@ -421,8 +484,8 @@ std::vector<volumes::Change> expected_volumes(const App& app, const volumes::Nod
   return changes;
 }
 
-void load_volumes(const Lead& event, std::map<std::string, Core::Entry>& apps,
-                  volumes::Catalog& catalog) {
+std::vector<Core::Place> load_volumes(const Lead& event, std::map<std::string, Core::Entry>& apps,
+                                      volumes::Catalog& catalog) {
   catalog.load(event.volumes, std::to_string(event.epoch) + "-" + event.token);
   std::set<volumes::Key> current;
   for (const volumes::Volume& volume : event.volumes.volumes) {
@@ -430,12 +493,21 @@ void load_volumes(const Lead& event, std::map<std::string, Core::Entry>& apps,
       current.insert(volume.key());
     }
   }
+  std::vector<Core::Place> moved;
   for (auto& [name, entry] : apps) {
+    for (auto& [index, instance] : entry.instances) {
+      if (event.volumes.is_outdated && has_moved_from_home(entry.app, instance)) {
+        instance.home = instance.agent_id;
+        instance.home_name = instance.agent_name;
+        moved.emplace_back(name, index);
+      }
+    }
     if (event.volumes.is_outdated && !entry.app.claims.empty()) {
       adopt_volumes(entry, current, catalog);
     }
     entry.untraced_version = is_untraced(entry, catalog) ? entry.app.version : 0;
   }
+  return moved;
 }
 
 void describe_node(const Offer& offer, volumes::Catalog& catalog) {
@@ -487,6 +559,11 @@ void give_up_volumes(Core::Entry& entry, const Instance& instance, volumes::Cata
   if (!entry.removed) {
     entry.without_volumes.insert(instance.index);
     catalog.give_up(user_of(entry.app, instance.index), recorded_claims(entry.app), instance.home);
+    for (const auto* one : catalog.anonymous_of(holder_of(entry.app, instance.index).name)) {
+      if (one->node.id == instance.home && one->is_live()) {
+        catalog.apply(volumes::Marked{one->key(), volumes::State::set_aside});
+      }
+    }
   }
 }
 

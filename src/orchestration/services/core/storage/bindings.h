@@ -37,15 +37,18 @@ bool is_pinned_during_move(const Core& core, const App& app);
 // The named volumes and host paths that its launch must find, and not create.
 std::vector<std::string> existing_data(const Core& core, const Core::Entry& entry,
                                        const Instance& instance);
+// Empty unless a new app's constraints exclude the data that it wrote before it was deleted.
+std::string why_starts_empty(const Core& core, const App& app);
 // One sentence for each existing volume that the app would start without.
 std::vector<std::string> volume_warnings(const Core& core, const App& app);
 std::vector<volumes::AtRisk> volumes_at_risk(const Core& core, const std::string& agent_id);
 // For adoption: the app has its volumes there, by a record of an earlier release.
 std::vector<volumes::Change> expected_volumes(const App& app, const volumes::Node& node);
 
-// The core's bookkeeping, in the order of an instance's life.
-void load_volumes(const Lead& event, std::map<std::string, Core::Entry>& apps,
-                  volumes::Catalog& catalog);
+// The core's bookkeeping, in the order of an instance's life. The first returns the instances whose
+// records it has corrected.
+std::vector<Core::Place> load_volumes(const Lead& event, std::map<std::string, Core::Entry>& apps,
+                                      volumes::Catalog& catalog);
 void describe_node(const Offer& offer, volumes::Catalog& catalog);
 void claim_volumes(const App& app, const Offer& offer, Instance& instance,
                    volumes::Catalog& catalog);

@@ -1,9 +1,11 @@
 #include "orchestration/services/core/storage/homes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 
 namespace synod::services::core {
 namespace {
@@ -45,6 +47,30 @@ void adopt_requested_home(const Core& core, bool is_new, Core::Entry* entry) {
 bool keeps_named_volumes(const Core::Entry& entry, const Instance& instance) {
   return entry.app.keeps == Keeps::volumes && !entry.removed && !instance.home.empty() &&
          !is_next(instance.index);
+}
+
+// The record of a directory moves without proof that the new node has it.
+const volumes::Node* successor_of_home(const Core& core, const App& app, const Instance& instance) {
+  if (instance.home.empty() || !instance.task_id.empty() || !app.volumes.empty() || app.global) {
+    return nullptr;
+  }
+  const std::string user = user_of(app, instance.index).name;
+  volumes::Catalog::Found own = core.volumes().anonymous_of(user);
+  for (const volumes::Claim& claim : app.claims) {
+    if (claim.kind == volumes::Kind::named) {
+      own.append_range(core.volumes().named(claim.name));
+    }
+  }
+  const volumes::Node* successor = nullptr;
+  for (const volumes::Volume* one : own) {
+    if (one->users.contains(user) && one->node.id == instance.home) {
+      return nullptr;
+    }
+    if (one->users.contains(user) && one->is_live() && one->node.name == instance.home_name) {
+      successor = &one->node;
+    }
+  }
+  return successor;
 }
 
 void review_home(const App& app, const Update& event, const std::string& token,

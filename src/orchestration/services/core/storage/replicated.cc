@@ -67,6 +67,12 @@ const volumes::Replication* replication_followed(const Core& core, const App& ap
   return found;
 }
 
+bool fails_over_with_replicas(const Core& core, const App& app) {
+  return asks_for_replicas(app) || replication_followed(core, app) != nullptr ||
+         std::ranges::any_of(colocated_apps(core, app),
+                             [](const Core::Entry* one) { return asks_for_replicas(one->app); });
+}
+
 std::vector<const Core::Entry*> colocated_apps(const Core& core, const App& app) {
   std::vector<const Core::Entry*> found;
   if (!app.colocated) {

@@ -22,6 +22,8 @@ std::string why_not_replicable(const App& app);
 const volumes::Replication* replication_of(const Core& core, const App& app);
 // The same, or that of an app with which it is colocated.
 const volumes::Replication* replication_followed(const Core& core, const App& app);
+// It, or an app with which it is colocated, has replicated volumes or asks for them.
+bool fails_over_with_replicas(const Core& core, const App& app);
 // Those that it must share its node with, and itself; empty if it is not colocated.
 std::vector<const Core::Entry*> colocated_apps(const Core& core, const App& app);
 // The cordoned agents that the master is to offer.

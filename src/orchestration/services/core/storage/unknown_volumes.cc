@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/storage/replicated.h"
 
 namespace synod::services::core {
@@ -37,8 +38,10 @@ std::set<std::string> awaited_nodes(const Core& core) {
 // A global app's volumes never move, a member of an ensemble catches up by itself, and the nodes of
 // a replicated volume agree on its newest copy.
 bool has_local_data(const Core& core, const App& app) {
-  return (!app.volumes.empty() || !recorded_claims(app).empty()) && !app.global &&
-         ensemble_of(app).empty() && replication_of(core, app) == nullptr;
+  const bool has_volumes = !app.volumes.empty() || !recorded_claims(app).empty() ||
+                           image_volume_of(core, app, 1) != nullptr;
+  return has_volumes && !app.global && ensemble_of(app).empty() &&
+         replication_of(core, app) == nullptr;
 }
 
 std::string why_awaits_nodes(const Core& core, const App& app) {
@@ -46,7 +49,8 @@ std::string why_awaits_nodes(const Core& core, const App& app) {
   if (nodes.empty() || !has_local_data(core, app)) {
     return "";
   }
-  const bool would_be_empty = app.volumes.empty() && !has_known_copy(core, app);
+  const bool would_be_empty =
+      app.volumes.empty() && !has_known_copy(core, app) && image_volume_of(core, app, 1) == nullptr;
   // The label is a consent, or leaves the wait to controllers/replication.
   if (would_be_empty && app.labels.contains(replicas_label)) {
     return "";
@@ -61,7 +65,7 @@ std::string why_awaits_nodes(const Core& core, const App& app) {
 
 std::string why_awaits_nodes(const Core& core, const Core::Entry& entry, const Instance& instance) {
   const App& app = Core::definition(entry, instance.index);
-  const bool needs_no_copy = (app.claims.empty() && app.volumes.empty()) ||
+  const bool needs_no_copy = (app.claims.empty() && app.keeps != Keeps::volumes) ||
                              entry.without_volumes.contains(place_of(instance.index));
   return needs_no_copy ? "" : why_awaits_nodes(core, app);
 }
