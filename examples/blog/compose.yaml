@@ -18,6 +18,7 @@ services:
       WORDPRESS_DB_USER: blog
       WORDPRESS_DB_PASSWORD: ${DB_PASSWORD:?}
     volumes:
+      - wordpress:/var/www/html  # with its plugins and themes
       - ./uploads:/var/www/html/wp-content/uploads
   db:
     image: mariadb:10.11
@@ -30,4 +31,5 @@ services:
     volumes:
       - database:/var/lib/mysql
 volumes:
+  wordpress:
   database:

@@ -115,9 +115,13 @@ Result<bool> plan_loss(const TargetOptions& options, const std::string& lost) {
                            std::ranges::all_of(loss["apps"].items(), [](const auto& app) {
                              return app["restored"].as_bool();
                            });
-  print_loss_line(is_restored   ? "everything would be restored"
-                  : is_possible ? "it is not certain that everything would be restored"
-                                : "not everything would be restored");
+  const bool drops_data = std::ranges::any_of(loss["volumes"].items(), [](const auto& volume) {
+    return volume["is_anonymous"].as_bool() && volume["in_use"].as_bool();
+  });
+  print_loss_line(is_restored && drops_data ? "all apps would run again, but without those volumes"
+                  : is_restored             ? "everything would be restored"
+                  : is_possible             ? "it is not certain that everything would be restored"
+                                            : "not everything would be restored");
   return is_restored;
 }
 

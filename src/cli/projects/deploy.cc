@@ -319,12 +319,12 @@ class Deployer {
     }
     kept.erase("");
     remove_images_except(target_, open_, kept);
-    for (const std::string& service :
-         untied_services_with_data(session_, target_, open_, site_.placement)) {
+    for (const auto& [volume, service] :
+         unreplicated_volumes(session_, target_, open_, translation_)) {
       stdio::println(stderr,
-                     " warning: {} may restart on another machine, without the data in its image's "
-                     "VOLUME; list that path under `volumes` to tie it to its agent",
-                     service);
+                     " warning: {} fails over without {}, a VOLUME of its image; mount a named "
+                     "volume at that path to replicate it",
+                     service, volume);
     }
     // Asked again, since a new version may have started them.
     const ExitedServices now = exited_.completed.empty() ? exited_ : find_exited().value_or({});

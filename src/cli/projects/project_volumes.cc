@@ -18,26 +18,23 @@ std::vector<compose::HeldVolume> list_held_volumes(Session& session, const Targe
   return all;
 }
 
-std::set<std::string> untied_services_with_data(Session& session, const Target& target,
-                                                const OpenProject& open,
-                                                const compose::Placement& placement) {
-  const auto ties = [](const compose::Node& mount) {
-    return mount["type"].text == "volume" && !compose::is_true(mount["read_only"]);
-  };
-  std::map<std::string, std::string> untied;  // by the owner of their anonymous volumes
-  for (const compose::Node& service : open.project.model["services"].children) {
-    if (!placement.pins.contains(service.key) && !compose::is_global(service) &&
-        std::ranges::none_of(compose::mounts_of(open.project, service), ties)) {
-      untied[open.group + ":" + compose::id_of(service.key)] = service.key;
+std::map<std::string, std::string> unreplicated_volumes(Session& session, const Target& target,
+                                                        const OpenProject& open,
+                                                        const compose::Translation& translation) {
+  std::map<std::string, std::string> services;  // by the owner of their anonymous volumes
+  for (const compose::ServiceApp& one : translation.apps) {
+    if (one.app["labels"]["synod.storage.replicas"].as_string() == "2" ||
+        one.app["unreachableStrategy"]["replaceAfterSeconds"].as_int() != 0) {
+      services[open.group + ":" + compose::id_of(one.service)] = one.service;
     }
   }
-  std::set<std::string> found;
-  if (untied.empty()) {
+  std::map<std::string, std::string> found;
+  if (services.empty()) {
     return found;
   }
   for (const compose::HeldVolume& volume : list_held_volumes(session, target)) {
-    if (const auto service = untied.find(volume.owner); service != untied.end()) {
-      found.insert(service->second);
+    if (const auto service = services.find(volume.owner); service != services.end()) {
+      found.emplace(volume.name, service->second);
     }
   }
   return found;

@@ -2,11 +2,11 @@
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "cli/projects/project.h"
+#include "orchestration/compose/translate.h"
 #include "orchestration/compose/volume_names.h"
 #include "server/session/cluster_view.h"
 
@@ -15,10 +15,10 @@ namespace synod::cli {
 // The named volumes that the caller may see.
 std::vector<compose::HeldVolume> list_held_volumes(Session& session, const Target& target);
 
-// The services that keep data in a VOLUME of their image, although nothing ties them to its agent.
-// Only agents know these volumes, so none is found unless the caller may list them.
-std::set<std::string> untied_services_with_data(Session& session, const Target& target,
-                                                const OpenProject& open,
-                                                const compose::Placement& placement);
+// The anonymous volumes that a service leaves behind when it fails over, each with that
+// service. None is found unless the caller may list volumes.
+std::map<std::string, std::string> unreplicated_volumes(Session& session, const Target& target,
+                                                        const OpenProject& open,
+                                                        const compose::Translation& translation);
 
 }  // namespace synod::cli

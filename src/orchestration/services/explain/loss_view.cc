@@ -178,6 +178,7 @@ json::Value volumes_at_risk_view(const core::Core& core, const std::set<std::str
                                        {"agent", volume->node.name},
                                        {"owner", has_owner ? volume->owner.name : ""},
                                        {"has_standby", has_standby},
+                                       {"is_anonymous", volume->kind == volumes::Kind::anonymous},
                                        {"in_use", has_owner}}));
       }
     }

@@ -14,6 +14,16 @@ json::Value replicated_protection() {
        {"text", "its volumes get a second copy on another node, over an unencrypted connection"}});
 }
 
+void add_unreplicated(const core::Core& core, const core::App& app, json::Value* row) {
+  std::string text((*row)["text"].as_string());
+  for (const volumes::Volume* volume : core.volumes().anonymous_of_app(app.name)) {
+    if (volume->is_live() && core::fails_over_with_replicas(core, app)) {
+      text += "; " + volume->name + ", a VOLUME of its image, is not replicated";
+    }
+  }
+  row->set("text", text);
+}
+
 }  // namespace
 
 json::Value protection_of(const core::App& app) {
@@ -60,6 +70,7 @@ json::Value stateful_apps(const core::Core& core, const SeesApp& sees) {
       row = replicated_protection();
     }
     if (!row.is_null() && sees(name)) {
+      add_unreplicated(core, entry.app, &row);
       rows.push(row.set("app", name));
     }
   }
