@@ -46,6 +46,12 @@ class Listing {
     for (const volumes::Volume* volume : situation.recorded()) {
       add_recorded(*volume);
     }
+    for (const auto& [name, entry] : situation.core.apps()) {
+      if (!situation.scope && (only_.empty() || core::is_within(name, only_)) &&
+          may_read("/" + name)) {
+        add_unrecorded(entry);
+      }
+    }
   }
 
   json::Value rows = json::Value::array();
@@ -113,8 +119,10 @@ class Listing {
       writers_.emplace(volumes::Key{agent, volume.name}, &mounter);
     }
     const bool is_named = volume.is(volumes::Kind::named);
-    if (agent.empty() || !is_stateful(situation_.core.apps().at(mounter.app)) ||
-        (!is_named && !volume.is(volumes::Kind::persistent))) {
+    const bool is_anonymous = volume.is(volumes::Kind::anonymous);
+    const core::Core::Entry& entry = situation_.core.apps().at(mounter.app);
+    if (agent.empty() || volume.is(volumes::Kind::directory) ||
+        (!is_stateful(entry) && (!is_anonymous || entry.removed))) {
       return;
     }
     const StoredVolume* stored = find(agent, volume);
@@ -133,14 +141,18 @@ class Listing {
     if (has_owner && !may_read(owner_of(*stored)) && stored->name_space != access::top_of(place)) {
       stored = nullptr;
     }
-    const char* state = !is_reachable(agent)                           ? "unavailable"
-                        : is_named && is_missing({agent, volume.name}) ? "missing"
-                        : mounter.has_task                             ? "in use"
-                                                                       : "idle";
-    json::Value one =
-        row(volume.name, volume_kind_name(volume.kind), {agent, mounter.agent_name}, state, stored);
+    const bool is_recorded = is_named || is_anonymous;
+    const char* state = !is_reachable(agent)                              ? "unavailable"
+                        : is_recorded && is_missing({agent, volume.name}) ? "missing"
+                        : mounter.has_task                                ? "in use"
+                                                                          : "idle";
+    json::Value one = row(volume.name, is_recorded ? "named" : "persistent",
+                          {agent, mounter.agent_name}, state, stored);
     one.set("instance", mounter.name());
     one.set("owner", has_owner && stored != nullptr ? owner_of(*stored) : place);
+    if (stored == nullptr && is_anonymous && is_missing({agent, volume.name})) {
+      one.set("path", volume.path).set("project", anonymous_owner(mounter.app));  // for `down -v`
+    }
     if (const auto backup = records_.backups.find(mounter.name());
         backup != records_.backups.end() && std::as_const(one)["last_backup_at_ms"].is_null()) {
       one.set("last_backup_at_ms", backup->second);
@@ -189,7 +201,9 @@ class Listing {
     one.set("owner", place_of(volume));
     if (is_directory) {
       const DirectoryRule rule = situation_.rule_of(own);
-      one.set("path", own.path).set("project", place_of(volume)).set("in_backups", rule.is_default);
+      one.set("path", own.path)
+          .set("project", place_of(volume))
+          .set("in_backups", rule.is_default && (rule.is_allowed || situation_.is_restricted()));
       if (!writers_.contains(volume.key())) {
         directories.push(one);
       }
@@ -202,6 +216,30 @@ class Listing {
       rows.push(one.set("path", own.path));  // so that `down --volumes` removes the record
     } else if (!is_reachable(volume.node.id)) {
       rows.push(std::move(one));
+    }
+  }
+
+  // The data of a member of an ensemble, and the host paths of replicas, which no record ties.
+  void add_unrecorded(const core::Core::Entry& entry) {
+    const std::string ensemble = core::ensemble_of(entry.app);
+    for (const auto& [index, instance] : entry.instances) {
+      const volumes::Node node{instance.agent_id, instance.agent_name};
+      const char* state = is_reachable(node.id) ? "in use" : "unavailable";
+      if (!ensemble.empty() && !node.id.empty()) {
+        directories.push(
+            row(entry.app.name, "ensemble", node, state, {}).set("owner", "/" + ensemble));
+      }
+      for (const volumes::Claim& claim : core::Core::ran(entry, instance).claims) {
+        if (claim.kind == volumes::Kind::directory && claim.writes && !instance.task_id.empty() &&
+            catalog_.find({node.id, claim.name}) == nullptr) {
+          directories.push(
+              row(claim.name, "directory", node, state, {})
+                  .set("instance", entry.app.name + "." + std::to_string(core::place_of(index)))
+                  .set("owner", "/" + entry.app.name)
+                  .set("path", claim.name)
+                  .set("in_backups", false));
+        }
+      }
     }
   }
 

@@ -1,0 +1,141 @@
+#!/usr/bin/env python3
+"""No task starts without what it wrote to its image's VOLUME, or to a host path whose disk is mounted late."""
+import json
+import sys
+
+from compose_rig import busybox_files, image_of
+from machines import sandbox
+from machines.checks import demand, eventually
+from volume_catalog import WAIT, has, holds, write
+
+
+def push_images(rig):
+    rig.registry.push('library/store', 'latest', image_of(busybox_files('/run'), Volumes={'/data': {}}))
+    rig.registry.push('library/store', 'next', image_of(busybox_files('/run'), Volumes={'/data': {}, '/more': {}}))
+
+
+def store(name, image='store', **more):
+    return {'id': name, 'cmd': WAIT, 'container': {'type': 'DOCKER', 'docker': {'image': image}}, **more}
+
+
+def with_host_path(name, path, **more):
+    mount = {'hostPath': path, 'containerPath': '/data', 'mode': 'RW'}
+    return {'id': name, 'cmd': WAIT, 'container': {'docker': {'image': 'busybox'}, 'volumes': [mount]}, **more}
+
+
+def rows_of(rig, app):
+    listed = rig.ask('volume ls')
+    return [row for row in listed['volumes'] + listed['directories'] if row['instance'].startswith(f'{app}.')]
+
+
+def home_of(rig, app):
+    [home] = {row['agent'] for row in rows_of(rig, app)}
+    return home
+
+
+def other_than(node):
+    return 'h2' if node == 'h1' else 'h1'
+
+
+def explains(rig, app, text):
+    eventually(lambda: has(rig.laptop.attempt(f'synod explain {app}').stdout, text), 90)
+
+
+def waits_through_a_drain(rig, app):
+    home = home_of(rig, app)
+    rig.laptop.attempt(f'synod drain {home}', timeout=90)
+    explains(rig, app, f'its volumes are on {home}')
+    rig.synod(f'drain --off {home}')
+
+
+def it_outlives_every_change(rig):
+    for name, user in ('shop/sql', 'ann'), ('top', 'root'):
+        rig.apply(store(f'/{name}'), user=user)
+        write(rig, name, 'one')
+        rig.synod(f'restart {name}; synod stop {name}; synod start {name}')
+        holds(rig, name, 'one')
+    rig.synod('plan /srv/apps.json')  # exits with 0 if nothing would change
+    rig.apply(store('/shop/sql', 'store:next'), user='ann')
+    write(rig, 'shop/sql', 'one', '/more/f')
+    rig.synod('rollback shop/sql; synod delete shop/sql; synod delete top')
+    rig.apply(store('/shop/sql', 'store:next'), store('/top'))
+    holds(rig, 'shop/sql', 'one', '/data/f /more/f')
+    holds(rig, 'top', 'one')
+    waits_through_a_drain(rig, 'shop/sql')
+    holds(rig, 'shop/sql', 'one')
+
+
+def it_moves_with_its_app(rig):
+    home = home_of(rig, 'top')
+    rig.synod('delete top')
+    elsewhere = store('/top', constraints=[['hostname', 'IS', other_than(home)]])
+    rig.laptop.write('/srv/top.json', json.dumps(elsewhere))
+    advice = ' '.join(rig.synod('apply /srv/top.json', code=2).split()).split('`')[1]
+    rig.laptop.shell(advice.replace('NODE', other_than(home)))
+    rig.apply(elsewhere)
+    holds(rig, 'top', 'one')
+
+    rig.synod('volume backup shop/sql sql.tar')
+    write(rig, 'shop/sql', 'two', '/data/f /more/f')
+    home = home_of(rig, 'shop/sql')
+    rig.synod(f'volume move shop/sql {other_than(home)}')
+    holds(rig, 'shop/sql', 'two', '/data/f /more/f')
+    demand(home_of(rig, 'shop/sql') != home, 'it has not moved')
+    rig.synod('volume restore shop/sql sql.tar --yes')
+    holds(rig, 'shop/sql', 'one', '/data/f /more/f')
+
+
+def a_service_waits_for_it(rig):
+    services = {'db': {'image': 'store', 'command': ['sh', '-c', WAIT]}}
+    rig.laptop.write('/srv/site/compose.yaml', json.dumps({'services': services}))
+    compose = 'compose -f /srv/site/compose.yaml'
+    rig.synod(f'{compose} up -d')
+    write(rig, 'site/db', 'one')
+    waits_through_a_drain(rig, 'site/db')
+    holds(rig, 'site/db', 'one')
+    rig.synod(f'{compose} down -v; synod {compose} up -d')
+    demand('f' not in rig.synod("exec site/db -- sh -c 'ls /data'").split(), 'down -v has left the data')
+
+
+def caches_and_runs_leave_nothing(rig):
+    rig.apply(store('/shop/cache', labels={'storage.image_volumes': 'disposable'}), user='ann')
+    write(rig, 'shop/cache', 'one')
+    rig.synod('run --foreground --name shop/once --image store -- "echo >/data/f"')
+    demand('_cache' not in (listed := rig.synod('volume ls')) and '_once' not in listed, listed)
+
+
+def a_late_mount_is_awaited(rig):
+    mount = 'mount --bind /srv/platter /srv/disk'
+    rig[2].shell(f'mkdir -p /srv/platter /srv/disk/db; {mount}')
+    rig.synod('acl limit /shop host_paths+=/srv/disk/db:own')
+    rig.apply(with_host_path('/shop/files', '/srv/disk/db', constraints=[['hostname', 'IS', 'h2']]))
+    write(rig, 'shop/files', 'one')
+    rig.synod('stop shop/files')
+    rig[2].shell('umount /srv/disk')
+    rig.laptop.attempt('timeout 3 synod start shop/files')
+    explains(rig, 'shop/files', '/srv/disk is not mounted')
+    rig[2].shell(mount)
+    holds(rig, 'shop/files', 'one')
+
+
+def all_data_is_listed(rig):
+    rig.synod('acl limit /shop host_paths+=/srv/pool:own')
+    rig.apply(with_host_path('/shop/pool', '/srv/pool', instances=2))
+    listed = [(row['instance'], row['name']) for app in ('shop/files', 'shop/pool') for row in rows_of(rig, app)]
+    demand(listed == [('shop/files.1', '/srv/disk/db'), ('shop/pool.1', '/srv/pool'), ('shop/pool.2', '/srv/pool')],
+           listed)
+    rig.synod('ensemble create shop/zk --members 1')
+    members = [row for row in rig.ask('volume ls')['directories'] if row['type'] == 'ensemble']
+    demand([row['owner'] for row in members] == ['/shop/zk'], members)
+
+
+def test(rig, check):
+    push_images(rig)
+    rig.up(control=1, workers=1)
+    for part in (it_outlives_every_change, it_moves_with_its_app, a_service_waits_for_it,
+                 caches_and_runs_leave_nothing, a_late_mount_is_awaited, all_data_is_listed):
+        check(part.__name__.replace('_', ' '), part, rig)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
