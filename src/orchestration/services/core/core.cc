@@ -244,10 +244,7 @@ void Core::on(const Lead& event, Effects& effects) {
   checks_replacements_ = event.checks_replacements;
   fencing_token_ = event.epoch << 32;
   wall_ahead_ms_ = event.at_ms - event.now.millis();
-  for (const auto& [name, index] : load_volumes(event, apps_, volumes_)) {
-    mark(apps_.at(name), index);
-    store(apps_.at(name));
-  }
+  load_volumes(event, apps_, volumes_);
   for (auto& [name, entry] : apps_) {
     follow_image_volumes(*this, entry);
   }

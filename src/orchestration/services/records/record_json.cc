@@ -134,6 +134,9 @@ Json instance_to_json(const core::Instance& instance) {
   }
   if (!instance.home.empty()) {
     json.set("home", Json::array().push(instance.home).push(instance.home_name));
+    if (instance.home != instance.agent_id) {
+      json.set("away", true);
+    }
     if (!instance.lost_task.empty()) {
       json.set("lost_task", instance.lost_task);
     }
@@ -186,8 +189,10 @@ core::Instance instance_from_json(const Json& json) {
   instance.version = static_cast<std::uint64_t>(json["version"].as_int());
   instance.restarts = static_cast<std::uint32_t>(json["restarts"].as_int());
   if (const auto& home = json["home"].items(); home.size() == 2) {
-    instance.home = std::string(home[0].as_string());
-    instance.home_name = std::string(home[1].as_string());
+    // 0.8.0 ties fewer apps. After a rollback it moves them, and leaves `home` as it is.
+    const bool has_moved = !instance.task_id.empty() && !json["away"].as_bool();
+    instance.home = has_moved ? instance.agent_id : home[0].as_string();
+    instance.home_name = has_moved ? instance.agent_name : home[1].as_string();
     instance.lost_task = std::string(json["lost_task"].as_string());
     instance.home_is_new = json["home_new"].as_bool() || json["home_unconfirmed"].as_bool();
   }

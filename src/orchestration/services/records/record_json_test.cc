@@ -264,6 +264,15 @@ TEST(RecordJson, any_bytes_give_a_record_or_an_error) {
   }
 }
 
+TEST(RecordJson, a_task_that_an_earlier_release_has_moved_is_at_home) {
+  const auto moved = instances_from_json(
+      R"([{"index":1,"task_id":"t","agent_id":"new","agent_name":"h2","home":["old","h1"]}])");
+  core::Instance instance = moved.value().at(0);
+  EXPECT_EQ(instance.home + " " + instance.home_name, "new h2");
+  instance.home = "old";  // as after it was scaled down to one instance, which has to return there
+  EXPECT_EQ(instances_from_json(instances_to_json({instance})).value().at(0).home, "old");
+}
+
 TEST(RecordJson, instances_may_lie_beside_the_record) {
   core::Record record;
   record.app = an_app();

@@ -195,13 +195,6 @@ void adopt_volumes(const Core::Entry& entry, const std::set<volumes::Key>& curre
   }
 }
 
-// An earlier release ties fewer apps. When it leads again it moves them, and leaves `home` as it
-// is.
-bool has_moved_from_home(const App& app, const Instance& instance) {
-  return app.volumes.empty() && !instance.home.empty() && !instance.agent_id.empty() &&
-         instance.agent_id != instance.home;
-}
-
 // Replicas share a named volume, unless they ask for one each, or already have several.
 bool has_volume_each(const Core& core, const App& app) {
   const auto has_several = [&](const volumes::Claim& claim) {
@@ -484,8 +477,8 @@ std::vector<volumes::Change> expected_volumes(const App& app, const volumes::Nod
   return changes;
 }
 
-std::vector<Core::Place> load_volumes(const Lead& event, std::map<std::string, Core::Entry>& apps,
-                                      volumes::Catalog& catalog) {
+void load_volumes(const Lead& event, std::map<std::string, Core::Entry>& apps,
+                  volumes::Catalog& catalog) {
   catalog.load(event.volumes, std::to_string(event.epoch) + "-" + event.token);
   std::set<volumes::Key> current;
   for (const volumes::Volume& volume : event.volumes.volumes) {
@@ -493,21 +486,12 @@ std::vector<Core::Place> load_volumes(const Lead& event, std::map<std::string, C
       current.insert(volume.key());
     }
   }
-  std::vector<Core::Place> moved;
   for (auto& [name, entry] : apps) {
-    for (auto& [index, instance] : entry.instances) {
-      if (event.volumes.is_outdated && has_moved_from_home(entry.app, instance)) {
-        instance.home = instance.agent_id;
-        instance.home_name = instance.agent_name;
-        moved.emplace_back(name, index);
-      }
-    }
     if (event.volumes.is_outdated && !entry.app.claims.empty()) {
       adopt_volumes(entry, current, catalog);
     }
     entry.untraced_version = is_untraced(entry, catalog) ? entry.app.version : 0;
   }
-  return moved;
 }
 
 void describe_node(const Offer& offer, volumes::Catalog& catalog) {

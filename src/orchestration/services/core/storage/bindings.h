@@ -45,10 +45,9 @@ std::vector<volumes::AtRisk> volumes_at_risk(const Core& core, const std::string
 // For adoption: the app has its volumes there, by a record of an earlier release.
 std::vector<volumes::Change> expected_volumes(const App& app, const volumes::Node& node);
 
-// The core's bookkeeping, in the order of an instance's life. The first returns the instances whose
-// records it has corrected.
-std::vector<Core::Place> load_volumes(const Lead& event, std::map<std::string, Core::Entry>& apps,
-                                      volumes::Catalog& catalog);
+// The core's bookkeeping, in the order of an instance's life.
+void load_volumes(const Lead& event, std::map<std::string, Core::Entry>& apps,
+                  volumes::Catalog& catalog);
 void describe_node(const Offer& offer, volumes::Catalog& catalog);
 void claim_volumes(const App& app, const Offer& offer, Instance& instance,
                    volumes::Catalog& catalog);
