@@ -1,6 +1,7 @@
 #include "orchestration/controllers/volumes/listing.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -46,9 +47,11 @@ class Listing {
     for (const volumes::Volume* volume : situation.recorded()) {
       add_recorded(*volume);
     }
+    const auto in_scope =
+        situation.mounters | std::views::transform(&Mounter::app) | std::ranges::to<std::set>();
     for (const auto& [name, entry] : situation.core.apps()) {
-      if (!situation.scope && (only_.empty() || core::is_within(name, only_)) &&
-          may_read("/" + name)) {
+      if ((!situation.scope || in_scope.contains(name)) &&
+          (only_.empty() || core::is_within(name, only_)) && may_read("/" + name)) {
         add_unrecorded(entry);
       }
     }
