@@ -47,7 +47,7 @@ def anonymous_volumes_last_until_down_removes_them(p: Projects) -> None:
     expect('after an update', files(), written)
     names = [word for word in p.synod('volume', 'ls').split() if word.startswith('unnamed_db.')]
     expect('volumes that are listed', len(names), 4)
-    expect_in(p.c.run('volume', 'rm', names[0], '--agent=a1', '--yes', check=False).stderr, 'a running task uses')
+    expect_in(p.c.run('volume', 'rm', names[0], '--agent=a1', '--yes', check=False).stderr, 'belongs to unnamed/db.1')
     p.synod('volume', 'backup', 'unnamed/db', f'{p.hub.directory}/db.tar')
     with open(f'{p.hub.directory}/db.tar', encoding='latin-1') as backup:
         expect_in(backup.read(), 'rows1', 'rows2', 'more1', 'more2')

@@ -277,10 +277,11 @@ class Containers(Apps):
         self.printed('kept')
         expect((os.listdir(source + '/modules'), os.listdir(kept)), ([], ['x']))
         written = f'{self.work_dir}/provisioner/containers/*/private/volume-*/x'
-        expect(len(glob.glob(written)), 3)
+        expect(len(glob.glob(written)), 2)  # those that it has asked for
         self.restart_agent()
         self.olga.run('kill', 'volumes')
         wait_for('the volumes to go', lambda: not glob.glob(written))
+        expect(len(glob.glob(f'{self.work_dir}/volumes/volumes.1.anonymous.data-*/x')), 1)
 
     def check_commands_and_stop_signal(self) -> None:
         self.submit('usual', container=self.boxed())

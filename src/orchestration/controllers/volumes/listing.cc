@@ -21,6 +21,13 @@ std::string owner_of(const StoredVolume& volume) {
                                       : "/";
 }
 
+// Of an anonymous volume. `up -V` gives a service new ones, with that time in their names.
+bool may_be_mounted(const core::App& app, const Mounter& mounter, const std::string& name) {
+  const auto renewed = app.labels.find("compose.renewed");
+  return mounter.has_task &&
+         (renewed == app.labels.end() || name.contains("-r" + renewed->second + "."));
+}
+
 class Listing {
  public:
   Listing(const Situation& situation, const Records& records)
@@ -153,6 +160,10 @@ class Listing {
                           {agent, mounter.agent_name}, state, stored);
     one.set("instance", mounter.name());
     one.set("owner", has_owner && stored != nullptr ? owner_of(*stored) : place);
+    // Without an instance, `volume rm` takes it by its name, and leaves the app's other volumes.
+    if (is_anonymous && is_reachable(agent) && !may_be_mounted(entry.app, mounter, volume.name)) {
+      one.set("instance", "").set("state", is_missing({agent, volume.name}) ? "missing" : "idle");
+    }
     if (stored == nullptr && is_anonymous && is_missing({agent, volume.name})) {
       one.set("path", volume.path).set("project", anonymous_owner(mounter.app));  // for `down -v`
     }
