@@ -277,10 +277,11 @@ class Containers(Apps):
         self.printed('kept')
         expect((os.listdir(source + '/modules'), os.listdir(kept)), ([], ['x']))
         written = f'{self.work_dir}/provisioner/containers/*/private/volume-*/x'
-        expect(len(glob.glob(written)), 3)
+        expect(len(glob.glob(written)), 2)  # those that it has asked for
         self.restart_agent()
         self.olga.run('kill', 'volumes')
         wait_for('the volumes to go', lambda: not glob.glob(written))
+        expect(len(glob.glob(f'{self.work_dir}/volumes/volumes.1.anonymous.data-*/x')), 1)
 
     def check_commands_and_stop_signal(self) -> None:
         self.submit('usual', container=self.boxed())
@@ -376,8 +377,8 @@ class Containers(Apps):
         user, *rest = self.printed('shop/boxed')
         demand(user != '0', 'the init step ran as root')
         expect(rest, [user, 'mine', '0'])
-        errors = text_of(self.sandboxes('shop/boxed')[0] + '/stderr')
-        demand('VOLUME /data, /out is deleted when this task ends' in errors, f'no warning: {errors}')
+        listed = self.olga.run('volume', 'ls', 'shop/boxed').stdout
+        demand('shop_boxed.1.anonymous.data-' in listed, listed)
         self.submit('shop/fails', container=self.boxed(docker={'image': image}), cmd='echo its reason; exit 1')
         self.explains('shop/fails', 'last log line: its reason')
         expect(self.printed('shop/plain'), [user] * 3)

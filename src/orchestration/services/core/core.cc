@@ -6,6 +6,7 @@
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/failover/lost_nodes.h"
 #include "orchestration/services/core/failover/primary.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 #include "platform/base/checksum.h"
@@ -244,6 +245,9 @@ void Core::on(const Lead& event, Effects& effects) {
   fencing_token_ = event.epoch << 32;
   wall_ahead_ms_ = event.at_ms - event.now.millis();
   load_volumes(event, apps_, volumes_);
+  for (auto& [name, entry] : apps_) {
+    follow_image_volumes(*this, entry);
+  }
   take_up(event, effects);
   for (const Place& nominee : nominees_) {
     mark_victims(nominee);

@@ -37,6 +37,8 @@ bool is_pinned_during_move(const Core& core, const App& app);
 // The named volumes and host paths that its launch must find, and not create.
 std::vector<std::string> existing_data(const Core& core, const Core::Entry& entry,
                                        const Instance& instance);
+// Empty unless a new app's constraints exclude the data that it wrote before it was deleted.
+std::string why_starts_empty(const Core& core, const App& app);
 // One sentence for each existing volume that the app would start without.
 std::vector<std::string> volume_warnings(const Core& core, const App& app);
 std::vector<volumes::AtRisk> volumes_at_risk(const Core& core, const std::string& agent_id);
