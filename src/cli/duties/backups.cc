@@ -187,13 +187,13 @@ void print_restore_step(const std::string& line) {
 Status show_reading(const json::Value& result, const std::string& output) {
   const bool is_list = result["apps"].is_null();
   using Row = std::vector<std::string>;
-  std::vector<Row> rows = {is_list ? Row{"TIME", "OF", "INSTANCE", "SNAPSHOT"}
+  std::vector<Row> rows = {is_list ? Row{"BACKUP", "TIME", "OF", "INSTANCE", "SNAPSHOT"}
                                    : Row{"BACKUP OF", "STATE"}};
   for (const json::Value& one : result["snapshots"].items()) {
     const auto field = [&one](const char* name, const char* otherwise) {
       return std::string(one[name].as_string().empty() ? otherwise : one[name].as_string());
     };
-    rows.push_back({field("time", ""), field("app", "the cluster"), field("instance", "-"),
+    rows.push_back({field("backup", "-"), field("time", ""), field("app", "the cluster"), field("instance", "-"),
                     field("id", "").substr(0, 8)});
   }
   std::string problems;

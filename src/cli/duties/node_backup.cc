@@ -41,21 +41,27 @@ class BackupRun {
       return json::Value::object({{"repository_id", id}});
     }
     SYNOD_TRY(stage_password(snapshots));
+    // A restored cluster has the counter of its backup, and the repository may have later ones.
+    repository_.number = order["run"].as_int();
+    for (const Repository::Snapshot& one : snapshots) {
+      repository_.number = std::max(repository_.number, one.number + 1);
+    }
     SYNOD_TRY_ASSIGN(const SavedContent content, save_cluster(snapshots));
     SYNOD_TRY_ASSIGN(json::Value plan, plan_backups(session_, target_));
     for (const auto& [path, what] : content.problems) {
       plan.set("unprotected", json::Value(plan["unprotected"]).set(path, what));
     }
-    return plan;
+    return plan.set("number", repository_.number);
   }
 
   Result<json::Value> run_job(const json::Value& order, const json::Value& job) {
     if (job["kind"].as_string() == "prune") {
       SYNOD_TRY(order["abandoned"].items().empty() ? Status()
                                                    : repository_.unlock(order["abandoned"], true));
-      SYNOD_TRY(repository_.prune(order["keep_s"].as_int()));
+      SYNOD_TRY(repository_.prune(order["keep_s"].as_int(), order["every_s"].as_int(86'400)));
       return json::Value::object();
     }
+    repository_.number = job["run"].as_int();
     SYNOD_TRY_ASSIGN(const bool has_resumed,
                      back_up_app(session_, target_, paths_.master_socket, repository_,
                                  json::Value(job).set("quotas", order["quotas"])));

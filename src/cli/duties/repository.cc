@@ -6,9 +6,11 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
 #include <set>
 
 #include "platform/base/text/strings.h"
+#include "server/config/secret_file.h"
 #include "server/duties/node_duties.h"
 
 namespace synod::cli {
@@ -21,6 +23,10 @@ constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
 constexpr Duration probe_time_max = Duration::seconds(45);
 constexpr Duration listing_time_max = Duration::seconds(600);
 constexpr int staging_slots = 100;
+// A file, not a tag: 0.8.0 would take each tag for another instance, and expire nothing.
+constexpr char number_prefix[] = "number-";
+// Their ids are arguments. The next pruning takes the rest.
+constexpr std::size_t forgotten_max = 10'000;
 
 // Its parent may be writable for everybody.
 Status make_private_directory(const std::string& path) {
@@ -48,12 +54,6 @@ Result<Bytes> read_all(const PieceSource& source) {
 Result<json::Value> parse_own_json(const Result<Bytes>& text) {
   return text ? json::parse(*text, {.size_bytes_max = text->size(), .values_max = SIZE_MAX})
               : text.error();
-}
-
-std::string Repository::Snapshot::member_after(std::string_view prefix) const {
-  const auto found = std::ranges::find_if(
-      members, [&](const std::string& one) { return one.starts_with(prefix); });
-  return found == members.end() ? "" : found->substr(prefix.size());
 }
 
 Result<std::unique_ptr<Repository>> Repository::open(Session& session, const json::Value& access,
@@ -156,12 +156,15 @@ Result<std::vector<Repository::Snapshot>> Repository::snapshots() {
     for (const json::Value& path : one["paths"].items()) {
       all.back().members.emplace_back(text::split(path.as_string(), '/').back());
     }
+    const std::string run =
+        tags.contains("number") ? tags["number"] : all.back().member_after(number_prefix);
+    all.back().number = std::strtoll(run.c_str(), nullptr, 10);
     if (tags.contains(stream_tag)) {
       streams_[all.back().member_after("")] = all.back();
       all.pop_back();
     }
   }
-  std::ranges::sort(all, std::greater(), &Snapshot::time);
+  sort_newest_first(&all);
   return all;
 }
 
@@ -178,6 +181,8 @@ Status Repository::save_at(const std::string& time, const std::string& tags, con
     std::ranges::replace(arguments.back(), 'T', ' ');
   }
   arguments.append_range(members);
+  arguments.push_back(number_prefix + std::to_string(number));
+  SYNOD_TRY(write_secret(path_of(arguments.back()), arguments.back()));
   SYNOD_TRY(restic(std::move(arguments)));
   return {};
 }
@@ -189,8 +194,8 @@ void Repository::remove_files(const Words& members) const {
 }
 
 Status Repository::save_stream(const std::string& name, const PieceSource& source) {
-  SYNOD_TRY_ASSIGN(const auto program, start({"backup", "--force", "--host=synod", "--tag",
-                                              stream_tag, "--stdin", "--stdin-filename=" + name},
+  const std::string tags = fmt::format("--tag={},number={}", stream_tag, number);
+  SYNOD_TRY_ASSIGN(const auto program, start({"backup", "--force", "--host=synod", tags, "--stdin", "--stdin-filename=" + name},
                                              Program::Pipe::input));
   for (;;) {
     SYNOD_TRY_ASSIGN(Bytes piece, source());
@@ -243,38 +248,33 @@ Status Repository::unlock(const json::Value& abandoned_hosts, bool is_alone) {
   return {};
 }
 
-Status Repository::prune(std::int64_t keep_s) {
-  // The newest three outlive a clock that jumps ahead.
-  SYNOD_TRY_ASSIGN(
-      const json::Value groups,
-      parse_own_json(
-          restic({"forget", "--json", "--host=synod", "--tag=synod", "--group-by=tags",
-                  "--keep-last=3", fmt::format("--keep-within={}h", (keep_s + 3599) / 3600)})));
-  SYNOD_TRY_ASSIGN(const std::vector<Snapshot> listed, snapshots());
+Status Repository::prune(std::int64_t keep_s, std::int64_t every_s) {
+  SYNOD_TRY_ASSIGN(std::vector<Snapshot> kept, snapshots());
+  Words ids = expired_snapshots(kept, keep_s, every_s);
+  ids.resize(std::min(ids.size(), forgotten_max));
+  const std::set<std::string> expired(ids.begin(), ids.end());
+  std::erase_if(kept, [&expired](const Snapshot& one) { return expired.contains(one.id); });
+  // Before their streams, so that a copy that is listed stays whole.
+  ids.insert(ids.begin(), "forget");
+  SYNOD_TRY(expired.empty() ? Bytes() : restic(ids));
   // restic skips a snapshot that it cannot load. So a stream stays if either list refers to it.
-  std::set<std::string> copies;
-  for (const Snapshot& one : listed) {
-    copies.insert(copy_prefix + one.member_after(copy_prefix));
+  SYNOD_TRY_ASSIGN(const std::vector<Snapshot> listed, snapshots());
+  kept.append_range(listed);
+  std::set<std::string> members;
+  for (const Snapshot& one : kept) {
+    members.insert_range(one.members);
   }
-  bool has_removed = false;
-  for (const json::Value& group : groups.items()) {
-    has_removed |= !group["remove"].items().empty();
-    for (const json::Value& kept : group["keep"].items()) {
-      for (const json::Value& path : kept["paths"].items()) {
-        copies.emplace(text::split(path.as_string(), '/').back());
-      }
-    }
-  }
-  // A recent one may be of a job that was given up, and yet finishes.
+  // One of the last run may be of a job that was given up, and yet finishes.
   const auto run = std::ranges::find(listed, "", &Snapshot::app);
   Words forget = {"forget", "--prune"};
   for (const auto& [name, stream] : streams_) {
-    if (!copies.contains(copy_prefix + name.substr(0, name.find('.'))) && run != listed.end() &&
-        stream.time < run->time) {
+    if (!members.contains(copy_prefix + name.substr(0, name.find('.'))) && run != listed.end() &&
+        (stream.number == 0 ? stream.time < run->time : stream.number < run->number) &&
+        forget.size() < forgotten_max) {
       forget.push_back(stream.id);
     }
   }
-  if (forget.size() > 2 || has_removed) {
+  if (forget.size() > 2 || !expired.empty()) {
     SYNOD_TRY(restic(forget.size() > 2 ? forget : Words{"prune"}));
   }
   return {};

@@ -10,6 +10,7 @@
 
 #include "cli/data/volume_file.h"
 #include "cli/duties/program.h"
+#include "cli/duties/snapshots.h"
 
 namespace synod::cli {
 
@@ -23,16 +24,7 @@ inline constexpr char cycle_prefix[] = "cycle-";
 class Repository {
  public:
   using Words = std::vector<std::string>;
-  struct Snapshot {
-    std::string id;
-    std::string time;      // "2026-11-22T21:05:00", in UTC
-    std::string app;       // empty: it is of the cluster
-    std::string instance;  // a number; "all" of them; or one that stands for "any"
-    Words members = {};
-
-    // The rest of the name of the member that begins so; empty: there is none.
-    std::string member_after(std::string_view prefix) const;
-  };
+  using Snapshot = BackupSnapshot;
 
   // `access`: repository, password and env. The directory is made in SYNOD_STAGING_DIR, or else in
   // `parent`.
@@ -61,10 +53,11 @@ class Repository {
   // Removes stale locks, and those of these hosts. Unless `is_alone`, only an exclusive one.
   Status unlock(const json::Value& abandoned_hosts, bool is_alone);
   // Precondition: nothing else writes.
-  Status prune(std::int64_t keep_s);
+  Status prune(std::int64_t keep_s, std::int64_t every_s);
 
   std::function<void()> meanwhile;  // called while restic is waited for
   bool uses_cache = true;
+  std::int64_t number = 0;  // of the run that it saves for
 
  private:
   explicit Repository(Session& session) : session_(session) {}

@@ -52,6 +52,7 @@ BackupOutcome outcome_from(const json::Value& said) {
   for (const json::Value& id : said["resumed"].items()) {
     outcome.resumed.emplace(id.as_string());
   }
+  outcome.number = said["number"].as_int();
   outcome.repository_id = said["repository_id"].as_string();
   if (said["planned"].is_array()) {
     std::ranges::transform(said["planned"].items(), std::back_inserter(outcome.planned.emplace()),
@@ -313,6 +314,7 @@ json::Value BackupDuty::order_for(const std::string& host) const {
       .set("check", !to_check.empty())
       .set("cycle", schedule.cycle_at.millis)
       .set("keep_s", record()["keep_s"])
+      .set("every_s", record()["every_s"])
       .set("quotas", record()["quotas"])
       .set("create", !schedule.has_repository() && host == schedule.host);
 }

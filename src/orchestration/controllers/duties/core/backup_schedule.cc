@@ -52,6 +52,7 @@ void end_run(BackupSchedule& schedule, const BackupOutcome& outcome, WallTime no
     schedule.cluster.saved_at = schedule.run_at;
   }
   schedule.cluster.problem = outcome.problem;
+  schedule.runs = std::max(schedule.runs, outcome.number);
   if (outcome.planned) {
     queue_planned(schedule, *outcome.planned, now);
     schedule.unprotected = outcome.unprotected;

@@ -61,7 +61,7 @@ struct BackupSchedule {
   bool is_requested = false;
   bool is_running = false;
   Duration every = Duration::seconds(86'400);
-  std::int64_t runs = 0;
+  std::int64_t runs = 0;  // numbers the backups
   std::int64_t failures = 0;  // since the cycle began
   std::string host = {};      // of the last run
   WallTime cycle_at = {};     // when the last run began that was no retry
@@ -95,6 +95,7 @@ struct BackupOutcome {
   std::string repository_id = {};      // of a check
   std::optional<std::vector<BackupJob>> planned = {};  // of a run that has saved the cluster
   std::map<std::string, std::string> unprotected = {};
+  std::int64_t number = 0;  // of a run: above its own if the repository had later backups
 };
 
 // A working control plane node that reports.

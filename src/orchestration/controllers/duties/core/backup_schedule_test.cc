@@ -182,6 +182,14 @@ TEST_F(BackupJobs, OneThatHangsHoldsUpNeitherOthersNorTheNextCycle) {
   EXPECT_EQ(schedule.apps["/a/hangs"].problem, "it has not finished within 5000 s");
 }
 
+TEST_F(BackupJobs, ARestoredClusterCountsOnFromTheLastBackupInItsRepository) {
+  pass(0);
+  pass(1, BackupOutcome{.planned = planned, .number = 41});
+  EXPECT_EQ(find_job(schedule, Kind::backup, "/b/one")->run, 41);
+  pass(3600);
+  EXPECT_EQ(schedule.order_number(), 42);
+}
+
 TEST_F(BackupJobs, AGroupMakesWayForARestoreInAnyOfItsNamespaces) {
   planned = {{.path = "/a/tool"}};
   planned[0].others = {"/b/db"};
