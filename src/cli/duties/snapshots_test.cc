@@ -34,8 +34,8 @@ TEST(Snapshots, NoClockChangesTheirOrderOrHalvesTheirRetention) {
     BackupSnapshots all;
     for (std::int64_t run = 1; run <= 100; ++run) {
       const bool is_wrong = seed % 2 == 0 && random.chance(1, 4);
-      all.push_back(
-          snapshot_at(std::to_string(run), run + (is_wrong ? random.between(-9000, 9000) : 0), run));
+      all.push_back(snapshot_at(std::to_string(run),
+                                run + (is_wrong ? random.between(-9000, 9000) : 0), run));
       sort_newest_first(&all);
       ASSERT_TRUE(std::ranges::is_sorted(all, std::greater(), &BackupSnapshot::number)) << seed;
       for (const std::string& id : expired_snapshots(all, kept * an_hour_s, an_hour_s)) {

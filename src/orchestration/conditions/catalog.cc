@@ -42,6 +42,7 @@ constexpr Type types[] = {
      "Start it. If it is gone for good: synod node remove {}"},
     {"AgentAcceptsNoTasks", "node", warning, true, "See: synod nodes"},
     {"DiskLow", "node", warning, false, "Free space on its disk."},
+    {"ClockSkew", "node", warning, false, "On that node: timedatectl set-ntp true"},
     {"NodeLacksFeature", "node", info, false,
      "Remove the cause. The node checks again every minute."},
     {"NodeUpgrading", "node", info, false,

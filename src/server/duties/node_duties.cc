@@ -11,13 +11,13 @@
 
 namespace synod::cli {
 
-NodeDuties::NodeDuties(const NodeDuty::Node& node) {
+NodeDuties::NodeDuties(const NodeDuty::Node& node) : lane_(node.lane) {
   all_["ingress"] = make_node_ingress(node);
   all_["backups"] = make_node_backups(node);
 }
 
 json::Value NodeDuties::report() const {
-  json::Value reports;
+  json::Value reports = json::Value::object({{"now_ms", lane_.wall().millis}});
   for (const auto& [name, duty] : all_) {
     reports.set(name, duty->report());
   }

@@ -37,6 +37,7 @@ class NodeDuties {
   void follow(const json::Value& orders, const std::string& host);
 
  private:
+  ports::Lane& lane_;
   std::map<std::string, std::unique_ptr<NodeDuty>> all_;
 };
 

@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "orchestration/controllers/duties/clock_watch.h"
 #include "orchestration/controllers/duties/duty.h"
 
 namespace synod::duties {
@@ -14,11 +15,12 @@ class Duties {
   Duties(const master::ExtensionHost& host, const master::Options& options,
          nodes::Controller& nodes);
 
-  // Reports and orders are objects with a member for each duty.
+  // Reports and orders are objects with a member for each duty. A report also has `now_ms`.
   json::Value exchange(const std::string& host, const json::Value& reports);
 
  private:
   std::vector<std::unique_ptr<Duty>> all_;
+  ClockWatch clocks_;
 };
 
 }  // namespace synod::duties

@@ -18,8 +18,9 @@ CRASH_SIGNALS = (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, signal.SIGILL, s
 # These say nothing of an outage, or go on firing long after one.
 UNRELATED_ALERTS = {'SynodNodeLossNotSurvived', 'SynodAppOnOneNode', 'SynodCapacityLow', 'SynodFrequentElections',
                     'SynodAppRestartingOften', 'SynodDeploymentRolledBack', 'SynodJobFailed', 'SynodBackupOld',
-                    'SynodCertificateExpiring', 'SynodCertificateNotRenewed', 'ApplyFailed'}
-UNRELATED_CONDITIONS = {'ApplyFailed', 'JobFailed', 'BackupFailing', 'BackupMissing', 'UpgradeHalted'}
+                    'SynodCertificateExpiring', 'SynodCertificateNotRenewed', 'ApplyFailed', 'BackupMissing',
+                    'ClockSkew'}
+UNRELATED_CONDITIONS = {'ApplyFailed', 'JobFailed', 'BackupFailing', 'BackupMissing', 'ClockSkew', 'UpgradeHalted'}
 
 
 def outages(day, seconds=OUTAGE_SECONDS):
