@@ -38,17 +38,15 @@ void decode_backup(ByteView input, std::size_t step) {
 }
 
 void one(ByteView input) {
-  static_cast<void>(cli::check_archive(cli::source_of(Bytes(input))).has_value());
+  cli::PieceReader reader(cli::source_of(Bytes(input)));
+  static_cast<void>(cli::read_tar_entry(reader).has_value());
   const auto applied =
       cli::apply_changes(cli::source_of(Bytes(100, 'a')), cli::source_of(Bytes(input)))();
   SYNOD_CHECK(!applied || applied->size() <= 100 + input.size());
   decode_backup(input, 7);
   decode_backup(input, input.size());
-  const auto header = cli::parse_tar_header(input.substr(0, cli::tar_block_size));
-  if (header && header->first.size() < 100) {
-    const auto again = cli::parse_tar_header(cli::tar_header(header->first, header->second, 0));
-    SYNOD_CHECK(again && *again == *header);
-  }
+  const auto entry = cli::parse_tar_header(input);
+  SYNOD_CHECK(!entry || input.starts_with(entry->header));
 }
 
 std::vector<Bytes> seeds() {

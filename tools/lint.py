@@ -74,7 +74,7 @@ THIRD_PARTY = [
         'orchestration/translate'}),
     (r'zstd\.h', {'coordination/storage'}),
     (r'(zlib|snappy-c)\.h', {'coordination/zkdata'}),
-    (r'archive(_entry)?\.h', {'cli/duties'}),
+    (r'archive(_entry)?\.h', {'cli/data', 'cli/duties'}),
     (r'CLI/', {'server/config'}),
     (r'yaml\.h', {'platform/yaml'}),
     (r're2/', {'orchestration/master/protocol', 'orchestration/services/spec'}),

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""What GNU tar extracts from a volume's archive is the tree that the task saw, for trees drawn from seeds.
+"""What a restore extracts from a volume's archive is the tree that the task saw, for trees drawn from seeds.
 
-In the live copy some files change between any two reads of the archive. Only they may differ.
+In the live copy some files change between any two reads of the archive. Only they may differ, and they are named.
+Earlier releases wrote and extracted with GNU tar, so each side is also tried against that.
 """
 import argparse
 import hashlib
+import io
 import os
 import pathlib
 import random
@@ -13,14 +15,16 @@ import stat
 import struct
 import subprocess
 import sys
+import tarfile
 import tempfile
 
 from namespaces import Unavailable, enter, run
 from volume_export import applied
 
-NAMES = ['a', 'a.b', 'a b', '-x', 'new\nline', 'é', '\udcff', 'n' * 60, 'm' * 200, '\n21 hdrcharset=BINARY\n']
+NAMES = ['a', 'a.b', 'a b', '-x', 'new\nline', 'é', 'e\u0301', '\udcff', 'n' * 60, 'm' * 200, '\n21 hdrcharset=BINARY\n']
 ACL = struct.pack('<I', 2) + b''.join(struct.pack('<HHI', *entry) for entry in (
     (1, 7, 2**32 - 1), (2, 6, 70001), (4, 4, 2**32 - 1), (16, 6, 2**32 - 1), (32, 0, 2**32 - 1)))
+CREATE = ['tar', '-c', '--format=pax', '--sparse', '--numeric-owner', '--xattrs', '--xattrs-include=*', '--acls', '.']
 EXTRACT = ['tar', '-x', '--numeric-owner', '-p', '--xattrs', '--xattrs-include=*', '--acls']
 
 
@@ -71,12 +75,14 @@ def draw_tree(dice, top, mounts):
                 os.setxattr(path, name, dice.randbytes(dice.choice((0, 20))))
             os.setxattr(path, dice.choice(('system.posix_acl_access', 'system.posix_acl_default')[:1 + path.is_dir()]),
                         ACL)
+    os.chown(top, 70001, 999)
+    os.setxattr(top, 'system.posix_acl_default', ACL)
     return [one for one in files if one not in linked]
 
 
 def tree_of(top):
     found, first_names = {}, {}
-    for path in sorted(top.rglob('*')):
+    for path in [top, *sorted(top.rglob('*'))]:
         facts, name = path.lstat(), path.relative_to(top)
         if stat.S_ISSOCK(facts.st_mode):
             continue
@@ -106,14 +112,15 @@ def change(dice, path):
                 file.write(dice.randbytes(dice.randrange(1, 9000)))
 
 
-def compare(what, archive, wanted, scratch, but=()):
-    with tempfile.TemporaryDirectory(dir=scratch) as restored:
-        extracted = subprocess.run(EXTRACT, input=archive, cwd=restored, capture_output=True)
-        assert extracted.returncode == 0 and b'keyword' not in extracted.stderr, extracted.stderr
-        got = tree_of(pathlib.Path(restored))
-    wrong = {name: (wanted.get(name), got.get(name)) for name in {*wanted, *got} - {*but}
-             if wanted.get(name) != got.get(name)}
-    assert not wrong, f'{what}: {wrong}'
+def compare(synod, what, archive, wanted, scratch, but=()):
+    for extract in [synod, 'export-volume', 'extract', '.'], EXTRACT:
+        with tempfile.TemporaryDirectory(dir=scratch) as restored:
+            extracted = subprocess.run(extract, input=archive, cwd=restored, capture_output=True)
+            assert extracted.returncode == 0 and b'keyword' not in extracted.stderr, extracted.stderr
+            got = tree_of(pathlib.Path(restored))
+        wrong = {name: (wanted.get(name), got.get(name)) for name in {*wanted, *got} - {*but}
+                 if wanted.get(name) != got.get(name)}
+        assert not wrong, f'{what}, extracted by {extract[0]}: {wrong}'
 
 
 def play(synod, seed, scratch, mounts):
@@ -130,31 +137,92 @@ def play(synod, seed, scratch, mounts):
             for path in dice.sample(changing, min(2, len(changing))):
                 change(dice, path)
     assert live.returncode == 0
-    compare('the live copy', first, before, scratch, but=[path.relative_to(volume) for path in changing])
+    compare(synod, 'the live copy', first, before, scratch, but=[path.relative_to(volume) for path in changing])
 
     after = tree_of(volume)
     changes = subprocess.check_output([*export, 'changes', volume, scratch / 'index'])
-    compare('two passes', applied(first, changes), after, scratch)
+    compare(synod, 'two passes', applied(first, changes), after, scratch)
     whole = subprocess.check_output([*export, 'changes', volume])
-    compare('the cold copy', whole, after, scratch)
+    compare(synod, 'the cold copy', whole, after, scratch)
+    compare(synod, "GNU tar's copy", subprocess.check_output(CREATE, cwd=volume, stderr=subprocess.DEVNULL), after,
+            scratch)
+    assert extraction(synod, 'try', whole, scratch)[0] == 0
     used = sum(8192 + (path.lstat().st_blocks * 512 if len(os.fsencode(path.relative_to(volume))) < 98
                        else path.lstat().st_size) for path in volume.rglob('*'))
     assert len(whole) < used + 10_000, f'holes were filled: {len(whole)} bytes for {used}'
 
 
-def a_cold_copy_names_the_file_that_changes(synod, scratch):
-    (scratch / 'rows').write_bytes(bytes(5_000_000))
-    with subprocess.Popen([synod, 'export-volume', 'changes', scratch], stdout=subprocess.PIPE,
-                          stderr=subprocess.PIPE) as cold:
-        cold.stdout.read(1)
-        os.truncate(scratch / 'rows', 10)
-        said = cold.communicate()[1]
-    assert cold.returncode == 1 and b'./rows has changed' in said, said
+def extraction(synod, how, archive, scratch):
+    """Returns its exit code, and the tree."""
+    with tempfile.TemporaryDirectory(dir=scratch) as restored:
+        done = subprocess.run([synod, 'export-volume', how, restored], input=archive, capture_output=True)
+        return done.returncode, {str(name): facts for name, facts in tree_of(pathlib.Path(restored)).items()}
+
+
+def archive_of(*entries):
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=archive, mode='w', format=tarfile.PAX_FORMAT) as tar:
+        for name, fields in entries:
+            entry = tarfile.TarInfo(name)
+            for field, value in fields.items():
+                setattr(entry, field, value)
+            tar.addfile(entry, io.BytesIO(b'x' * entry.size))
+    return archive.getvalue()
+
+
+def a_copy_names_the_file_that_changes(synod, scratch):
+    for mode in 'changes', 'live':
+        (scratch / 'rows').write_bytes(bytes(5_000_000))
+        with subprocess.Popen([synod, 'export-volume', mode, scratch], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              bufsize=0) as copy:
+            first = copy.stdout.read(1)
+            os.truncate(scratch / 'rows', 10)
+            rest, said = copy.communicate()
+        if mode == 'changes':
+            assert copy.returncode == 1 and b'./rows has changed' in said, said
+    with tarfile.open(fileobj=io.BytesIO(first + rest)) as tar:
+        assert tar.getmembers()[-1].pax_headers['comment'] == 'changed=./rows'
+    compare(synod, 'with that note', first + rest, tree_of(scratch), scratch, but=[pathlib.Path('rows')])
+
+
+def nothing_outside_is_changed(synod, scratch):
+    outside = scratch / 'outside'
+    outside.mkdir()
+    (outside / 'file').write_text('as it was')
+    before = tree_of(outside)
+    link, hard, data = {'type': tarfile.SYMTYPE}, {'type': tarfile.LNKTYPE}, {'size': 5, 'mode': 0o777, 'uid': 7}
+    for entries in ([('../outside/file', data)], [(f'{outside}/file', data)],
+                    [('a', {**link, 'linkname': str(outside)}), ('a/file', data)],
+                    [('a', {**link, 'linkname': f'{outside}/file'}), ('a', data)],
+                    [('a', {'type': tarfile.DIRTYPE, 'mode': 0o777}), ('a', {**link, 'linkname': str(outside)})],
+                    [('a', {**hard, 'linkname': '../outside/file'})], [('a', {**hard, 'linkname': f'{outside}/file'})],
+                    [('a', {**link, 'linkname': str(outside)}), ('b', {**hard, 'linkname': 'a/file'})]):
+        _, tree = extraction(synod, 'extract', archive_of(*entries), scratch)
+        assert tree_of(outside) == before, entries
+        assert before[pathlib.Path('file')][3][:2] not in [facts[3][:2] for facts in tree.values() if facts[3]], entries
+
+
+def a_team_gains_no_privilege(synod, scratch):
+    attributes = {'SCHILY.xattr.trusted.a': '1', 'SCHILY.xattr.user.a': '1'}
+    archive = archive_of(('shell', {'mode': 0o6755, 'pax_headers': attributes}),
+                         ('null', {'type': tarfile.CHRTYPE, 'devmajor': 1, 'devminor': 3}))
+    code, tree = extraction(synod, 'extract-untrusted', archive, scratch)
+    assert (code, {*tree}, tree['shell'][0], tree['shell'][4]) == (0, {'.', 'shell'}, '0o100755', {'user.a': b'1'}), tree
+
+
+def a_trial_fails_where_a_restore_does(synod, scratch):
+    one = archive_of(('a', {'size': 5}))[:1024]
+    for archive, code in ((one + bytes(512) + archive_of(('dump', {})), 0),  # GNU tar's stray block
+                          (one + b'x' * 512 + one, 1), (archive_of(('a', {'size': 5000}))[:2048], 1), (b'', 1),
+                          (archive_of(('a', {'type': tarfile.LNKTYPE, 'linkname': 'missing'})), 1)):
+        for how in 'try', 'extract':
+            got, tree = extraction(synod, how, archive, scratch)
+            assert got == code and (code != 0 or 'dump' in tree), (how, got, tree, archive[:100])
 
 
 def main():
     parser = argparse.ArgumentParser()
-    parser.add_argument('--synod', required=True)
+    parser.add_argument('--synod', required=True, type=os.path.abspath)
     parser.add_argument('--seeds', type=int, default=25)
     options = parser.parse_args()
     try:
@@ -173,8 +241,10 @@ def main():
             finally:
                 for path in reversed(mounts):
                     run('umount', str(path))
-    with tempfile.TemporaryDirectory() as scratch:
-        a_cold_copy_names_the_file_that_changes(options.synod, pathlib.Path(scratch))
+    for check in (a_copy_names_the_file_that_changes, nothing_outside_is_changed, a_team_gains_no_privilege,
+                  a_trial_fails_where_a_restore_does):
+        with tempfile.TemporaryDirectory() as scratch:
+            check(options.synod, pathlib.Path(scratch))
     return 0
 
 

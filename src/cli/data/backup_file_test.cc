@@ -70,7 +70,9 @@ TEST(BackupFile, EveryChangeIsNoticed) {
 TEST(VolumeFile, HeadersHoldSizesBeyondEightGibibytes) {
   for (const std::uint64_t size : {0ULL, (1ULL << 33) - 1, 1ULL << 33, 1ULL << 45}) {
     Bytes header = tar_header("volume-1.tar", size, 1'700'000'000);
-    EXPECT_EQ(parse_tar_header(header).value_or({}), std::pair(std::string("volume-1.tar"), size));
+    const TarEntry entry = parse_tar_header(header).value_or({});
+    EXPECT_EQ(std::tuple(entry.name, entry.size, entry.header.size()),
+              std::tuple("volume-1.tar", size, tar_block_size));
     header[0] = 'w';
     EXPECT_FALSE(parse_tar_header(header));
   }

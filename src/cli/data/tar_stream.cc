@@ -1,43 +1,16 @@
 #include "cli/data/tar_stream.h"
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <utility>
 
 namespace synod::cli {
 namespace {
 
-constexpr std::size_t tar_type_at = 156;
-constexpr std::uint64_t pax_header_size_max = std::uint64_t{16} << 20U;
-constexpr std::uint64_t entry_size_max = std::uint64_t{1} << 62U;
+// With its extended attributes, and the map of its holes.
+constexpr std::size_t tar_header_size_max = std::size_t{256} << 20U;
 
 Error damaged_archive() { return {ErrorCode::corrupt, "the archive is incomplete or damaged"}; }
-
-std::uint64_t whole_blocks(std::uint64_t size) {
-  return (size + tar_block_size - 1) / tar_block_size * tar_block_size;
-}
-
-std::uint64_t decimal_or(std::string_view text, std::uint64_t otherwise) {
-  std::from_chars(text.data(), text.data() + text.size(), otherwise);
-  return otherwise;
-}
-
-// Each is "LENGTH KEY=VALUE\n".
-Status read_pax_records(ByteView text, std::map<std::string, std::string>* records) {
-  while (!text.empty()) {
-    const std::uint64_t length = decimal_or(text, 0);
-    const std::size_t space = text.find(' ');
-    const std::size_t equals = text.find('=');
-    if (length > text.size() || equals >= length || equals + 1 == length || space > equals) {
-      return damaged_archive();
-    }
-    (*records)[std::string(text.substr(space + 1, equals - space - 1))] =
-        text.substr(equals + 1, length - equals - 2);
-    text.remove_prefix(length);
-  }
-  return {};
-}
 
 }  // namespace
 
@@ -73,35 +46,22 @@ Status PieceReader::drain() {
 }
 
 Result<TarEntry> read_tar_entry(PieceReader& archive) {
-  TarEntry entry;
-  std::map<std::string, std::string> pax;
-  for (;;) {
-    SYNOD_TRY_ASSIGN(const ByteView block, archive.take(tar_block_size));
-    if (entry.header.empty() && block.find_first_not_of('\0') == ByteView::npos) {
+  for (std::size_t size = 4 * tar_block_size; size <= tar_header_size_max; size *= 2) {
+    SYNOD_TRY_ASSIGN(const ByteView bytes, archive.peek(size));
+    if (bytes.substr(0, tar_block_size).find_first_not_of('\0') == ByteView::npos) {
+      SYNOD_TRY(archive.take(tar_block_size));
+      return TarEntry();
+    }
+    Result<TarEntry> entry = parse_tar_header(bytes);
+    if (entry && !entry->header.empty()) {
+      SYNOD_TRY(archive.take(entry->header.size()));
       return entry;
     }
-    const auto header = parse_tar_header(block);
-    const std::uint64_t size = header ? decimal_or(pax["size"], header->second) : UINT64_MAX;
-    const bool is_extension = block[tar_type_at] == 'x' && entry.header.empty();
-    if (size > (is_extension ? pax_header_size_max : entry_size_max)) {
-      return damaged_archive();
+    if (!entry || bytes.size() < size) {
+      break;
     }
-    entry.header += block;
-    if (!is_extension) {
-      entry.name = pax.contains("GNU.sparse.name") ? pax["GNU.sparse.name"]
-                   : pax.contains("path")          ? pax["path"]
-                                                   : header->first;
-      entry.padded_size = whole_blocks(size);
-      entry.is_regular = block[tar_type_at] == '0';
-      entry.owner = {decimal_or(pax["uid"], tar_owner(block).user),
-                     decimal_or(pax["gid"], tar_owner(block).group)};
-      entry.changed_at = pax["ctime"];
-      return entry;
-    }
-    SYNOD_TRY_ASSIGN(const ByteView records, archive.take(whole_blocks(size)));
-    SYNOD_TRY(read_pax_records(records.substr(0, size), &pax));
-    entry.header += records;
   }
+  return damaged_archive();
 }
 
 bool is_archived_before(std::string_view one, std::string_view other) {
@@ -146,7 +106,6 @@ PieceSource with_empty_file(PieceSource archive, const std::string& name) {
 PieceSource with_empty_file_in(PieceSource archive, const std::string& directory,
                                const std::string& name) {
   static constexpr std::uint64_t piece_size = 262'144;
-  constexpr std::size_t prefix_size_max = 155;  // of a header
   return
       [reader = std::make_shared<PieceReader>(std::move(archive)), wanted = "./" + directory + "/",
        name, left = std::uint64_t{0}, is_searching = true]() mutable -> Result<Bytes> {
@@ -162,9 +121,6 @@ PieceSource with_empty_file_in(PieceSource archive, const std::string& directory
           left = entry.padded_size;
           is_searching = !entry.header.empty() && entry.name != wanted;
           piece += entry.header.empty() ? Bytes(tar_block_size, '\0') : entry.header;
-          if (entry.name == wanted && wanted.size() > prefix_size_max) {
-            return Error{ErrorCode::unsupported, "the path " + wanted + " is too long"};
-          }
           piece += entry.name == wanted ? tar_header(wanted + name, 0, 1, entry.owner) : Bytes();
         }
         if (!piece.empty()) {
@@ -173,6 +129,22 @@ PieceSource with_empty_file_in(PieceSource archive, const std::string& directory
         SYNOD_TRY_ASSIGN(const ByteView rest, reader->take_some(UINT64_MAX));
         return Bytes(rest);
       };
+}
+
+PieceSource noting_changed_files(PieceSource archive, std::string* files) {
+  static constexpr std::size_t tail_size = 16 * tar_block_size;
+  return [archive = std::move(archive), files, tail = Bytes()]() mutable -> Result<Bytes> {
+    SYNOD_TRY_ASSIGN(Bytes piece, archive());
+    tail.append(piece, piece.size() - std::min(piece.size(), tail_size));
+    tail.erase(0, tail.size() - std::min(tail.size(), tail_size));
+    const std::string record = " " + std::string(changed_files_keyword) + "=";
+    if (const std::size_t at = tail.rfind(record); piece.empty() && at != Bytes::npos) {
+      *files = tail.substr(at + record.size(), changed_files_size_max);
+      files->erase(std::ranges::find_if(*files, [](char c) { return c < ' ' || c > '~'; }),
+                   files->end());
+    }
+    return piece;
+  };
 }
 
 PieceSource source_of(Bytes bytes) {

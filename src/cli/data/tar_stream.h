@@ -1,16 +1,18 @@
-// Reads the pax archives of libarchive and GNU tar, entry by entry.
+// A tar archive as a stream of entries whose bytes stay as they are. libarchive parses them.
 //
-// Source  POSIX, "pax Interchange Format".
 // Errors  corrupt, or those of the source.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 
 #include "cli/data/volume_file.h"
 
 namespace synod::cli {
+
+// The last entry of a live copy may have this pax record, which extraction ignores.
+inline constexpr std::string_view changed_files_keyword = "comment=changed";
+inline constexpr std::size_t changed_files_size_max = 400;
 
 using PieceSink = std::function<Status(ByteView)>;
 
@@ -35,15 +37,6 @@ class PieceReader {
   bool has_ended_ = false;
 };
 
-struct TarEntry {
-  Bytes header;  // with its extended header; empty at the end of the archive
-  std::string name;
-  std::uint64_t padded_size = 0;  // of the content that follows
-  bool is_regular = false;
-  TarOwner owner;
-  std::string changed_at;  // its ctime, as "1700000000.25"
-};
-
 Result<TarEntry> read_tar_entry(PieceReader& archive);
 // The order of `tar --sort=name`.
 bool is_archived_before(std::string_view one, std::string_view other);
@@ -54,6 +47,8 @@ PieceSource with_empty_file(PieceSource archive, const std::string& name);
 // Likewise, in a directory of the archive, such as "data/db". Without that it adds nothing.
 PieceSource with_empty_file_in(PieceSource archive, const std::string& directory,
                                const std::string& name);
+// Sets `files` at its end, to what a live copy says has changed meanwhile: "./a, ./b and 3 more".
+PieceSource noting_changed_files(PieceSource archive, std::string* files);
 PieceSource source_of(Bytes bytes);
 
 }  // namespace synod::cli

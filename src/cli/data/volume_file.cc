@@ -1,57 +1,18 @@
 #include "cli/data/volume_file.h"
 
+#include <archive.h>
+#include <archive_entry.h>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
+#include <memory>
 
 #include "platform/base/checksum.h"
 
 namespace synod::cli {
 namespace {
 
-constexpr std::size_t tar_name_size = 100;
-constexpr std::size_t tar_size_at = 124;
-constexpr std::size_t tar_number_size = 12;
-constexpr std::size_t tar_checksum_at = 148;
-constexpr std::size_t tar_checksum_size = 8;
-constexpr std::size_t tar_user_at = 108;
-constexpr std::size_t tar_group_at = 116;
-constexpr std::size_t tar_id_size = 8;
 constexpr std::size_t member_piece_size = 2 << 20;
-
-std::uint64_t tar_checksum(ByteView block) {
-  std::uint64_t sum = 0;
-  for (std::size_t i = 0; i < block.size(); ++i) {
-    const bool is_own = i >= tar_checksum_at && i < tar_checksum_at + tar_checksum_size;
-    sum += static_cast<unsigned char>(is_own ? ' ' : block[i]);
-  }
-  return sum;
-}
-
-// Octal, or with the top bit set binary, as GNU tar writes sizes from 8 GiB on.
-std::uint64_t tar_number(ByteView field) {
-  std::uint64_t number = 0;
-  if (field.front() != '\x80') {
-    std::from_chars(field.data(), field.data() + field.size(), number, 8);
-    return number;
-  }
-  for (const char byte : field.substr(1)) {
-    number = (number << 8U) | static_cast<unsigned char>(byte);
-  }
-  return number;
-}
-
-std::string tar_field(std::uint64_t number, std::size_t size) {
-  std::string field = fmt::format("{:0{}o}", number, size - 1);
-  if (field.size() >= size) {
-    field = "\x80" + std::string(size - 1, '\0');
-    for (std::size_t i = size - 1; i > 0; --i, number >>= 8U) {
-      field[i] = static_cast<char>(number);
-    }
-  }
-  return field;
-}
 
 std::size_t tar_padding(std::uint64_t size) {
   return (tar_block_size - size % tar_block_size) % tar_block_size;
@@ -66,41 +27,57 @@ Error not_a_volume_backup() {
 
 Bytes tar_header(const std::string& name, std::uint64_t size, std::int64_t modified_s,
                  TarOwner owner) {
-  Bytes block(tar_block_size, '\0');
-  const auto put = [&block](std::size_t at, const std::string& field) {
-    block.replace(at, field.size(), field);
-  };
-  const std::size_t slash = name.size() > 100 ? name.rfind('/') : std::string::npos;
-  put(0, name.substr(slash + 1));
-  put(345, slash == std::string::npos ? "" : name.substr(0, slash));
-  put(100, "0000600");  // mode
-  put(tar_user_at, tar_field(owner.user, tar_id_size));
-  put(tar_group_at, tar_field(owner.group, tar_id_size));
-  put(tar_size_at, tar_field(size, tar_number_size));
-  put(136, fmt::format("{:011o}", modified_s));
-  put(156, "0");  // a regular file
-  put(257, "ustar");
-  put(263, "00");
-  put(tar_checksum_at, fmt::format("{:07o}", tar_checksum(block)));
-  return block;
+  const std::unique_ptr<archive_entry, decltype(&archive_entry_free)> entry(archive_entry_new(),
+                                                                            archive_entry_free);
+  archive_entry_copy_pathname(entry.get(), name.c_str());
+  archive_entry_set_mode(entry.get(), AE_IFREG | 0600U);
+  archive_entry_set_size(entry.get(), static_cast<la_int64_t>(size));
+  archive_entry_set_mtime(entry.get(), modified_s, 0);
+  archive_entry_set_uid(entry.get(), static_cast<la_int64_t>(owner.user));
+  archive_entry_set_gid(entry.get(), static_cast<la_int64_t>(owner.group));
+  Bytes header(4 * tar_block_size + name.size(), '\0');
+  std::size_t used = 0;
+  const std::unique_ptr<archive, decltype(&archive_write_free)> out(archive_write_new(),
+                                                                    archive_write_free);
+  archive_write_set_format_gnutar(out.get());  // which needs no extension for a large size
+  archive_write_set_bytes_per_block(out.get(), 0);
+  archive_write_open_memory(out.get(), header.data(), header.size(), &used);
+  archive_write_header(out.get(), entry.get());
+  archive_write_fail(out.get());  // or it would add the content
+  return header.substr(0, used);
 }
 
-TarOwner tar_owner(ByteView block) {
-  return {tar_number(block.substr(tar_user_at, tar_id_size)),
-          tar_number(block.substr(tar_group_at, tar_id_size))};
-}
-
-Result<std::pair<std::string, std::uint64_t>> parse_tar_header(ByteView block) {
-  if (block.size() != tar_block_size ||
-      tar_number(block.substr(tar_checksum_at, tar_checksum_size)) != tar_checksum(block)) {
+Result<TarEntry> parse_tar_header(ByteView bytes) {
+  const std::unique_ptr<archive, decltype(&archive_read_free)> in(archive_read_new(),
+                                                                  archive_read_free);
+  archive_read_support_format_tar(in.get());
+  if (archive_read_open_memory(in.get(), bytes.data(), bytes.size()) != ARCHIVE_OK) {
     return not_a_volume_backup();
   }
-  const auto field = [block](std::size_t at, std::size_t size) {
-    return std::string(block.substr(at, std::min(block.find('\0', at) - at, size)));
-  };
-  const std::string prefix = field(257, 6) == "ustar" ? field(345, 155) : "";
-  return std::pair((prefix.empty() ? "" : prefix + "/") + field(0, tar_name_size),
-                   tar_number(block.substr(tar_size_at, tar_number_size)));
+  archive_entry* entry = nullptr;
+  TarEntry parsed;
+  // It warns of names that are not ASCII, and keeps their bytes.
+  if (const int code = archive_read_next_header(in.get(), &entry);
+      (code != ARCHIVE_OK && code != ARCHIVE_WARN) || archive_entry_pathname(entry) == nullptr ||
+      archive_entry_size(entry) < 0) {
+    return parsed;
+  }
+  parsed.header = bytes.substr(0, static_cast<std::size_t>(archive_filter_bytes(in.get(), 0)));
+  parsed.name = archive_entry_pathname(entry);
+  parsed.size = static_cast<std::uint64_t>(archive_entry_size(entry));
+  std::uint64_t stored = archive_entry_sparse_reset(entry) == 0 ? parsed.size : 0;
+  for (la_int64_t at = 0, length = 0;
+       archive_entry_sparse_next(entry, &at, &length) == ARCHIVE_OK;) {
+    stored += static_cast<std::uint64_t>(length);
+  }
+  parsed.padded_size = stored + tar_padding(stored);
+  parsed.is_regular =
+      archive_entry_filetype(entry) == AE_IFREG && archive_entry_hardlink(entry) == nullptr;
+  parsed.owner = {static_cast<std::uint64_t>(archive_entry_uid(entry)),
+                  static_cast<std::uint64_t>(archive_entry_gid(entry))};
+  parsed.changed_at =
+      fmt::format("{}.{:09}", archive_entry_ctime(entry), archive_entry_ctime_nsec(entry));
+  return parsed;
 }
 
 Result<std::uint32_t> append_member(NewFile& file, const std::string& name, std::int64_t modified_s,
@@ -128,12 +105,12 @@ Result<std::map<std::string, TarMember>> list_members(ports::File& file) {
     if (block == Bytes(tar_block_size, '\0')) {
       return members;
     }
-    SYNOD_TRY_ASSIGN(const auto header, parse_tar_header(block));
-    if (header.second > file_size) {
+    SYNOD_TRY_ASSIGN(const TarEntry entry, parse_tar_header(block));
+    if (entry.header.empty() || entry.size > file_size) {
       return not_a_volume_backup();
     }
-    members[header.first] = {at + tar_block_size, header.second};
-    at += tar_block_size + header.second + tar_padding(header.second);
+    members[entry.name] = {at + tar_block_size, entry.size};
+    at += tar_block_size + entry.padded_size;
   }
 }
 

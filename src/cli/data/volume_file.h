@@ -1,7 +1,7 @@
 // The file of `synod volume backup`: a tar archive that holds one tar archive for each volume, and
 // manifest.json. So tar alone gets the data out of it.
 //
-// Source  docs/formats/volumes.md; POSIX, "ustar Interchange Format".
+// Source  docs/formats/volumes.md.
 #pragma once
 
 #include <cstdint>
@@ -28,12 +28,22 @@ struct TarOwner {
   std::uint64_t group = 0;
 };
 
-// Precondition: the name has fewer than 100 bytes.
+struct TarEntry {
+  Bytes header;  // with its extensions; empty at the end of the archive
+  std::string name;
+  std::uint64_t size = 0;
+  std::uint64_t padded_size = 0;  // of the content that follows, which has no holes
+  bool is_regular = false;
+  TarOwner owner;
+  std::string changed_at;  // its ctime, as "1700000000.250000000"
+};
+
+// Of a regular file. It is one block if the name has at most 100 bytes.
 Bytes tar_header(const std::string& name, std::uint64_t size, std::int64_t modified_s,
                  TarOwner owner = {});
-TarOwner tar_owner(ByteView block);
-// The name and size; corrupt if the checksum is wrong.
-Result<std::pair<std::string, std::uint64_t>> parse_tar_header(ByteView block);
+// The entry with which the bytes begin; one without a header if they end within that. corrupt if
+// they are no tar archive.
+Result<TarEntry> parse_tar_header(ByteView bytes);
 
 // Returns the CRC-32C of the content.
 Result<std::uint32_t> append_member(NewFile& file, const std::string& name, std::int64_t modified_s,

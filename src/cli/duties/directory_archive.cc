@@ -19,6 +19,7 @@
 #include <memory>
 #include <vector>
 
+#include "cli/data/tar_stream.h"
 #include "platform/machine/posix/descriptor.h"
 
 namespace synod::cli {
@@ -167,9 +168,35 @@ class DirectoryArchive {
                      : Error{ErrorCode::io, name_ + ": " + (why == nullptr ? "not archived" : why)};
   }
 
-  Status has_changed() const {
-    return options_.is_live ? Status()
-                            : Error{ErrorCode::io, name_ + " has changed while it was copied"};
+  Status has_changed() {
+    if (!options_.is_live) {
+      return Error{ErrorCode::io, name_ + " has changed while it was copied"};
+    }
+    constexpr std::size_t room_for_count = 40;
+    if (changed_.size() + name_.size() + room_for_count > changed_files_size_max) {
+      ++changed_unnamed_;
+    } else {
+      changed_ += (changed_.empty() ? "" : ", ") + name_;
+    }
+    return {};
+  }
+
+  // In a second entry for the top directory.
+  Status name_changed_files(const Descriptor& top) {
+    if (changed_unnamed_ != 0) {
+      changed_ += fmt::format("{}{} more", changed_.empty() ? "" : " and ", changed_unnamed_);
+    }
+    if (changed_.empty() || !options_.names_changed_files) {
+      return {};
+    }
+    std::ranges::replace_if(
+        changed_, [](char c) { return c < ' ' || c > '~'; }, '?');
+    name_ = ".";
+    if (::fstat(top.get(), &facts_) != 0) {
+      return machine::last_error(path_);
+    }
+    SYNOD_TRY_ASSIGN(const ArchiveEntry entry, describe(top));
+    return write_header(entry.get(), changed_);
   }
 
   Status begin() {
@@ -197,6 +224,7 @@ class DirectoryArchive {
   Status add_next() {
     OpenDirectory& parent = open_.back();
     if (parent.left.empty()) {
+      SYNOD_TRY(open_.size() == 1 ? name_changed_files(parent.descriptor) : Status());
       open_.pop_back();
       return open_.empty() ? checked(archive_write_close(writer_.get()), writer_.get()) : Status();
     }
@@ -204,6 +232,10 @@ class DirectoryArchive {
     const int at = parent.descriptor.get();
     parent.left.pop_back();
     name_ = parent.name + own;
+    // What a restore has replaced in a directory that is a mount point.
+    if (name_.starts_with("./.synod@set-aside-")) {
+      return {};
+    }
     if (::fstatat(at, own.c_str(), &facts_, AT_SYMLINK_NOFOLLOW) != 0) {
       return errno == ENOENT ? has_changed() : machine::last_error(name_);
     }
@@ -243,12 +275,16 @@ class DirectoryArchive {
     return describe(fmt::format("/proc/self/fd/{}", opened.get()), opened.get());
   }
 
-  Status write_header(archive_entry* entry) {
+  Status write_header(archive_entry* entry, const std::string& changed_files = "") {
     archive_entry* deferred = nullptr;  // only other formats defer any
     archive_entry_linkify(links_.get(), &entry, &deferred);
     auto names = replace_attribute_names(entry);
     // GNU tar takes names as bytes anyway, and warns of this keyword for each file.
     names["hdrcharset"] = "comment=..";
+    if (!changed_files.empty()) {
+      archive_entry_xattr_add_entry(entry, "~~", changed_files.data(), changed_files.size());
+      names["SCHILY.xattr.~~"] = changed_files_keyword;
+    }
     SYNOD_TRY(checked(archive_write_finish_entry(writer_.get()), writer_.get()));
     const std::size_t records_at = piece_.size() + tar_block_size;
     SYNOD_TRY(checked(archive_write_header(writer_.get(), entry), writer_.get()));
@@ -338,6 +374,8 @@ class DirectoryArchive {
   Descriptor file_;  // while its content is copied
   std::deque<FileExtent> extents_;
   off_t offset_ = 0;
+  std::string changed_;  // the names of the first such files
+  std::size_t changed_unnamed_ = 0;
 };
 
 }  // namespace

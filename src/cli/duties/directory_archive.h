@@ -14,7 +14,8 @@
 namespace synod::cli {
 
 struct ArchiveOptions {
-  bool is_live = false;  // else a file that changes or vanishes is an error
+  bool is_live = false;              // else a file that changes or vanishes is an error
+  bool names_changed_files = false;  // at its end: see noting_changed_files()
   // `name`: "./data/rows", of a regular file.
   std::function<bool(const std::string& name)> leaves_out = {};
 };

@@ -1,5 +1,5 @@
 // `synod export-volume live|changes VOLUME [INDEX]` prints one pass of volume_changes.h, or without
-// INDEX the whole archive. Internal: the agent runs it.
+// INDEX the whole archive. `extract|extract-untrusted|try VOLUME` reads one. Internal.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/magic.h>
@@ -11,9 +11,11 @@
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <map>
 #include <memory>
 #include <set>
 
+#include "cli/duties/archive_extraction.h"
 #include "cli/duties/directory_archive.h"
 #include "cli/duties/volume_changes.h"
 #include "platform/machine/posix/descriptor_limit.h"
@@ -65,9 +67,7 @@ std::string file_stamp(const std::string& name) {
       facts.st_nlink != 1 || facts.st_dev != top.st_dev) {
     return "";
   }
-  std::string time = fmt::format("{}.{:09}", facts.st_ctim.tv_sec, facts.st_ctim.tv_nsec);
-  time.erase(time.find_last_not_of('0') + (facts.st_ctim.tv_nsec == 0 ? 0 : 1));
-  return fmt::format("{} {}", time, facts.st_ino);
+  return fmt::format("{}.{:09} {}", facts.st_ctim.tv_sec, facts.st_ctim.tv_nsec, facts.st_ino);
 }
 
 // A write through a memory mapping sets the ctime only if its page is clean, and on some file
@@ -127,7 +127,9 @@ Status export_changes(const std::string& index_path, const PieceSink& out) {
 }
 
 Status export_whole(bool is_live, const PieceSink& out) {
-  for (const PieceSource archive = archive_of_directory(".", {.is_live = is_live});;) {
+  for (const PieceSource archive =
+           archive_of_directory(".", {.is_live = is_live, .names_changed_files = true});
+       ;) {
     SYNOD_TRY_ASSIGN(const Bytes piece, archive());
     if (piece.empty()) {
       return {};
@@ -140,8 +142,13 @@ Status export_whole(bool is_live, const PieceSink& out) {
 
 int export_volume_main(const std::vector<std::string>& arguments) {
   const std::string index = arguments.size() == 3 ? arguments[2] : "";
+  const std::map<std::string, Extraction> extractions = {
+      {"extract", Extraction::trusted},
+      {"extract-untrusted", Extraction::untrusted},
+      {"try", Extraction::trial}};
   if (arguments.size() != (index.starts_with('/') ? 3U : 2U) ||
-      (arguments[0] != "live" && arguments[0] != "changes")) {
+      (arguments[0] != "live" && arguments[0] != "changes" &&
+       !extractions.contains(arguments[0]))) {
     stdio::println(stderr, "synod export-volume: internal; started by the agent");
     return exit_usage;
   }
@@ -151,6 +158,8 @@ int export_volume_main(const std::vector<std::string>& arguments) {
   machine::raise_descriptor_limit();  // one for each level of the tree
   Status done = out == nullptr || ::chdir(arguments[1].c_str()) != 0
                     ? Error{ErrorCode::not_found, "cannot enter " + arguments[1]}
+                : extractions.contains(arguments[0])
+                    ? extract_archive(STDIN_FILENO, extractions.at(arguments[0]))
                 : index.empty() ? export_whole(is_live, sink_into(out.get()))
                 : is_live       ? export_live(index, sink_into(out.get()))
                                 : export_changes(index, sink_into(out.get()));

@@ -150,6 +150,16 @@ Status Program::write(Bytes piece) {
   return failure(ErrorCode::io, "it has not read all of its input");
 }
 
+Status Program::write_all(const std::function<Result<Bytes>()>& source) {
+  for (;;) {
+    SYNOD_TRY_ASSIGN(Bytes piece, source());
+    if (piece.empty()) {
+      return finish();
+    }
+    SYNOD_TRY(write(std::move(piece)));
+  }
+}
+
 Status Program::finish() {
   if (options_.pipe == Pipe::input && data_.is_open) {
     data_.stream->shutdown_write();

@@ -32,7 +32,8 @@ class Program {
 
   // The next piece of its output; an empty one once it has succeeded.
   Result<Bytes> read();
-  Status write(Bytes piece);
+  // Until the source returns an empty piece. Then as finish().
+  Status write_all(const std::function<Result<Bytes>()>& source);
   // Ends its input, and waits for its end.
   Status finish();
 
@@ -50,6 +51,7 @@ class Program {
   };
 
   Program(Session& session, Options options) : session_(session), options_(std::move(options)) {}
+  Status write(Bytes piece);
   Status wait_until(const std::function<bool()>& holds);
   void wake();
   Error failure(ErrorCode code, const std::string& how) const;

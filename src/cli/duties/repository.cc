@@ -195,15 +195,10 @@ void Repository::remove_files(const Words& members) const {
 
 Status Repository::save_stream(const std::string& name, const PieceSource& source) {
   const std::string tags = fmt::format("--tag={},number={}", stream_tag, number);
-  SYNOD_TRY_ASSIGN(const auto program, start({"backup", "--force", "--host=synod", tags, "--stdin", "--stdin-filename=" + name},
+  SYNOD_TRY_ASSIGN(const auto program, start({"backup", "--force", "--host=synod", tags, "--stdin",
+                                              "--stdin-filename=" + name},
                                              Program::Pipe::input));
-  for (;;) {
-    SYNOD_TRY_ASSIGN(Bytes piece, source());
-    if (piece.empty()) {
-      return program->finish();
-    }
-    SYNOD_TRY(program->write(std::move(piece)));
-  }
+  return program->write_all(source);
 }
 
 PieceSource Repository::read(const Snapshot& snapshot, const std::string& name) {

@@ -98,14 +98,6 @@ TEST(VolumeChanges, ANestedMarkerFollowsItsDirectory) {
   EXPECT_EQ(marked("z"), archive_of(files));
 }
 
-TEST(ArchiveCheck, ReadsBehindAStrayBlockOfZeros) {
-  const Bytes first = archive_of({{"./a", "b"}});
-  const Bytes head = first.substr(0, first.size() - tar_block_size);
-  EXPECT_TRUE(check_archive(source_of(head + archive_of({{"./dump", "rows"}}))));
-  EXPECT_FALSE(check_archive(source_of(head + Bytes(tar_block_size, 'x') + first)));
-  EXPECT_FALSE(check_archive(source_of(head + tar_header("./dump", 5000, 1))));
-}
-
 TEST(ProgramErrors, KeepTheCauseAndDropTheStack) {
   EXPECT_EQ(cause_in("Save(<lock/1>): Access Denied\nmain.main\n\tmain.go:98\nruntime.goexit\n"
                      "\tasm.s:1594\nunable to create lock\n"),

@@ -29,15 +29,11 @@ exec "$4" export-volume changes "$1"
 // could gain privileges. The users of a user namespace stay apart if the new owner has one too.
 // $6 set if it has, and the archive is from a host: its users become those of the namespace.
 // Before Linux 5.19 its containers run without one.
-// A live copy by GNU tar can have a stray block of zeros, and further files behind it.
+// $7 this program.
 constexpr char upload_script[] = R"sh(
 [ -z "$2" ] || rm -rf --one-file-system volumes/.upload-* persistent/*/.upload-*
 (umask 066 && mkdir -p -- "${1%/*}") && mkdir -m 700 -- "$1" &&
-  tar --extract --file=- --numeric-owner --preserve-permissions --xattrs --ignore-zeros \
-    --xattrs-include="${5:+user.}*" --acls --directory="$1" || exit
-if [ -n "$5" ]; then
-  find "$1" \( -type b -o -type c \) -delete -o -type f -perm /6000 -exec chmod ug-s -- {} + || exit
-fi
+  "$7" export-volume "extract${5:+-untrusted}" "$1" || exit
 if [ -n "$3" ] && [ "$(id -u)" = 0 ]; then
   case $3 in
     *:*) user=${3%:*} group=${3#*:} ;;
@@ -210,7 +206,7 @@ VolumeScript upload_of(const VolumeCopy& copy, bool is_alone) {
           std::string(containerizer::id_map_script) + upload_script,
           {upload_path(copy.volume, copy.id), is_alone ? "1" : "",
            query_value(copy.request, "owner"), script_flag(copy, "keep_other_users"),
-           script_flag(copy, "untrusted"), script_flag(copy, "map_users")}};
+           script_flag(copy, "untrusted"), script_flag(copy, "map_users"), copy.host.program}};
 }
 
 VolumeScript removal_of_upload(const std::string& volume, const std::string& id) {
