@@ -74,6 +74,11 @@ Faults ineffective_settings(const core::App& app) {
       faults.push_back({"/labels(" + label + ")", wrong});
     }
   }
+  if (app.labels.contains("backup.command") && !app.labels.contains("backup.restore-command")) {
+    faults.push_back({"/labels(backup.command)",
+                      "needs the label backup.restore-command, because the files are copied while "
+                      "the app writes them. If they need nothing after a restore, set it to true"});
+  }
   if (app.autoscale && core::writes_to(app, volumes::Kind::directory)) {
     faults.push_back(
         {"/autoscale",

@@ -12,7 +12,6 @@
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_store.h"
 #include "orchestration/services/spec/app_secrets.h"
-#include "orchestration/services/spec/failover/restore_step.h"
 #include "orchestration/services/spec/time_text.h"
 #include "orchestration/services/spec/walls.h"
 #include "platform/base/input_limits.h"
@@ -331,7 +330,6 @@ std::vector<std::string> Api::warnings_of(const core::App& app) const {
     warnings.emplace_back(
         "its minAvailable lets no instance stop, which can block drains and backups");
   }
-  add_backup_warnings(app, &warnings);
   if (exposure_ != nullptr) {
     std::ranges::move(exposure_->warnings(app), std::back_inserter(warnings));
   }

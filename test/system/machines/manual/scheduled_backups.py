@@ -9,6 +9,8 @@ from machines.rig import at_once
 
 def stateful(name, instances=1, **labels):
     """Each start is noted in its volume."""
+    if 'command' in labels:
+        labels.setdefault('restore-command', 'true')
     return {'id': f'/shop/{name}', 'instances': instances, 'container': apps.DATABASE['container'],
             'cmd': 'echo $MESOS_TASK_ID | cut -d. -f2 >>data/log; exec sleep 86400',
             'labels': {f'backup.{key}': value for key, value in labels.items()}}

@@ -29,11 +29,4 @@ void add_restore_step(const core::App& app, mesos::TaskSetup* setup) {
   setup->init_steps.push_back(std::move(step));
 }
 
-void add_backup_warnings(const core::App& app, std::vector<std::string>* warnings) {
-  if (app.labels.contains(backup_command_label) && !app.labels.contains(restore_command_label)) {
-    warnings->emplace_back(
-        "it has backup.command but no backup.restore-command, so a restore does not load its dump");
-  }
-}
-
 }  // namespace synod::services

@@ -17,6 +17,5 @@ inline constexpr char restore_command_label[] = "backup.restore-command";
 // The file that a restore leaves in each volume. It names the app, since apps can share a volume.
 std::string restore_marker(const std::string& app);
 void add_restore_step(const core::App& app, mesos::TaskSetup* setup);
-void add_backup_warnings(const core::App& app, std::vector<std::string>* warnings);
 
 }  // namespace synod::services
