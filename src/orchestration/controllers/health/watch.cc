@@ -1,8 +1,10 @@
 #include "orchestration/controllers/health/watch.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -10,6 +12,7 @@ namespace synod::health {
 namespace {
 
 constexpr Duration watch_interval = Duration::seconds(3);
+constexpr Duration data_watch_interval = Duration::seconds(30);
 // Longer than a restart takes, or a new leader needs to hear from the nodes.
 constexpr int rounds_until_reported = 4;
 
@@ -28,6 +31,11 @@ void Watch::tick() {
   sources_.of_master("/synod/v1/ingress", scope_.wrap([this](const Result<json::Value>& status) {
     if (status) {
       check_ingress(*status);
+    }
+  }));
+  sources_.of_master("/synod/v1/backups", scope_.wrap([this](const Result<json::Value>& schedule) {
+    if (schedule) {
+      check_backups(*schedule);
     }
   }));
   host_.look(scope_.wrap(
@@ -96,8 +104,55 @@ void Watch::check_volumes(const std::shared_ptr<const master::Picture>& picture)
       }));
 }
 
+// An enabled schedule reports what it lacks itself.
+void Watch::check_backups(const json::Value& schedule) {
+  if (schedule["enabled"].as_bool()) {
+    looks_for_data_at_ = {};
+    return unsaved_.clear();
+  }
+  if (host_.lane.now() < looks_for_data_at_) {
+    return;
+  }
+  looks_for_data_at_ = host_.lane.now() + data_watch_interval;
+  const auto with_volumes = [this](const Result<json::Value>& volumes) {
+    sources_.of_scheduler("/synod/v1/ensembles",
+                          scope_.wrap([this, volumes](const Result<json::Value>& ensembles) {
+                            if (volumes && ensembles) {
+                              note_unsaved(*volumes, *ensembles);
+                            }
+                          }));
+  };
+  sources_.of_scheduler("/synod/v1/stored-volumes?sizes=false&targets=true&around=*",
+                        scope_.wrap(with_volumes));
+}
+
+void Watch::note_unsaved(const json::Value& volumes, const json::Value& ensembles) {
+  constexpr std::size_t named_max = 5;
+  std::set<std::string_view> names;
+  for (const json::Value& one : volumes["targets"].items()) {
+    if (!one["opts_out"].as_bool() && !one["lost"].as_bool()) {
+      names.insert(one["name"].as_string());
+    }
+  }
+  for (const json::Value& one : ensembles["ensembles"].items()) {
+    if (one["adoption"].is_null()) {
+      names.insert(one["name"].as_string());
+    }
+  }
+  unsaved_ = fmt::format(
+      "{}{}", fmt::join(names | std::views::take(named_max), ", "),
+      names.size() > named_max ? fmt::format(" and {} more", names.size() - named_max) : "");
+}
+
 std::vector<master::Problem> Watch::problems() const {
   std::vector<master::Problem> all = of_volumes_;
+  if (!unsaved_.empty()) {
+    all.push_back({"BackupMissing",
+                   "the data of " + unsaved_ +
+                       " has no scheduled backup. Run `synod backups enable`, or accept that with "
+                       "the label backup.mode=off",
+                   "schedule", "/"});
+  }
   if (rounds_without_ingress_ >= rounds_until_reported) {
     all.push_back({"IngressDown", fmt::format("0 of {} ingresses serve", ingresses_)});
   }

@@ -1,4 +1,5 @@
-// The conditions that need a look at more than one controller: of the ingress, and of volumes.
+// The conditions that need a look at more than one controller: of the ingress, of volumes, and
+// of data without a backup.
 //
 // Threads  Confined to the Lane of the master's HTTP server.
 #pragma once
@@ -22,6 +23,8 @@ class Watch {
   void tick();
   void check_ingress(const json::Value& status);
   void check_volumes(const std::shared_ptr<const master::Picture>& picture);
+  void check_backups(const json::Value& schedule);
+  void note_unsaved(const json::Value& volumes, const json::Value& ensembles);
 
   const master::ExtensionHost host_;
   Sources& sources_;
@@ -32,6 +35,8 @@ class Watch {
   // By node and port, once it was reached: a firewall may admit only a load balancer.
   std::map<std::pair<std::string, std::uint16_t>, int> lost_probes_;
   std::vector<master::Problem> of_volumes_;
+  Instant looks_for_data_at_;
+  std::string unsaved_;  // in words, while backups are not enabled
   ports::Scope scope_;
 };
 

@@ -12,15 +12,18 @@
 namespace synod::services::volume_ops {
 namespace {
 
+bool opts_out_of_backups(const core::App& app) {
+  const auto mode = app.labels.find("backup.mode");
+  return mode != app.labels.end() && mode->second == "off";
+}
+
 // A shared volume is saved with the app that says how. The lowest comes first.
 int backup_rank(const core::App& app) {
   if (app.labels.contains(core::like_label)) {
     return 3;  // no restore would look for that name
   }
-  const auto mode = app.labels.find("backup.mode");
   const auto any = app.labels.lower_bound("backup.");
-  if (any == app.labels.end() || !any->first.starts_with("backup.") ||
-      (mode != app.labels.end() && mode->second == "off")) {
+  if (any == app.labels.end() || !any->first.starts_with("backup.") || opts_out_of_backups(app)) {
     return 2;
   }
   return app.labels.contains("backup.command") ? 0 : 1;
@@ -129,6 +132,8 @@ class BackupTargets {
              {"volume_id", std::get<2>(key)},
              {"name", row.name},
              {"lost", row.is_lost},
+             {"opts_out", std::get<1>(key) == "app" &&
+                              opts_out_of_backups(situation_.core.apps().at(row.name).app)},
              {"project", row.project},
              {"namespace", row.name_space},
              {"path", row.place},
@@ -180,9 +185,8 @@ class BackupTargets {
 
   // A global app is not restored on another node, so the backup of its sharer must have the volume.
   void note_movable(const Mounter& one) {
-    const auto& labels = situation_.core.apps().at(one.app).app.labels;
-    if (const auto mode = labels.find("backup.mode");
-        one.is_global || !one.has_run || (mode != labels.end() && mode->second == "off")) {
+    if (one.is_global || !one.has_run ||
+        opts_out_of_backups(situation_.core.apps().at(one.app).app)) {
       return;
     }
     for (const AppVolume& volume : one.volumes) {
@@ -273,6 +277,10 @@ json::Value job_volumes(const Situation& situation) {
 
 std::set<std::string> narrow_to_backups(const std::string& names, Situation* situation) {
   const volumes::Catalog::Found recorded = situation->recorded();
+  if (names == "*") {
+    situation->scope = recorded;
+    return {};
+  }
   std::vector<Links> items;
   for (const Mounter& one : situation->mounters) {
     const std::string project = project_of_mounter(situation->core, one);
