@@ -181,7 +181,16 @@ class ProcessPlanner {
 
 }  // namespace
 
+constexpr std::string_view carried_login_mark = ".with-login.";
+
+std::string super_for_login(const std::string& login, const std::string& secret) {
+  return "super:" + secret + std::string(carried_login_mark) + login.substr(login.find(':') + 1);
+}
+
 std::string registry_login(const std::string& super) {
+  if (const std::size_t at = super.find(carried_login_mark); at != std::string::npos) {
+    return "synod:" + super.substr(at + carried_login_mark.size());
+  }
   const std::string hashed = coordinator::digest_identity("registry:" + super);
   std::string password;
   for (const char c : hashed.substr(hashed.find(':') + 1)) {

@@ -58,6 +58,8 @@ struct JoinPlan {
 // user:password by which masters and schedulers close their nodes to others: whoever may add a
 // coordinator can tell it, and nobody from what zoo.cfg says of the super user.
 std::string registry_login(const std::string& super);
+// For a cluster whose super user's password is lost: a new one that has the same registry_login().
+std::string super_for_login(const std::string& login, const std::string& secret);
 
 // `program` is the path of this binary.
 JoinPlan plan_join(JoinWishes wishes, coordinator::ZooConfig members, const std::string& program);

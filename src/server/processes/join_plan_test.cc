@@ -140,6 +140,7 @@ TEST(JoinPlan, the_registry_has_a_login_that_zoo_cfg_does_not_tell) {
   EXPECT_EQ(login, registry_login("super:secret"));
   EXPECT_NE(login, registry_login("super:other"));
   EXPECT_EQ(login.find_first_of("/@?&+="), std::string::npos);
+  EXPECT_EQ(login, registry_login(super_for_login(login, "fresh")));
   // As package/scripts/postinst makes it.
   EXPECT_EQ(login, "synod:1LTEX097j8Ys962KzhtoGFFgtM");
 }
