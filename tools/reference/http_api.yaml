@@ -556,7 +556,8 @@ groups:
       app: string Only the volumes of this app.
       sizes: boolean `false` leaves out the sizes, and waits for no silent agent.
       targets: boolean Also list what scheduled backups copy.
-      around: string With `targets`, only those with these names (one in each line), and what is linked to them.
+      around: string With `targets`, only those with these names (one in each line), and what is linked to them. `*` lists all targets, and asks no agent.
+      credentials: boolean `true` adds the login of its super user, for an owner of `/`.
       target: string An app, project, volume or id.
       agent_id: string The volume's agent.
       volume: string The volume's `path`.
@@ -571,7 +572,7 @@ groups:
       force: boolean For an ensemble that is being deleted, `true` stops waiting for its agents.
     routes:
       GET /synod/v1/ensembles: {at: {scheduler: see}, does: List managed ensembles}
-      GET /synod/v1/ensembles/{id}: {at: {scheduler: see}, does: 'Get an ensemble''s state, addresses and members'}
+      GET /synod/v1/ensembles/{id}: {at: {scheduler: see}, does: 'Get an ensemble''s state, addresses and members', query: [credentials]}
       PUT /synod/v1/ensembles/{id}:
         at: {scheduler: change}
         does: Create or replace an ensemble's definition

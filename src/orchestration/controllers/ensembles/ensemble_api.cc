@@ -184,10 +184,16 @@ void EnsembleApi::list(const std::string& /*name*/, const http::Request& request
   responder.respond(answer(200, json::Value::object({{"ensembles", std::move(all)}})));
 }
 
-void EnsembleApi::show(const std::string& name, const http::Request& /*request*/,
+void EnsembleApi::show(const std::string& name, const http::Request& request,
                        http::Responder responder) {
   if (const EnsembleController::Kept* kept = find(name, responder)) {
-    responder.respond(answer(200, ensemble_view(*kept)));
+    json::Value view = ensemble_view(*kept);
+    // For scheduled backups. An administrator can read the members' disks anyway.
+    if (flag(request, "credentials") && request.pass.may(access::Right::own, "/") &&
+        !kept->record.adoption) {
+      view.set("credentials", "digest:super:" + kept->record.password);
+    }
+    responder.respond(answer(200, view));
   }
 }
 
