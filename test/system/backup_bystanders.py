@@ -25,6 +25,12 @@ def mounting(path, on, *volumes, **more):
             'container': {'type': 'DOCKER', 'docker': {'image': 'busybox', 'parameters': mounts}}}
 
 
+def trio_on(on):
+    app = mounting('/news/trio', on, 'trio', instances=3)
+    app['constraints'].append(['hostname', 'MAX_PER', '2'])
+    return app
+
+
 def nodes_of(rig, app):
     return {row['instance']: row['agent'] for row in rig.ask(f'volume ls {app}')['volumes'] if row['instance']}
 
@@ -123,8 +129,8 @@ def deploy(rig):
               {**counting('/pay/duo', 'duo', on='h[23]'), 'instances': 2},
               mounting('/news/trio', 'h3', 'trio', instances=2))
     rig.apply(mounting('/shop/report', home, 'orders:ro', 'charts'), mounting('/pay/duo', 'h[23]', 'duo', instances=2),
-              mounting('/news/trio', 'h[23]', 'trio', instances=3))
-    rig.apply(mounting('/news/trio', 'h.', 'trio', instances=3))
+              trio_on('h[23]'))
+    rig.apply(trio_on('h.'))
     inside(rig, 'news/trio.1', 'echo h3 >/v/trio/f')
     rig.laptop.write('/srv/site/compose.yaml', json.dumps(SITE))
     others = [node for node in ('h1', 'h2', 'h3') if node != home]

@@ -48,10 +48,14 @@ def is_refused(rig, words, reason, user='root'):
     return out.stderr
 
 
-def a_dump_links_two_apps(rig, task):
+def a_group_is_saved_whole_or_not_at_all(rig):
+    task = inside(rig, 'blog/always', 'echo $MESOS_TASK_ID')
+    rig.apply(counting('/blog/plain', 'right'))
+    printed = rig.synod('backups now', code=1, timeout=400)
+    for name in 'always', 'between', 'plain':
+        demand(f'/blog/{name} failed: its minAvailable' in printed, printed)
     demand(inside(rig, 'blog/always', 'echo $MESOS_TASK_ID') == task, 'the backup has stopped it')
-    rig.synod('stop blog/always')
-    go_back(rig, 'blog', ['blog/plain'])
+    rig.synod('delete blog/always blog/between blog/plain --wipe')
 
 
 def a_team_restores_nothing_under_another(rig):
@@ -85,13 +89,12 @@ def test(rig, check):
     rig.synod('acl limit /ops root=yes')
     rig.apply(counting('/shop/db', 'data'), counting('/wiki/early', 'pages'), counting('/wiki/late'),
               counting('/blog/always', 'left', minAvailable=1, labels=DUMPS),
-              counting('/blog/between', 'left', 'right', labels=DUMPS), counting('/blog/plain', 'right'),
+              counting('/blog/between', 'left', 'right', labels=DUMPS),
               replicated('a', 1), replicated('b', 2), replicated('c', 3))
     rig.apply(counting('/ops/tool', 'data'))
-    task = inside(rig, 'blog/always', 'echo $MESOS_TASK_ID')
     out = rig.laptop.attempt(f'synod backups enable {sftp_server.serve(rig)}', timeout=400)
     check('the first attempt saves everything', demand, out.returncode == 0 and 'warning' not in out.stdout, out)
-    check('a dump links an app that cannot stop to one that must', a_dump_links_two_apps, rig, task)
+    check('a group is saved whole or not at all', a_group_is_saved_whole_or_not_at_all, rig)
     check('replicas whose primaries are on all nodes', go_back, rig, 'pay',
           [f'pay/{name}.{number}' for name in 'abc' for number in (1, 2, 3)])
     check('backups from before the sharing need consent', older_backups_need_consent, rig)

@@ -2,6 +2,7 @@
 synod_system_test(system_volume_export 60 ${system} "${CMAKE_CURRENT_LIST_DIR}/volume_export.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_volume_archives 300 ${system} "${CMAKE_CURRENT_LIST_DIR}/volume_archives.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_volume_archives PROPERTIES SKIP_RETURN_CODE 77)
+synod_machines_test(backup_coverage 1200 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_coverage.py")
 synod_machines_test(backup_restores 1500 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_restores.py")
 synod_machines_test(backup_projects 1500 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_projects.py")
 synod_machines_test(backup_sharers 1200 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_sharers.py")

@@ -24,6 +24,8 @@ namespace {
 constexpr Duration app_wait_max = Duration::seconds(600);
 constexpr Duration command_time_max = Duration::seconds(3600);
 constexpr Duration check_time_max = Duration::seconds(60);
+// It is stored in the record of the schedule.
+constexpr std::size_t changed_text_size_max = 500;
 
 std::string number_of(const json::Value& task) {
   const std::string_view name = task["name"].as_string();
@@ -46,15 +48,6 @@ bool saves_one_replica(const json::Value& app) {
   return app["labels"]["backup.mode"].as_string() == "one";
 }
 
-bool writes_above(const AppVolumes& writer, const AppVolumes& other) {
-  return std::ranges::any_of(writer.written, [&other](const auto& parent) {
-    return std::ranges::any_of(other.written, [&parent](const auto& child) {
-      return child.second == parent.second && child.first != parent.first &&
-             is_within_name(child.first, parent.first);
-    });
-  });
-}
-
 class AppBackup {
  public:
   AppBackup(Session& session, const Target& target, const std::string& master,
@@ -66,10 +59,11 @@ class AppBackup {
         job_(job),
         name_(job["path"].as_string().substr(1)) {}
 
-  Result<bool> run() {
+  Result<json::Value> run() {
     SYNOD_TRY_ASSIGN(app_, app_definition(session_, target_, name_));
     SYNOD_TRY_ASSIGN(timeout_, backup_timeout(app_));
     SYNOD_TRY_ASSIGN(const StoredData data, list_group());
+    SYNOD_TRY(data.owners.contains(name_) ? Status() : check_nothing_left_out(data));
     SYNOD_TRY(take_volumes(data));
     can_queue_ = data.can_queue;
     // Before the volumes, so that a log position in it is never ahead of them.
@@ -87,7 +81,10 @@ class AppBackup {
       }
     }
     SYNOD_TRY(save_copies());
-    return !finished_.empty();
+    SYNOD_TRY(check_nothing_left_out(data));
+    return json::Value::object(
+        {{"resumed", json::Value::Array(finished_.empty() ? 0 : 1, job_["path"])},
+         {"changed", changed_.substr(0, changed_text_size_max)}});
   }
 
  private:
@@ -113,7 +110,6 @@ class AppBackup {
     std::string instance = {};  // empty: all
     std::string agent = {};     // likewise
     std::map<std::string, Numbers> members = {};
-    std::vector<NewSnapshot> snapshots = {};  // a retry looks for the last
 
     bool is_joint() const {
       return members.size() > 1 || (!instance.empty() && members.at(app).size() > 1);
@@ -129,6 +125,19 @@ class AppBackup {
   }
 
   bool is_idle(const std::string& name) const { return !group_.at(name).idle_ids.empty(); }
+
+  Status check_nothing_left_out(const StoredData& data) const {
+    for (const auto& [path, directory] : data.unprotected) {
+      if (path == "/" + name_ || std::ranges::contains(job_["others"].items(), json::Value(path))) {
+        return Error{
+            ErrorCode::unsupported,
+            fmt::format(
+                "it lacks {}, to which {} writes. To accept that, set the label backup.mode=off",
+                directory, path)};
+      }
+    }
+    return {};
+  }
 
   Status take_volumes(const StoredData& data) {
     const auto found = data.owners.find(name_);
@@ -192,8 +201,7 @@ class AppBackup {
         continue;
       }
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
-      if (!group_.contains(name) &&
-          (app.is_null() || app["labels"]["backup.mode"].as_string() == "off")) {
+      if (!group_.contains(name) && (app.is_null() || opts_out(app))) {
         continue;
       }
       SYNOD_TRY_ASSIGN(const json::Value state,
@@ -219,15 +227,19 @@ class AppBackup {
     return numbers;
   }
 
+  static bool is_within(const Copy& copy, const User& user) {
+    return std::ranges::any_of(
+        user.within, [&copy](const std::string& app) { return copy.members.contains(app); });
+  }
+
   // Its running instances whose volumes are all in the copy.
   Numbers running_in(const Copy& copy, const std::string& name) const {
     if (copy.members.contains(name)) {
       return running(name, copy.members.at(name));
     }
     const User& user = users_.at(name);
-    const bool is_within = std::ranges::any_of(
-        user.within, [&copy](const std::string& app) { return copy.members.contains(app); });
-    return is_within ? running(name, numbers_of(part_on(user.volumes, copy.agent))) : Numbers();
+    return is_within(copy, user) ? running(name, numbers_of(part_on(user.volumes, copy.agent)))
+                                 : Numbers();
   }
 
   Status run_in(const std::string& task, std::string_view command, const char* what,
@@ -242,167 +254,155 @@ class AppBackup {
     if (!mode.empty() && mode != "each" && mode != "one") {
       return Error{ErrorCode::invalid_argument, "the label backup.mode must be each, one or off"};
     }
-    if (group_.size() == 1 && volumes_.has_named && mode != "one" && !is_global(app_)) {
-      const Numbers all = numbers_of(volumes_);
-      return save_copy({name_, "", "", {{name_, all}}, {{name_, "all", all}}});
-    }
-    Status all = choose_replicas();
-    for (const auto& [app, number] : instances_to_save()) {
-      const bool is_lost = group_.at(app).instances.at(number).is_lost;
+    std::vector<Copy> all = copies();
+    SYNOD_TRY(find_candidates());
+    // First those that are needed anyway, and then those with the most replicas that will do.
+    std::ranges::stable_sort(all, std::greater(), [this](const Copy& copy) {
+      return std::pair(!has_only_replicas(copy),
+                       std::ranges::count_if(copy.members, [&](const auto& one) {
+                         return std::ranges::contains(candidates_[one.first], one.second.front());
+                       }));
+    });
+    Status outcome;
+    Status checked;
+    for (const Copy& copy : all) {
+      if (is_replaced_by_another(copy)) {
+        continue;
+      }
+      const Status chosen = choose_replicas(copy);
+      checked = chosen ? checked : chosen;
+      if (has_only_replicas(copy) && copy.members.size() == 1 && !sources_.contains(copy.app)) {
+        continue;
+      }
       was_refused_ = false;
-      const Status saved =
-          visited_.contains({app, number}) ? Status() : save_copy(copy_around(app, number));
+      const Status saved = save_copy(copy);
+      const bool is_lost =
+          !copy.instance.empty() && group_.at(copy.app).instances.at(copy.instance).is_lost;
       // Any other failure may repeat itself with the next instance, after that was stopped too.
       SYNOD_TRY(is_lost || was_refused_ ? Status() : saved);
-      all = all ? saved : all;
+      outcome = outcome ? saved : outcome;
     }
-    return all;
-  }
-
-  // Equal for apps whose chosen replicas are in one copy. Empty: it has none.
-  std::string source_of_replica(const std::string& app) const {
-    return finished_.contains({app, "any"}) ? finished_.at({app, "any"})
-           : replicas_.contains(app)        ? group_.at(app).instances.at(replicas_.at(app)).agent
-                                            : "";
-  }
-
-  // Whether a restore would give the sharers on that agent the copies of two other agents.
-  bool would_mix_replicas(const std::string& app, const std::string& agent) const {
-    const std::string own = source_of_replica(app);
-    return std::ranges::any_of(group_, [&](const auto& other) {
-      const std::string its = source_of_replica(other.first);
-      return !own.empty() && !its.empty() && own != its &&
-             are_linked(part_on(group_.at(app), agent), other.second);
-    });
-  }
-
-  std::vector<std::pair<std::string, std::string>> instances_to_save() const {
-    std::vector<std::pair<std::string, std::string>> all(replicas_.begin(), replicas_.end());
     for (const auto& [app, volumes] : group_) {
-      for (const auto& [number, instance] : volumes.instances) {
-        // The chosen replica's copy lacks what an app beside another replica writes.
-        const auto needs_it = [&, &name = app, &agent = instance.agent](const auto& user) {
-          return user.second.within.contains(name) && !saves_one_replica(user.second.app) &&
-                 !part_on(user.second.volumes, agent).written.empty();
-        };
-        if (!saves_one_replica(users_.at(app).app) || std::ranges::any_of(users_, needs_it) ||
-            would_mix_replicas(app, instance.agent)) {
-          all.emplace_back(app, number);
+      if (saves_one_replica(users_.at(app).app) && !sources_.contains(app)) {
+        return checked
+                   ? Error{ErrorCode::busy, (app == name_ ? "it" : app) + " has no healthy replica"}
+                   : checked;
+      }
+    }
+    return outcome;
+  }
+
+  // Whether its instances on one node have volumes in common.
+  bool is_saved_by_node(const std::string& app) const {
+    return group_.at(app).has_named && !saves_one_replica(users_.at(app).app);
+  }
+
+  // One for each group of volumes on each node. An app by itself with named volumes has one for
+  // all.
+  std::vector<Copy> copies() const {
+    if (group_.size() == 1 && is_saved_by_node(name_) && !is_global(app_)) {
+      return {{name_, "", "", {{name_, numbers_of(volumes_)}}}};
+    }
+    std::map<std::string, std::map<std::string, AppVolumes>> by_agent;
+    for (const auto& [app, volumes] : group_) {
+      for (const auto& [number, one] : volumes.instances) {
+        by_agent[one.agent][app] = part_on(volumes, one.agent);
+      }
+    }
+    std::vector<Copy> all;
+    for (const auto& [agent, there] : by_agent) {
+      for (const std::set<std::string>& apps : backup_groups(there)) {
+        // Only the operation of an app takes further instances.
+        const std::string& first = *std::ranges::min_element(
+            apps, {}, [this](const auto& app) { return std::pair(is_idle(app), app != name_); });
+        const Numbers numbers = numbers_of(there.at(first));
+        if (apps.size() == 1 && !is_saved_by_node(first)) {
+          for (const std::string& number : numbers) {
+            all.push_back({first, number, agent, {{first, {number}}}});
+          }
+          continue;
+        }
+        all.push_back({first, numbers.front(), agent});
+        for (const std::string& app : apps) {
+          all.back().members[app] = numbers_of(there.at(app));
         }
       }
     }
-    // Of the job's own app first: a copy's size counts in the snapshot of the app it begins with.
-    std::ranges::stable_partition(all, [this](const auto& one) { return one.first == name_; });
+    std::ranges::stable_sort(all, {}, &Copy::instance);
     return all;
   }
 
-  // The instance, and those of the group that share volumes with it, or with these.
-  Copy copy_around(const std::string& app, const std::string& number) {
-    const std::string& agent = group_.at(app).instances.at(number).agent;
-    std::vector<std::string> apps = {app};
-    for (std::size_t i = 0; i < apps.size(); ++i) {
-      for (const auto& [other, volumes] : group_) {
-        if (!std::ranges::contains(apps, other) &&
-            are_linked(part_on(group_.at(apps[i]), agent), volumes)) {
-          apps.push_back(other);
-        }
+  // That of the copy's own app comes last, and gets its size.
+  std::vector<NewSnapshot> snapshots_of(const Copy& copy) const {
+    std::vector<NewSnapshot> all;
+    for (const auto& [app, numbers] : copy.members) {
+      if (is_saved_by_node(app) && numbers.size() == group_.at(app).instances.size()) {
+        all.push_back({app, "all", numbers});
+        continue;
       }
-    }
-    // Only the operation of an app takes further instances.
-    for (const std::string& name : apps) {
-      if (is_idle(app) && !is_idle(name)) {
-        return copy_around(name, numbers_of(part_on(group_.at(name), agent)).front());
-      }
-    }
-    Copy copy{app, number, agent, {}};
-    std::ranges::reverse(apps);
-    for (const std::string& name : apps) {
-      const AppVolumes& volumes = group_.at(name);
-      const bool is_each = !saves_one_replica(users_.at(name).app);
-      const Numbers& numbers = copy.members[name] =
-          apps.size() > 1 || (is_each && volumes.has_named) ? numbers_of(part_on(volumes, agent))
-                                                            : Numbers{number};
-      const bool is_whole =
-          is_each && volumes.has_named && numbers.size() == volumes.instances.size();
       for (const std::string& one : numbers) {
-        visited_.emplace(name, one);
-        const bool is_chosen = replicas_.contains(name) && replicas_.at(name) == one;
-        if (!is_whole) {
-          copy.snapshots.push_back({name, is_chosen ? "any" : one, {one}});
-        }
-      }
-      if (is_whole) {
-        copy.snapshots.push_back({name, "all", numbers});
+        all.push_back(
+            {app, replicas_.contains(app) && replicas_.at(app) == one ? "any" : one, {one}});
       }
     }
-    return copy;
-  }
-
-  Result<std::set<std::string>> agents_with_primaries() {
-    std::set<std::string> agents;
-    for (const auto& [app, volumes] : group_) {
-      if (group_.size() == 1 || !saves_one_replica(users_.at(app).app)) {
-        continue;
-      }
-      SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, app));
-      for (const json::Value& task : state["tasks"].items()) {
-        if (task["primary"].as_bool() && volumes.instances.contains(number_of(task))) {
-          agents.insert(volumes.instances.at(number_of(task)).agent);
-        }
-      }
-    }
-    return agents;
-  }
-
-  // An app without a healthy replica does not keep the others from their backups.
-  Status choose_replicas() {
-    SYNOD_TRY_ASSIGN(const std::set<std::string> avoided, agents_with_primaries());
-    Status all;
-    std::string agent;
-    for (const auto& [app, volumes] : group_) {
-      if (!saves_one_replica(users_.at(app).app) || finished_.contains({app, "any"})) {
-        continue;
-      }
-      if (const Result<std::string> replica = choose_replica(app, agent, avoided); replica) {
-        replicas_[app] = *replica;
-        agent = volumes.instances.at(*replica).agent;
-      } else {
-        all = replica.error();
-      }
-    }
+    std::ranges::stable_partition(all, [&copy](const auto& one) { return one.app != copy.app; });
     return all;
   }
 
-  // Preferably one that is copied anyway: on `agent`, or beside another app of the group.
-  Result<std::string> choose_replica(const std::string& name, const std::string& agent,
-                                     const std::set<std::string>& avoided) {
-    const json::Value& app = users_.at(name).app;
-    const AppVolumes& volumes = group_.at(name);
-    SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
-    const std::set<std::string> serving = serving_instances(state, app);
-    Numbers numbers;
-    for (const json::Value& task : state["tasks"].items()) {
-      if (serving.contains(number_of(task)) && volumes.instances.contains(number_of(task)) &&
-          (!task["primary"].as_bool() || app["instances"].as_int() == 1)) {
-        numbers.push_back(number_of(task));
-      }
-    }
-    std::ranges::stable_sort(numbers, std::greater(), [&](const std::string& number) {
-      const std::string& own = volumes.instances.at(number).agent;
-      const bool is_beside = std::ranges::any_of(users_, [&](const auto& other) {
-        return other.first != name && are_linked(part_on(volumes, own), other.second.volumes);
-      });
-      return std::tuple(own == agent, is_beside, !avoided.contains(own));
+  // Whether all that write to it have backup.mode=one.
+  bool has_only_replicas(const Copy& copy) const {
+    return std::ranges::all_of(users_, [&](const auto& one) {
+      const auto& [name, user] = one;
+      return saves_one_replica(user.app) ||
+             (!copy.members.contains(name) &&
+              (!is_within(copy, user) || part_on(user.volumes, copy.agent).written.empty()));
     });
-    Status checked =
-        Error{ErrorCode::busy, (name == name_ ? "it" : name) + " has no healthy replica"};
-    for (const std::string& number : running(name, numbers)) {
-      checked = check_now(name, number);
-      if (checked) {
-        return number;
+  }
+
+  // Only by a single one, or a restore would give its apps the data of several nodes.
+  bool is_replaced_by_another(const Copy& copy) const {
+    return has_only_replicas(copy) && std::ranges::all_of(copy.members, [&](const auto& one) {
+             return sources_.contains(one.first) && sources_.contains(copy.app) &&
+                    sources_.at(one.first) == sources_.at(copy.app);
+           });
+  }
+
+  Status find_candidates() {
+    for (const auto& [name, volumes] : group_) {
+      const json::Value& app = users_.at(name).app;
+      if (finished_.contains({name, "any"})) {
+        sources_[name] = finished_.at({name, "any"});
+      } else if (saves_one_replica(app)) {
+        SYNOD_TRY_ASSIGN(const json::Value state, find_app(session_, target_, name));
+        const std::set<std::string> serving = serving_instances(state, app);
+        for (const json::Value& task : state["tasks"].items()) {
+          if (serving.contains(number_of(task)) &&
+              (!task["primary"].as_bool() || app["instances"].as_int() == 1)) {
+            candidates_[name].append_range(running(name, {number_of(task)}));
+          }
+        }
       }
     }
-    return checked.error();
+    return {};
+  }
+
+  // For the apps that have none yet. Returns the failure of a health check.
+  Status choose_replicas(const Copy& copy) {
+    Status outcome;
+    for (const auto& [app, numbers] : copy.members) {
+      for (const std::string& number : numbers) {
+        if (sources_.contains(app) || !std::ranges::contains(candidates_[app], number)) {
+          continue;
+        }
+        if (const Status checked = check_now(app, number); checked) {
+          replicas_[app] = number;
+          sources_[app] = fmt::format("{}.{}", copy.app, copy.instance);
+        } else {
+          outcome = checked;
+        }
+      }
+    }
+    return outcome;
   }
 
   // Its last health check may be older than a write that this backup must have.
@@ -449,89 +449,21 @@ class AppBackup {
     return true;
   }
 
-  // Returns the part of the copy that needs its users suspended; without members if none does. That
-  // is all of it, unless each app has a dump, one cannot stop, or would stop only for another team.
-  Result<Copy> dump_all(const Copy& copy) {
-    Copy still{.agent = copy.agent};
+  // Returns whether the copy can be live: each of its apps has made a dump. The volumes of a job
+  // then only need that no run uses them.
+  Result<bool> dump_all(const Copy& copy) {
+    bool is_live = !is_idle(copy.app) || volumes_.is_read_only;
     for (const auto& [name, numbers] : copy.members) {
       User& one = users_.at(name);
       SYNOD_TRY_ASSIGN(one.has_dump, dump(name, one.app, running_in(copy, name)));
-      if (!one.has_dump && !volumes_.is_read_only && !can_be_held(copy, name)) {
-        still.members[name] = numbers;
-      }
-    }
-    add_parents(copy, &still);
-    add_volumes_of_jobs(copy, &still);
-    const Copy stopped = with_users(still, copy);
-    const bool one_keeps_running = std::ranges::any_of(users_, [&](const auto& one) {
-      const auto is_of_its_team = [&one](const auto& other) {
-        return folder_of_app(other.first) == folder_of_app(one.first);
-      };
-      return !running_in(copy, one.first).empty() &&
-             (must_keep_running(part_on(one.second.volumes, copy.agent), one.second.app) ||
-              (copy.members.contains(one.first) && !stopped.members.contains(one.first) &&
-               std::ranges::none_of(still.members, is_of_its_team)));
-    });
-    if (!still.members.empty() && (!one_keeps_running || still.members == copy.members)) {
-      return copy;
+      is_live &= one.has_dump || volumes_.is_read_only || is_idle(name);
     }
     for (auto& [name, one] : users_) {
-      if (!copy.members.contains(name)) {
+      if (is_live && !copy.members.contains(name)) {
         SYNOD_TRY_ASSIGN(one.has_dump, dump(name, one.app, running_in(copy, name)));
       }
     }
-    if (!still.members.empty()) {
-      const auto first = std::ranges::min_element(
-          still.members, {}, [this](const auto& one) { return is_idle(one.first); });
-      still.app = first->first;
-      still.instance = first->second.front();
-    }
-    return still;
-  }
-
-  // A job's own volumes need no app suspended, only that no run uses them during the copy.
-  bool can_be_held(const Copy& copy, const std::string& name) const {
-    return is_idle(name) && !is_idle(copy.app) &&
-           std::ranges::none_of(copy.members, [&](const auto& other) {
-             return other.first != name && share_a_volume(group_.at(name), group_.at(other.first));
-           });
-  }
-
-  // They belong in the pass that has the job's other volumes.
-  void add_volumes_of_jobs(const Copy& copy, Copy* still) const {
-    for (const auto& [name, numbers] : copy.members) {
-      const auto is_linked = [&, &own = group_.at(name)](const auto& other) {
-        return are_linked(own, group_.at(other.first));
-      };
-      if (is_idle(name) && std::ranges::any_of(still->members, is_linked)) {
-        still->members[name] = numbers;
-      }
-    }
-  }
-
-  // A restore takes a directory from the copy of its parent.
-  void add_parents(const Copy& copy, Copy* still) const {
-    const auto children = still->members;
-    for (const auto& [name, numbers] : copy.members) {
-      for (const auto& child : children) {
-        if (writes_above(part_on(group_.at(name), copy.agent), group_.at(child.first))) {
-          still->members[name] = numbers;
-        }
-      }
-    }
-  }
-
-  // With the members that are suspended as users of its volumes.
-  Copy with_users(Copy still, const Copy& copy) const {
-    const auto copied = still.members;
-    for (const auto& [name, numbers] : copy.members) {
-      if (std::ranges::any_of(copied, [&, &user = group_.at(name)](const auto& one) {
-            return share_a_volume(part_on(group_.at(one.first), copy.agent), user);
-          })) {
-        still.members[name] = numbers;
-      }
-    }
-    return still;
+    return is_live;
   }
 
   // A directory that the group only reads stays, because the listing names just one of its readers.
@@ -603,20 +535,18 @@ class AppBackup {
         .set("consistent", !is_live || volumes_.is_read_only || is_idle(app));
   }
 
-  Status commit(const Copy& copy, const Copy& still, CopyWriter& writer) const {
+  Status commit(const Copy& copy, bool is_live, CopyWriter& writer) const {
     std::vector<std::pair<std::string, json::Value>> snapshots;
-    snapshots.reserve(copy.snapshots.size());
-    for (const NewSnapshot& one : copy.snapshots) {
-      snapshots.emplace_back(
-          fmt::format("app=/{},instance={}", one.app, one.tag),
-          manifest_of(copy, one, writer.manifest(), !still.members.contains(one.app)));
+    for (const NewSnapshot& one : snapshots_of(copy)) {
+      snapshots.emplace_back(fmt::format("app=/{},instance={}", one.app, one.tag),
+                             manifest_of(copy, one, writer.manifest(), is_live));
     }
     return writer.commit(snapshots, job_["cycle"].as_int());
   }
 
   Result<std::map<std::string, CopyLimit>> limits_of(const Copy& copy) {
     SnapshotNames next;
-    for (const NewSnapshot& one : copy.snapshots) {
+    for (const NewSnapshot& one : snapshots_of(copy)) {
       next.emplace("/" + one.app, one.tag);
     }
     std::map<std::string, CopyLimit> limits;
@@ -631,28 +561,23 @@ class AppBackup {
     return limits;
   }
 
-  // `still`: the part of the copy that gets a second pass.
-  json::Value request_for(const Copy& part, const Copy& copy, const Copy& still,
-                          bool is_live) const {
-    json::Value request = volume_request("backup", part.app, group_.at(part.app), part.instance);
+  // `holds`: no run of a job uses its volumes during a live copy.
+  json::Value request_for(const Copy& copy, bool is_live, bool holds) const {
+    json::Value request = volume_request("backup", copy.app, group_.at(copy.app), copy.instance);
     json::Value::Array instances;
     json::Value::Array volumes;
-    json::Value::Array held;
-    for (const auto& [app, numbers] : part.members) {
-      for (const std::string& id : group_.at(app).idle_ids) {
-        volumes.emplace_back(id);
-        if (!still.members.contains(app)) {
-          held.emplace_back(id);
-        }
-      }
+    for (const auto& [app, numbers] : copy.members) {
+      volumes.append_range(group_.at(app).idle_ids);
       for (const std::string& number : numbers) {
-        if (!is_idle(app) && (app != part.app || number != part.instance)) {
+        if (!is_idle(app) && (app != copy.app || number != copy.instance)) {
           instances.emplace_back(fmt::format("{}.{}", app, number));
         }
       }
     }
     if (copy.is_joint()) {
-      request.set("with_instances", instances).set("with_volumes", volumes).set("held", held);
+      request.set("with_instances", instances)
+          .set("with_volumes", volumes)
+          .set("held", holds ? volumes : json::Value::Array());
     }
     if (can_queue_) {
       request.set("queue", true);
@@ -661,44 +586,40 @@ class AppBackup {
   }
 
   Status save_copy(const Copy& copy) {
-    if (finished_.contains({copy.app, copy.snapshots.back().tag})) {
+    if (finished_.contains({copy.app, snapshots_of(copy).back().tag})) {
       return {};
     }
-    SYNOD_TRY_ASSIGN(const Copy still, dump_all(copy));
-    const bool is_live = still.members.empty();
-    const Copy& part = is_live ? copy : still;  // of the last pass
-    const Copy stopped = with_users(still, copy);
-    const bool was_running = !running_in(copy, part.app).empty();
+    SYNOD_TRY_ASSIGN(const bool is_live, dump_all(copy));
+    const bool was_running = !running_in(copy, copy.app).empty();
     const bool has_two_passes = !is_live && std::ranges::any_of(users_, [&](const auto& one) {
       return !running_in(copy, one.first).empty();
     });
     SYNOD_TRY_ASSIGN(const auto limits, limits_of(copy));
     CopyWriter writer(session_, repository_, limits);
     if (has_two_passes) {
-      SYNOD_TRY(check_may_stop(stopped));
+      SYNOD_TRY(check_may_stop(copy));
       VolumeOperation first(session_, target_, app_wait_max);
-      SYNOD_TRY(first.finish(writer.read_volumes(first, request_for(copy, copy, still, true), true),
+      SYNOD_TRY(first.finish(writer.read_volumes(first, request_for(copy, true, false), true),
                              copy.instance));
     }
-    const json::Value first_manifest = writer.manifest();
-    SYNOD_TRY(is_live ? Status() : refresh());
-    SYNOD_TRY(check_may_stop(stopped));
+    if (!is_live) {
+      SYNOD_TRY(refresh());
+      SYNOD_TRY(check_may_stop(copy));
+    }
     VolumeOperation last(session_, target_, app_wait_max);
     const Status copied =
-        writer.read_volumes(last, request_for(part, copy, still, is_live), has_two_passes);
+        writer.read_volumes(last, request_for(copy, is_live, is_live), has_two_passes);
     if (!copied) {
       was_refused_ = last.state().is_null();
-      return last.finish(copied, part.instance);
+      return last.finish(copied, copy.instance);
     }
     // An app that did not run before is not waited for.
-    const Status resumed = was_running ? last.finish({}, part.instance) : last.await("done");
-    if (part.members != copy.members) {
-      writer.keep_rest_of(first_manifest);
-    }
-    SYNOD_TRY(commit(copy, still, writer));
+    const Status resumed = was_running ? last.finish({}, copy.instance) : last.await("done");
+    SYNOD_TRY(commit(copy, is_live, writer));
     SYNOD_TRY(resumed);
-    for (const auto& [app, numbers] : stopped.members) {
-      SYNOD_TRY(await_health(app));
+    changed_ = changed_.empty() ? writer.changed_files() : changed_;
+    for (const auto& [app, numbers] : copy.members) {
+      SYNOD_TRY(is_live ? Status() : await_health(app));
     }
     return {};
   }
@@ -713,7 +634,9 @@ class AppBackup {
 
   // With one replica down, stopping another can cost a database its quorum.
   Status check_may_stop(const std::string& name, const Numbers& stopped) {
-    constexpr char advice[] = "With the label backup.command, a backup suspends nothing";
+    constexpr char advice[] =
+        "With the label backup.command on all apps that are copied together, a backup suspends "
+        "nothing";
     const User& user = users_.at(name);
     const std::int64_t desired = user.app["instances"].as_int();
     const std::int64_t least = user.app["minAvailable"].as_int();
@@ -773,17 +696,20 @@ class AppBackup {
   AppVolumes volumes_;
   // It, and the apps whose volumes are copied with its own, as they were at the start.
   std::map<std::string, AppVolumes> group_;
-  std::map<std::string, User> users_;            // those, and the apps that have no further volumes
-  std::map<std::string, std::string> replicas_;  // the chosen number, by app with backup.mode=one
-  std::set<std::pair<std::string, std::string>> visited_;  // apps and numbers
+  std::map<std::string, User> users_;  // those, and the apps that have no further volumes
+  // By app with backup.mode=one: the numbers that will do, the chosen one, and which copy has it.
+  std::map<std::string, Numbers> candidates_;
+  std::map<std::string, std::string> replicas_;
+  std::map<std::string, std::string> sources_;
+  std::string changed_;  // the files that have changed during a live copy
   // The ids of the copies of an earlier attempt, by app and tag.
   std::map<std::pair<std::string, std::string>, std::string> finished_;
 };
 
 }  // namespace
 
-Result<bool> back_up_app(Session& session, const Target& target, const std::string& master,
-                         Repository& repository, const json::Value& job) {
+Result<json::Value> back_up_app(Session& session, const Target& target, const std::string& master,
+                                Repository& repository, const json::Value& job) {
   return AppBackup(session, target, master, repository, job).run();
 }
 

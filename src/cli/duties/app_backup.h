@@ -10,9 +10,8 @@
 
 namespace synod::cli {
 
-// `job`: a planned one, with its `cycle`, `attempt` and `quotas`. Returns whether an earlier
-// attempt had saved some of its instances.
-Result<bool> back_up_app(Session& session, const Target& target, const std::string& master,
-                         Repository& repository, const json::Value& job);
+// `job`: a planned one, with its `cycle`, `attempt` and `quotas`. Returns its outcome.
+Result<json::Value> back_up_app(Session& session, const Target& target, const std::string& master,
+                                Repository& repository, const json::Value& job);
 
 }  // namespace synod::cli

@@ -1,6 +1,5 @@
-// Which apps one job copies, so that a restore can give all writers of a volume the same moment.
+// Which owners of volumes are saved together: the groups of controllers/volumes/core/groups.h.
 //
-// Source  docs/decisions/4201-one-copy-for-apps-that-share-volumes.md.
 // Purity  Functions of their arguments.
 #pragma once
 
@@ -10,20 +9,12 @@
 
 namespace synod::cli {
 
-struct BackupGroups {
-  using Names = std::vector<std::string>;  // that of the job first
-
-  // Each of several apps, in the parts that are saved by themselves if the joint copy fails: what
-  // shares volumes within one namespace.
-  std::vector<std::vector<Names>> groups;
-  std::map<std::string, std::string> apart;  // why an app is not copied with its sharers
-};
-
-// `apps`: definitions by name. `with_job`: those of them that are not saved as a part of another.
-BackupGroups find_backup_groups(const std::map<std::string, AppVolumes>& owners,
-                                const std::map<std::string, json::Value>& apps,
-                                const std::set<std::string>& with_job);
-// Whether its instances on some node cannot stop together.
-bool must_keep_running(const AppVolumes& volumes, const json::Value& app);
+// Every name is in one group. Readers of a named volume belong to its group, since their copies
+// have that volume too.
+std::vector<std::set<std::string>> backup_groups(const std::map<std::string, AppVolumes>& owners);
+// An operation can name further instances and idle volumes on its node, and nothing else.
+inline bool can_join_copy(const AppVolumes& owner) {
+  return owner.target.is_null() || !owner.idle_ids.empty();
+}
 
 }  // namespace synod::cli

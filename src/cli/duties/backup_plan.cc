@@ -5,7 +5,7 @@
 
 #include "cli/data/volume_copy.h"
 #include "cli/duties/backup_groups.h"
-#include "cli/duties/repository.h"
+#include "cli/duties/ensemble_backup.h"
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/access/limits.h"
 #include "server/calls/services_client.h"
@@ -27,63 +27,39 @@ bool has_backup_labels(const json::Value& app) {
                              [](const auto& label) { return label.first.starts_with("backup."); });
 }
 
-void merge_job(const json::Value& other, json::Value* job) {
-  const json::Value own = *job;
-  json::Value others = json::Value(own["others"]).push(other["path"]);
-  for (const json::Value& one : other["others"].items()) {
-    others.push(one);
-  }
-  job->set("others", others)
-      .set("suspends", own["suspends"].as_bool() || other["suspends"].as_bool())
-      .set("limit_s", std::max(own["limit_s"].as_int(default_limit_s),
-                               other["limit_s"].as_int(default_limit_s)));
-}
-
-// Apps that have further volumes beside a shared one become one job. Copies from two moments could
-// not restore both.
-void join_groups(const StoredData& data, const std::map<std::string, json::Value>& apps,
-                 std::map<std::string, json::Value>* jobs, json::Value* unprotected) {
-  std::set<std::string> with_job;
-  for (const auto& [name, job] : *jobs) {
-    if (apps.contains(name)) {
-      with_job.insert(name);
+// Null if all of its apps are saved with one that opts out. It has the name of an app if it can.
+json::Value job_of_group(const std::set<std::string>& names, const StoredData& data,
+                         const std::map<std::string, json::Value>& apps) {
+  std::vector<std::string> members;
+  std::int64_t limit_s = 0;
+  for (const std::string& name : names) {
+    const AppVolumes& own = data.owners.at(name);
+    const json::Value& app = apps.at(name);
+    if (!is_saved_with_other(name, own, app) ||
+        (!apps.contains(own.saved_with) && has_backup_labels(app))) {
+      members.push_back(name);
+      const Duration limit = backup_timeout(app).value_or({});
+      limit_s = std::max(limit_s, limit == Duration() ? default_limit_s : limit.millis() / 1000);
     }
   }
-  const BackupGroups found = find_backup_groups(data.owners, apps, with_job);
-  for (const std::vector<BackupGroups::Names>& group : found.groups) {
-    json::Value::Array parts;
-    for (const BackupGroups::Names& names : group) {
-      json::Value& part = parts.emplace_back(jobs->extract(names.front()).mapped());
-      for (std::size_t i = 1; i < names.size(); ++i) {
-        merge_job(jobs->extract(names[i]).mapped(), &part);
-      }
-    }
-    json::Value& joint = (*jobs)[group.front().front()] = parts.front();
-    for (std::size_t i = 1; i < parts.size(); ++i) {
-      merge_job(parts[i], &joint);
-    }
-    if (parts.size() > 1) {
-      joint.set("parts", parts);
+  if (members.empty()) {
+    return {};
+  }
+  const std::string& first = *std::ranges::min_element(members, {}, [&](const std::string& name) {
+    return std::pair(!data.owners.at(name).idle_ids.empty(), data.owners.at(name).path.empty());
+  });
+  json::Value others = json::Value::array();
+  for (const std::string& name : names) {
+    if (name != first) {
+      others.push("/" + name);
     }
   }
-  for (const auto& [name, why] : found.apart) {
-    unprotected->set("/" + name, why);
-  }
-}
-
-// Of those with a job, which must then take turns.
-std::set<std::string> with_common_volumes(const StoredData& data,
-                                          const std::map<std::string, json::Value>& jobs) {
-  std::set<std::string> names;
-  std::map<std::pair<std::string, std::string>, std::string> first_users;
-  for (const auto& [name, job] : jobs) {
-    for (const auto& volume : data.owners.at(name).volumes) {
-      if (const auto [first, is_new] = first_users.emplace(volume, name); !is_new) {
-        names.insert({name, first->second});
-      }
-    }
-  }
-  return names;
+  const bool has_command =
+      !apps.at(first)["labels"][services::backup_command_label].as_string().empty();
+  return json::Value::object({{"path", "/" + first},
+                              {"others", others},
+                              {"suspends", members.size() > 1 || !has_command},
+                              {"limit_s", limit_s}});
 }
 
 Status add_state_without_volumes(Session& session, const Target& target, const StoredData& data,
@@ -96,8 +72,7 @@ Status add_state_without_volumes(Session& session, const Target& target, const S
     const json::Value listed = parse_own_json(answer.body).value_or({});
     for (const json::Value& app : listed["apps"].items()) {
       const std::string path(app["id"].as_string());
-      if (!data.owners.contains(path.substr(1)) &&
-          app["labels"]["backup.mode"].as_string() != "off") {
+      if (!data.owners.contains(path.substr(1)) && !opts_out(app)) {
         unprotected->set(path, "it writes to no volume, so its " + label +
                                    " return only with the whole cluster");
       }
@@ -125,52 +100,49 @@ bool is_saved_with_other(const std::string& name, const AppVolumes& volumes,
 
 Result<json::Value> plan_backups(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(const StoredData data, stored_data(session, target));
-  std::map<std::string, json::Value> labelled;  // without those that opt out
+  // Without those that opt out.
+  std::map<std::string, json::Value> apps;
+  std::map<std::string, AppVolumes> owners;
   for (const auto& [name, volumes] : data.owners) {
     // Its job reports a failure.
     json::Value app = app_definition(session, target, name).value_or({});
-    if (app["labels"]["backup.mode"].as_string() != "off" && !volumes.is_gone) {
-      labelled[name] = std::move(app);
+    if (!opts_out(app) && !volumes.is_gone) {
+      apps[name] = std::move(app);
+      owners[name] = volumes;
     }
-  }
-  std::map<std::string, json::Value> jobs;
-  for (const auto& [name, app] : labelled) {
-    const std::string& other = data.owners.at(name).saved_with;
-    if (is_saved_with_other(name, data.owners.at(name), app) &&
-        (labelled.contains(other) || !has_backup_labels(app))) {
-      jobs[other].set("others", json::Value(jobs[other]["others"]).push("/" + name));
-      continue;
-    }
-    jobs[name]
-        .set("path", "/" + name)
-        .set("suspends", app["labels"][services::backup_command_label].as_string().empty());
-    if (const Duration limit = backup_timeout(app).value_or({}); limit != Duration()) {
-      jobs[name].set("limit_s", limit.millis() / 1000);
-    }
-  }
-  for (const std::string& name : with_common_volumes(data, jobs)) {
-    jobs[name].set("suspends", true);
   }
   json::Value planned = json::Value::array();
   json::Value unprotected = json::Value::object();
-  join_groups(data, labelled, &jobs, &unprotected);
-  SYNOD_TRY(add_state_without_volumes(session, target, data, &unprotected));
-  for (const auto& [name, job] : jobs) {
-    if (labelled.contains(name)) {
-      planned.push(job);
+  for (const std::set<std::string>& names : backup_groups(owners)) {
+    if (json::Value job = job_of_group(names, data, apps); !job.is_null()) {
+      planned.push(std::move(job));
       continue;
     }
-    for (const json::Value& other : job["others"].items()) {
-      unprotected.set(other.as_string(),
-                      "it shares its volumes with an app that has backup.mode=off");
+    for (const std::string& name : names) {
+      unprotected.set("/" + name, "it shares its volumes with an app that has backup.mode=off");
     }
   }
-  for (const auto& [path, directory] : data.unprotected) {
-    if (app_definition(session, target, path.substr(1))
-            .value_or({})["labels"]["backup.mode"]
-            .as_string() != "off") {
-      unprotected.set(path, directory + "; the label backup.paths includes it");
+  for (const auto& [name, own] : owners) {
+    const auto is_linked = [&own](const auto& other) {
+      return &other.second != &own && other.second.saved_with.empty() &&
+             are_linked(own, other.second);
+    };
+    if (!can_join_copy(own) && !own.is_read_only && std::ranges::any_of(owners, is_linked)) {
+      unprotected.set("/" + name, "no copy is of one moment with the apps that share its volumes");
     }
+  }
+  SYNOD_TRY(add_state_without_volumes(session, target, data, &unprotected));
+  for (const auto& [path, directory] : data.unprotected) {
+    const json::Value app = app_definition(session, target, path.substr(1)).value_or({});
+    if (app.is_null()) {
+      unprotected.set(path, directory);
+    } else if (!opts_out(app) && !owners.contains(path.substr(1))) {
+      planned.push(json::Value::object({{"path", path}}));  // which fails, and says what it lacks
+    }
+  }
+  SYNOD_TRY_ASSIGN(const json::Value ensembles, team_ensembles(session, target));
+  for (const auto& [name, ensemble] : ensembles.members()) {
+    planned.push(json::Value::object({{"path", "/" + name}}));
   }
   return json::Value::object({{"planned", planned}, {"unprotected", unprotected}});
 }

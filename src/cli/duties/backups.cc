@@ -94,7 +94,12 @@ Status show_schedule(const json::Value& schedule, WallTime now, const std::strin
     items.insert(items.begin(), cluster.set("id", "the cluster"));
   }
   std::string problems;
+  std::string changes;
   for (const json::Value& item : items) {
+    if (const std::string_view files = item["changed"].as_string(); !files.empty()) {
+      changes +=
+          fmt::format(" changed during the backup of {}, {}\n", item["id"].as_string(), files);
+    }
     const json::Value& at = item["last_backup_at_ms"];
     const std::string_view problem = item["problem"].as_string();
     rows.push_back(
@@ -146,7 +151,7 @@ Status show_schedule(const json::Value& schedule, WallTime now, const std::strin
       stdio::println(" read back {} ago",
                      age_in_words(std::max<std::int64_t>(now.millis - at.as_int(), 0)));
     }
-    stdio::print("{}", table(rows));
+    stdio::print("{}{}", table(rows), changes);
   }
   std::fflush(stdout);
   return problems.empty() ? Status() : Error{ErrorCode::io, std::string(text::trim(problems))};
@@ -193,8 +198,8 @@ Status show_reading(const json::Value& result, const std::string& output) {
     const auto field = [&one](const char* name, const char* otherwise) {
       return std::string(one[name].as_string().empty() ? otherwise : one[name].as_string());
     };
-    rows.push_back({field("backup", "-"), field("time", ""), field("app", "the cluster"), field("instance", "-"),
-                    field("id", "").substr(0, 8)});
+    rows.push_back({field("backup", "-"), field("time", ""), field("app", "the cluster"),
+                    field("instance", "-"), field("id", "").substr(0, 8)});
   }
   std::string problems;
   for (const auto& [path, problem] : result["apps"].members()) {

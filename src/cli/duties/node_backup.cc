@@ -9,7 +9,9 @@
 #include "cli/duties/app_backup.h"
 #include "cli/duties/backup_plan.h"
 #include "cli/duties/content_backup.h"
+#include "cli/duties/ensemble_backup.h"
 #include "cli/duties/volume_restore.h"
+#include "platform/ports/entropy.h"
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 #include "server/config/secret_file.h"
@@ -62,27 +64,34 @@ class BackupRun {
       return json::Value::object();
     }
     repository_.number = job["run"].as_int();
-    SYNOD_TRY_ASSIGN(const bool has_resumed,
-                     back_up_app(session_, target_, paths_.master_socket, repository_,
-                                 json::Value(job).set("quotas", order["quotas"])));
-    return json::Value::object({{"resumed", json::Value::Array(has_resumed ? 1 : 0, job["path"])}});
+    SYNOD_TRY_ASSIGN(const json::Value ensembles, team_ensembles(session_, target_));
+    if (const std::string name(job["path"].as_string().substr(1)); !ensembles[name].is_null()) {
+      return back_up_ensemble(session_, target_, repository_, name, order["quotas"]);
+    }
+    return back_up_app(session_, target_, paths_.master_socket, repository_,
+                       json::Value(job).set("quotas", order["quotas"]));
   }
 
  private:
-  // The super user's password. Only the first node has it, so each snapshot takes it from the one
-  // before. That also tells this cluster's repository from another's.
+  // The super user's password, for a restored cluster. Only the first node has it, so each snapshot
+  // takes it from the one before. That also tells this cluster's repository from another's.
   Status stage_password(const std::vector<Repository::Snapshot>& snapshots) {
     const std::string staged = repository_.path_of(super_member);
-    const auto last = std::ranges::find(snapshots, "", &Repository::Snapshot::app);
-    SYNOD_TRY(last == snapshots.end() ? write_secret(staged, read_secret(paths_.super))
-                                      : repository_.fetch(*last, super_member));
-    if (registry_login(credentials_in(read_secret(staged))) != read_secret(paths_.login)) {
-      return Error{ErrorCode::refused,
-                   last == snapshots.end()
-                       ? "the first backup needs this cluster's password in " + paths_.super
-                       : "the repository has the backups of another cluster"};
+    const std::string login = read_secret(paths_.login);
+    const auto fits = [&login](const std::string& super) {
+      return registry_login(credentials_in(super)) == login;
+    };
+    if (const auto last = std::ranges::find(snapshots, "", &Repository::Snapshot::app);
+        last != snapshots.end()) {
+      SYNOD_TRY(repository_.fetch(*last, super_member));
+      return fits(read_secret(staged))
+                 ? Status()
+                 : Error{ErrorCode::refused, "the repository has the backups of another cluster"};
     }
-    return {};
+    const std::string own = read_secret(paths_.super);
+    return write_secret(
+        staged,
+        fits(own) ? own : super_for_login(login, to_string(session_.lane().entropy().uuid())));
   }
 
   Result<SavedContent> save_cluster(const std::vector<Repository::Snapshot>& snapshots) {

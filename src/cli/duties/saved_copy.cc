@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 
 #include "cli/data/volume_copy.h"
 #include "cli/duties/volume_changes.h"
@@ -87,15 +88,17 @@ CopyWriter::Share& CopyWriter::share_of(const json::Value& part) {
 }
 
 Result<json::Value> CopyWriter::store(VolumeOperation& operation, const std::string& index,
-                                      Share& share) {
+                                      Share& share, std::string* changed) {
   const std::string name = fmt::format("{}.{}", id_, ++streams_);
   SYNOD_TRY_ASSIGN(const auto file, session_.machine().disk().open(repository_.path_of(name),
                                                                    ports::OpenMode::create_new));
   std::uint64_t size = 0;
   std::uint32_t checksum = 0;
   bool has_ended = false;
+  const PieceSource source =
+      noting_changed_files([&] { return operation.exchange(index); }, changed);
   const auto next = [&]() -> Result<Bytes> {
-    SYNOD_TRY_ASSIGN(Bytes piece, operation.exchange(index));
+    SYNOD_TRY_ASSIGN(Bytes piece, source());
     size += piece.size();
     checksum = crc32c(checksum, piece);
     has_ended = piece.empty();
@@ -148,26 +151,20 @@ Status CopyWriter::read_volumes(VolumeOperation& operation, const json::Value& r
     if (is_first) {
       first.index = to_string(session_.lane().entropy().uuid());
     }
-    SYNOD_TRY_ASSIGN(const json::Value stream, store(operation, first.index, share_of(part)));
+    std::string changed;
+    SYNOD_TRY_ASSIGN(const json::Value stream,
+                     store(operation, first.index, share_of(part), &changed));
+    if (!changed.empty() && !has_two_passes) {
+      volume->set("changed", changed);
+      changed_files_ += fmt::format("{}in {}: {}", changed_files_.empty() ? "" : "; ",
+                                    part["name"].as_string(), changed);
+    }
     volume->set("first", first.stream).set("stream", stream);
     first.stream = stream;
     return {};
   };
   SYNOD_TRY_ASSIGN(manifest_, read_backup_parts(session_, operation, request, read_part));
   return {};
-}
-
-void CopyWriter::keep_rest_of(const json::Value& first_manifest) {
-  json::Value instance = manifest_["instances"].items().front();
-  std::set<std::string> copied;
-  json::Value::Array volumes = instance["volumes"].items();
-  for (const json::Value& volume : volumes) {
-    copied.insert(identity_of(volume));
-  }
-  std::ranges::copy_if(
-      first_manifest["instances"].items().front()["volumes"].items(), std::back_inserter(volumes),
-      [&copied](const json::Value& one) { return !copied.contains(identity_of(one)); });
-  manifest_.set("instances", json::Value::Array{instance.set("volumes", volumes)});
 }
 
 Status CopyWriter::commit(const std::vector<std::pair<std::string, json::Value>>& snapshots,
@@ -217,6 +214,22 @@ Result<SavedCopy> open_copy(Session& session, Repository& repository,
     }
   }
   return copy;
+}
+
+Status try_extraction(Session& session, const Repository& repository, const SavedCopy& copy) {
+  const std::string directory = repository.path_of("extracted");
+  for (const auto& [file, read] : copy.volumes) {
+    std::error_code error;
+    std::filesystem::remove_all(directory, error);
+    SYNOD_TRY(session.machine().disk().make_directories(directory));
+    ports::ProcessSpec spec;
+    spec.argv = {own_path(), "export-volume", "try", directory};
+    SYNOD_TRY_ASSIGN(const auto program,
+                     Program::start(session, std::move(spec),
+                                    {.pipe = Program::Pipe::input, .name = "the extraction"}));
+    SYNOD_TRY(program->write_all(read()));
+  }
+  return {};
 }
 
 Status write_copy(Session& session, const SavedCopy& copy, const std::string& file) {

@@ -23,8 +23,8 @@ class CopyWriter {
   // followed by one that stops the app and reads only what has changed.
   Status read_volumes(VolumeOperation& operation, const json::Value& request, bool has_two_passes);
   const json::Value& manifest() const { return manifest_; }
-  // After a second pass of only some volumes. Precondition: both passes had one instance.
-  void keep_rest_of(const json::Value& first_manifest);
+  // The files that have changed during a live copy, in words.
+  const std::string& changed_files() const { return changed_files_; }
   // Saves one snapshot for each of these tags and manifests, all with one time. The last has the
   // size that quotas count.
   Status commit(const std::vector<std::pair<std::string, json::Value>>& snapshots,
@@ -43,7 +43,8 @@ class CopyWriter {
   };
 
   Share& share_of(const json::Value& part);
-  Result<json::Value> store(VolumeOperation& operation, const std::string& index, Share& share);
+  Result<json::Value> store(VolumeOperation& operation, const std::string& index, Share& share,
+                            std::string* changed);
 
   Session& session_;
   Repository& repository_;
@@ -51,6 +52,7 @@ class CopyWriter {
   std::map<std::string, Share> shares_;     // by namespace
   std::map<std::string, FirstPass> first_;  // by instance, kind and name
   json::Value manifest_;
+  std::string changed_files_;
   Repository::Words staged_;
   std::uint64_t staging_left_ = 0;
   int streams_ = 0;
@@ -65,6 +67,8 @@ struct SavedCopy {
 // Borrows the repository.
 Result<SavedCopy> open_copy(Session& session, Repository& repository,
                             const Repository::Snapshot& snapshot);
+// Extracts each volume as a restore does, except that the files take no space.
+Status try_extraction(Session& session, const Repository& repository, const SavedCopy& copy);
 // As `synod volume backup` writes it.
 Status write_copy(Session& session, const SavedCopy& copy, const std::string& file);
 

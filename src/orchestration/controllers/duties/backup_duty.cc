@@ -52,6 +52,7 @@ BackupOutcome outcome_from(const json::Value& said) {
   for (const json::Value& id : said["resumed"].items()) {
     outcome.resumed.emplace(id.as_string());
   }
+  outcome.changed = said["changed"].as_string();
   outcome.number = said["number"].as_int();
   outcome.repository_id = said["repository_id"].as_string();
   if (said["planned"].is_array()) {
@@ -98,7 +99,7 @@ std::vector<master::Problem> backup_problems(const json::Value& record, WallTime
         problem == schedule.cluster.problem ? "" : problem);
   }
   add("verification", "the backups were not verified:", schedule.verify_problem);
-  for (const auto& [path, what] : unprotected_data(schedule)) {
+  for (const auto& [path, what] : schedule.unprotected) {
     add(path, path + " has data without a backup:", what, "BackupMissing");
   }
   return all;
@@ -209,9 +210,6 @@ Result<json::Value> BackupDuty::enable(json::Value stored, const json::Value& bo
       why += fmt::format("{}{} lacks restic (apt install restic)", why.empty() ? "" : "; ",
                          name_at(round, host));
     }
-  }
-  if (why.empty() && next_host(schedule, view).empty()) {
-    why = "the first backup needs the first node's /etc/synod/joined.super on a control plane node";
   }
   if (!why.empty()) {
     return Error{ErrorCode::refused, "nothing was changed: " + why};
@@ -345,16 +343,24 @@ json::Value BackupDuty::document(const nodes::NodeRound& round, const access::Pa
   json::Value apps = json::Value::array();
   for (auto [id, app] : schedule.apps) {
     // It may quote the output of the app's command.
-    if (!app.problem.empty() && !pass.may(access::Right::read, id)) {
-      app.problem = "the reason needs read access";
+    if (!pass.may(access::Right::read, app.is_joint ? "/" : id)) {
+      app.changed.clear();
+      app.problem =
+          app.problem.empty() ? ""
+          : app.is_joint
+              ? "it is copied together with another namespace; an administrator can see the reason"
+              : "the reason needs read access";
     }
     if (pass.may(access::Right::see, id)) {
       const BackupJob* job = find_job(schedule, BackupJob::Kind::backup, id);
-      apps.push(row(app, id).set("id", id).set("job", job == nullptr ? "" : name_of(job->state)));
+      apps.push(row(app, id)
+                    .set("id", id)
+                    .set("changed", app.changed)
+                    .set("job", job == nullptr ? "" : name_of(job->state)));
     }
   }
   json::Value unprotected = json::Value::object();
-  for (const auto& [path, what] : unprotected_data(schedule)) {
+  for (const auto& [path, what] : schedule.unprotected) {
     if (pass.may(access::Right::read, path)) {
       unprotected.append_member(path, what);
     }

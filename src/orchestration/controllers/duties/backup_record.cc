@@ -12,8 +12,7 @@ constexpr std::pair<const char*, std::string BackupJob::*> job_texts[] = {
     {"path", &BackupJob::path},       {"request", &BackupJob::request},
     {"by", &BackupJob::author},       {"host", &BackupJob::host},
     {"process", &BackupJob::process}, {"hostname", &BackupJob::hostname},
-    {"problem", &BackupJob::problem}, {"apart", &BackupJob::apart},
-    {"part_of", &BackupJob::part_of}};
+    {"problem", &BackupJob::problem}};
 
 // The first if it is none of them.
 template <typename Enum>
@@ -39,22 +38,21 @@ json::Value job_record(std::int64_t id, const BackupJob& job) {
       record.set(name, job.*member);
     }
   }
-  for (const BackupJob& part : job.parts) {
-    record.set("parts", json::Value(record["parts"]).push(job_record(0, part)));
-  }
   return record;
 }
 
 BackupItem item_from(const json::Value& item) {
   return {WallTime{item["at_ms"].as_int()}, std::string(item["problem"].as_string()),
-          std::string(item["damage"].as_string()), std::string(item["apart"].as_string())};
+          std::string(item["damage"].as_string()), std::string(item["changed"].as_string()),
+          item["joint"].as_bool()};
 }
 
 json::Value item_record(const BackupItem& item) {
   return json::Value::object({{"at_ms", item.saved_at.millis},
                               {"problem", item.problem},
                               {"damage", item.damage},
-                              {"apart", item.apart}});
+                              {"changed", item.changed},
+                              {"joint", item.is_joint}});
 }
 
 }  // namespace
@@ -77,7 +75,6 @@ BackupJob job_from(const json::Value& record) {
   for (const json::Value& id : record["others"].items()) {
     job.others.emplace_back(id.as_string());
   }
-  std::ranges::transform(record["parts"].items(), std::back_inserter(job.parts), job_from);
   job.suspends = record["suspends"].as_bool();
   job.limit = Duration::seconds(record["limit_s"].as_int(job.limit.millis() / 1000));
   job.run = record["run"].as_int();

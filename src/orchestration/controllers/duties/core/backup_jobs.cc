@@ -11,11 +11,9 @@ using JobState = BackupJob::State;
 using RunningJobs = std::vector<const BackupJob*>;
 
 constexpr std::int64_t queued_ms_max = std::int64_t{24} * 3600 * 1000;
-constexpr std::int64_t joint_ms_min = 300'000;
 constexpr std::int64_t result_life_ms = 300'000;
 // A job that takes long may hang, so it makes way for others after a while.
 constexpr std::int64_t new_job_ms = 20'000;
-constexpr std::int64_t part_head_start_ms = 60'000;
 constexpr int new_jobs_per_node = 2;
 constexpr int jobs_per_node = 8;
 constexpr int jobs_per_namespace = 3;
@@ -48,18 +46,12 @@ bool is_restored_by(const BackupJob& restore, const BackupJob& other) {
           std::ranges::contains(other.others, top(restore.path), top));
 }
 
-// A part suspends the apps of the others, which would fail their dumps. It may also hang.
-bool waits_for_part(const BackupJob& job, const BackupJob& other, WallTime now) {
-  return !job.part_of.empty() && job.part_of == other.part_of &&
-         std::abs(now.millis - other.since.millis) < part_head_start_ms;
-}
-
 // A listing takes no lock, and reads none of the data that pruning rewrites.
 bool excludes_pruning(const BackupJob& job, const BackupJob& other) {
   return other.kind == JobKind::prune && job.kind != JobKind::list;
 }
 
-bool may_start(const BackupJob& job, const RunningJobs& running, WallTime now) {
+bool may_start(const BackupJob& job, const RunningJobs& running) {
   int alike = 0;
   for (const BackupJob* other : running) {
     const bool is_alike =
@@ -67,8 +59,7 @@ bool may_start(const BackupJob& job, const RunningJobs& running, WallTime now) {
     alike += is_alike ? 1 : 0;
     if (excludes_pruning(job, *other) || excludes_pruning(*other, job) ||
         is_restored_by(job, *other) || is_restored_by(*other, job) ||
-        waits_for_part(job, *other, now) || have_common_app(job, *other) ||
-        (is_alike && job.suspends && other->suspends)) {
+        have_common_app(job, *other) || (is_alike && job.suspends && other->suspends)) {
       return false;
     }
   }
@@ -149,13 +140,8 @@ bool may_have_stray_job(const BackupSchedule& schedule, const BackupView& view) 
 }
 
 // Empty while it may go on.
-std::string why_given_up(const BackupJob& job, const BackupView& view, Duration every) {
+std::string why_given_up(const BackupJob& job, const BackupView& view) {
   const std::int64_t age = view.now.millis - job.since.millis;
-  // One team could hold it up, so the parts get the other half of the interval.
-  if (!job.parts.empty() && spans_namespaces(job) &&
-      view.now.millis - job.cycle_at.millis > std::max(every.millis() / 2, joint_ms_min)) {
-    return "it has taken half of the interval";
-  }
   if (job.state == JobState::queued) {
     return age > queued_ms_max ? "it has waited a day for other jobs, or for a node" : "";
   }
@@ -176,9 +162,10 @@ void note_backup(BackupSchedule& schedule, const BackupJob& job, const BackupOut
   for (const std::string& id : apps_of(job)) {
     if (const auto app = schedule.apps.find(id); app != schedule.apps.end()) {
       app->second.problem = outcome.problem;
+      app->second.is_joint = spans_namespaces(job);
       if (outcome.problem.empty()) {
         app->second.saved_at = outcome.resumed.empty() ? job.since : job.cycle_at;
-        app->second.apart = job.apart;
+        app->second.changed = id == job.path ? outcome.changed : "";
       }
     }
   }
@@ -202,12 +189,7 @@ void note_verification(BackupSchedule& schedule, const BackupOutcome& outcome, W
 
 void end_job(BackupSchedule& schedule, BackupJob& job, const BackupOutcome& outcome, WallTime now) {
   job.state = JobState::done;
-  if (!job.parts.empty() && !outcome.problem.empty()) {
-    // The reason may quote the command of another team.
-    for (const BackupJob& part : parts_of(job, spans_namespaces(job) ? "" : outcome.problem)) {
-      add_job(schedule, part, now);
-    }
-  } else if (job.kind == JobKind::backup) {
+  if (job.kind == JobKind::backup) {
     note_backup(schedule, job, outcome, now);
   } else if (job.kind == JobKind::verify) {
     note_verification(schedule, outcome, now);
@@ -232,9 +214,9 @@ void make_way_for_restores(BackupSchedule& schedule, const BackupView& view) {
       const bool is_backup = job.kind == JobKind::backup && is_restored_by(restore, job);
       if (job.state == JobState::running && (is_backup || job.kind == JobKind::prune)) {
         abandon(schedule, job, view);
-        if (is_backup && job.parts.empty()) {
+        if (is_backup) {
           end_job(schedule, job, {"it has made way for a restore"}, view.now);
-        } else {  // as a whole: a part could use the volumes of that restore
+        } else {
           BackupJob again = job;
           again.state = JobState::queued;
           job.state = JobState::done;
@@ -251,16 +233,6 @@ std::vector<std::string> apps_of(const BackupJob& job) {
   std::vector<std::string> ids = job.others;
   ids.push_back(job.path);
   return ids;
-}
-
-std::vector<BackupJob> parts_of(const BackupJob& job, const std::string& problem) {
-  std::vector<BackupJob> parts = job.parts;
-  for (BackupJob& part : parts) {
-    part.part_of = job.path;
-    part.apart = "no copy is of one moment with its sharers, because their joint copy has failed" +
-                 (problem.empty() ? "" : ": " + problem);
-  }
-  return parts;
 }
 
 void add_job(BackupSchedule& schedule, BackupJob job, WallTime now) {
@@ -287,7 +259,7 @@ void end_jobs(BackupSchedule& schedule, const BackupView& view) {
     }
     if (const auto outcome = view.job_outcomes.find(id); outcome != view.job_outcomes.end()) {
       end_job(schedule, job, outcome->second, view.now);
-    } else if (const std::string why = why_given_up(job, view, schedule.every); !why.empty()) {
+    } else if (const std::string why = why_given_up(job, view); !why.empty()) {
       abandon(schedule, job, view);
       end_job(schedule, job, {why}, view.now);
     }
@@ -316,13 +288,12 @@ void start_jobs(BackupSchedule& schedule, const BackupView& view) {
   order_backups(queued, running);
   std::ranges::stable_partition(queued, &BackupJob::is_requested);
   for (BackupJob* job : queued) {
-    // The parts of a failed job are queued behind the pruning of their run.
     const auto goes_first = [job](const BackupJob* other) {
       return other->kind == JobKind::backup && other->run <= job->run;
     };
     const bool must_wait = job->kind == JobKind::prune &&
                            (schedule.is_running || std::ranges::any_of(queued, goes_first));
-    if (must_wait || !may_start(*job, running, view.now)) {
+    if (must_wait || !may_start(*job, running)) {
       continue;
     }
     job->host = host_for_job(schedule, view, running);

@@ -17,8 +17,6 @@ namespace synod::duties {
 
 // Its path, and its others.
 std::vector<std::string> apps_of(const BackupJob& job);
-// Each with the warning that its apps get. `problem`: of the job; may be empty.
-std::vector<BackupJob> parts_of(const BackupJob& job, const std::string& problem);
 // Its id is then `schedule.last_job`. A job of the schedule is not queued twice.
 void add_job(BackupSchedule& schedule, BackupJob job, WallTime now);
 void end_jobs(BackupSchedule& schedule, const BackupView& view);

@@ -21,16 +21,7 @@ void queue_if_due(BackupSchedule& schedule, const BackupJob& job, WallTime now) 
   const bool is_under_way = earlier != nullptr && earlier->cycle_at == schedule.cycle_at;
   const std::vector<std::string> ids = apps_of(job);
   const auto has_backup = [&](const auto& id) { return is_saved(schedule, schedule.apps[id]); };
-  const auto was_tried = [&](const auto& id) {
-    return has_backup(id) || !schedule.apps[id].problem.empty();
-  };
-  // A retry must not suspend or await the apps of the other parts again.
-  if (!job.parts.empty() && schedule.failures != 0 && std::ranges::any_of(ids, was_tried) &&
-      (!is_under_way || earlier->parts.empty())) {
-    for (const BackupJob& part : parts_of(job, "")) {
-      queue_if_due(schedule, part, now);
-    }
-  } else if (!is_under_way && !std::ranges::all_of(ids, has_backup)) {
+  if (!is_under_way && !std::ranges::all_of(ids, has_backup)) {
     add_job(schedule, job, now);
   }
 }
@@ -161,10 +152,7 @@ BackupSchedule advance_run(BackupSchedule schedule, const BackupView& view) {
   schedule.run_at = view.now;
   begin_checks(schedule, view);
   if (host.empty()) {
-    end_run(schedule,
-            {std::string("no working control plane node has restic") +
-             (schedule.has_repository() ? "" : " and joined.super")},
-            view.now);
+    end_run(schedule, {"no working control plane node has restic"}, view.now);
   }
   return schedule;
 }
@@ -182,10 +170,15 @@ std::string why_late(const BackupJob* job, WallTime now) {
 }  // namespace
 
 // In turn: a node that cannot reach the repository shows before it is the only one left.
+// The first backup is made where the super user's password is, so that a restore keeps it.
 std::string next_host(const BackupSchedule& schedule, const BackupView& view) {
+  const bool needs_super =
+      !schedule.has_repository() && std::ranges::any_of(view.nodes, [](const auto& one) {
+        return one.second.has_super && one.second.has_restic;
+      });
   std::vector<std::string> able;
   for (const auto& [host, node] : view.nodes) {
-    if (node.has_restic && (node.has_super || schedule.has_repository())) {
+    if (node.has_restic && (node.has_super || !needs_super)) {
       able.push_back(host);
     }
   }
@@ -218,16 +211,6 @@ BackupSchedule resumed_schedule(BackupSchedule previous, const BackupSchedule& f
   end_run(previous, {"the previous setting stays, because " + failed.cluster.problem},
           failed.run_at);
   return previous;
-}
-
-std::map<std::string, std::string> unprotected_data(const BackupSchedule& schedule) {
-  std::map<std::string, std::string> all = schedule.unprotected;
-  for (const auto& [id, app] : schedule.apps) {
-    if (!app.apart.empty()) {
-      all.emplace(id, app.apart);
-    }
-  }
-  return all;
 }
 
 std::string problem_of(const BackupSchedule& schedule, const BackupItem& item, WallTime now,

@@ -7,7 +7,6 @@
 //             again.
 //             B4 Nothing is saved with a new setting until every working node has opened the same
 //                repository with it.
-//             B5 The failure of a job that has parts is not that of its apps.
 // Purity      Functions of their arguments.
 #pragma once
 
@@ -26,7 +25,8 @@ struct BackupItem {
   WallTime saved_at = {};    // when its last good run began
   std::string problem = {};  // of its last run
   std::string damage = {};   // that the last verification has found
-  std::string apart = {};    // why its last backup is not of one moment with its sharers'
+  std::string changed = {};  // the files that have changed during its last backup
+  bool is_joint = false;     // with another namespace, of which these texts may tell
 };
 
 struct BackupJob {
@@ -49,9 +49,6 @@ struct BackupJob {
   std::string process = {};  // this and the next as in BackupNode
   std::string hostname = {};
   std::string problem = {};
-  std::vector<BackupJob> parts = {};  // that take its place if it fails
-  std::string apart = {};             // of such a part: as in BackupItem
-  std::string part_of = {};           // the path of the job that it replaces
 
   bool is_requested() const { return !request.empty(); }
 };
@@ -61,7 +58,7 @@ struct BackupSchedule {
   bool is_requested = false;
   bool is_running = false;
   Duration every = Duration::seconds(86'400);
-  std::int64_t runs = 0;  // numbers the backups
+  std::int64_t runs = 0;      // numbers the backups
   std::int64_t failures = 0;  // since the cycle began
   std::string host = {};      // of the last run
   WallTime cycle_at = {};     // when the last run began that was no retry
@@ -95,13 +92,14 @@ struct BackupOutcome {
   std::string repository_id = {};      // of a check
   std::optional<std::vector<BackupJob>> planned = {};  // of a run that has saved the cluster
   std::map<std::string, std::string> unprotected = {};
-  std::int64_t number = 0;  // of a run: above its own if the repository had later backups
+  std::string changed = {};  // as in BackupItem
+  std::int64_t number = 0;   // of a run: above its own if the repository had later backups
 };
 
 // A working control plane node that reports.
 struct BackupNode {
   bool has_restic = false;
-  bool has_super = false;            // the password that opens the cluster's backup
+  bool has_super = false;            // the super user's password
   std::string process = {};          // changes when its agent restarts
   std::string hostname = {};         // as in its locks
   std::set<std::int64_t> jobs = {};  // that it is running
@@ -123,8 +121,6 @@ BackupSchedule advance_schedule(BackupSchedule schedule, const BackupView& view)
 BackupSchedule resumed_schedule(BackupSchedule previous, const BackupSchedule& failed);
 // Empty if no node can make the next backup.
 std::string next_host(const BackupSchedule& schedule, const BackupView& view);
-// By path: the data that has no backup, or none of one moment.
-std::map<std::string, std::string> unprotected_data(const BackupSchedule& schedule);
 // Its failure, or that it is late; empty if all is well.
 std::string problem_of(const BackupSchedule& schedule, const BackupItem& item, WallTime now,
                        const std::string& app = "");

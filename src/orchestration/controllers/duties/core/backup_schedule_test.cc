@@ -52,6 +52,12 @@ TEST_F(Backups, BeginWhereThePasswordIsAndThenTakeTurns) {
   }
 }
 
+TEST_F(Backups, BeginOnAnyNodeOnceThePasswordIsGone) {
+  view.nodes.erase("b");
+  pass(1);
+  EXPECT_EQ(runs_on(), "a");
+}
+
 TEST_F(Backups, ARetryLeavesSavedAppsAlone) {
   pass(0);
   const WallTime first = view.now;
@@ -234,64 +240,6 @@ TEST_F(RunningPrune, HoldsUpNoListing) {
   pass(1);
   EXPECT_TRUE(is_running(Kind::list));
   EXPECT_EQ(running()["/"], prune);
-}
-
-struct JointBackup : BackupJobs {
-  JointBackup() {
-    planned = {{.path = "/a/tool", .others = {"/b/db"}}};
-    planned[0].parts = {{.path = "/a/tool"}, {.path = "/b/db"}};
-    pass(0);
-    saves_the_cluster();
-  }
-  std::string problem(const std::string& id) {
-    return problem_of(schedule, schedule.apps[id], view.now, id);
-  }
-};
-
-TEST_F(JointBackup, TheFailureOfOneTeamIsNotThatOfTheOther) {
-  ends("/a/tool", {"a secret of /a"});
-  EXPECT_EQ(problem("/b/db"), "");
-  EXPECT_THAT(running(), testing::SizeIs(1));
-  ends("/a/tool", {"a secret of /a"});
-  ends("/b/db");
-  EXPECT_EQ(problem("/a/tool"), "failed: a secret of /a");
-  EXPECT_EQ(problem("/b/db"), "");
-  EXPECT_THAT(unprotected_data(schedule).at("/b/db"), testing::Not(testing::HasSubstr("secret")));
-  ends("/");
-  pass(60);
-  saves_the_cluster();
-  EXPECT_THAT(find_job(schedule, Kind::backup, "/a/tool")->others, testing::IsEmpty());
-  EXPECT_EQ(find_job(schedule, Kind::backup, "/b/db"), nullptr);
-  ends("/a/tool");
-  ends("/");
-  pass(3600);
-  saves_the_cluster();
-  ends("/a/tool");
-  EXPECT_THAT(unprotected_data(schedule), testing::IsEmpty());
-}
-
-TEST_F(JointBackup, ATeamThatHangsDoesNotMakeTheOtherLate) {
-  for (int minute = 0; minute < 600; ++minute) {
-    view.job_outcomes.clear();
-    for (const auto& [path, id] : running()) {
-      if (path != "/a/tool") {
-        view.job_outcomes[id] = {};
-      }
-    }
-    pass(60, BackupOutcome{.planned = planned});
-    ASSERT_EQ(problem("/b/db"), "") << minute;
-  }
-  EXPECT_GE(schedule.apps["/b/db"].saved_at.millis, view.now.millis - 7'200'000);
-}
-
-TEST_F(JointBackup, ItIsRepeatedAsAWholeAfterARestore) {
-  add_job(schedule, {.kind = Kind::restore, .path = "/a", .request = "{}"}, view.now);
-  pass(1);
-  EXPECT_EQ(problem("/b/db"), "");
-  EXPECT_THAT(running(), testing::ElementsAre(testing::Key("/a")));
-  ends("/a");
-  ends("/a/tool");
-  EXPECT_NE(schedule.apps["/b/db"].saved_at, WallTime());
 }
 
 TEST_F(BackupJobs, LongQueuesOfOtherNamespacesDoNotHoldUpAShortOne) {
