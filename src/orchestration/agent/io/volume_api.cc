@@ -6,6 +6,7 @@
 
 #include "orchestration/agent/io/list_volumes.sh.h"
 #include "orchestration/agent/io/replicated_volume.sh.h"
+#include "orchestration/agent/io/volume_copies.h"
 #include "orchestration/agent/io/volume_drivers.h"
 #include "orchestration/containerizer/volumes/superseded.h"
 #include "platform/base/text/strings.h"
@@ -57,6 +58,10 @@ std::string volumes_document(const Bytes& output) {
                                               {"supersedes", std::move(supersedes)}}));
 }
 
+bool is_copy_id(const std::string& id) {
+  return id.size() == 8 && id.find_first_not_of("0123456789abcdef") == std::string::npos;
+}
+
 http::Response not_a_volume() {
   return http::text_response(400, "volume must be volumes/NAME or persistent/ROLE/ID");
 }
@@ -91,6 +96,9 @@ void VolumeApi::serve(http::Router& router) {
   on("POST", "/synod/v1/volumes/transfers/{id}", &VolumeApi::exchange);
   on("PUT", "/synod/v1/volumes/transfers/{id}", &VolumeApi::commit);
   on("DELETE", "/synod/v1/volumes/transfers/{id}", &VolumeApi::abort);
+  on("POST", "/synod/v1/volumes/transfers/copies/{id}", &VolumeApi::handle_copy);
+  on("PUT", "/synod/v1/volumes/transfers/copies/{id}", &VolumeApi::handle_copy);
+  on("DELETE", "/synod/v1/volumes/transfers/copies/{id}", &VolumeApi::handle_copy);
 }
 
 Result<std::unique_ptr<PipedProgram>> VolumeApi::start(const Script& script,
@@ -321,6 +329,35 @@ void VolumeApi::abort(const http::Request& request, http::Responder responder) {
     transfers_.erase(request.params.at("id"));
     run({script.name, script.text}, script.arguments, std::move(responder));
   }
+}
+
+void VolumeApi::handle_copy(const http::Request& request, http::Responder responder) {
+  const VolumeCopy copy{host_, request, query_value(request, "volume"),
+                        query_value(request, "within"), request.params.at("id")};
+  const std::string keep = query_value(request, "keep");
+  const std::string upload = query_value(request, "upload");
+  const bool swaps = request.method == "PUT";
+  if (!driver_of(copy.volume).accepts(copy.volume, copy.within)) {
+    return responder.respond(not_a_volume());
+  }
+  if (!is_copy_id(copy.id) || keep == copy.id ||
+      (swaps && !is_copy_id(keep) && !(keep.empty() && !copy.within.empty()))) {
+    return responder.respond(
+        http::text_response(400, "a copy and keep are two ids of eight hexadecimal digits"));
+  }
+  if (swaps && refuse_if_mounted(copy.volume, responder, query_value(request, "namespace"))) {
+    return;
+  }
+  if (const auto transfer = transfers_.find(upload);
+      !upload.empty() && (transfer == transfers_.end() || !transfer->second.is_complete)) {
+    return responder.respond(
+        http::text_response(404, "the transfer has expired, or the agent has restarted"));
+  }
+  const VolumeScript script = swaps                      ? swap_of(copy)
+                              : request.method == "POST" ? staging_of(copy, upload)
+                                                         : removal_of_copy(copy);
+  run({script.name, script.text}, script.arguments, std::move(responder), script.answer);
+  transfers_.erase(upload);
 }
 
 }  // namespace synod::agent

@@ -1,8 +1,10 @@
 // /synod/v1/volumes of an agent: its volumes are listed, read and written as tar archives, and
 // deleted. The app scheduler is the client.
 //
-// Invariants  V1 an upload is unpacked beside its volume and flushed. Only a commit, which is a
-//                request of its own, replaces the volume.
+// Invariants  V1 an upload is unpacked beside its volume and flushed. Only a commit or a swap,
+// which
+//                are requests of their own, replace the volume.
+//             V2 a staged copy outlives this process, and its swap may be repeated.
 // Source      docs/formats/volumes.md.
 // Threads     Confined to the main Lane; programs do the work on the disk.
 #pragma once
@@ -71,6 +73,8 @@ class VolumeApi {
   void exchange(const http::Request& request, http::Responder responder);
   void commit(const http::Request& request, http::Responder responder);
   void abort(const http::Request& request, http::Responder responder);
+  // By its method, it stages, swaps or drops a copy.
+  void handle_copy(const http::Request& request, http::Responder responder);
 
   // nullptr: the request was answered.
   Transfer* transfer_of(const http::Request& request, http::Responder& responder);
