@@ -170,7 +170,8 @@ void Checker::on_commit(const std::string& upload) {
   look();
   const bool is_stored = std::ranges::any_of(volumes_.operations, [&upload](const auto& one) {
     return one.second.step >= volume_ops::Step::committing &&
-           std::ranges::count(one.second.parts, upload, &volume_ops::Part::upload) != 0;
+           (std::ranges::contains(one.second.parts, upload, &volume_ops::Part::upload) ||
+            std::ranges::contains(one.second.parts, upload, &volume_ops::Part::copy));
   });
   if (!is_stored) {
     find("C3: an upload is committed before that step is stored");

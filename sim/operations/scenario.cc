@@ -202,7 +202,8 @@ class Run {
                          fmt::format(R"({{"agent_id":"{}","remove":{}}})", agents_.at(node),
                                      command == Command::removal));
       case Command::move: return user.move(app, number, agents_.at(node));
-      case Command::restore: return user.restore(app, number, restored_origin);
+      case Command::restore:
+        return user.restore(app, number, restored_origin, options_.seed % 2 == 1);
       case Command::backup:
         return user.back_up(
             app, number,
@@ -270,7 +271,7 @@ class Run {
     const auto ended = checker_.volume_records().operations;
     for (const auto& [id, operation] : ended) {
       if (operation.is_half_done) {  // synod start
-        ask(scheduler_port, "DELETE", "/v2/queue/" + operation.app + "/delay?exited=true");
+        ask(scheduler_port, "DELETE", "/v2/queue/" + operation.target + "/delay?exited=true");
       }
     }
     await([this] { return unfinished() + wrong_counts(); });
@@ -285,9 +286,9 @@ class Run {
     await([this] { return unfinished() + wrong_counts() + outdated(); });
     cluster_.shorten_replacement();
     await([this] { return misplaced_voter(); });
-    std::set<services::volume_ops::Kind> kinds;
+    std::set<std::pair<services::volume_ops::Kind, std::string>> kinds;
     for (const auto& [id, operation] : ended) {
-      if (!kinds.insert(operation.kind).second) {
+      if (!kinds.emplace(operation.kind, operation.restore.undoes).second) {
         checker_.find("a repeated request has begun a second operation");
       }
     }
@@ -297,14 +298,25 @@ class Run {
     }
     await([this] { return unfinished() + wrong_counts(); });
     world_.run_for(Duration::millis(100));
-    for (const auto& [id, operation] : ended) {
-      if (operation.kind != services::volume_ops::Kind::restore || operation.failure) {
-        continue;
+    check_restored(ended);
+  }
+
+  // After an undo, V1 also demands every write from before the restore.
+  void check_restored(const std::map<std::string, services::volume_ops::Operation>& ended) {
+    std::map<std::string, std::string> origins;  // by instance; empty: either
+    for (const bool of_undo : {false, true}) {
+      for (const auto& [id, one] : ended) {
+        if (one.kind == services::volume_ops::Kind::restore && !one.parts.empty() &&
+            one.restore.undoes.empty() != of_undo && (!one.failure || one.is_half_done)) {
+          origins[one.parts.front().mounted_by] = one.failure ? ""
+                                                  : of_undo   ? first_origin
+                                                              : restored_origin;
+        }
       }
-      const std::string instance =
-          fmt::format("{}.{}", operation.app, operation.parts.front().instance);
-      if (volumes_.origin_of(instance) != restored_origin) {
-        checker_.find("V1: " + instance + " lacks the data that was restored");
+    }
+    for (const auto& [instance, origin] : origins) {
+      if (!origin.empty() && volumes_.origin_of(instance) != origin) {
+        checker_.find("V1: " + instance + " lacks the data that was restored, or set aside");
       }
     }
   }
@@ -383,7 +395,10 @@ class Run {
                     std::ranges::count(cluster_.nodes(), true, &Cluster::Node::is_removed),
                     checker_.voter_changes());
     for (const auto& [id, one] : checker_.volume_records().operations) {
-      text += one.is_half_done ? " half done," : one.failure ? " failed," : " succeeded,";
+      text += one.is_half_done             ? " half done,"
+              : one.failure                ? " failed,"
+              : one.restore.undoes.empty() ? " succeeded,"
+                                           : " undone,";
     }
     return text;
   }

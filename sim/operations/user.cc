@@ -51,11 +51,25 @@ void User::back_up(const std::string& app, int instance,
   });
 }
 
-void User::restore(const std::string& app, int instance, const Bytes& content) {
-  const char* more = R"(,"yes":true,"manifest":{"instances":[{"instance":1,"volumes":)"
-                     R"([{"kind":"persistent","name":"data","file":"volume-1.tar"}]}]})";
+void User::restore(const std::string& app, int instance, const Bytes& content, bool undoes_it) {
+  const char* more = R"(,"restore":{"id":"0000000a"},"manifest":{"instances":[{"instance":1,)"
+                     R"("volumes":[{"kind":"persistent","name":"data","file":"volume-1.tar"}]}]})";
   begin("restore", app, instance, more, [=, this](const std::string& route) {
-    send("POST", route + "?piece=0", content, [=, this] { send("POST", route + "?piece=1"); });
+    send("POST", route + "?piece=0", content, [=, this] {
+      send("POST", route + "?piece=1", "",
+           undoes_it ? Then([=, this] { undo_once_done(route); }) : nullptr);
+    });
+  });
+}
+
+void User::undo_once_done(const std::string& route) {
+  send("GET", route, "", [=, this] {
+    if (answer()["step"].as_string() != "done") {
+      return undo_once_done(route);
+    }
+    send("POST", "/synod/v1/volume-operations",
+         fmt::format(R"({{"kind":"restore","restore":{{"id":"0000000b","undo":"{}"}}}})",
+                     answer()["id"].as_string()));
   });
 }
 

@@ -25,7 +25,7 @@ class User {
             const Then& then = nullptr);
   // `then` gets the copy, if the operation has succeeded.
   void back_up(const std::string& app, int instance, const std::function<void(const Bytes&)>& then);
-  void restore(const std::string& app, int instance, const Bytes& content);
+  void restore(const std::string& app, int instance, const Bytes& content, bool undoes_it);
   void move(const std::string& app, int instance, const std::string& agent);
 
   bool is_idle() const { return !is_busy_; }
@@ -37,6 +37,7 @@ class User {
   void begin(const char* kind, const std::string& app, int instance, const std::string& more,
              const std::function<void(const std::string&)>& then);
   void await_copying(const std::string& route, const Then& then);
+  void undo_once_done(const std::string& route);
 
   World& world_;
   ensembles::Operator client_;

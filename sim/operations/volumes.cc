@@ -31,6 +31,13 @@ class VolumeScript final : public ports::StreamHandler {
     } else if (name == "volume-commit") {
       listener.commits(path(0).substr(path(0).find('-') + 1));
       slowly([this] { return commit(); });
+    } else if (name == "volume-stage") {
+      slowly([this] { return stage(); });
+    } else if (name == "volume-swap") {
+      listener.commits(path(1).substr(path(1).rfind('-') + 1));
+      slowly([this] { return swap(); });
+    } else if (name == "volume-drop") {
+      finish(exists(1) ? disk_.remove_tree(path(1)) : Status());
     } else if (name != "volume-upload") {  // which waits for its input
       listener.found("the script " + name + " is not simulated");
     }
@@ -46,6 +53,8 @@ class VolumeScript final : public ports::StreamHandler {
   void on_closed(const Error& /*reason*/) override {}
 
   std::string path(std::size_t argument) const { return "/work/" + arguments_.at(argument); }
+
+  bool exists(std::size_t argument) const { return disk_.exists(path(argument)).value_or(false); }
 
   void slowly(const std::function<Status()>& work) {
     self_.main_lane().after(Duration::millis(self_.world().prng().between(1, 1500)),
@@ -82,6 +91,22 @@ class VolumeScript final : public ports::StreamHandler {
         disk_.exists(path(1)).value_or(false)
             ? ports::write_file_atomically(disk_, path(1) + "/writes", content_of(disk_, path(0)))
             : disk_.rename(path(0), path(1)));
+    return disk_.sync_directory(volumes_directory);
+  }
+
+  Status stage() {
+    SYNOD_TRY(exists(1) ? Status() : disk_.rename(path(2), path(1)));
+    return disk_.sync_directory(volumes_directory);
+  }
+
+  Status swap() {
+    if (exists(1) && exists(0)) {
+      SYNOD_TRY(exists(2) ? disk_.remove_tree(path(0)) : disk_.rename(path(0), path(2)));
+    }
+    SYNOD_TRY(exists(1) || !exists(0) ? disk_.rename(path(1), path(0)) : Status());
+    if (exists(2)) {
+      pipes_.at(1)->write("kept\n");
+    }
     return disk_.sync_directory(volumes_directory);
   }
 

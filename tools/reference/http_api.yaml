@@ -611,7 +611,7 @@ groups:
         body: {kind!: backup|restore|import|move|remove, app: string, instance: integer, agent_id: string, volume: string,
                path: string, live: boolean, 'yes': boolean, force: boolean, manifest: object, only: [string],
                volume_id: string, host_paths: boolean, restricted: boolean, if_stopped: boolean,
-               with_instances: [string], with_volumes: [string], held: [string], queue: boolean}
+               with_instances: [string], with_volumes: [string], held: [string], queue: boolean, restore: object}
       GET /synod/v1/volume-operations/{id}: {at: {scheduler: change}, does: Get an operation}
       POST /synod/v1/volume-operations/{id}:
         {internal: true, at: {scheduler: change}, does: Send or receive a piece of its data, query: [piece], body: bytes, gives: {200: bytes}}
@@ -644,6 +644,12 @@ groups:
         {internal: true, at: {agent: read /}, does: Commit an upload}
       DELETE /synod/v1/volumes/transfers/{id}:
         {internal: true, at: {agent: read /}, does: Abandon a transfer}
+      POST /synod/v1/volumes/transfers/copies/{id}:
+        {internal: true, at: {agent: read /}, does: Keep an upload as a copy beside its volume}
+      PUT /synod/v1/volumes/transfers/copies/{id}:
+        {internal: true, at: {agent: read /}, does: Swap a copy with its volume}
+      DELETE /synod/v1/volumes/transfers/copies/{id}:
+        {internal: true, at: {agent: read /}, does: Delete a copy}
       POST /synod/v1/pulls:
         {internal: true, at: {agent: read /}, does: Begin to pull an image,
          note: 'It needs `own` on `/`; through a master, `change` on `group`.'}

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <vector>
 
+#include "orchestration/operations/core/release.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::operations {
@@ -39,7 +40,10 @@ bool has_value(const json::Value& value) {
 // A field, parameter or route that this release adds needs a row, unless the previous one can
 // ignore it: {{"its name for users", gated_release}, PATH, FIELD}.
 std::span<const GatedFeature> gated_features() {
-  static const std::vector<GatedFeature> rows = {};
+  static const std::vector<GatedFeature> rows = {
+      {{"a restore", gated_release}, "/synod/v1/volume-operations", "restore"},
+      {{"a restore", gated_release}, "/synod/v1/backups/jobs", "keep_replaced_s"},
+      {{"a backup's id", gated_release}, "/synod/v1/backups/jobs", "backup"}};
   return rows;
 }
 

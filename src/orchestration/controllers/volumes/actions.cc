@@ -81,6 +81,23 @@ volumes::Volume result_of(const core::Core& core, const Operation& operation, co
   return volume;
 }
 
+// Whose volume the agent is to record.
+std::string owner_query(const core::Core& core, const Operation& operation, const Part& part) {
+  std::string query = fmt::format("&namespace={}&only_own={}",
+                                  http::percent_encode(part.name_space), operation.is_restricted);
+  // A container that never starts there would not record it, and `down -v` would leave it.
+  const volumes::Volume* former = core.volumes().find({part.former_agent, part.name});
+  if (part.kind == "anonymous") {
+    const std::string app =
+        part.mounted_by.empty() ? operation.app : volumes::app_of(part.mounted_by);
+    query += "&owner=" + http::percent_encode(anonymous_owner(app));
+  } else if (former != nullptr && former->owner.kind == volumes::Owner::Kind::project &&
+             (part.to_agent != part.former_agent || part.sets_aside)) {
+    query += "&owner=" + http::percent_encode("/" + former->owner.name);
+  }
+  return query;
+}
+
 }  // namespace
 
 void Actions::run(const Action& action, const Operation& operation, Transfers& transfers,
@@ -98,6 +115,12 @@ void Actions::run(const Action& action, const Operation& operation, Transfers& t
       return transfers.copy(operation.parts[action.number], done);
     case Do::compare: return compare(operation.parts[action.number], done);
     case Do::commit: return commit(operation, operation.parts[action.number], done);
+    case Do::check_copy: {
+      const Part& part = operation.parts[action.number];
+      return agents_.ask(part.to_agent, "POST", copy_route(part, part.copy), {}, done);
+    }
+    case Do::swap: return swap(operation, operation.parts[action.number], done);
+    case Do::release: release(operation); return done(Bytes());
     case Do::clean: return clean(operation.parts[action.number], done);
     case Do::place:
       return place(operation,
@@ -149,7 +172,16 @@ void Actions::check_agents(const Operation& operation, const Agents::Answered& d
     }
   }
   gets_instance.erase("");
-  agents_.look([this, gets_instance, done](const Result<Facts>& facts) {
+  agents_.look([this, gets_instance, done,
+                lost = operation.restore.lost_agents](const Result<Facts>& facts) {
+    // Its data is newer than any backup.
+    for (const std::string& id : lost) {
+      if (facts && facts->is_reachable(id)) {
+        return done(Error{ErrorCode::busy, facts->find(id)->name +
+                                               " has returned with its volumes, and no data was "
+                                               "changed"});
+      }
+    }
     std::set<std::string> ids;
     for (const auto& [id, gets] : gets_instance) {
       ids.insert(id);
@@ -242,20 +274,34 @@ void Actions::compare(const Part& part, const Agents::Answered& done) {
 }
 
 void Actions::commit(const Operation& operation, const Part& part, const Agents::Answered& done) {
-  std::string query = fmt::format(
-      "/transfers/{}?namespace={}{}{}", part.upload, http::percent_encode(part.name_space),
-      part.sets_aside ? "&set_aside=true" : "", operation.is_restricted ? "&only_own=true" : "");
-  // A container that never starts there would not record it, and `down -v` would leave it.
-  const volumes::Volume* former = core_.volumes().find({part.former_agent, part.name});
-  if (part.kind == "anonymous") {
-    const std::string app =
-        part.mounted_by.empty() ? operation.app : volumes::app_of(part.mounted_by);
-    query += "&owner=" + http::percent_encode(anonymous_owner(app));
-  } else if (former != nullptr && former->owner.kind == volumes::Owner::Kind::project &&
-             (part.to_agent != part.former_agent || part.sets_aside)) {
-    query += "&owner=" + http::percent_encode("/" + former->owner.name);
+  agents_.ask(part.to_agent, "PUT",
+              fmt::format("/transfers/{}?set_aside={}{}", part.upload, part.sets_aside,
+                          owner_query(core_, operation, part)),
+              {}, done);
+}
+
+void Actions::swap(const Operation& operation, const Part& part, const Agents::Answered& done) {
+  const bool keeps = part.kind != "directory" || part.sets_aside;
+  agents_.ask(part.to_agent, "PUT",
+              fmt::format("{}&keep={}&exists={}&disown={}{}", copy_route(part, part.copy),
+                          keeps ? operation.restore.id : "", part.is_kept, part.sets_aside,
+                          owner_query(core_, operation, part)),
+              {}, [done](const Result<Bytes>& answer) {
+                const json::Value said = json::parse(answer.value_or("")).value_or({});
+                done(!answer ? answer : Bytes(said["kept"].as_bool() ? "kept" : ""));
+              });
+}
+
+void Actions::release(const Operation& operation) {
+  std::vector<core::Suspend> ends;
+  for (const auto& [app, entry] : core_.apps()) {
+    for (const std::string& id : operation.restore.repairs) {
+      if (entry.suspensions.contains(id)) {
+        ends.push_back({lane_.now(), 0, app, id});
+      }
+    }
   }
-  agents_.ask(part.to_agent, "PUT", query, {}, done);
+  std::ranges::for_each(ends, submit_);
 }
 
 void Actions::place(const Operation& operation, const Site& site, const Agents::Answered& done) {
@@ -300,7 +346,7 @@ void Actions::record(const Operation& operation) {
     const volumes::Volume* former = core_.volumes().find({part.former_agent, part.name});
     // No listing has found that copy yet, and the way back names it.
     if (const volumes::Volume* replaced = core_.volumes().find({part.to_agent, part.name});
-        replaced != nullptr && !part.kept_for.empty()) {
+        replaced != nullptr && !part.kept_for.empty() && !operation.restore.is_staged()) {
       const volumes::Volume kept{
           .name = kept_name(part), .name_space = replaced->name_space, .node = replaced->node};
       changes.emplace_back(volumes::Expected{kept});
@@ -340,7 +386,7 @@ void Actions::clean(const Part& part, const Agents::Answered& done) {
 // Nobody waits for it: an agent that does not hear this deletes the upload later.
 void Actions::discard(const Operation& operation) {
   for (const Part& part : operation.parts) {
-    if (!part.upload.empty() && !part.is_committed) {
+    if (!part.upload.empty() && !part.is_committed && part.copy.empty()) {
       agents_.ask(part.to_agent, "DELETE", "/transfers/" + part.upload, {}, [](const auto&) {});
     }
   }

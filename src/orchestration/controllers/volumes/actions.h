@@ -40,6 +40,8 @@ class Actions {
   void scale(const Operation& operation, std::uint32_t instances, const Agents::Answered& done);
   void compare(const Part& part, const Agents::Answered& done);
   void commit(const Operation& operation, const Part& part, const Agents::Answered& done);
+  void swap(const Operation& operation, const Part& part, const Agents::Answered& done);
+  void release(const Operation& operation);
   void place(const Operation& operation, const Site& site, const Agents::Answered& done);
   void pin(const Operation& operation, const Agents::Answered& done);
   void record(const Operation& operation);

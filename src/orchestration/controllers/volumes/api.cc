@@ -1,14 +1,17 @@
 #include "orchestration/controllers/volumes/api.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 
 #include "orchestration/containerizer/volume_seeds.h"
 #include "orchestration/controllers/volumes/backup_targets.h"
 #include "orchestration/controllers/volumes/listing.h"
-#include "orchestration/controllers/volumes/restarts.h"
+#include "orchestration/controllers/volumes/restore_plan.h"
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
 #include "orchestration/services/explain/idempotency.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/author.h"
@@ -17,6 +20,8 @@ namespace synod::services::volume_ops {
 namespace {
 
 constexpr std::size_t volume_name_size_max = 200;
+constexpr std::int64_t keep_s_default = std::int64_t{7} * 86'400;
+constexpr std::int64_t keep_s_max = std::int64_t{3650} * 86'400;
 
 http::Response failure_response(const Error& error) {
   const int status = error.code == ErrorCode::invalid_argument    ? 422
@@ -45,12 +50,48 @@ bool is_volume_name(const std::string& name) {
              name, [&](char c) { return is_plain(c) || c == '_' || c == '.' || c == '-'; });
 }
 
+// Its plan takes the place of the consent that other operations ask for.
+Status read_restore(const json::Value& body, Request* request) {
+  const json::Value& given = body["restore"];
+  const std::set<std::string> fields = {"id",        "scope", "plan", "keep_s",
+                                        "has_state", "undo",  "more"};
+  for (const auto& [name, value] : given.members()) {
+    if (!fields.contains(name)) {
+      return Error{ErrorCode::invalid_argument, "unknown field \"restore." + name + "\""};
+    }
+  }
+  const std::string id(given["id"].as_string());
+  const std::string_view scope = given["scope"].as_string();
+  const std::int64_t keep_s = given["keep_s"].as_int(keep_s_default);
+  if (request->kind != Kind::restore || id.size() != 8 ||
+      id.find_first_not_of("0123456789abcdef") != std::string::npos || keep_s < 0 ||
+      keep_s > keep_s_max || (!scope.empty() && scope != "lost" && scope != "all")) {
+    return Error{ErrorCode::invalid_argument,
+                 "restore has an id of eight hexadecimal digits, keep_s of at most ten years, and "
+                 "the scope lost or all"};
+  }
+  const std::string undone(given["undo"].as_string());
+  request->scope = scope.empty() ? Scope::by_default : scope == "lost" ? Scope::lost : Scope::all;
+  request->only_plans = given["plan"].as_bool();
+  request->has_consent = true;
+  std::string subject = fmt::format("{} {}{}", request->target, request->volume_id, undone);
+  for (const json::Value& saved : request->manifest["instances"].items()) {
+    subject += fmt::format(" {}", saved["instance"].as_int());
+  }
+  request->restore = {.id = id,
+                      .subject = subject,
+                      .has_state = given["has_state"].as_bool() && undone.empty(),
+                      .undoes = undone,
+                      .keep_ms = keep_s * 1000};
+  return {};
+}
+
 Result<Request> request_of(const json::Value& body) {
   const std::set<std::string> fields = {
       "kind",           "app",          "instance",   "agent_id",   "volume",
       "path",           "live",         "yes",        "manifest",   "force",
       "only",           "volume_id",    "host_paths", "restricted", "if_stopped",
-      "with_instances", "with_volumes", "held",       "queue"};
+      "with_instances", "with_volumes", "held",       "queue",      "restore"};
   for (const auto& [name, value] : body.members()) {
     if (!fields.contains(name)) {
       return Error{ErrorCode::invalid_argument, "unknown field \"" + name + "\""};
@@ -84,6 +125,7 @@ Result<Request> request_of(const json::Value& body) {
     request.instance = static_cast<std::uint32_t>(
         std::clamp<std::int64_t>(body["instance"].as_int(), 0, INT32_MAX));
   }
+  SYNOD_TRY(body["restore"].is_null() ? Status() : read_restore(body, &request));
   const bool copies = kind == Kind::backup || kind == Kind::restore;
   const char* fault = !kind ? "kind must be backup, restore, import, move or remove"
                       : request.is_live && kind != Kind::backup        ? "only a backup can be live"
@@ -194,8 +236,7 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
       json::Value document = volumes_document(situation, controller_.records());
       if (targets) {
         document.set("targets", backup_targets(situation)).set("jobs", job_volumes(situation));
-        situation.why_no_secrets = why_no_secrets_;
-        document.set("blocked", blocked_instances(situation));
+        document.set("awaits_nodes", !core::awaited_nodes(core_).empty());
       }
       to->respond(answer(200, document));
     });
@@ -297,13 +338,22 @@ void VolumeApi::list_operations(const http::Request& request, const Reply& to) {
   to->respond(answer(200, json::Value::object({{"operations", std::move(rows)}})));
 }
 
-Result<Situation> VolumeApi::situation_of(const Planning& planning) const {
-  Situation situation{core_, planning.request, planning.pass, planning.facts, is_in_project_};
+Result<Situation> VolumeApi::situation_of(const Planning& planning, const Request& request) const {
+  Situation situation{core_, request, planning.pass, planning.facts, is_in_project_};
   situation.why_no_secrets = why_no_secrets_;
+  if (!request.restore.undoes.empty()) {
+    const auto undone = controller_.records().operations.find(request.restore.undoes);
+    if (undone == controller_.records().operations.end() ||
+        !may_follow(planning.pass, undone->second)) {
+      return Error{ErrorCode::not_found, "there is no such restore that you may undo"};
+    }
+    situation.target.place = undone->second.place;
+    return situation;
+  }
   SYNOD_TRY_ASSIGN(situation.target, find_target(situation));
   const std::string advice = "name the path that is to own the volume: --for /NAMESPACE";
   if (const Status may = may_change(planning.pass, situation.target.place); !may) {
-    const bool lacks_owner = planning.request.kind == Kind::import && planning.request.path.empty();
+    const bool lacks_owner = request.kind == Kind::import && request.path.empty();
     return lacks_owner ? Error{may.error().code, may.error().message + "; " + advice} : may.error();
   }
   SYNOD_TRY(check_companions(situation));
@@ -319,13 +369,23 @@ void VolumeApi::begin(const http::Request& request, const Reply& to) {
   if (!body) {
     return to->respond(std::move(refused));
   }
-  auto asked = request_of(*body);
-  if (!asked) {
-    return to->respond(failure_response(asked.error()));
-  }
   const auto planning = std::make_shared<Planning>(
-      Planning{*std::move(asked), author_of(request), to, id_of_request(request), request.pass});
-  const auto situation = situation_of(*planning);
+      Planning{{}, author_of(request), to, id_of_request(request), request.pass});
+  json::Value::Array bodies = {*body};
+  for (json::Value more : (*body)["restore"]["more"].items()) {
+    for (const char* common : {"kind", "force", "restricted"}) {
+      more.set(common, (*body)[common]);
+    }
+    bodies.push_back(more.set("restore", json::Value((*body)["restore"]).set("more", {})));
+  }
+  for (const json::Value& one : bodies) {
+    auto asked = request_of(one);
+    if (!asked) {
+      return to->respond(failure_response(asked.error()));
+    }
+    planning->members.push_back({*std::move(asked)});
+  }
+  const auto situation = situation_of(*planning, planning->request());
   if (!situation) {
     return to->respond(failure_response(situation.error()));
   }
@@ -337,10 +397,15 @@ void VolumeApi::begin(const http::Request& request, const Reply& to) {
       return planning->to->respond(refusal(503, facts.error().message));
     }
     planning->facts = *std::move(facts);
-    snapshots_(forecast::Freshness::current,
-               [this, planning](const forecast::SnapshotPtr& snapshot) {
-                 choose_agents(planning, snapshot.get());
-               });
+    list_origins(planning, [this, planning] {
+      if (!planning->request().restore.undoes.empty()) {
+        return finish_plan(planning);
+      }
+      snapshots_(forecast::Freshness::current,
+                 [this, planning](const forecast::SnapshotPtr& snapshot) {
+                   choose_agents(planning, snapshot.get());
+                 });
+    });
   });
 }
 
@@ -348,10 +413,10 @@ bool VolumeApi::answer_repetition(const Planning& planning, const std::string& p
   const auto& all = controller_.records().operations;
   const auto earlier = all.find(planning.id);
   if (earlier == all.end()) {
-    return false;
+    return answer_repeated_restore(planning);
   }
   if (!may_follow(planning.pass, earlier->second) ||
-      earlier->second.kind != planning.request.kind || earlier->second.place != place) {
+      earlier->second.kind != planning.request().kind || earlier->second.place != place) {
     planning.to->respond(failure_response({ErrorCode::busy, "the idempotency key is in use"}));
     return true;
   }
@@ -361,50 +426,126 @@ bool VolumeApi::answer_repetition(const Planning& planning, const std::string& p
   return true;
 }
 
+// An upload ends with its client. Any later step is continued, and none is done twice.
+bool VolumeApi::answer_repeated_restore(const Planning& planning) {
+  const Restore& asked = planning.request().restore;
+  for (const auto& [id, earlier] : controller_.records().operations) {
+    if (!asked.is_staged() || planning.request().only_plans || earlier.restore.id != asked.id ||
+        earlier.restore.subject != asked.subject || !may_follow(planning.pass, earlier)) {
+      continue;
+    }
+    if (earlier.step == Step::uploading) {
+      static_cast<void>(controller_.cancel(id));  // it has not begun to commit
+    } else if (!earlier.failure || earlier.restore.has_replaced) {
+      controller_.confirm(id, [to = planning.to](const Operation& stored) {
+        to->respond(answer(200, operation_document(stored)));
+      });
+      return true;
+    }
+  }
+  return false;
+}
+
+void VolumeApi::list_origins(const std::shared_ptr<Planning>& planning,
+                             const std::function<void()>& then) {
+  std::set<std::string> ids;
+  for (const Member& member : planning->members) {
+    if (const auto situation = situation_of(*planning, member.request);
+        situation && member.request.scope != Scope::all) {
+      for (const auto& [number, set] : situation->target.sets) {
+        ids.insert(set.agent_id);
+      }
+    }
+  }
+  const auto& all = controller_.records().operations;
+  if (const auto undone = all.find(planning->request().restore.undoes); undone != all.end()) {
+    for (const Part& part : undone->second.parts) {
+      ids.insert({part.to_agent, part.former_agent});
+    }
+  }
+  if (ids.empty()) {
+    return then();
+  }
+  planning->facts.has_sizes = false;
+  inventory_.list(planning->facts, ids, [planning, then](Facts facts) {
+    planning->facts = std::move(facts);
+    then();
+  });
+}
+
 void VolumeApi::choose_agents(const std::shared_ptr<Planning>& planning,
                               const forecast::Snapshot* snapshot) {
-  const auto situation = situation_of(*planning);
-  auto sites = situation ? choose_sites(*situation, snapshot) : situation.error();
-  if (!sites) {
-    return planning->to->respond(failure_response(sites.error()));
-  }
-  planning->sites = *std::move(sites);
-  planning->origins = origins_of(*situation, planning->sites);
   std::set<std::string> ids;
-  for (const Site& site : planning->sites) {
-    ids.insert({site.agent_id, situation->set_of(site.instance).agent_id});
+  Relocations relocations;
+  for (Member& member : planning->members) {
+    const auto situation = situation_of(*planning, member.request);
+    auto sites = situation ? choose_sites(*situation, snapshot, &relocations) : situation.error();
+    if (!sites) {
+      return planning->to->respond(failure_response(sites.error()));
+    }
+    member.sites = *std::move(sites);
+    member.origins = origins_of(*situation, member.sites);
+    for (const Site& site : member.sites) {
+      ids.insert({site.agent_id, situation->set_of(site.instance).agent_id});
+    }
   }
   // Measuring reads the directories of all volumes of the agent.
-  planning->facts.has_sizes = planning->request.kind != Kind::backup;
+  planning->facts.has_sizes = planning->request().kind != Kind::backup;
   inventory_.list(planning->facts, ids, [this, planning](Facts facts) {
     planning->facts = std::move(facts);
     finish_plan(planning);
   });
 }
 
+Result<Operation> VolumeApi::plan_members(const Planning& planning, const Situation& first) const {
+  const Restore& restore = planning.request().restore;
+  if (!restore.undoes.empty()) {
+    return plan_undo(first, controller_.records().operations.at(restore.undoes),
+                     controller_.wall().millis);
+  }
+  std::vector<Operation> plans;
+  for (const Member& member : planning.members) {
+    SYNOD_TRY_ASSIGN(const Situation situation, situation_of(planning, member.request));
+    // Another operation may have ended while the agents were asked.
+    if (origins_of(situation, member.sites) != member.origins) {
+      return Error{ErrorCode::busy,
+                   situation.target.name + " has just been changed; repeat the command"};
+    }
+    SYNOD_TRY_ASSIGN(plans.emplace_back(), plan(situation, member.sites));
+  }
+  return restore.is_staged() ? joined_restore(first, std::move(plans), controller_.records())
+                             : plans.front();
+}
+
 void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning) {
-  const auto situation = situation_of(*planning);
+  const auto situation = situation_of(*planning, planning->request());
   if (!situation) {
     return planning->to->respond(failure_response(situation.error()));
   }
   if (answer_repetition(*planning, situation->target.place)) {
     return;
   }
-  // Another operation may have ended while the agents were asked.
-  auto operation = origins_of(*situation, planning->sites) == planning->origins
-                       ? plan(*situation, planning->sites)
-                       : Error{ErrorCode::busy, situation->target.name +
-                                                    " has just been changed; repeat the command"};
-  if (operation) {
-    operation->id = planning->id;
-    operation->by = planning->by;
+  auto operation = plan_members(*planning, *situation);
+  if (!operation) {
+    return planning->to->respond(failure_response(operation.error()));
   }
-  const Status begun =
-      operation ? controller_.begin(*std::move(operation), planning->request.queues,
-                                    [to = planning->to](const Operation& stored) {
-                                      to->respond(answer(200, operation_document(stored)));
-                                    })
-                : operation.error();
+  operation->id = planning->id;
+  operation->by = planning->by;
+  if (planning->request().only_plans) {
+    std::vector<const json::Value*> manifests;
+    manifests.reserve(planning->members.size());
+    for (const Member& member : planning->members) {
+      manifests.push_back(&member.request.manifest);
+    }
+    const std::vector<std::string> lines = describe_restore(*situation, *operation, manifests);
+    return planning->to->respond(
+        answer(200, operation_document(*operation)
+                        .set("plan", json::Value::Array(lines.begin(), lines.end()))));
+  }
+  const Status begun = controller_.begin(*std::move(operation), planning->request().queues,
+                                         [to = planning->to](const Operation& stored) {
+                                           to->respond(answer(200, operation_document(stored)));
+                                         });
   if (!begun) {
     planning->to->respond(failure_response(begun.error()));
   }

@@ -34,15 +34,21 @@ class VolumeApi {
  private:
   using Reply = std::shared_ptr<http::Responder>;
   using Work = void (VolumeApi::*)(const http::Request&, const Reply&);
-  struct Planning {
+  // The request, or one of the further ones of a restore.
+  struct Member {
     Request request;
+    std::vector<Site> sites = {};
+    std::string origins = {};  // where the volumes were when the sites were chosen
+  };
+  struct Planning {
+    std::vector<Member> members;
     std::string by;
     Reply to;
     std::string id;  // from the request's idempotency key; may be empty
     access::Pass pass;
     Facts facts = {};
-    std::vector<Site> sites = {};
-    std::string origins = {};  // where the volumes were when the sites were chosen
+
+    const Request& request() const { return members.front().request; }
   };
 
   void list_volumes(const http::Request& request, const Reply& to);
@@ -54,10 +60,14 @@ class VolumeApi {
   void exchange(const http::Request& request, const Reply& to);
   void cancel(const http::Request& request, const Reply& to);
 
-  Result<Situation> situation_of(const Planning& planning) const;
+  Result<Situation> situation_of(const Planning& planning, const Request& request) const;
   // Whether an earlier copy of the request has begun an operation, which is then the answer.
   bool answer_repetition(const Planning& planning, const std::string& place);
+  bool answer_repeated_restore(const Planning& planning);
+  // Adds the volumes of the agents that its scope or its undo depends on.
+  void list_origins(const std::shared_ptr<Planning>& planning, const std::function<void()>& then);
   void choose_agents(const std::shared_ptr<Planning>& planning, const forecast::Snapshot* snapshot);
+  Result<Operation> plan_members(const Planning& planning, const Situation& first) const;
   void finish_plan(const std::shared_ptr<Planning>& planning);
   // nullptr: the request was answered.
   const Operation* find(const http::Request& request, const Reply& to);

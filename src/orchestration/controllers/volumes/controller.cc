@@ -10,6 +10,7 @@
 #include "orchestration/controllers/volumes/shares.h"
 #include "orchestration/services/records/record_nodes.h"
 #include "platform/access/limits.h"
+#include "platform/base/check.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services::volume_ops {
@@ -17,6 +18,8 @@ namespace {
 
 constexpr char catalog_subject[] = "catalog";
 constexpr Duration round_interval = Duration::millis(100);
+constexpr std::int64_t expiry_retry_ms = 10'000;
+constexpr std::int64_t expiry_look_ms_max = 600'000;  // the clock may be set meanwhile
 
 operations::Claim claim_of(const Operation& operation) {
   return {operation.id,
@@ -68,8 +71,10 @@ void Controller::lead(operations::Store& store, const Bytes& stored) {
   runner_.lead(store, running);
   adopt_project_volumes();
   actions_.end_orphaned_suspensions(records_);
+  expire_copies();
   for (const auto& [id, operation] : records_.operations) {
-    if (needs_client(operation) && operation.step != Step::stopping) {
+    if (operation.step == Step::uploading ||
+        (operation.kind == Kind::backup && operation.step == Step::copying)) {
       fail(operation,
            {ErrorCode::unreachable,
             "the app scheduler's leader has changed during the copy. Nothing was changed; repeat "
@@ -102,9 +107,10 @@ Status Controller::begin(Operation operation, bool queues,
     const Operation& other = records_.operations.at(id);
     const bool waits = queues && operation.kind == Kind::backup && other.kind == Kind::backup;
     if (!waits && shares_data(operation, other)) {
-      return Error{ErrorCode::busy, fmt::format("a volume {} of this data is under way, begun by "
-                                                "{}. An abandoned transfer ends after 20 s",
-                                                name_of(other.kind), other.by)};
+      return Error{operation.restore.is_staged() ? ErrorCode::already_exists : ErrorCode::busy,
+                   fmt::format("a volume {} of this data is under way, begun by {}. An abandoned "
+                               "transfer ends after 20 s",
+                               name_of(other.kind), other.by)};
     }
   }
   if (!make_room_for(operation, records_.operations,
@@ -114,6 +120,11 @@ Status Controller::begin(Operation operation, bool queues,
   forget_old();
   const std::string id = operation.id =
       !operation.id.empty() ? operation.id : to_string(lane_.entropy().uuid());
+  for (Part& part : operation.parts) {
+    if (operation.restore.is_staged() && part.copy.empty()) {
+      part.copy = to_string(lane_.entropy().uuid()).substr(0, 8);
+    }
+  }
   if (operation.step == Step::done) {
     operation.ended_ms = lane_.wall().millis;
   } else {
@@ -147,6 +158,9 @@ void Controller::exchange(const std::string& id, std::uint64_t number, Bytes pie
                           const Transfers::Piece& done) {
   Operation& operation = records_.operations.at(id);
   const auto found = runs_.find(id);
+  if (operation.restore.has_state && operation.step == Step::copying) {
+    return runner_.store(id, change(advanced(operation)), [done] { done(Bytes()); });
+  }
   if (found == runs_.end() || !needs_client(operation) || operation.step == Step::stopping ||
       found->second->is_exchanging || found->second->pieces != number) {
     return done(operation.failure.value_or(Error{ErrorCode::busy, "this piece is out of order"}));
@@ -240,15 +254,17 @@ operations::Write Controller::change(const Operation& next) {
     lane_.log().warning("services", "the volume {} of {} has failed: {}", name_of(next.kind),
                         next.place, next.failure->message);
   }
+  SYNOD_CHECK(broken_invariant(operation, next).empty());
   operation = next;
   if (next.step == Step::done) {
     lock_volumes(next, {});
     runs_.erase(next.id);
     for (const Part& part : next.parts) {
-      if (part.is_committed && !part.kept_for.empty()) {
+      if (part.is_committed && !part.kept_for.empty() && !next.restore.is_staged()) {
         operation.notes.push_back(way_back(core_.volumes(), part));
       }
     }
+    end_restore(next);
   }
   if (next.step == Step::done && next.kind == Kind::backup && !next.failure) {
     for (const Part& part : next.parts) {
@@ -261,6 +277,78 @@ operations::Write Controller::change(const Operation& next) {
     }
   }
   return {std::string(volumes_node), encode(records_)};
+}
+
+void Controller::end_restore(const Operation& operation) {
+  if (const auto undone = records_.operations.find(operation.restore.undoes);
+      undone != records_.operations.end()) {
+    undone->second = after_undo(undone->second, operation);
+  }
+  if (operation.restore.is_staged()) {
+    lane_.after(round_interval, expiry_.wrap([this] { expire_copies(); }));
+  }
+}
+
+void Controller::expire_copies() {
+  expiry_.reset();
+  const std::int64_t now_ms = lane_.wall().millis;
+  std::int64_t next_ms = INT64_MAX;
+  for (const auto& [id, operation] : records_.operations) {
+    const std::int64_t at_ms = operation.restore.expires_ms;
+    if (at_ms == 0) {
+      continue;
+    }
+    next_ms =
+        std::min({next_ms, at_ms > now_ms ? at_ms - now_ms : expiry_retry_ms, expiry_look_ms_max});
+    const bool is_being_undone = std::ranges::any_of(runs_, [&](const auto& run) {
+      return records_.operations.at(run.first).restore.undoes == operation.id;
+    });
+    if (at_ms <= now_ms && !is_being_undone && expiring_.insert(id).second) {
+      agents_.look([this, expired = operation](const Result<Facts>& facts) {
+        facts ? drop_copies(expired, *facts) : void(expiring_.erase(expired.id));
+      });
+    }
+  }
+  if (next_ms != INT64_MAX) {
+    lane_.after(Duration::millis(next_ms), expiry_.wrap([this] { expire_copies(); }));
+  }
+}
+
+// It is repeated until each agent has answered or is removed.
+void Controller::drop_copies(const Operation& operation, const Facts& facts) {
+  struct Round {
+    std::size_t open = 1;
+    bool is_complete = true;
+  };
+  const auto round = std::make_shared<Round>();
+  const auto answered = [this, round, id = operation.id](const Result<Bytes>& answer) {
+    round->is_complete &= answer || answer.error().code != ErrorCode::unreachable;
+    if (!answer && answer.error().code != ErrorCode::unreachable) {
+      lane_.log().warning("services", "data that a restore has set aside stays: {}",
+                          answer.error().message);
+    }
+    if (--round->open != 0) {
+      return;
+    }
+    expiring_.erase(id);
+    if (const auto found = records_.operations.find(id);
+        round->is_complete && found != records_.operations.end()) {
+      found->second.restore.expires_ms = 0;
+      when_stored([] {});
+    }
+  };
+  for (const Part& part : operation.parts) {
+    const AgentFacts* agent = facts.find(part.to_agent);
+    if (agent != nullptr && agent->is_reachable()) {
+      for (const std::string& copy : copies_left(operation, part)) {
+        ++round->open;
+        agents_.ask(part.to_agent, "DELETE", copy_route(part, copy), {}, answered);
+      }
+    } else {
+      round->is_complete &= agent == nullptr || agent->state == "gone";
+    }
+  }
+  answered(Bytes());
 }
 
 void Controller::fail(const Operation& operation, const Error& error) {

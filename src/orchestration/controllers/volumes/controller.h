@@ -29,6 +29,7 @@ class Controller final : public operations::Controller {
   void on_reply(const core::Reply& reply) { actions_.on_reply(reply); }
   void keep_images(core::Accept* accept) { actions_.keep_images(accept); }
 
+  WallTime wall() const { return lane_.wall(); }
   const Records& records() const { return records_; }
   // Empty if nothing holds it up.
   std::string waits_for(const std::string& id) const;
@@ -45,7 +46,7 @@ class Controller final : public operations::Controller {
   // Its client is still there.
   void touch(const std::string& id);
   // Piece number `number` of a backup or an upload. Parts follow each other, and an empty piece
-  // ends one.
+  // ends one. One more says that the znodes and keys of a restore are written.
   void exchange(const std::string& id, std::uint64_t number, Bytes piece,
                 const Transfers::Piece& done);
   // busy once data is being replaced.
@@ -71,6 +72,10 @@ class Controller final : public operations::Controller {
   operations::Write change(const Operation& next);
   void fail(const Operation& operation, const Error& error);
   void forget_old();
+  void end_restore(const Operation& operation);
+  // Deletes the copies of the restores that have expired, now and when the next one does.
+  void expire_copies();
+  void drop_copies(const Operation& operation, const Facts& facts);
   void adopt_project_volumes();
 
   ports::Lane& lane_;
@@ -80,6 +85,8 @@ class Controller final : public operations::Controller {
   std::optional<Error> unreadable_;
   Records records_;
   std::map<std::string, std::unique_ptr<Run>> runs_;
+  std::set<std::string> expiring_;  // operations whose agents are being asked
+  ports::Scope expiry_;             // of the timer
   operations::Runner runner_;
 };
 

@@ -46,9 +46,10 @@ std::string name_for_caller(const Operation& operation, const core::App& app,
 void find_running_commands(const core::Core& core, const Operation& operation, View* view) {
   for (const Restart& one : restarts_of(core, operation)) {
     const core::App& app = core.apps().at(one.app).app;
-    if (core::runs_once(app) &&
-        (one.app != operation.app || app.completes || core::runs_at_most_once(app) ||
-         app.labels.contains(core::like_label))) {
+    const bool is_own =
+        one.app == operation.app || std::ranges::contains(operation.after, one.app, &Site::app);
+    if (core::runs_once(app) && (!is_own || app.completes || core::runs_at_most_once(app) ||
+                                 app.labels.contains(core::like_label))) {
       view->running_job = name_for_caller(operation, app, "/" + one.app);
     }
   }

@@ -11,7 +11,7 @@ constexpr std::array<const char*, 5> kind_names = {"backup", "restore", "import"
 constexpr std::array<const char*, 7> step_names = {"uploading", "stopping", "copying", "committing",
                                                    "cleaning",  "resuming", "done"};
 
-constexpr std::array<std::pair<const char*, std::string Part::*>, 15> part_texts = {
+constexpr std::array<std::pair<const char*, std::string Part::*>, 16> part_texts = {
     {{"kind", &Part::kind},
      {"name", &Part::name},
      {"file", &Part::file},
@@ -26,12 +26,15 @@ constexpr std::array<std::pair<const char*, std::string Part::*>, 15> part_texts
      {"former_agent", &Part::former_agent},
      {"within", &Part::within},
      {"kept_for", &Part::kept_for},
+     {"copy", &Part::copy},
      {"upload", &Part::upload}}};
-constexpr std::array<std::pair<const char*, bool Part::*>, 6> part_flags = {
+constexpr std::array<std::pair<const char*, bool Part::*>, 8> part_flags = {
     {{"keeps_other_users", &Part::keeps_other_users},
      {"maps_users", &Part::maps_users},
      {"needs_user", &Part::needs_user},
      {"sets_aside", &Part::sets_aside},
+     {"kept", &Part::is_kept},
+     {"stays_behind", &Part::stays_behind},
      {"held", &Part::is_held},
      {"committed", &Part::is_committed}}};
 
@@ -97,6 +100,36 @@ void decode_pairs(const json::Value& rows, Pairs* pairs) {
   }
 }
 
+json::Value encode_restore(const Restore& restore) {
+  return json::Value::object(
+      {{"id", restore.id},
+       {"subject", restore.subject},
+       {"has_state", restore.has_state},
+       {"lost_agents", json::Value::Array(restore.lost_agents.begin(), restore.lost_agents.end())},
+       {"undoes", restore.undoes},
+       {"repairs", json::Value::Array(restore.repairs.begin(), restore.repairs.end())},
+       {"keep_ms", restore.keep_ms},
+       {"has_replaced", restore.has_replaced},
+       {"expires_at_ms", restore.expires_ms}});
+}
+
+Restore decode_restore(const json::Value& json) {
+  Restore restore{.id = std::string(json["id"].as_string()),
+                  .subject = std::string(json["subject"].as_string()),
+                  .has_state = json["has_state"].as_bool(),
+                  .undoes = std::string(json["undoes"].as_string()),
+                  .keep_ms = json["keep_ms"].as_int(),
+                  .has_replaced = json["has_replaced"].as_bool(),
+                  .expires_ms = json["expires_at_ms"].as_int()};
+  for (const auto& [field, ids] :
+       {std::pair("lost_agents", &restore.lost_agents), {"repairs", &restore.repairs}}) {
+    for (const json::Value& id : json[field].items()) {
+      ids->emplace(id.as_string());
+    }
+  }
+  return restore;
+}
+
 json::Value encode_operation(const Operation& operation) {
   json::Value parts = json::Value::array();
   for (const Part& part : operation.parts) {
@@ -154,6 +187,7 @@ Result<Operation> decode_operation(const json::Value& json) {
   }
   operation.is_half_done = json["half_done"].as_bool();
   operation.ended_ms = json["ended_at_ms"].as_int();
+  operation.restore = decode_restore(json["restore"]);
   return operation;
 }
 
@@ -205,6 +239,8 @@ json::Value failure_document(const Error& error) {
   return json::Value::object({{"message", error.message},
                               {"kind", error.code == ErrorCode::invalid_argument ? "usage"
                                        : error.code == ErrorCode::unreachable    ? "unavailable"
+                                       : error.code == ErrorCode::already_exists ? "later"
+                                       : error.code == ErrorCode::full           ? "no_room"
                                                                                  : "failed"}});
 }
 
@@ -240,6 +276,8 @@ json::Value operation_document(const Operation& operation) {
        {"notes", json::Value::Array(operation.notes.begin(), operation.notes.end())},
        {"failure", operation.failure ? failure_document(*operation.failure) : json::Value()},
        {"half_done", operation.is_half_done},
+       {"restore",
+        operation.restore.is_staged() ? encode_restore(operation.restore) : json::Value()},
        {"ended_at_ms", operation.ended_ms}});
 }
 

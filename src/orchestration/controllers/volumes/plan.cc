@@ -57,7 +57,7 @@ class Planner {
       return nothing_to_copy();
     }
     if (kind == Kind::remove && !request_.has_consent) {
-      return needs_consent(request_, "this deletes the data of " + removed_);
+      return needs_consent("this deletes the data of " + removed_);
     }
     note_unrestored();
     SYNOD_TRY(decide_stop());
@@ -84,7 +84,7 @@ class Planner {
 
   Status warn_with_consent(const std::string& text) {
     warn(text);
-    return request_.has_consent ? Status() : needs_consent(request_, text);
+    return request_.has_consent ? Status() : needs_consent(text);
   }
 
   Error nothing_to_copy() const {
@@ -188,25 +188,27 @@ class Planner {
     }
   }
 
-  // Whoever restores or moves a reader does not mean to replace the data of a running writer.
+  // A restore replaces only what its apps write. A reader gets a copy only where there is none.
   bool leaves_to_writer(const AppVolume& volume) {
-    const Mounter* keeper = nullptr;
-    if (relocates() && (request_.kind == Kind::restore || request_.kind == Kind::move)) {
-      keeper = volume.is(directory) || volume.is(persistent) || target_.is_global
-                   ? nullptr
-                   : global_keeper(situation_, set_, volume, site_.agent_id);
-    } else if (request_.kind == Kind::restore && volume.is(volumes::Kind::named) &&
-               !volume.writes && !set_.agent_id.empty()) {
-      const std::vector<const Mounter*> writers = writers_on(situation_, set_.agent_id, volume);
-      const auto running = std::ranges::find_if(writers, &Mounter::has_task);
-      keeper = running == writers.end() ? nullptr : *running;
+    const Kind kind = request_.kind;
+    const bool may_follow = relocates() && (kind == Kind::restore || kind == Kind::move) &&
+                            !volume.is(directory) && !volume.is(persistent) && !target_.is_global;
+    const Mounter* global =
+        may_follow ? global_keeper(situation_, set_, volume, site_.agent_id) : nullptr;
+    const bool reads = kind == Kind::restore && volume.is(volumes::Kind::named) && !volume.writes;
+    const std::string writers = global != nullptr ? shown_name(*global)
+                                : reads ? names_of_writers(situation_, site_.agent_id, volume, set_)
+                                        : "";
+    if (writers.empty() && !(reads && find(site_.agent_id, volume).value_or(std::nullopt))) {
+      return false;
     }
-    if (keeper != nullptr) {
-      warn(fmt::format("{} stays as it is for {}, because {} does not write to it", volume.name,
-                       shown_name(*keeper), target_.name));
-      left_to_writer_ = in_use(*keeper, "the volume " + volume.name);
-    }
-    return keeper != nullptr;
+    const std::string why =
+        fmt::format("{} stays as it is{}, because {} does not write to it", volume.name,
+                    writers.empty() ? "" : " for " + writers, target_.name);
+    warn(why);
+    considered_.insert(volume.name);
+    left_to_writer_ = Error{ErrorCode::busy, why + ". Name its writer, or the volume itself"};
+    return true;
   }
 
   // Whether the operation copies or deletes it.
@@ -336,6 +338,14 @@ class Planner {
     for (const Mounter& other : set_.others) {
       const bool has_only_pin =
           other.volumes.empty() && situation_.may(access::Right::change, other.place);
+      const auto is_only_read = [&](const AppVolume& one) {
+        return !one.writes && other.writes_to(one);
+      };
+      if (request_.kind == Kind::restore &&
+          std::ranges::any_of(situation_.set_of(site_.instance).volumes, is_only_read)) {
+        return Error{ErrorCode::busy, fmt::format("{} only reads the data of {}. Restore both",
+                                                  name(), shown_name(other))};
+      }
       if (may_suspend(other) && !other.is_global) {
         suspend(other, site_);
         if (request_.kind == Kind::restore && !other.volumes.empty() && !target_.app.empty() &&
@@ -476,12 +486,12 @@ class Planner {
     }
     if ((there || (has_current && request_.kind != Kind::move)) && !request_.has_consent &&
         !(volume.is(anonymous) && request_.kind == Kind::move)) {
-      return needs_consent(request_,
-                           fmt::format("this replaces the data {}in the volume {} on {}",
+      return needs_consent(fmt::format("this replaces the data {}in the volume {} on {}",
                                        part->kept_for.empty() ? "" : "of " + part->kept_for + " ",
                                        volume.name, there ? site_.agent_name : set_.agent_name));
     }
     part->to_path = there ? there->path : part->to_path;
+    part->is_kept = there && request_.restore.is_staged() && !volume.is(directory);
     return {};
   }
 
@@ -770,8 +780,10 @@ Result<Operation> plan(const Situation& situation, const std::vector<Site>& site
   nothing.app = situation.target.app;
   nothing.target = situation.target.name;
   nothing.place = situation.target.place;
-  nothing.notes = {"the volumes are on " + situation.facts.find(situation.request.agent_id)->name +
-                   " already"};
+  nothing.notes = {nothing.kind == Kind::move
+                       ? "the volumes are on " +
+                             situation.facts.find(situation.request.agent_id)->name + " already"
+                       : nothing.target + " has lost no volume"};
   return nothing;
 }
 

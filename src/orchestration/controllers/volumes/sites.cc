@@ -6,7 +6,6 @@
 
 #include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/restarts.h"
-#include "orchestration/services/forecast/volume_forecast.h"
 
 namespace synod::services::volume_ops {
 namespace {
@@ -54,31 +53,45 @@ Result<std::set<std::uint32_t>> chosen_sets(const Request& request, const Target
   return all;
 }
 
-// The data on an agent that is only cut off is newer than any backup.
+// A global app has its own volumes on each node, and takes none to another.
+bool is_lost(const Situation& situation, const VolumeSet& set) {
+  if (!situation.facts.is_reachable(set.agent_id)) {
+    return !set.agent_id.empty() && !situation.target.is_global &&
+           !is_only_of_global(situation, set);
+  }
+  const auto& stored = situation.facts.find(set.agent_id)->volumes;
+  return stored && std::ranges::any_of(set.volumes, [&](const AppVolume& one) {
+           return !one.is(volumes::Kind::directory) &&
+                  volumes::must_exist(situation.core.volumes(), {set.agent_id, one.name}) &&
+                  !std::ranges::contains(*stored, one.path, &StoredVolume::path);
+         });
+}
+
+// An instance that has no volumes yet is in every scope.
+void narrow_to_scope(const Situation& situation, std::set<std::uint32_t>* numbers) {
+  const auto has_lost = [&situation](std::uint32_t number) {
+    return is_lost(situation, situation.set_of(number));
+  };
+  const Scope scope = situation.request.scope;
+  if (scope == Scope::lost ||
+      (scope == Scope::by_default && std::ranges::any_of(*numbers, has_lost))) {
+    std::erase_if(*numbers, [&](std::uint32_t number) {
+      return !has_lost(number) && !situation.set_of(number).agent_id.empty();
+    });
+  }
+}
+
+// The data on an agent that is only cut off is newer than any archive.
 Status check_consent_to_leave(const Situation& situation, const VolumeSet& own,
-                              std::uint32_t number, const std::set<std::uint32_t>& chosen) {
+                              std::uint32_t number) {
   const AgentFacts* agent = situation.facts.find(own.agent_id);
   if (situation.request.has_consent || agent == nullptr || agent->is_reachable()) {
     return {};
   }
-  std::set<std::string> intact;
-  for (const std::uint32_t other : chosen) {
-    if (const VolumeSet set = situation.set_of(other); situation.facts.is_reachable(set.agent_id)) {
-      intact.insert(set.agent_name);
-    }
-  }
-  const std::string also = intact.empty()
-                               ? ""
-                               : fmt::format(". It also replaces the data of {} on {}",
-                                             situation.target.name, fmt::join(intact, ", "));
-  return needs_consent(
-      situation.request,
-      fmt::format(
-          "{0} is unreachable, so {1} may still be running there and accepting writes. This starts "
-          "a "
-          "second {1} from the backup. If {0} returns, the old one is stopped and its data is set "
-          "aside{2}",
-          own.agent_name, situation.target.name_of(number), also));
+  return needs_consent(fmt::format(
+      "{0} is unreachable, so {1} may still be running there and accepting writes. This starts a "
+      "second {1}. If {0} returns, the old one is stopped and its data is set aside",
+      own.agent_name, situation.target.name_of(number)));
 }
 
 // nullptr: the request leaves that open.
@@ -171,9 +184,9 @@ std::vector<forecast::RelocationForecast> place_groups(
 
 // Instances that share a volume or a pin need one agent.
 Status place_sites(const Situation& situation, const forecast::Snapshot* snapshot,
-                   std::vector<Site>* sites) {
+                   std::vector<Site>* sites, Relocations* earlier) {
   const Target& target = situation.target;
-  std::vector<forecast::GroupRelocation> groups;
+  std::vector<forecast::GroupRelocation>& groups = earlier->groups;
   std::map<std::string, std::size_t> by_origin;
   std::vector<std::pair<Site*, std::size_t>> moved;
   std::map<std::size_t, std::set<std::string>> avoided;
@@ -195,6 +208,12 @@ Status place_sites(const Situation& situation, const forecast::Snapshot* snapsho
       groups[at->second].instances.emplace(target.app, site.instance);
     }
     groups[at->second].excluded.merge(unusable_agents(situation, set));
+    for (const volumes::Key& taken : earlier->named_volumes) {
+      if (!set.agent_id.empty() &&
+          std::ranges::contains(set.volumes, taken.name, &AppVolume::name)) {
+        groups[at->second].excluded.insert(taken.node);
+      }
+    }
     avoided[at->second].merge(agents_with_other_data(situation, set));
     for (const Mounter& other : set.others) {
       groups[at->second].instances.emplace(other.app, other.instance);
@@ -212,7 +231,12 @@ Status place_sites(const Situation& situation, const forecast::Snapshot* snapsho
     if (!situation.facts.is_reachable(placed[group].agent_id)) {
       return does_not_fit(target.name, placed[group]);
     }
-    site->agent_id = placed[group].agent_id;
+    for (const AppVolume& volume : situation.moving_with(site->instance).volumes) {
+      if (volume.is(volumes::Kind::named)) {
+        earlier->named_volumes.insert({placed[group].agent_id, volume.name});
+      }
+    }
+    site->agent_id = groups[group].agent_id = placed[group].agent_id;
     site->agent_name = placed[group].agent_name;
   }
   return {};
@@ -230,7 +254,8 @@ Status check_room_after_removal(const Situation& situation, const forecast::Snap
     cordoned = must_leave ? agent : cordoned;
     return !must_leave;
   });
-  return cordoned == nullptr || place_sites(situation, snapshot, &sites)
+  Relocations none;
+  return cordoned == nullptr || place_sites(situation, snapshot, &sites, &none)
              ? Status()
              : not_suspended(situation.target.app,
                              "no other node can take it, and " + why_cordoned(*cordoned));
@@ -238,11 +263,8 @@ Status check_room_after_removal(const Situation& situation, const forecast::Snap
 
 }  // namespace
 
-Error needs_consent(const Request& request, const std::string& what) {
-  // With --yes alone, that command would also replace the volumes that are intact.
-  const char* flags = request.manifest["only_lost"].as_bool() ? "--lost --yes" : "--yes";
-  return {ErrorCode::invalid_argument,
-          fmt::format("{}. Nothing was changed; pass {} to proceed", what, flags)};
+Error needs_consent(const std::string& what) {
+  return {ErrorCode::invalid_argument, what + ". Nothing was changed; pass --yes to proceed"};
 }
 
 std::uint32_t restored_as(const Request& request, const json::Value& saved) {
@@ -252,11 +274,12 @@ std::uint32_t restored_as(const Request& request, const json::Value& saved) {
 }
 
 Result<std::vector<Site>> choose_sites(const Situation& situation,
-                                       const forecast::Snapshot* snapshot) {
+                                       const forecast::Snapshot* snapshot, Relocations* earlier) {
   const Request& request = situation.request;
   const Target& target = situation.target;
   SYNOD_TRY_ASSIGN(const AgentFacts* named, requested_agent(situation));
-  SYNOD_TRY_ASSIGN(const std::set<std::uint32_t> numbers, chosen_sets(request, target));
+  SYNOD_TRY_ASSIGN(std::set<std::uint32_t> numbers, chosen_sets(request, target));
+  narrow_to_scope(situation, &numbers);
   const bool writes = request.kind == Kind::restore || request.kind == Kind::import;
   const bool has_movable = std::ranges::any_of(numbers, [&](std::uint32_t number) {
     return !is_only_of_global(situation, situation.set_of(number));
@@ -275,7 +298,7 @@ Result<std::vector<Site>> choose_sites(const Situation& situation,
       }
       continue;
     }
-    SYNOD_TRY(writes ? check_consent_to_leave(situation, own, number, numbers) : Status());
+    SYNOD_TRY(writes ? check_consent_to_leave(situation, own, number) : Status());
     if (named != nullptr && named->id != own.agent_id) {
       if (named->state != "active") {
         return Error{ErrorCode::busy,
@@ -294,7 +317,7 @@ Result<std::vector<Site>> choose_sites(const Situation& situation,
   }
   const bool places =
       request.kind != Kind::remove && (request.kind != Kind::import || !target.app.empty());
-  SYNOD_TRY(places ? place_sites(situation, snapshot, &sites) : Status());
+  SYNOD_TRY(places ? place_sites(situation, snapshot, &sites, earlier) : Status());
   SYNOD_TRY(request.kind == Kind::remove ? check_room_after_removal(situation, snapshot, sites)
                                          : Status());
   return sites;

@@ -13,6 +13,9 @@
 
 namespace synod::services::volume_ops {
 
+// Of a restore. By default it is `lost` if anything is, and else `all`.
+enum class Scope : std::uint8_t { by_default, lost, all };
+
 struct Request {
   Kind kind = Kind::backup;
   std::string target;
@@ -33,6 +36,9 @@ struct Request {
   bool with_host_paths = false;  // also those outside the project's directory
   bool queues = false;           // a backup waits for other backups of its volumes
   json::Value manifest;          // of a restore
+  Scope scope = Scope::all;
+  Restore restore = {};
+  bool only_plans = false;
 
   bool is_joint() const { return !with_instances.empty() || !with_volumes.empty(); }
 };

@@ -4,6 +4,11 @@
 
 namespace synod::services::volume_ops {
 
+std::string copy_route(const Part& part, const std::string& id) {
+  return "/transfers/copies/" + id + "?volume=" + http::percent_encode(part.to_path) +
+         "&within=" + http::percent_encode(part.within);
+}
+
 void Transfers::open(const Part& part, bool is_upload, const Piece& failed,
                      const std::function<void()>& then, ByteView index) {
   Open& transfer = is_upload ? upload_ : download_;
@@ -53,11 +58,20 @@ void Transfers::read(const Part& part, const Piece& done, ByteView index) {
 }
 
 void Transfers::write(const Part& part, Bytes piece, const Piece& done) {
-  open(part, true, done, [this, done, piece = std::move(piece)] {
-    agents_.ask(upload_.agent, "POST", "/transfers/" + upload_.id, piece,
-                scope_.wrap([this, done, is_last = piece.empty()](const Result<Bytes>& answer) {
-                  done(!answer ? answer : is_last ? std::exchange(upload_, {}).id : Bytes());
-                }));
+  const auto end = [this, done](const Result<Bytes>& answer) {
+    done(answer ? std::exchange(upload_, {}).id : answer);
+  };
+  const auto written = [=, this, is_last = piece.empty()](const Result<Bytes>& answer) {
+    if (!answer || !is_last) {
+      return done(answer ? Bytes() : answer);
+    }
+    part.copy.empty()
+        ? end(answer)
+        : agents_.ask(upload_.agent, "POST", copy_route(part, part.copy) + "&upload=" + upload_.id,
+                      {}, scope_.wrap(end));
+  };
+  open(part, true, done, [this, written, piece = std::move(piece)] {
+    agents_.ask(upload_.agent, "POST", "/transfers/" + upload_.id, piece, scope_.wrap(written));
   });
 }
 

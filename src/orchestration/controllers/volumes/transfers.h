@@ -13,6 +13,9 @@
 
 namespace synod::services::volume_ops {
 
+// For Agents::ask: the copy with that id, beside the part's destination.
+std::string copy_route(const Part& part, const std::string& id);
+
 class Transfers {
  public:
   using Piece = std::function<void(Result<Bytes>)>;
@@ -26,7 +29,8 @@ class Transfers {
   // The next piece of the part's source; an empty one at its end. With the name of an `index`, the
   // agent notes what a live copy contains, and later sends only the changes to it.
   void read(const Part& part, const Piece& done, ByteView index = {});
-  // An empty piece ends the part, and is answered with the id of its upload.
+  // An empty piece ends the part, and is answered with the id of its upload. That of a restore
+  // is then staged as the part's copy.
   void write(const Part& part, Bytes piece, const Piece& done);
   // All of it, answered in the same way.
   void copy(const Part& part, const Piece& done);

@@ -2,21 +2,25 @@
 
 #include <algorithm>
 
+#include "platform/base/check.h"
+
 namespace synod::services::volume_ops {
 namespace {
 
 constexpr Duration client_timeout = Duration::seconds(20);
 constexpr Duration retry_time_max = Duration::seconds(45);
+// Its node may restart. Meanwhile the apps stay suspended, as they do if the swap is given up.
+constexpr Duration swap_retry_time_max = Duration::seconds(600);
 
 Step next_step(const Operation& operation) {
   const Kind kind = operation.kind;
+  const bool copies = kind == Kind::backup || kind == Kind::move || operation.restore.has_state ||
+                      !operation.restore.undoes.empty();
   switch (operation.step) {
     case Step::uploading: return Step::stopping;
     case Step::stopping:
-      return kind == Kind::backup || kind == Kind::move ? Step::copying
-             : kind == Kind::remove                     ? Step::cleaning
-                                                        : Step::committing;
-    case Step::copying: return kind == Kind::move ? Step::committing : Step::resuming;
+      return kind == Kind::remove ? Step::cleaning : copies ? Step::copying : Step::committing;
+    case Step::copying: return kind == Kind::backup ? Step::resuming : Step::committing;
     case Step::committing: return kind == Kind::move ? Step::cleaning : Step::resuming;
     case Step::cleaning: return kind == Kind::remove ? Step::committing : Step::resuming;
     default: return Step::done;
@@ -24,6 +28,25 @@ Step next_step(const Operation& operation) {
 }
 
 bool awaits_commit(const Part& part) { return !part.upload.empty() && !part.is_committed; }
+
+bool can_go_back(const Part& part) { return part.is_kept || part.stays_behind; }
+
+std::int64_t expiry_of(const Operation& operation) {
+  const Restore& restore = operation.restore;
+  if (restore.has_replaced &&
+      (operation.failure || std::ranges::any_of(operation.parts, can_go_back))) {
+    return operation.ended_ms + restore.keep_ms;
+  }
+  return restore.is_staged() && operation.failure ? operation.ended_ms : 0;
+}
+
+Duration patience_with(const Action& action, const Error& error) {
+  const bool is_unreachable = error.code == ErrorCode::unreachable;
+  if (action.kind == Action::Kind::swap) {
+    return is_unreachable ? swap_retry_time_max : Duration::seconds(3);  // a kill of its script
+  }
+  return is_unreachable ? retry_time_max : Duration();
+}
 
 bool has_task(const AppView& app, const Instances& instances) {
   return std::ranges::any_of(app.with_task, [&](std::uint32_t one) {
@@ -73,7 +96,7 @@ class Decider {
   bool step() {
     switch (operation_.step) {
       case Step::stopping: return stop();
-      case Step::copying: return operation_.kind == Kind::move && copy();
+      case Step::copying: return !needs_client(operation_) && copy();
       case Step::committing: return commit();
       case Step::cleaning: return clean();
       case Step::resuming: return resume();
@@ -100,9 +123,8 @@ class Decider {
     }
     const operations::Outcome& outcome = found->second;
     if (outcome.error) {
-      const bool may_pass =
-          outcome.error->code == ErrorCode::unreachable && outcome.failing_for < retry_time_max;
-      may_pass ? wait_for(outcome.error->message) : fail(*outcome.error);
+      outcome.failing_for < patience_with(action, *outcome.error) ? wait_for(outcome.error->message)
+                                                                  : fail(*outcome.error);
     }
     return outcome.result;
   }
@@ -130,7 +152,18 @@ class Decider {
             {ErrorCode::busy, operation_.app + " has just been changed; repeat the command"});
       }
     }
-    return run({Do::check_agents}).has_value();
+    if (!run({Do::check_agents})) {
+      return false;
+    }
+    // A user may have removed it since.
+    for (std::size_t i = 0; i < operation_.parts.size() && !operation_.restore.undoes.empty();
+         ++i) {
+      const Part& part = operation_.parts[i];
+      if (part.is_kept && !part.upload.empty() && !run({Do::check_copy, i})) {
+        return false;
+      }
+    }
+    return true;
   }
 
   bool stop() {
@@ -198,8 +231,10 @@ class Decider {
       if (!awaits_commit(operation_.parts[i])) {
         continue;
       }
-      if (run({Do::commit, i})) {
+      const bool swaps = operation_.restore.is_staged();
+      if (const auto kept = run({swaps ? Do::swap : Do::commit, i})) {
         operation_.parts[i].is_committed = true;
+        operation_.parts[i].is_kept = swaps && !kept->empty();
         decision_.store = operation_;
       }
       return false;
@@ -250,6 +285,9 @@ class Decider {
     if (operation_.failure && !run({Do::discard})) {
       return false;
     }
+    if (!operation_.failure && !operation_.restore.repairs.empty() && !run({Do::release})) {
+      return false;
+    }
     operation_.ended_ms = view_.wall_ms;
     for (const auto& [name, other] : view_.others) {
       if (operation_.is_half_done
@@ -289,8 +327,41 @@ std::string Action::name() const {
   return std::to_string(static_cast<int>(kind)) + " " + std::to_string(number) + " " + app;
 }
 
+std::string broken_invariant(const Operation& before, const Operation& after) {
+  const bool replaces = after.kind != Kind::backup && after.kind != Kind::remove;
+  const bool has_ended = after.step == Step::done;
+  for (std::size_t i = 0; i < after.parts.size(); ++i) {
+    const Part& part = after.parts[i];
+    if (replaces && after.step == Step::committing && part.upload.empty()) {
+      return "W1: it commits before all data has arrived";
+    }
+    if (part.is_committed != before.parts.at(i).is_committed &&
+        (!part.is_committed || before.step != Step::committing)) {
+      return "W1: a part is committed outside of that step";
+    }
+    if (replaces && has_ended && !after.failure && !part.is_committed) {
+      return "it succeeds without one of its parts";
+    }
+    if (has_ended && part.is_committed && part.is_kept &&
+        after.restore.expires_ms < after.ended_ms + after.restore.keep_ms) {
+      return "W3: what it has set aside expires early";
+    }
+  }
+  if (after.is_half_done && !after.failure) {
+    return "W2: it leaves its apps suspended without a failure";
+  }
+  const bool cleans_first = after.kind == Kind::remove && before.step == Step::cleaning;
+  return after.step < before.step && !cleans_first ? "it goes back a step" : "";
+}
+
 Decision decide(const Operation& stored, const View& view) {
-  return Decider(stored, view).decide();
+  Decision decision = Decider(stored, view).decide();
+  SYNOD_CHECK(!decision.store || broken_invariant(stored, *decision.store).empty());
+  for (const Action& action : decision.actions) {
+    const bool replaces = action.kind == Action::Kind::commit || action.kind == Action::Kind::swap;
+    SYNOD_CHECK(!replaces || (stored.step == Step::committing && view.holds_locks));
+  }
+  return decision;
 }
 
 std::set<operations::Lock> locks_of(const Operation& operation) {
@@ -353,11 +424,15 @@ bool holds_volumes(const Operation& operation, const View& view) {
 
 bool needs_client(const Operation& operation) {
   return operation.step == Step::uploading ||
-         (operation.kind == Kind::backup && operation.step <= Step::copying);
+         ((operation.kind == Kind::backup || operation.restore.has_state) &&
+          operation.step <= Step::copying);
 }
 
 Operation advanced(Operation operation) {
   operation.step = next_step(operation);
+  operation.restore.has_replaced |=
+      operation.restore.is_staged() && operation.step == Step::committing;
+  operation.restore.expires_ms = operation.step == Step::done ? expiry_of(operation) : 0;
   return operation;
 }
 
@@ -368,14 +443,18 @@ Operation failed(Operation operation, const Error& error, std::int64_t wall_ms) 
   const bool is_intact =
       operation.kind == Kind::move && std::ranges::any_of(operation.parts, awaits_commit);
   operation.is_half_done = (operation.step == Step::committing && !is_intact) ||
-                           (operation.step == Step::cleaning && operation.kind == Kind::remove);
+                           (operation.step == Step::cleaning && operation.kind == Kind::remove) ||
+                           (operation.step == Step::copying && operation.restore.has_state);
   const bool stays_stopped = operation.stops || !operation.others.empty();
   if (operation.step == Step::resuming) {
     operation.failure = with_context("the app stays stopped until " + start, error);
   } else if (operation.is_half_done) {
     const std::string effect = stays_stopped ? ", so the app stays stopped until " + start : "";
-    operation.failure =
-        with_context("only part of the work was done" + effect + ". Repeat the command", error);
+    const std::string undo = operation.restore.has_replaced
+                                 ? ", or: synod volume restore --yes --undo " + operation.restore.id
+                                 : "";
+    operation.failure = with_context(
+        "only part of the work was done" + effect + ". Repeat the command" + undo, error);
   } else {
     operation.failure = error;
   }
@@ -383,7 +462,37 @@ Operation failed(Operation operation, const Error& error, std::int64_t wall_ms) 
   operation.stops = operation.stops && operation.step != Step::uploading;
   operation.step = operation.step == Step::resuming ? Step::done : Step::resuming;
   operation.ended_ms = wall_ms;
+  operation.restore.expires_ms = operation.step == Step::done ? expiry_of(operation) : 0;
   return operation;
+}
+
+std::set<std::string> copies_left(const Operation& operation, const Part& part) {
+  std::set<std::string> ids;
+  // The copy of an undo still belongs to its restore, unless it came from another node.
+  if (!part.is_committed && (operation.restore.undoes.empty() || !part.from_agent.empty())) {
+    ids.insert(part.copy);
+  }
+  // Otherwise that id may be that of a repetition's copy.
+  if (operation.restore.has_replaced && (part.is_kept || !part.is_committed)) {
+    ids.insert(operation.restore.id);
+  }
+  return ids;
+}
+
+Operation after_undo(Operation restore, const Operation& undo) {
+  SYNOD_CHECK(undo.restore.undoes == restore.id && undo.step == Step::done);
+  if (!undo.failure) {
+    restore.restore.has_replaced = false;
+    restore.restore.expires_ms = undo.ended_ms;
+    return restore;
+  }
+  std::erase_if(restore.parts, [&undo](const Part& part) {
+    return part.is_committed && std::ranges::any_of(undo.parts, [&part](const Part& one) {
+             return one.is_committed && one.to_agent == part.to_agent && one.name == part.name &&
+                    one.mounted_by == part.mounted_by;
+           });
+  });
+  return restore;
 }
 
 Status check_stayed_stopped(const Operation& operation, const View& view) {

@@ -43,15 +43,18 @@ struct Action {
     suspend,
     keep_suspended,
     resume,
-    scale,    // to `number` instances
-    copy,     // the part with that number; the result is the id of its upload
-    commit,   // the part
-    clean,    // the part
-    place,    // the site
-    discard,  // what was uploaded and not committed
-    pin,      // all its Compose services
-    record,   // the result, in the catalog
-    compare,  // the part's volume with its seed; it fails if they differ
+    scale,       // to `number` instances
+    copy,        // the part with that number; the result is the id of its upload
+    commit,      // the part
+    clean,       // the part
+    place,       // the site
+    discard,     // what was uploaded and not committed
+    pin,         // all its Compose services
+    record,      // the result, in the catalog
+    compare,     // the part's volume with its seed; it fails if they differ
+    check_copy,  // of the part; it fails if that is gone
+    swap,        // the part's copy with its volume; the result is not empty if that was set aside
+    release,     // the suspensions of the operations that it repairs
   };
   Kind kind = Kind::check_agents;
   std::size_t number = 0;
@@ -66,6 +69,8 @@ struct Decision {
   std::string waits_for;
 };
 
+// The first rule that this change of an operation breaks; empty if there is none.
+std::string broken_invariant(const Operation& before, const Operation& after);
 Decision decide(const Operation& stored, const View& view);
 std::set<operations::Lock> locks_of(const Operation& operation);
 // Also the instances that share a named volume with those that it is about, or could come to.
@@ -79,6 +84,10 @@ bool holds_volumes(const Operation& operation, const View& view);
 bool needs_client(const Operation& operation);
 Operation advanced(Operation operation);
 Operation failed(Operation operation, const Error& error, std::int64_t wall_ms);
+// Of an ended restore: the ids of the part's copies that may lie on its agent.
+std::set<std::string> copies_left(const Operation& operation, const Part& part);
+// What is left to undo of a restore, once `undo` has ended.
+Operation after_undo(Operation restore, const Operation& undo);
 // A copy lacks what the app has written since it began.
 Status check_stayed_stopped(const Operation& operation, const View& view);
 

@@ -112,6 +112,31 @@ TEST_F(VolumeSteps, a_restore_that_cannot_commit_stays_suspended) {
   EXPECT_TRUE(operation_.is_half_done && operation_.step == Step::done);
 }
 
+TEST_F(VolumeSteps, a_restore_swaps_once_its_znodes_are_written_and_keeps_the_old_data) {
+  operation_.kind = Kind::restore;
+  operation_.restore = {.id = "r", .has_state = true, .repairs = {"earlier"}, .keep_ms = 70};
+  operation_.parts = {{.instance = 2, .to_agent = "a2", .upload = "id", .copy = "c"}};
+  view_.wall_ms = 100;
+  EXPECT_EQ(run(), (std::vector{Do::check_agents, Do::suspend}));
+  EXPECT_TRUE(needs_client(operation_) && !operation_.restore.has_replaced);
+  EXPECT_TRUE(failed(operation_, {}, 100).is_half_done);
+  operation_ = advanced(operation_);
+  EXPECT_EQ(run(), (std::vector{Do::swap, Do::place, Do::release, Do::resume}));
+  EXPECT_EQ(operation_.restore.expires_ms, 170);
+  EXPECT_EQ(copies_left(operation_, operation_.parts.front()), std::set<std::string>{"r"});
+}
+
+TEST_F(VolumeSteps, a_restore_that_fails_early_drops_only_its_upload) {
+  operation_.kind = Kind::restore;
+  operation_.restore = {.id = "r", .keep_ms = 70};
+  operation_.parts = {
+      {.instance = 2, .to_agent = "a2", .upload = "id", .copy = "c", .is_kept = true}};
+  view_.wall_ms = 100;
+  run(Do::check_agents);
+  EXPECT_EQ(operation_.restore.expires_ms, 100);
+  EXPECT_EQ(copies_left(operation_, operation_.parts.front()), std::set<std::string>{"c"});
+}
+
 TEST_F(VolumeSteps, all_users_stop_after_a_running_job_and_move_together) {
   operation_.parts.front().kind = "named";
   operation_.others = {{1, "a3", "a3", "web"}};

@@ -1,19 +1,23 @@
 // A volume operation as it is stored. A new leader continues from its step.
 //
 //   backup           stopping, copying (its client reads), resuming
-//   restore, import  uploading (its client writes), stopping, committing, resuming
+//   import           uploading (its client writes), stopping, committing, resuming
+//   restore          the same; after stopping, copying if its client writes znodes and keys
+//   undo             a restore without uploading, which copies what another node has kept
 //   move             stopping, copying, committing, cleaning, resuming
 //   remove           stopping, cleaning, committing, resuming
 //
 // Invariants  W1 Nothing is replaced or deleted before all new data is flushed on its agent.
 //             W2 An instance that was suspended for it is resumed, also after a failure or without
 //                its client, unless only part of its volumes was replaced.
+//             W3 A restore deletes nothing: what it replaces is set aside until it expires.
 // Source      docs/formats/volumes.md.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -56,6 +60,9 @@ struct Part {
   std::string within = {};        // of a directory: no link is followed below this
   std::string kept_for = {};      // the other writers of the volume that it sets aside: "a, b"
   bool is_held = false;           // no run of a job may use it, although the backup is live
+  std::string copy = {};          // of a restore: the id under which its data waits on the agent
+  bool is_kept = false;           // the restore has data to set aside, or has done so
+  bool stays_behind = false;      // its former data, on an agent that is not removed
 
   bool can_be_shared() const { return kind == "named" || kind == "directory"; }
   bool is_in_catalog() const { return can_be_shared() || kind == "anonymous"; }
@@ -67,6 +74,22 @@ struct Site {
   std::string agent_id;
   std::string agent_name;
   std::string app = {};  // unless it is that of the operation
+};
+
+// All volumes of one group. A command makes one operation for each group.
+struct Restore {
+  std::string id = {};       // of the command, and of the copies that it sets aside
+  std::string subject = {};  // tells the command's operations apart, and is equal in a repetition
+  bool has_state = false;    // znodes or keys
+  std::set<std::string> lost_agents = {};  // it fails if one returns before the apps have stopped
+  std::string undoes = {};                 // an operation
+  std::set<std::string> repairs = {};      // half-done operations, whose suspensions it ends
+  std::int64_t keep_ms = 0;
+  bool has_replaced = false;    // it has begun to, so it is not repeated but undone
+  std::int64_t expires_ms = 0;  // when its copies are deleted; 0: it has none, or has not ended
+
+  // Without an id, it is committed like an import.
+  bool is_staged() const { return !id.empty(); }
 };
 
 struct Operation {
@@ -93,6 +116,7 @@ struct Operation {
   std::optional<Error> failure;
   bool is_half_done = false;
   std::int64_t ended_ms = 0;
+  Restore restore;
 };
 
 // Where a named volume of a Compose project was last used, as 0.7.0 has recorded it.
